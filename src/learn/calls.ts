@@ -7,7 +7,7 @@ import type { LearnerCalls, LearnerDescription } from '../ports/learner.ts'
 import type { MomentMix, Replica, Snapshot } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { requireLength } from '../util/shapes.ts'
-import type { LearnerCore, SnapshotTarget } from './learner.ts'
+import type { LearnerCore, SnapshotTarget } from './learner-core.ts'
 
 /**
  * The part of LearnerCore that calls and the update loop use. The simulator substitutes a core that does not learn when it benchmarks

@@ -1,7 +1,7 @@
 /**
  * The library's agents, for a Node program that runs its own environment loop. Their calls block only if the learner has fallen far behind.
  */
-import { type Ending, TellingAgent } from '../platform/node/agents/agent.ts'
+import { type Ending, ExternalAgent } from '../platform/node/agents/agent.ts'
 import type { Episodes } from '../platform/node/agents/episodes.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
 import { usageError } from '../util/errors.ts'
@@ -36,11 +36,11 @@ export function settingsOfAgent(
 
 export class ProgramAgent implements Agent<unknown> {
   readonly #episodes: Episodes
-  readonly #agent: TellingAgent
+  readonly #agent: ExternalAgent
 
   constructor(task: AgentTask) {
     this.#episodes = task.episodes
-    this.#agent = new TellingAgent(task)
+    this.#agent = new ExternalAgent(task)
   }
 
   act(observation: unknown, { mask }: { readonly mask?: unknown } = {}): unknown {

@@ -3,7 +3,7 @@
 import { BROADCAST_PEERS } from '../average/limits.ts'
 import { NO_OUTER_STEP, type OuterSettings } from '../average/outer.ts'
 import type { CooperationRequest } from '../cooperation/types.ts'
-import type { Task } from '../learn/task-plan.ts'
+import type { Task } from '../learn/task.ts'
 import type { MomentsPolicy } from '../ports/replica.ts'
 import { assignedName, flag } from '../util/advice.ts'
 import type { RateRule } from '../wire/manifest.ts'

@@ -5,7 +5,7 @@
 
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
-import { hasMemory, type TaskChoices } from '../learn/task-plan.ts'
+import { hasMemory, type TaskChoices } from '../learn/task.ts'
 import { assignment, flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import type { GivenSettings } from './flags.ts'

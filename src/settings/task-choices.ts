@@ -19,7 +19,7 @@
 import * as z from 'zod'
 import { wrapperIds } from '../envs/wrappers/wrap.ts'
 import { OBSERVATION_LAYOUTS } from '../learn/defaults/shapes.ts'
-import type { TaskChoices } from '../learn/task-plan.ts'
+import type { TaskChoices } from '../learn/task.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Activation, LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { assignedName } from '../util/advice.ts'

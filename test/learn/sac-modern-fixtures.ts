@@ -1,5 +1,5 @@
 import { registerEnv } from '../../src/envs/registry.ts'
-import type { LearnerCore } from '../../src/learn/learner.ts'
+import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 import { toySettings } from './toy.ts'

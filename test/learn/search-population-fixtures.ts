@@ -1,5 +1,6 @@
 import { createEngine } from '../../src/engines/create.ts'
-import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
+import { createLearner } from '../../src/learn/learner.ts'
+import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { defaultSpace } from '../../src/learn/search/ranges.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'

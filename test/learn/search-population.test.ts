@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { algorithmNamed, algorithmsWith } from '../../src/learn/algorithms/registry.ts'
-import type { LearnerCore } from '../../src/learn/learner.ts'
+import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import { searchable } from '../../src/learn/search/ranges.ts'
 import { savedCandidates } from '../../src/learn/search/saved.ts'
 import type { CandidateState } from '../../src/ports/search.ts'

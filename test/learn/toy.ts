@@ -2,7 +2,7 @@
 import { registerEnv } from '../../src/envs/registry.ts'
 import { vectorOfSingles } from '../../src/envs/singles/from-singles.ts'
 import type { BoxSpace, Environment, Space, StepResult } from '../../src/envs/types.ts'
-import type { LearnerCore } from '../../src/learn/learner.ts'
+import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 

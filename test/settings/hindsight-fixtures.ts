@@ -1,7 +1,8 @@
 /** What hindsight.test.ts and test/learning/hindsight.test.ts share. */
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import { createLearner, type LearnerCore } from '../../src/learn/learner.ts'
+import { createLearner } from '../../src/learn/learner.ts'
+import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { actorThreads } from '../../src/platform/node/learner/actor-threads.ts'
 import { registerOwnModule } from '../../src/platform/node/modules/own-module.ts'

@@ -1,5 +1,6 @@
 import { preset } from '../../src/learn/presets.ts'
-import { planTask, type Task, type TaskPlan } from '../../src/learn/task-plan.ts'
+import type { Task } from '../../src/learn/task.ts'
+import { planTask, type TaskPlan } from '../../src/learn/task-plan.ts'
 
 /** The plan of a task whose `hyperparameters` are only those that differ from its preset. */
 export function planOverPreset(task: Task): TaskPlan {

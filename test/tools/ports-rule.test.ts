@@ -1,4 +1,4 @@
-/** The ports rule of DESIGN section 3, proved on small violations: each must fail `biome check` in pure code and pass where the world may be met. */
+/** The rule that the core meets the world only through ports, proved on small violations: each must fail `biome check` in pure code and pass where the world may be met. */
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -22,7 +22,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
     tasks: [...MIXED, 'Machine', 'Truncated', 'Dials'],
     patch: ['learn/defaults/normalisers.ts', 'popArt ? { popArt } : {}', '{}'],
   },
-  'no-normaliser': { tasks: ['Dispatch', 'Trading'], patch: ['learn/task-plan.ts', 'return isOpen &&', 'return false &&'] },
+  'no-normaliser': { tasks: ['Dispatch', 'Trading'], patch: ['learn/defaults/wrappers.ts', 'return isOpen &&', 'return false &&'] },
   'no-adaptive-kl': { tasks: MIXED, set: { adaptiveKl: 'null' } },
   'no-larger-kl': { tasks: ['Signals', 'Lamps'], set: { adaptiveKl: '0.016' } },
   'no-running-variance': {

@@ -10,7 +10,7 @@
  * (true if a time limit ended the episode), "observation" (the final one) and "info" (metrics such as {"is_success":true}).
  */
 
-import { TellingAgent } from '../../platform/node/agents/agent.ts'
+import { ExternalAgent } from '../../platform/node/agents/agent.ts'
 import { declaredAgent } from '../../platform/node/agents/task.ts'
 import type { Caller, ControlHandlers } from '../../platform/node/control.ts'
 import type { OwnModule } from '../../ports/learner-settings.ts'
@@ -19,15 +19,15 @@ import { usageError } from '../../util/errors.ts'
 
 export function agentCommands(modules: readonly OwnModule[]): ControlHandlers {
   const task = modules.map(({ file }) => declaredAgent(file)).find((found) => found !== undefined)
-  const agents = new WeakMap<Caller, TellingAgent>()
-  const agentOf = (caller: Caller): TellingAgent => {
+  const agents = new WeakMap<Caller, ExternalAgent>()
+  const agentOf = (caller: Caller): ExternalAgent => {
     if (task === undefined) {
       const message = `Agents need a run of their own environment: start it with ${flag('env', './agent.json')}, a file that declares their observation and action spaces.`
       throw usageError(message)
     }
     const known = agents.get(caller)
     if (known !== undefined) return known
-    const agent = new TellingAgent(task)
+    const agent = new ExternalAgent(task)
     agents.set(caller, agent)
     caller.stay(() => agent.end({ truncated: true }))
     return agent

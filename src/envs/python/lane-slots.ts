@@ -25,7 +25,7 @@ export class LaneSlots {
     return this.#slots[this.#lane.words[SLOT]!]!
   }
 
-  /** Checks the `length` bytes in `next`. The reason continues "it ...", and is null for a valid answer. */
+  /** Checks the `length` bytes in `next`. Returns what the worker did wrong, as a phrase for a message, or null for a valid answer. */
   whyInvalid(length: number): string | null {
     return finalsAgree(this.#lane.layout, this.next, length, this.#autoreset) ? null : 'answered with flags that make no sense'
   }

@@ -151,7 +151,7 @@ interface PresetResult {
 export interface Preset {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   readonly network: NetworkPlan
-  /** The environment's wrappers, innermost first; none if absent. For an environment without a preset, task-plan.ts chooses them. */
+  /** The environment's wrappers, innermost first; none if absent. For an environment without a preset, the spaces decide them. */
   readonly wrappers?: readonly WrapperUse[]
   /** For `*` only: learn/defaults adapts the preset's sizes and network to the environment and the step budget. */
   readonly adapts?: true

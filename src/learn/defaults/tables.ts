@@ -10,7 +10,7 @@ import { hasTables } from '../networks/tables.ts'
 import { CLASSIC_PRESET } from '../presets.ts'
 import { type ObservationLayout, type Tables, tablesIn } from './shapes.ts'
 
-/** The fields of a task (../task-plan.ts) that these decisions read. */
+/** The fields of a task (../task.ts) that these decisions read. */
 interface Choices {
   readonly observationLayout?: ObservationLayout
   readonly hyperparameters: Readonly<Record<string, unknown>>

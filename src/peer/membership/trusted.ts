@@ -28,8 +28,11 @@ export function trustScope(manifest: RunManifest, trustsAll: boolean, hasSecret:
 }
 
 /**
- * `mutual` means trusted peers that also trust this one. `trusted if any` means trusted peers, or any peer if this one cannot trust
- * anybody. `as strict` is `mutual` without those that trust all peers while this one does not, which could pass on a guest's claims.
+ * The peers that have a right.
+ * - `mutual`: the trusted peers that also trust this peer.
+ * - `trusted if any`: the trusted peers, or every peer if this peer has no means of trusting anybody.
+ * - `as strict`: the mutual peers that are at least as careful as this peer. A peer that trusts everybody could pass on a guest's claims,
+ *   so it is included only if this peer trusts everybody too.
  */
 type Circle = 'trusted' | 'mutual' | 'trusted if any' | 'as strict'
 

@@ -6,7 +6,7 @@ import { type TestContext, test } from 'node:test'
 import { layout } from '../../../src/engines/layout/layout.ts'
 import { Channel, policiesOf, type ToldPolicy } from '../../../src/envs/agents/channel.ts'
 import { DrivenVector } from '../../../src/envs/agents/driven-vector.ts'
-import { TellingAgent } from '../../../src/platform/node/agents/agent.ts'
+import { ExternalAgent } from '../../../src/platform/node/agents/agent.ts'
 import { AHEAD_STEPS, WAITING_STEPS } from '../../../src/platform/node/agents/limits.ts'
 import { type AgentSpaces, type AgentTask, declareAgent, readAgentFile } from '../../../src/platform/node/agents/task.ts'
 import { policyFacts } from '../../../src/policies/policy-facts.ts'
@@ -64,7 +64,7 @@ function declared(spaces: AgentSpaces = SPACES): AgentTask {
 test('a learner sees the episodes of several agents one after another, with what they did and earned', (context) => {
   const task = declared()
   const { step } = learnerOf(context, task)
-  const [a, b] = [new TellingAgent(task), new TellingAgent(task)]
+  const [a, b] = [new ExternalAgent(task), new ExternalAgent(task)]
   const first = a.act([0.1])
   const other = b.act([0.2])
   a.reward(1)
@@ -83,7 +83,7 @@ test('a learner sees the episodes of several agents one after another, with what
 test('an agent that is silent keeps the others from the learner for so many steps only', (context) => {
   const task = declared()
   const { step } = learnerOf(context, task)
-  const [silent, busy] = [new TellingAgent(task), new TellingAgent(task)]
+  const [silent, busy] = [new ExternalAgent(task), new ExternalAgent(task)]
   silent.act([0.1])
   silent.reward(3)
   for (let i = 0; i < WAITING_STEPS; i++) busy.act([0.2])
@@ -96,7 +96,7 @@ test('an agent that is silent keeps the others from the learner for so many step
 test('what an agent does too far ahead of its learner is not learned from, and its episode is cut off', (context) => {
   const task = declared()
   const { step } = learnerOf(context, task)
-  const agent = new TellingAgent(task)
+  const agent = new ExternalAgent(task)
   for (let i = 0; i < AHEAD_STEPS; i++) agent.act([0.1])
   assert.ok(task.episodes.isAhead)
   agent.act([0.2])
@@ -117,7 +117,7 @@ test('a learner has one environment of agents, however many there are', () => {
 test('a mask forbids choices while acting and while learning', (context) => {
   const task = declared({ ...SPACES, masked: true })
   const { step, vector } = learnerOf(context, task)
-  const agent = new TellingAgent(task)
+  const agent = new ExternalAgent(task)
   const done = Array.from({ length: 60 }, () => agent.act([0], { mask: [1, 0, 1] }))
   assert.deepEqual([...new Set(done)].sort(), [0, 2])
   agent.end({ observation: [1] })
@@ -127,7 +127,7 @@ test('a mask forbids choices while acting and while learning', (context) => {
   for (let i = 0; i < 60; i++) step()
   assert.deepEqual([...vector.actionMasks!.observations], [1, 1, 1])
   assert.throws(() => agent.act([0], { mask: [0, 0, 0] }), { code: 'action_mask' })
-  assert.throws(() => new TellingAgent(declared()).act([0], { mask: [1, 0, 1] }), { message: /^This agent was made without masks/ })
+  assert.throws(() => new ExternalAgent(declared()).act([0], { mask: [1, 0, 1] }), { message: /^This agent was made without masks/ })
 })
 
 test('a learner hears of a number as it keeps it, before it is brought to its bounds', (context) => {
@@ -137,7 +137,7 @@ test('a learner hears of a number as it keeps it, before it is brought to its bo
   ] as const) {
     const task = declared({ ...SPACES, actionSpace: { kind: 'box', shape: [1], low: 0, high: 10 } })
     const { step } = learnerOf(context, task, algorithm, wrappers)
-    const agent = new TellingAgent(task)
+    const agent = new ExternalAgent(task)
     for (let i = 0; i < 20; i++) {
       const [done] = agent.act([0]) as Float32Array
       const kept = step().does!

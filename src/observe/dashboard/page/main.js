@@ -1,4 +1,4 @@
-/** The page: asks once for what was, then follows what happens. */
+/** The dashboard's entry point. It fetches the run's history once, and then updates the page from the daemon's stream of events. */
 import { command, follow, read } from './connection.js'
 import { showCooperation } from './cooperation.js'
 import { Curves } from './curves.js'
@@ -183,7 +183,7 @@ function showInvitation(invitation) {
     return
   }
   byId('invite-line').textContent = invitation.line
-  // Programs join from within.
+  // A training loop joins with an argument of Swarm, not with a command.
   const [paste, lan] = invitation.line.startsWith('join=')
     ? ['Add this to grapevine.Swarm(...) in another training loop', 'lan=True']
     : ['In a clone, type "npm run grapevine --" for "grapevine". Paste this into another terminal', '--lan']

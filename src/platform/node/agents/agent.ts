@@ -14,7 +14,7 @@ import { type SeededRandom, seededRandom } from '../../../util/random.ts'
 import type { Episode, Episodes } from './episodes.ts'
 import type { AgentTask } from './task.ts'
 
-export interface Moment {
+export interface StepFeedback {
   /** The reward for the previous action. It is added to any amounts passed to `reward()`. */
   readonly reward?: unknown
   /** The action mask: one flag per discrete action, true if the action is allowed. If absent, all actions are allowed. */
@@ -31,7 +31,7 @@ export interface Ending {
   readonly info?: unknown
 }
 
-export class TellingAgent {
+export class ExternalAgent {
   readonly #task: AgentTask
   readonly #episodes: Episodes
   readonly #number: number
@@ -48,7 +48,7 @@ export class TellingAgent {
   }
 
   /** Returns the action for an observation. Throws `observation`, `action_mask` or `reward` for invalid input, and then records nothing. */
-  act(observed: unknown, { reward = 0, mask: allowed }: Moment = {}): unknown {
+  act(observed: unknown, { reward = 0, mask: allowed }: StepFeedback = {}): unknown {
     const { acted, masked } = this.#task
     const observation = this.#see(observed)
     if (allowed !== undefined && !masked)
@@ -81,7 +81,7 @@ export class TellingAgent {
   }
 
   /** Ends the episode. Throws for invalid input, as `act` does. */
-  end({ truncated = false, observation, info, reward = 0 }: Ending & Pick<Moment, 'reward'> = {}): void {
+  end({ truncated = false, observation, info, reward = 0 }: Ending & Pick<StepFeedback, 'reward'> = {}): void {
     const last = observation === undefined ? {} : { observation: this.#see(observation), mask: null }
     this.reward(reward)
     const episode = this.#episode

@@ -9,7 +9,7 @@ import { Channel, policiesOf, RESTING, type ToldPolicy } from '../../../envs/age
 import { namedSource } from '../../../envs/source.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
-import type { LearnerCore } from '../../../learn/learner.ts'
+import type { LearnerCore } from '../../../learn/learner-core.ts'
 import { policyFacts } from '../../../policies/policy-facts.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { TELLING_SHARE } from './limits.ts'

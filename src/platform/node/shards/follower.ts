@@ -4,7 +4,7 @@
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import type { LearnerCore } from '../../../learn/learner.ts'
+import type { LearnerCore } from '../../../learn/learner-core.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { drain } from '../../../util/threads/shared.ts'
 import type { LearnerMessage, LearnerReply, LearnerThreadData } from '../learner/learner-protocol.ts'

@@ -2,7 +2,10 @@
 import type { ValueOffset } from '../../../../ports/policy.ts'
 import type { Moments } from '../../moments.ts'
 
-/** A sample has an episode's length, and the index, start and tick of its step counter. */
+/**
+ * The numbers that are kept for each episode: its length, the index of the observation element that counts the steps, that element's first
+ * value, and its increase in each step.
+ */
 export const GUESSED_HORIZON_SIZE = 4
 
 export function guessedHorizon({ mean: [length = 0, index = -1, start = 0, tick = 0] }: Moments): Pick<ValueOffset, 'length' | 'clock'> {

@@ -15,7 +15,7 @@ _timer: threading.Timer | None = None
 
 
 def on_sigint(*_: object) -> None:
-    """The handler of SIGINT. Ctrl-C itself does nothing: it is the other side's to act on."""
+    """The handler of SIGINT. A real Ctrl-C is ignored here, because the daemon gets it too and then stops this worker."""
     while _asked:
         _asked.pop(0)()
 

@@ -1,0 +1,188 @@
+/** Chooses the wrappers of a new run from its preset or its spaces, the policy that it starts from, and the creator's choices. */
+import { NORMALISER_VALUES_MAX } from '../../envs/limits.ts'
+import { isFar } from '../../envs/module/bounds.ts'
+import { isAtari } from '../../envs/python/tasks/atari.ts'
+import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
+import { actionBounds } from '../../envs/wrappers/actions.ts'
+import { sampleSize } from '../../envs/wrappers/columns.ts'
+import { brightnesses } from '../../envs/wrappers/pictures.ts'
+import { normalisedSpans, openVectors } from '../../envs/wrappers/spans.ts'
+import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
+import type { HyperValue } from '../../ports/learner-settings.ts'
+import type { Architecture } from '../../ports/tensors.ts'
+import { assignment } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import type { AlgorithmDefinition, Preset } from '../algorithms/definition.ts'
+import { suitsGames } from '../games-support.ts'
+import { hasPicture, isConvolutional } from '../networks/pictures.ts'
+import { CLASSIC_PRESET } from '../presets.ts'
+import type { Task } from '../task.ts'
+import { entryWrappers } from './entry.ts'
+import { inheritedWrappers } from './inherited.ts'
+import { withActionRanges } from './inherited-units.ts'
+import { hasNarrowBounds, normalisationOf, SCREEN_OUTLIERS, withNormalisers, withValueNormaliser } from './normalisers.ts'
+import { gridsIn, needsFrames } from './shapes.ts'
+import { tableWrappers } from './tables.ts'
+
+interface Basis {
+  readonly preset: Preset
+  /** Whether the preset was tuned for this environment, or is an entry of rl-zoo3. */
+  readonly isTuned: boolean
+  /** The policy whose wrappers the run inherits. */
+  readonly source: Architecture | undefined
+}
+
+/** The wrappers, innermost first. `withGamma` completes them once the run's gamma is known. */
+export function planWrappers(task: Task, { preset, isTuned, source }: Basis, inner: VectorEnvironment): readonly WrapperUse[] {
+  const { algorithm, innerWrappers = [] } = task
+  const normalisation = normalisationOf(algorithm, task.hyperparameters)
+  const { tables, views } = tableWrappers(task, inner, isTuned)
+  const tabled = tables.length + views.length === 0 ? inner : wrapVector(inner, [...tables, ...views])
+  const misscaled = isFar(task.survey?.outside) || (preset.normalisesValues === true && hasNarrowBounds(inner.observationSpace))
+  const isShaped = preset.adapts || task.observationLayout === 'grid'
+  const forSpaces = (isShaped && shapedWrappers(task, tabled, misscaled)) || taskWrappers(normalisation, tabled, misscaled)
+  const usual = [...tables, ...(isTuned ? tunedWrappers(task, preset, inner) : withRewardWrappers([...views, ...forSpaces], task, preset))]
+
+  const inherited = source && withActionRanges(inheritedWrappers(source, usual, inner), usual, source, inner.actionSpace)
+  const outer = (task.wrappers ?? inherited ?? usual).filter(({ id }) => !innerWrappers.some((wrapper) => wrapper.id === id))
+  const framed = withFrames(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task.frameStack)
+  requireJoinable(framed, tabled.observationSpace)
+  return normalisation === 'deferred' ? scaledLate(framed) : framed
+}
+
+function tunedWrappers(task: Task, { wrappers = [] }: Preset, { observationSpace }: VectorEnvironment): readonly WrapperUse[] {
+  return task.isEntry ? entryWrappers(observationSpace, isAtari(task.environment, task.environmentOptions)) : wrappers
+}
+
+/** Adds the wrappers that screen, normalise or clip rewards. */
+function withRewardWrappers(wrappers: readonly WrapperUse[], task: Task, preset: Preset): readonly WrapperUse[] {
+  const screened = task.hyperparameters.hindsight === true && task.preset !== CLASSIC_PRESET ? [SCREEN_OUTLIERS, ...wrappers] : wrappers
+  const isBuiltIn = !task.hasOwnModel && task.network?.own === undefined
+  const normalised = preset.normalisesValues ? withValueNormaliser(wrappers, preset.adapts === true && isBuiltIn) : screened
+  return isAtari(task.environment, task.environmentOptions) ? withClippedRewards(normalised) : normalised
+}
+
+/**
+ * The default wrappers, innermost first, which make an environment learnable whatever its units are. The epsilons are so small that even
+ * tiny rewards and observations exceed them.
+ */
+const WRAPPERS: readonly WrapperUse[] = [
+  { id: 'scalePictures', options: {} },
+  { id: 'normaliseObservations', options: { epsilon: 1e-14 } },
+  { id: 'frameStack', options: { frames: 4 } },
+  { id: 'rescaleAction', options: {} },
+  { id: 'normaliseRewards', options: { epsilon: 1e-24 } },
+]
+
+/**
+ * The default wrappers that suit these spaces. `misscaled` is true if observations need a normaliser although their bounds lie within 0 and
+ * 1, because they exceed those bounds or are tiny.
+ */
+function taskWrappers(
+  normalisation: AlgorithmDefinition['normalisation'],
+  spaces: VectorEnvironment,
+  misscaled: boolean,
+): readonly WrapperUse[] {
+  const normalises = (id: string) => normalisation === 'running' || (normalisation === 'deferred' && id === 'normaliseObservations')
+  return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, misscaled))
+}
+
+/**
+ * The default wrappers, plus `grid` wrappers for the parts of an observation that are boards or maps, and without frame stacking where it
+ * would not help. Null if the user's own network or model may expect other inputs.
+ */
+function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean): readonly WrapperUse[] | null {
+  const { algorithm, network, survey } = task
+  if (task.hasOwnModel) return null
+  const seen = survey?.contents ?? []
+  const grids = gridsIn(inner.observationSpace, seen, task.observationLayout)
+  const scaled = wrapVector(inner, grids.scaled)
+  const usual = taskWrappers(normalisationOf(algorithm, task.hyperparameters), scaled, misscaled)
+  const needed = usual.filter(({ id }) => id !== 'frameStack' || needsFrames(scaled.observationSpace, seen))
+  // A given standard deviation, and a policy that is cloned, refer to the whole range.
+  const reach = task.logStdInit === undefined && !task.isCloned && survey?.reach
+  const reaching = needed.map((wrapper) => (reach && wrapper.id === 'rescaleAction' ? { ...wrapper, options: { reach } } : wrapper))
+  const wrappers = [...grids.scaled, ...reaching, ...grids.normalised]
+  if (network === undefined) return wrappers
+  const { shape } = wrapVector(inner, withFrames(wrappers, task.frameStack)).observationSpace
+  return isConvolutional(network) && String(shape) === String(network.input) ? wrappers : null
+}
+
+/**
+ * Moves observation normalisers to the outermost position, so that a replay buffer can store raw observations and normalise them when they
+ * are drawn.
+ */
+function scaledLate(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
+  const isNormaliser = ({ id }: WrapperUse) => id === 'normaliseObservations'
+  return [...wrappers.filter((wrapper) => !isNormaliser(wrapper)), ...wrappers.filter(isNormaliser)]
+}
+
+/** Replaces reward and value normalisation with reward clipping, as is standard for Atari games. */
+function withClippedRewards(wrappers: readonly WrapperUse[]): readonly WrapperUse[] {
+  return [...wrappers.filter(({ id }) => id !== 'normaliseRewards' && id !== 'normaliseValues'), { id: 'clipRewards', options: {} }]
+}
+
+/** Whether a wrapper has something to do for these spaces. */
+function suits(id: string, { observationSpace, actionSpace, movers }: VectorEnvironment, misscaled: boolean): boolean {
+  if (movers !== undefined && !suitsGames(id)) return false
+  switch (id) {
+    case 'scalePictures':
+      return brightnesses(observationSpace).length > 0
+    case 'normaliseObservations': {
+      // Game boards of 1, 0 and -1 need no normalising.
+      const isSmall = movers !== undefined && observationSpace.low.every((low, i) => low >= -1 && observationSpace.high[i]! <= 1)
+      const isOpen = (!isSmall && openVectors(observationSpace).length > 0) || (misscaled && !hasPicture(observationSpace))
+      return isOpen && normalised(observationSpace) <= NORMALISER_VALUES_MAX
+    }
+    case 'frameStack':
+      return needsFrames(observationSpace, [])
+    case 'rescaleAction':
+      return actionBounds(actionSpace).some((bounds) => bounds !== null)
+    default:
+      return true
+  }
+}
+
+/** The number of values for which normaliseObservations keeps statistics. */
+function normalised(space: BoxSpace): number {
+  return sampleSize(normalisedSpans(space))
+}
+
+/**
+ * Throws `usage` if the normaliser's statistics would not fit into the message in which peers send their weights, because no peer could
+ * then join.
+ */
+function requireJoinable(wrappers: readonly WrapperUse[], space: BoxSpace): void {
+  const values = normalised(space)
+  if (values <= NORMALISER_VALUES_MAX || !wrappers.some(({ id }) => id === 'normaliseObservations')) return
+  const limit = NORMALISER_VALUES_MAX.toLocaleString('en-US')
+  const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use scalePictures for image observations, or leave it out (${assignment('wrappers', '...')}).`
+  throw new GrapevineError('usage', 'local', message, { values })
+}
+
+function withFrames(wrappers: readonly WrapperUse[], frames: number | undefined): readonly WrapperUse[] {
+  if (frames === undefined) return wrappers
+  const stack = { id: 'frameStack', options: { frames } }
+  if (frames === 1) return wrappers.filter(({ id }) => id !== 'frameStack')
+  return wrappers.some(({ id }) => id === 'frameStack')
+    ? wrappers.map((wrapper) => (wrapper.id === 'frameStack' ? stack : wrapper))
+    : [...wrappers, stack]
+}
+
+/**
+ * Gives the reward and value normalisers the algorithm's gamma, unless a different gamma was chosen on purpose for normaliseRewards. `from`
+ * is the preset that supplied `wrappers`, or null if the creator did.
+ */
+export function withGamma(
+  wrappers: readonly WrapperUse[],
+  from: Preset | null,
+  { gamma, endlessGamma }: Readonly<Record<string, HyperValue>>,
+): readonly WrapperUse[] {
+  return wrappers.map((wrapper) => {
+    const { id, options } = wrapper
+    if (id === 'normaliseValues') return { id, options: { keepsEnds: true, ...options, gamma: endlessGamma ?? gamma } }
+    if (id !== 'normaliseRewards' || typeof gamma !== 'number') return wrapper
+    const stays = from === null ? options.gamma !== undefined : from.hyperparameters.gamma === gamma && options.gamma !== undefined
+    return stays ? wrapper : { id, options: { ...options, gamma } }
+  })
+}

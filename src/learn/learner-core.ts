@@ -1,0 +1,432 @@
+/**
+ * The synchronous core of a learner: one algorithm on one replica (this peer's copy of the model), its counters, and the operations between
+ * updates: copying the replica (snapshot), averaging it with others (mix), and replacing it by another peer's (adopt). The learner thread
+ * and the simulator wrap it; it uses neither clocks nor messages. All parameter vectors here are in canonical order, which is the same for
+ * every engine.
+ */
+
+import type { Engine } from '../engines/engine.ts'
+import { infoStatistics } from '../envs/infos/metrics.ts'
+import { noMoments, type RunningMoments, withCount } from '../envs/wrappers/moments.ts'
+import type { SharedExperience } from '../ports/experience.ts'
+import type { Division, LearnerDescription, OthersSteps, Progress, Transitions } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
+import type { SearchAnswer, SearchCall } from '../ports/search.ts'
+import { GrapevineError } from '../util/errors.ts'
+import type { Algorithm } from './algorithms/algorithm.ts'
+import { flatCopyScaleOf, recipeOf } from './algorithms/ppo/recipe-versions.ts'
+import type { Iteration } from './algorithms/update.ts'
+import { describeLearner } from './description.ts'
+import type { Faults } from './faults.ts'
+import type { SelfPlay } from './games/self-play.ts'
+import { GroupMember } from './group-member.ts'
+import { MAX_BAD_UPDATES } from './limits.ts'
+import { initialParameters } from './networks/initialise.ts'
+import { mixMoments, readMoments } from './networks/moments.ts'
+import { RunPosition } from './position.ts'
+import type { Population } from './search/population.ts'
+import type { Sizer } from './sizes/sizer.ts'
+import {
+  arenaField,
+  normaliserFields,
+  numberField,
+  optimiserFields,
+  type Room,
+  RUN_TIME_FIELD,
+  restoreFields,
+  type StateFields,
+  saveFields,
+  withNewEpisodes,
+} from './state.ts'
+
+/** The caller's arrays into which a snapshot is written. */
+export interface SnapshotTarget {
+  readonly parameters: Float32Array
+  readonly target: Float32Array | null
+  /** The optimiser's moments, in the order of the learner's description. Absent if the caller does not need them. */
+  readonly moments?: Float32Array | null
+}
+
+/** The field for the number of a shard's environments. It is saved only if that number is not the manifest's. */
+const ENVIRONMENTS_FIELD = 'environmentCount'
+
+export class LearnerCore {
+  readonly description: LearnerDescription
+  /** Whether the replica includes a target network. */
+  readonly hasTarget: boolean
+  /** The search candidates that take turns in this learner. Null unless the run is a search. */
+  population: Population | null = null
+  /** Null unless the environment is a game. */
+  selfPlay: SelfPlay | null = null
+  /** Null if the algorithm cannot average gradients. */
+  readonly member: GroupMember | null
+  readonly #algorithm: Algorithm
+  readonly #normalisers: readonly RunningMoments[]
+  readonly #position: RunPosition
+  readonly #sizer: Sizer
+  /** The number of this shard's environments. */
+  readonly #environments: number
+  readonly #faults: Faults
+  #updates = 0
+  #badUpdates = 0
+  #badInARow = 0
+  /** The replica's updates that this peer did not make, because it adopted the replica. */
+  #adoptedVersion = 0
+  #rateFactor = 1
+  /** The statistics from the last `progress` call that fell between two updates. */
+  #statistics: Record<string, number> = {}
+  /** This peer's steps before the update in progress. */
+  #stepsBefore = 0
+  /** Whether a mix resets the optimiser's moments. */
+  readonly #resetMoments: boolean
+
+  /** `normalisers` are those of the environments' wrappers. `settings` are this shard's. */
+  constructor(
+    algorithm: Algorithm,
+    engine: Engine,
+    settings: LearnerSettings,
+    normalisers: readonly RunningMoments[],
+    faults: Faults,
+    sizer: Sizer,
+  ) {
+    const { network, parameters, target } = algorithm
+    this.#algorithm = algorithm
+    this.#normalisers = normalisers
+    this.#faults = faults
+    this.#position = new RunPosition(settings, this)
+    // In a search, each candidate has its own position in the schedules.
+    if (settings.search === undefined) algorithm.update.countedSteps = () => this.#position.scheduleAt
+    sizer.position = () => [this.scheduleSteps, this.#position.scheduleAt, this.steps]
+    this.#sizer = sizer
+    this.#environments = Number(settings.algorithm.hyperparameters.environments)
+    this.hasTarget = target !== null
+    this.#resetMoments = settings.moments === 'reset'
+    this.description = describeLearner(algorithm, engine, settings, normalisers)
+    this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this, sizer) : null
+    const scheme = settings.algorithm.hyperparameters.orthogonalInit === false ? 'uniform' : 'orthogonal'
+    const flatCopyScale = flatCopyScaleOf(recipeOf(settings.algorithm.hyperparameters), settings.network)
+    const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed, scheme, flatCopyScale)
+    network.write(parameters, initial)
+    if (target !== null) network.write(target, initial)
+  }
+
+  /** Optimiser steps of this peer. */
+  get updates(): number {
+    return this.#updates
+  }
+
+  /** Environment steps of this peer. */
+  get steps(): number {
+    return this.#algorithm.episodes.steps
+  }
+
+  /** Whether the step limit is reached, so that the learner pauses. */
+  get exhausted(): boolean {
+    return !this.member?.isIterating && this.#position.isSpent
+  }
+
+  /** Whether the step limit allows another rollout after the steps that have been counted and `own` more. */
+  needsMoreAfter(own: number): boolean {
+    return this.#position.needsMoreAfter(own)
+  }
+
+  setOthersSteps(others: OthersSteps): void {
+    this.#position.others = others
+  }
+
+  setRunTime(ms: number): void {
+    this.#position.setRunTime(ms)
+  }
+
+  raiseVersion(version: number): void {
+    this.#adoptedVersion += Math.max(0, version - this.version)
+  }
+
+  shortenSchedules(share: number): void {
+    this.#position.shortened = share
+  }
+
+  restartEpisodeWindow(): void {
+    // The next rollout may have been collected already, before the change that empties the window, so its episodes are kept out too.
+    this.#algorithm.episodes.restart(this.#sizer.alone().usualFragment)
+  }
+
+  get solved(): Progress['solved'] {
+    return this.#algorithm.episodes.solved
+  }
+
+  /** The number of updates that produced the replica, including those before it was adopted. */
+  get version(): number {
+    return this.#adoptedVersion + this.#updates
+  }
+
+  /** The environment steps that the replica has learned from, including other peers'. */
+  get scheduleSteps(): number {
+    return this.#position.learnedSteps
+  }
+
+  /** Runs one iteration. Throws the GrapevineError `diverged` after MAX_BAD_UPDATES consecutive updates that were not finite. */
+  update(): void {
+    if (this.population === null) this.learn(this.scheduleSteps)
+    else this.population.update()
+  }
+
+  /** Runs one iteration of the algorithm, with the schedules at `scheduleSteps`. */
+  learn(scheduleSteps: number): void {
+    const before = this.steps
+    this.#stepsBefore = before
+    if (this.member?.shard) this.member.iterateAlone(this.#rateFactor)
+    else this.count(this.#algorithm.iterate(scheduleSteps, this.#rateFactor))
+    if (this.#sizer.division !== null) this.#position.addGossiped(this.steps - before, this.share)
+  }
+
+  /** Updates the counters after an iteration. Throws like `update`. */
+  count({ updates, bad, othersSteps = 0 }: Iteration): void {
+    this.#stepsBefore = this.steps
+    this.#updates += updates
+    this.#position.settle(othersSteps)
+    this.selfPlay?.afterIteration()
+    if (bad !== null) this.#badUpdates++
+    if (updates > 0) this.#badInARow = 0
+    if (bad === null || updates > 0) return
+    if (++this.#badInARow < MAX_BAD_UPDATES) return
+    this.#badInARow = 0
+    throw new GrapevineError(
+      'diverged',
+      'local',
+      `Training stopped because ${bad} ${bad.includes(' and ') ? 'were no finite numbers' : 'was not a finite number'} in ${MAX_BAD_UPDATES} updates in a row; lower the learning rate or check the rewards of the environment.`,
+      { term: bad, steps: this.steps },
+    )
+  }
+
+  /**
+   * `within` is the steps made so far in an update that is in progress, or null between updates. The statistics are those of the last
+   * update.
+   */
+  progress(holding: boolean, cpuMs: number | null, within: number | null = null): Progress {
+    const episodes = (within !== null && this.member?.shard?.preview()) || this.#algorithm.episodes
+    const { returnMean, lengthMean, infos } = episodes
+    if (within === null && !this.member?.isIterating) {
+      this.#statistics = this.#algorithm.statistics()
+      for (const [name, value] of Object.entries(this.#statistics)) if (!Number.isFinite(value)) delete this.#statistics[name]
+    }
+    const statistics = { ...this.#statistics, ...infoStatistics(infos), ...this.selfPlay?.statistics() }
+    statistics['train/n_updates'] = this.#updates
+    statistics['train/skipped_updates'] = this.#badUpdates
+    if (returnMean !== null) statistics['rollout/ep_rew_mean'] = returnMean
+    if (lengthMean !== null) statistics['rollout/ep_len_mean'] = lengthMean
+    const { replaced, absurd, hints } = this.#faults
+    if (replaced.restarts > 0) statistics['environment/restarts'] = replaced.restarts
+    if (absurd.count > 0) statistics['environment/absurd_values'] = absurd.count
+    const iteration = this.#sizer.run.rule && this.#algorithm.group?.describe?.(this.#sizer.inGroup(1))
+    const { goalWarning } = this.#algorithm
+    return {
+      // If the next rollout is collected during the update, `within` includes its steps, which do not count yet.
+      steps: within === null || this.#algorithm.actor ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
+      updates: this.#updates,
+      episodes: episodes.finished,
+      returnMean,
+      lengthMean,
+      ...infos,
+      signs: { ...episodes.signs.read(), window: episodes.window },
+      solved: this.solved,
+      recent: this.#algorithm.episodes.recent,
+      holding,
+      ...(this.#position.hasTotalLimit ? { totalSteps: this.#position.settledTotal } : {}),
+      statistics,
+      actors: copyOf(this.#algorithm.actors ?? (replaced.restarts > 0 ? replaced : null)),
+      ...(absurd.count > 0 && { absurd }),
+      ...(hints && { hints }),
+      ...(this.member && { position: { steps: this.scheduleSteps, scheduleAt: this.#position.scheduleAt } }),
+      ...(iteration && { iteration: { ...iteration, growing: this.#sizer.growing } }),
+      cpuMs,
+      ...(goalWarning && { goalWarning }),
+      ...(this.population && { search: this.population.progress() }),
+    }
+  }
+
+  transitions(): Transitions | null {
+    return this.#algorithm.episodes.signs.recorder.latest
+  }
+
+  /** The optimiser's step count, to which its moments belong. */
+  get optimiserSteps(): number {
+    return this.#algorithm.update.optimiser.count
+  }
+
+  /** Copies the replica into the caller's arrays [parameterCount]. */
+  snapshot(into: SnapshotTarget): void {
+    const { network, parameters, target, update } = this.#algorithm
+    network.read(parameters, into.parameters)
+    if (target !== null && into.target !== null) network.read(target, into.target)
+    if (into.moments != null) readMoments(network, update.optimiser, into.moments)
+  }
+
+  /**
+   * Adds `delta` [parameterCount] to the parameters, and `moments` to the optimiser's moments. Resets the optimiser if the run's settings
+   * say so.
+   */
+  mix(delta: Float32Array, moments?: MomentMix): void {
+    const { network, parameters } = this.#algorithm
+    const { optimiser } = this.#algorithm.update
+    network.add(parameters, delta)
+    if (moments !== undefined) mixMoments(network, optimiser, moments)
+    if (!this.#resetMoments) return
+    for (const { data } of optimiser.moments) data.fill(0)
+    optimiser.count = 0
+  }
+
+  /** New experience since the last call that is worth sending to other peers, or null. */
+  offerExperience(most: number): SharedExperience | null {
+    return this.#algorithm.sharing?.offer(most) ?? null
+  }
+
+  /** Stores another peer's experience. Returns false if it is implausible, or if the run shares no experience. */
+  takeExperience(author: string, experience: SharedExperience): boolean {
+    return this.#algorithm.sharing?.take(author, experience) ?? false
+  }
+
+  /** Copies of the normaliser statistics: `own` from this peer's environments only, and `all` including other peers'. */
+  normalisers(): { readonly own: readonly Normaliser[]; readonly all: readonly Normaliser[] } {
+    return { own: this.#normalisers.map((moments) => moments.own()), all: this.#normalisers.map((moments) => moments.all()) }
+  }
+
+  /** Replaces what other peers have added to the replica's statistics, given as one list per peer. Throws `moments` if they do not fit. */
+  mergeNormalisers(others: readonly (readonly Normaliser[])[]): void {
+    const { critic } = this.#algorithm
+    if (this.#sizer.division === null || !critic) this.#merge(others)
+    else
+      critic.keepValues(() => {
+        this.#merge(others)
+        // However many peers were heard, their statistics stand for the rest of the rollout.
+        const rest = Math.max(1, 1 / this.share - 1)
+        for (const moments of critic.normalisers) moments.setOthers([withCount(moments.others(), Math.ceil(rest * moments.own().count))])
+      })
+  }
+
+  #merge(others: readonly (readonly Normaliser[])[]): void {
+    for (const [i, moments] of this.#normalisers.entries()) moments.setReported(others.flatMap((peer) => peer[i] ?? []))
+  }
+
+  /** Sets the factor for the learning rate of later updates. Throws `rate` unless it is a finite positive number. */
+  setRateFactor(factor: number): void {
+    if (!(factor > 0) || !Number.isFinite(factor)) {
+      throw new GrapevineError('rate', 'local', `A learning rate cannot be multiplied by ${factor}; this is a bug of ours.`, { factor })
+    }
+    this.#rateFactor = factor
+  }
+
+  /** Shrinks rollouts and batches by this factor. Does nothing if the algorithm cannot shrink. */
+  setShrink(times: number): void {
+    this.#algorithm.shrink?.(times, times)
+  }
+
+  setDivision(division: Division): void {
+    this.#sizer.division = division
+  }
+
+  /** The fraction of one learner's rollout that this peer collects next, outside a group. */
+  get share(): number {
+    return this.#sizer.division === null ? 1 : (this.#sizer.alone().share ?? 1)
+  }
+
+  /** Continues from a search's candidate, whose normaliser statistics replace all of this learner's. */
+  takeCandidate({ parameters, normalisers, steps }: Pick<Replica, 'parameters' | 'normalisers' | 'steps'>): void {
+    this.#algorithm.network.write(this.#algorithm.parameters, parameters)
+    this.#position.adoptedSteps = steps - this.steps
+    for (const [i, moments] of this.#normalisers.entries()) moments.replace(normalisers[i]!)
+  }
+
+  search(call: SearchCall): SearchAnswer {
+    return this.population?.answer(call) ?? null
+  }
+
+  /**
+   * Replaces the replica, and takes over its position in the schedules. The optimiser's moments are kept.
+   */
+  adopt(replica: Replica): void {
+    const { network, parameters, target } = this.#algorithm
+    network.write(parameters, replica.parameters)
+    this.#algorithm.actor?.follow(parameters)
+    if (target !== null) network.write(target, replica.target ?? replica.parameters)
+    this.place(replica.version, replica.steps)
+    for (const [i, moments] of this.#normalisers.entries()) moments.adopt(replica.normalisers[i] ?? noMoments(moments.size), this.steps > 0)
+    this.population?.adopted()
+  }
+
+  /** Sets the replica's update count and step count. */
+  place(version: number, scheduleSteps: number): void {
+    this.#adoptedVersion = version - this.#updates
+    this.#position.adoptedSteps = scheduleSteps - this.steps
+  }
+
+  #state(fields: StateFields, replay: boolean): void {
+    const { network, parameters, target, update, episodes } = this.#algorithm
+    arenaField(fields, 'parameters', network, parameters)
+    if (target !== null) arenaField(fields, 'target', network, target)
+    optimiserFields(fields.under('optimiser'), network, update.optimiser)
+    fields.numbers(
+      'counters',
+      () => [this.#updates, this.#badUpdates, this.#badInARow, this.#adoptedVersion, this.#position.adoptedSteps],
+      ([updates, badUpdates, badInARow, adoptedVersion, adoptedSteps]) => {
+        this.#updates = updates!
+        this.#badUpdates = badUpdates!
+        this.#badInARow = badInARow!
+        this.#adoptedVersion = adoptedVersion!
+        this.#position.adoptedSteps = adoptedSteps!
+      },
+    )
+    if (this.#position.followsTime && (!fields.restoring || fields.has(RUN_TIME_FIELD)))
+      this.#position.runMs = numberField(fields, RUN_TIME_FIELD, this.#position.runMs)
+    episodes.state(fields.under('episodes'))
+    // Restore the normalisers before the environments, which may reset and add their first observations to the statistics.
+    normaliserFields(fields, this.#normalisers)
+    this.#shardState(fields, replay)
+    this.selfPlay?.state(fields.under('game'))
+    this.population?.state(fields.under('search'))
+  }
+
+  /** What each shard has of its own: its environments and random streams. */
+  #shardState(fields: StateFields, replay: boolean): void {
+    if (!fields.restoring && this.#environments !== this.#sizer.run.environments)
+      fields.array(ENVIRONMENTS_FIELD, Float64Array.of(this.#environments))
+    this.#algorithm.state(fields.under('algorithm'), replay)
+  }
+
+  /** Like `saveState`, for a shard that follows another. */
+  saveShard(room: Room): LearnerState {
+    return saveFields((fields) => this.#shardState(fields, false), room)
+  }
+
+  restoreShard(state: LearnerState): void {
+    restoreFields(this.#fitted(state), (fields) => this.#shardState(fields, false))
+  }
+
+  /** Leaves out the saved environments if this shard has another number of them. */
+  #fitted(state: LearnerState): LearnerState {
+    return (state[ENVIRONMENTS_FIELD]?.[0] ?? this.#sizer.run.environments) === this.#environments ? state : withNewEpisodes(state, 0)
+  }
+
+  /** Saves the learner into new arrays, or into those that `room` provides. */
+  saveState({ replay }: SaveOptions, room?: Room): LearnerState {
+    return saveFields((fields) => this.#state(fields, replay), room)
+  }
+
+  /** Restores a learner that has not updated yet. Throws `state` if the saved state does not fit, after which the learner is unusable. */
+  restoreState(state: LearnerState): void {
+    restoreFields(this.#fitted(state), (fields) => this.#state(fields, false))
+    for (const moments of this.#normalisers) moments.keepOthers()
+  }
+
+  dispose(): void {
+    this.population?.dispose()
+    this.selfPlay?.dispose()
+    this.#algorithm.dispose()
+  }
+}
+
+/** Copies only the counters. The original may hold thread handles, which cannot be sent in a message. */
+function copyOf(actors: Progress['actors']): Progress['actors'] {
+  return actors === null ? null : { restarts: actors.restarts, lastFault: actors.lastFault }
+}

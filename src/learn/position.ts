@@ -1,0 +1,99 @@
+/** Where a learner stands in its run: the steps and time that move its schedules, and whether its budget of steps is spent. */
+import type { OthersSteps } from '../ports/learner.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import { openPosition, schedulePosition } from './maths/schedules.ts'
+
+export class RunPosition {
+  /** The steps that the replica has learned from and this peer did not make. */
+  adoptedSteps = 0
+  others: OthersSteps = { sum: 0, lead: 0 }
+  /** The run's elapsed time, as the peer last reported it. */
+  runMs = 0
+  /** The share of the schedules' remainder that is skipped. The peer raises it to anneal early when learning has reached a plateau. */
+  shortened = 0
+  readonly #settings: LearnerSettings
+  readonly #own: { readonly steps: number }
+  readonly #untilSteps: number
+  readonly #untilTotal: number
+  /** The steps of all trusted peers after the last update, or null before the first. */
+  #totalAtUpdate: number | null = null
+
+  /** `own` counts this peer's environment steps. */
+  constructor(settings: LearnerSettings, own: { readonly steps: number }) {
+    this.#settings = settings
+    this.#own = own
+    this.#untilSteps = settings.untilSteps ?? Number.POSITIVE_INFINITY
+    this.#untilTotal = settings.untilTotal ?? Number.POSITIVE_INFINITY
+  }
+
+  /** The environment steps that the replica has learned from, including other peers'. */
+  get learnedSteps(): number {
+    return this.adoptedSteps + this.#own.steps
+  }
+
+  get hasTotalLimit(): boolean {
+    return Number.isFinite(this.#untilTotal)
+  }
+
+  get followsTime(): boolean {
+    return this.#settings.algorithm.horizonSeconds !== undefined
+  }
+
+  /** The total against which the limit is checked. It changes only with an update, so a running learner stops only after one. */
+  get settledTotal(): number {
+    return this.#totalAtUpdate ?? this.learnedSteps
+  }
+
+  get isSpent(): boolean {
+    return this.settledTotal >= this.#untilTotal || this.#own.steps >= this.#untilSteps
+  }
+
+  /** The position of the schedules, in steps of their horizon. */
+  get scheduleAt(): number {
+    const position = this.#unshortened
+    return position + this.shortened * Math.max(0, this.#settings.algorithm.horizonSteps - position)
+  }
+
+  needsMoreAfter(steps: number): boolean {
+    return this.#totalSteps + steps < this.#untilTotal && this.#own.steps + steps < this.#untilSteps
+  }
+
+  setRunTime(ms: number): void {
+    if (!this.#settings.deterministic) this.runMs = Math.max(this.runMs, ms)
+  }
+
+  /** Call this after an update that also learned from `othersSteps` steps of other peers. */
+  settle(othersSteps: number): void {
+    this.adoptedSteps += othersSteps
+    this.#totalAtUpdate = this.#totalSteps
+  }
+
+  /**
+   * Counts the other gossip peers' steps, after this peer has made `steps` as its `share` of a rollout. They count as the rest of that
+   * rollout, unless a budget needs their exact number.
+   */
+  addGossiped(steps: number, share: number): void {
+    const { horizonCounts } = this.#settings.algorithm
+    if (horizonCounts === 'peer') return
+    const isCounted = horizonCounts === 'total' || this.hasTotalLimit
+    this.adoptedSteps += isCounted ? this.#totalSteps - this.learnedSteps : Math.round((1 / share - 1) * steps)
+  }
+
+  /**
+   * The steps of all trusted peers. The counts in their heartbeats are seconds old. If the replica learns from all peers' steps, its own
+   * count is more recent, so the larger of the two is taken.
+   */
+  get #totalSteps(): number {
+    return Math.max(this.#own.steps + this.others.sum, this.learnedSteps)
+  }
+
+  get #unshortened(): number {
+    const { algorithm: horizon, deterministic } = this.#settings
+    const { horizonSteps, horizonCounts } = horizon
+    const ofPeer = Math.max(this.#own.steps, this.others.lead)
+    const steps = horizonCounts === undefined ? this.learnedSteps : horizonCounts === 'peer' ? ofPeer : this.#totalSteps
+    const position = schedulePosition(horizon, steps, this.runMs)
+    // A deterministic learner ignores the clock, so in a run that ends at a time its steps move the schedules on.
+    return deterministic && this.followsTime ? Math.max(position, openPosition(horizonSteps, steps)) : position
+  }
+}

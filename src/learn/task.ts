@@ -1,0 +1,73 @@
+import type { Survey } from '../envs/module/survey.ts'
+import type { WrapperUse } from '../envs/wrappers/wrap.ts'
+import type { HyperValue } from '../ports/learner-settings.ts'
+import type { Activation, LayerSpec, NetworkSpec } from '../ports/model.ts'
+import type { SearchSpace } from '../ports/search-space.ts'
+import type { Architecture } from '../ports/tensors.ts'
+import type { Normalisers } from './defaults/normalisers.ts'
+import type { LagFacts } from './defaults/policy-lag.ts'
+import type { ObservationLayout } from './defaults/shapes.ts'
+
+/** The choices with which a run's creator can override the preset or the defaults. */
+export interface TaskChoices {
+  /** Innermost first. */
+  readonly wrappers?: readonly WrapperUse[]
+  /** The wrappers from rl-zoo3's `env_wrapper`. They go inside all others, and replace those with the same id. */
+  readonly innerWrappers?: readonly WrapperUse[]
+  /** The number of stacked frames; 1 turns stacking off. */
+  readonly frameStack?: number
+  /** Units of the dense layers. */
+  readonly layers?: readonly number[]
+  /** The units of the critic's dense layers. If given, the critic shares no dense layer with the actor. */
+  readonly criticLayers?: readonly number[]
+  readonly normalisers?: Normalisers
+  /** Whether the network has convolutions. By default it does if there are images. */
+  readonly convolves?: boolean
+  /** The first layers for each image. */
+  readonly convolutions?: readonly LayerSpec[]
+  /** The units of a recurrent layer (GRU) after the torso. */
+  readonly memory?: number
+  readonly network?: NetworkSpec
+  /** The activation of the dense layers. */
+  readonly activation?: Activation
+  /** By default, each part of an observation is read as its shape and contents suggest. */
+  readonly observationLayout?: ObservationLayout
+  /** Log standard deviation of continuous actions at the start. */
+  readonly logStdInit?: number
+}
+
+export interface Task extends TaskChoices, Pick<LagFacts, 'cooperation'> {
+  readonly algorithm: string
+  readonly environment: string
+  readonly environmentOptions: Readonly<Record<string, unknown>>
+  /** Name of a preset; the default one when absent. */
+  readonly preset?: string
+  /** Set if the run starts from Stable-Baselines3's defaults instead of a preset, as an rl-zoo3 entry does. */
+  readonly isEntry?: true
+  /** Valid, and already merged with the preset and the defaults (settings/new-run.ts). */
+  readonly hyperparameters: Readonly<Record<string, HyperValue>>
+  /** The names of the hyperparameters that the user gave, which the plan never changes. */
+  readonly given?: readonly string[]
+  /** Defaults to the preset's horizon. */
+  readonly horizonSteps?: number
+  /** The ranges to search, if the run is a hyperparameter search. */
+  readonly search?: SearchSpace
+  /**
+   * What a few random steps at start-up showed about the environment (envs/module/survey.ts). Null if they failed, and absent if none were
+   * made.
+   */
+  readonly survey?: Survey | null
+  /** Set if a custom model will replace the planned network. */
+  readonly hasOwnModel?: true
+  /** Set if the engine has no layers for the rows of a table. */
+  readonly lacksTables?: true
+  /** Whether the policy is cloned from demonstrations first. */
+  readonly isCloned?: true
+  /** The network and wrappers of the policy that the run starts from, which replace the defaults. */
+  readonly source?: Architecture
+}
+
+/** Whether the run's network has a recurrent layer. */
+export function hasMemory({ memory, network }: TaskChoices): boolean {
+  return (network === undefined ? memory : network.memory) !== undefined
+}
