@@ -341,13 +341,13 @@ function snippetsIn(page: string) {
   const blocks = readFileSync(join(root, page), 'utf8').matchAll(/```(?:ts|html)\n(?:\/\/|<!--) ([\w.]+).*?\n(.*?)```/gs)
   return [...blocks].map(([, name = '', text = '']) => ({ name, text }))
 }
-const snippets = snippetsIn('docs/library.md')
+const snippets = ['docs/library.md', 'docs/guides/testing.md'].flatMap(snippetsIn)
 const named = (ending: string) => snippets.map(({ name }) => name).filter((name) => name.endsWith(ending))
 
 test('every program in the documentation checks strictly and runs', async () => {
   for (const { name, text } of snippets) writeFileSync(join(fromTarball, name), text)
   const programs = named('.ts').filter((name) => !name.endsWith('.spec.ts'))
-  assert.deepEqual(programs, ['shop.ts', 'peer.ts', 'agent.ts', 'simulated.test.ts', 'swarm.test.ts'])
+  assert.deepEqual(programs, ['shop.ts', 'peer.ts', 'agent.ts', 'swarm.test.ts', 'lock.test.ts'])
   assert.equal(checked(fromTarball, 'nodenext', programs), '')
   const { NODE_TEST_CONTEXT: _, ...env } = { ...process.env, HOME: fromTarball } as NodeJS.ProcessEnv
   await Promise.all(

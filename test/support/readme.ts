@@ -15,7 +15,7 @@ export function readmeCommands(): readonly string[] {
     .flatMap(([, block, inline]) => (block ?? inline!).trim().split('\n'))
     .map((line) => line.replace(/^npm ci && /, ''))
     .filter((line) => line !== 'npm test')
-    .map((line) => line.replace(/^npm start$/, 'grapevine start'))
+    .map((line) => line.replace(/^npm start$/, 'grapevine start').replace(/^npm run grapevine --/, 'grapevine'))
 }
 
 export interface Terminal {

@@ -95,10 +95,12 @@ test('the README links every page', () => {
   )
 })
 
-test('the manual has at most 48,000 words', () => {
-  // Counted as by `cat docs/*.md | wc -w`.
-  const words = pagesUnder('docs').flatMap((page) => read(page).match(/\S+/g) ?? []).length
-  assert.ok(words <= 48_000, `docs/*.md has ${words} words; remove what is repeated or no longer true`)
+test('the hand-written manual has at most 42,000 words', () => {
+  const written = pagesUnder('docs')
+    .map(read)
+    .filter((text) => !/^Made by `node scripts/m.test(text))
+  const words = written.flatMap((text) => text.match(/\S+/g) ?? []).length
+  assert.ok(words <= 42_000, `the hand-written pages have ${words} words; remove what is repeated or no longer true`)
 })
 
 test('every source file and folder that the architecture names exists', () => {

@@ -134,7 +134,7 @@ export function liveLine(progress: LiveStatus, curve: string, columns: number): 
     ...searchText(progress),
     plural(peers, 'peer'),
     ...swarmText(progress, (total, rate) => `swarm ${compact(total)}${rate === null ? '' : ` ${compact(rate)}/s`}`),
-    ...(consensusDistance === null ? [] : [`distance ${distance(consensusDistance)}`]),
+    ...(consensusDistance === null || peers === 0 ? [] : [`distance ${distance(consensusDistance)}`]),
     ...namesText(progress),
   ]
   let line = parts.join('  ').slice(0, Math.max(0, columns))
@@ -151,7 +151,7 @@ export function liveLine(progress: LiveStatus, curve: string, columns: number): 
 export function plainLine(progress: LiveStatus): string {
   const { steps, stepsPerSecond, returnMean, episodes, peers, consensusDistance } = progress
   const rate = stepsPerSecond === null ? '' : ` (${count(stepsPerSecond)}/s)`
-  const apart = consensusDistance === null ? '' : `, consensus distance ${distance(consensusDistance)}`
+  const apart = consensusDistance === null || peers === 0 ? '' : `, consensus distance ${distance(consensusDistance)}`
   const learned = [`mean return ${mean(returnMean)}`, ...successText(progress), ...infoTexts(progress, MAX_INFOS_IN_LINE)]
   const own =
     progress.observing === true ? 'following' : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, ${learned.join(', ')},`

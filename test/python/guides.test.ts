@@ -1,0 +1,64 @@
+/** The Python guides run as printed, one after the other in one folder, with this machine in place of the others. */
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { promisify } from 'node:util'
+import { imports } from '../envs/bridge/support.ts'
+import { freePort } from '../support/free-port.ts'
+import { scratchFolder } from '../support/scratch.ts'
+import { withBuiltDaemon } from './support.ts'
+
+const skip =
+  process.env.CI !== 'true' && !['gymnasium', 'onnxruntime'].every((name) => imports(name)) && 'pip install gymnasium onnxruntime'
+const cwd = scratchFolder()
+
+/** Saves the blocks whose first line names a file, and returns the guide's commands. */
+function open(guide: string): string[] {
+  const text = readFileSync(join(import.meta.dirname, `../../docs/guides/${guide}.md`), 'utf8')
+  for (const [, name, contents] of text.matchAll(/```\w+\n# ([\w.]+)\n(.*?)```/gs)) writeFileSync(join(cwd, name!), contents!)
+  return [...text.matchAll(/```sh\n(.*?)```/gs)].flatMap(([, block]) => block!.trim().split('\n'))
+}
+
+function typed(command: string) {
+  const env = withBuiltDaemon()
+  const line = command.replace(/^grapevine/, env.GRAPEVINE!).replace(/^python /, 'python3 ')
+  return promisify(execFile)('sh', ['-c', `exec ${line}`], { cwd, env: { ...env, HOME: cwd } })
+}
+
+async function printedBy(commands: readonly string[]): Promise<string> {
+  let printed = ''
+  for (const command of commands) printed += (await typed(command)).stdout
+  return printed
+}
+
+test('a custom environment is trained, and its policy is deployed', { skip }, async () => {
+  assert.match(await printedBy(open('environment')), /mean=0\.97/)
+  assert.equal(await printedBy(open('deploying')), 'return 0.97\n[0 1]\n')
+})
+
+test('a slow simulator is trained with a host', { skip }, async () => {
+  const commands = open('machines').map((line) => line.replace('second --requirements requirements.txt', 'localhost'))
+  assert.match(await printedBy(commands), /Its 2 peers made.*wrote slow\.safetensors/s)
+})
+
+test('a friend joins with the key', { skip }, async (context) => {
+  const address = `127.0.0.1:${await freePort()}`
+  const [keygen, start, joining, listing] = open('friends').map((line) => line.replaceAll(/\S+:4001/g, address))
+  await typed(keygen!)
+  for (const [command, awaited] of [
+    [start, 'Paste this'],
+    [joining, 'is here'],
+  ] as const) {
+    const peer = typed(command!)
+    context.after(() => peer.child.kill('SIGINT') && peer)
+    let printed = ''
+    peer.child.stdout!.on('data', (text) => {
+      printed += text
+    })
+    while (!printed.includes(awaited)) await Promise.race([once(peer.child.stdout!, 'data'), peer.then(() => assert.fail(printed))])
+  }
+  assert.match(await printedBy([listing!]), /alive/)
+})
