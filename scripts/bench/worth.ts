@@ -8,7 +8,7 @@
  *   partition eight peers in two halves, for the middle third of the run; `four` is one half alone
  *   thin      eight peers at 5 Mbit/s and 50 ms
  *   sybil     eight honest guests beside two liars of that kind, and likewise for the other kinds of `--hostile`
- *   replay    four peers that share their replay; it needs `--algo sac` or `--algo apex`
+ *   replay    four peers that share their replay, at four times the pace; it needs `--algo sac` or `--algo apex`
  *   before    eight peers of another checkout
  */
 import { ATTACK_KINDS } from '../../src/sim/hostile/kinds.ts'
@@ -79,7 +79,7 @@ export const study: Study<WorthRun> = {
     unequal: { ...EIGHT, pace: 1.5, flags: { slow: '4:3' } },
     churn: { ...EIGHT, flags: { scenario: JSON.stringify(CRASHES) } },
     four: { peers: 4, times: 4 },
-    replay: { peers: 4, times: 4, flags: { cooperation: 'auto', 'share-experience': 'all' } },
+    replay: { peers: 4, times: 4, pace: 4, flags: { cooperation: 'auto', 'share-experience': 'all' } },
     partition: { ...EIGHT, flags: { scenario: JSON.stringify([PARTITION]) } },
     thin: { ...EIGHT, flags: { bandwidth: '5Mbit/s', latency: '50ms' } },
     ...Object.fromEntries(ATTACK_KINDS.map((kind) => [kind, { ...EIGHT, liars: 2, flags: { hostile: `2:${kind}` } }])),

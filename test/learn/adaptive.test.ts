@@ -70,10 +70,10 @@ test('the floor under the entropy waits for a reward, and then falls away', () =
   assert.deepEqual(bonuses, [0, 0.15, 0.15, 0.0975, 0.045, 0, 0])
 })
 
-test('the horizon grows from the length of a truncated episode, and a copy goes on alike', () => {
-  const horizons = (truncations: number) => {
+test('the horizon grows from the length of an episode, and a copy goes on alike', () => {
+  const horizons = (ends: number) => {
     const [adaptation, copy] = [0, 1].map(() => adapting({ gamma: 1 - 1 / 480, gammaWarmupSteps: 1_000 })) as [Adaptation, Adaptation]
-    adaptation.observe({ ...SEEN, steps: 600, truncations }, 0)
+    adaptation.observe({ ...SEEN, steps: 600, ends }, 0)
     copy.numbers = adaptation.numbers
     return [0, 500, 1_000, 9_000].map((steps) => {
       copy.scheduleSteps = steps
@@ -83,6 +83,12 @@ test('the horizon grows from the length of a truncated episode, and a copy goes 
   assert.deepEqual(horizons(5), [120, 240, 480, 480])
   assert.deepEqual(horizons(600), [30, 120, 480, 480])
   for (const few of [0, 1]) assert.deepEqual(horizons(few), [480, 480, 480, 480])
+})
+
+test('eight discrete components may move the policy as far as eight continuous actions', () => {
+  const actionSpace = { kind: 'composite', choices: Array(8).fill(3), low: new Float32Array(), high: new Float32Array() } as const
+  assert.equal(fitted({ actionSpace }).hyperparameters.adaptiveKl, fitted({ actionSpace: boxSpace([8], -1, 1) }).hyperparameters.adaptiveKl)
+  assert.equal(fitted({ actionSpace, given: { recipeVersion: 1 } }).hyperparameters.adaptiveKl, 0.016)
 })
 
 test('an amount shares its gradient with its neighbours, and with no other component or row', () => {

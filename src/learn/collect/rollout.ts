@@ -188,10 +188,10 @@ export class Rollout {
     return this.#experience.terminated.includes(1)
   }
 
-  /** The episodes of the completed rollout that were truncated without terminating. */
-  get truncations(): number {
+  /** The episodes that ended in the completed rollout. Those that terminated count only `withTerminated`. */
+  ends(withTerminated: boolean): number {
     const { truncated, terminated } = this.#experience
-    return truncated.reduce((sum, flag, i) => sum + (flag & ~terminated[i]!), 0)
+    return truncated.reduce((sum, flag, i) => sum + (terminated[i] === 1 ? Number(withTerminated) : flag), 0)
   }
 
   /** Generalised advantages and value targets of the complete rollout [rows]. */

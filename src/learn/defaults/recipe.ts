@@ -104,14 +104,15 @@ const ADAPTED_BY = {
 export function fittedPreset(preset: Preset, situation: Situation): Preset & { readonly sizing: Sizing } {
   const { actionSpace, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
-  const { mostWarmupSteps, leastBarrierShare } = recipeOf({ ...preset.hyperparameters, ...given })
+  const { mostWarmupSteps, leastBarrierShare, countsComponents } = recipeOf({ ...preset.hyperparameters, ...given })
+  const components = countsComponents && actionSpace.kind === 'composite' ? actionSpace.choices.length : 0
   const usual: Values = {
     ...preset.hyperparameters,
     policyLag: situation.policyLag,
     gammaWarmupSteps: situation.isPretrained ? 0 : Math.min(mostWarmupSteps, situation.budget),
     ...exploration(actions, situation, leastBarrierShare),
     // The KL divergences of independent action dimensions add up, so the target grows with their number.
-    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions), 0.6)),
+    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions + components), 0.6)),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
     ...byObservation(situation),
     // An entropy bonus would increase the standard deviation of continuous actions without bound.

@@ -81,7 +81,7 @@ export interface Hyperparameters {
   readonly gaeLambda?: number
   /** Discount factor. */
   readonly gamma?: number
-  /** Steps of the schedule over which gamma rises to its value, where short episodes are truncated. */
+  /** Steps of the schedule over which gamma rises to its value, where episodes are short. */
   readonly gammaWarmupSteps?: number
   readonly gradientSteps?: Value
   /** Hindsight experience replay (HER); on by default for goal-conditioned environments. */

@@ -34,8 +34,8 @@ export interface Observed extends ReleasedSigns {
   /** The policy's mean entropy in nats. */
   readonly entropy: number
   readonly steps: number
-  /** The episodes that were truncated. They are counted only with `gammaWarmupSteps`. */
-  readonly truncations?: number
+  /** The episodes that ended, without those that terminate at a fixed step. They are counted only with `gammaWarmupSteps`. */
+  readonly ends?: number
 }
 
 type Settings = Pick<
@@ -69,8 +69,8 @@ export class Adaptation {
   #unrewardedSteps = 0
   #hasTerminated = false
   #variance = 0
-  /** The steps and the truncated episodes of all rollouts so far. */
-  #seen = { steps: 0, truncations: 0 }
+  /** The steps and the ended episodes of all rollouts so far. */
+  #seen = { steps: 0, ends: 0 }
   readonly #settings: Settings
   readonly #continuousActions: number
 
@@ -93,8 +93,8 @@ export class Adaptation {
 
   get gamma(): number {
     const { gamma } = horizonOf(this.#settings, this.#hasTerminated)
-    const { steps, truncations } = this.#seen
-    return truncations === 0 ? gamma : warmedGamma(gamma, steps / truncations, this.scheduleSteps / this.#settings.gammaWarmupSteps)
+    const { steps, ends } = this.#seen
+    return ends === 0 ? gamma : warmedGamma(gamma, steps / ends, this.scheduleSteps / this.#settings.gammaWarmupSteps)
   }
 
   get lambda(): number {
@@ -130,7 +130,7 @@ export class Adaptation {
     const { adaptiveKl, explorationSteps, logBarrier } = this.#settings
     this.#hasTerminated ||= terminated
     this.#seen.steps += steps
-    this.#seen.truncations += observed.truncations ?? 0
+    this.#seen.ends += observed.ends ?? 0
     if (!Number.isFinite(kl) || !Number.isFinite(entropy)) return
     if (adaptiveKl !== null && this.warmth(stepsBefore) > 0)
       this.policyRate = within(
@@ -155,7 +155,7 @@ export class Adaptation {
       this.#hasTerminated,
       first !== null,
       first,
-      ...(this.warmsGamma ? [this.#seen.steps, this.#seen.truncations] : []),
+      ...(this.warmsGamma ? [this.#seen.steps, this.#seen.ends] : []),
       ...(this.trace?.shared ?? []),
     ].map(Number)
   }
@@ -167,7 +167,7 @@ export class Adaptation {
     this.#unrewardedSteps = unrewardedSteps!
     this.#hasTerminated = hasTerminated === 1
     this.#firstEntropy = hasFirst === 1 ? firstEntropy! : null
-    if (this.warmsGamma) this.#seen = { steps: rest.shift()!, truncations: rest.shift()! }
+    if (this.warmsGamma) this.#seen = { steps: rest.shift()!, ends: rest.shift()! }
     this.trace?.shared.set(rest)
   }
 

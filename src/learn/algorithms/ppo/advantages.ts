@@ -45,7 +45,7 @@ export class Advantages {
     rateShare: number,
     inGroup: boolean,
     share: number,
-  ): Reducing<Pick<Observed, 'steps' | 'truncations' | 'terminated' | 'isUnrewarded' | 'gains'>> {
+  ): Reducing<Pick<Observed, 'steps' | 'ends' | 'terminated' | 'isUnrewarded' | 'gains'>> {
     const adaptation = this.#adaptation
     const popArt = this.#popArt
     const novelty = this.#novelty
@@ -62,7 +62,7 @@ export class Advantages {
     // whose runs it cannot join anyway.
     const added = [
       ...(novelty ? [rollout.rows * this.#rarity(rollout)] : []),
-      ...(adaptation.warmsGamma ? [rollout.truncations] : []),
+      ...(adaptation.warmsGamma ? [rollout.ends(popArt?.lengthsVary === true)] : []),
       ...(trace?.pending ?? []),
     ]
     const own = [rollout.rows, returnMean ?? 0, ...flags, ...powerSums(advantages, absent), ...added]
@@ -72,7 +72,7 @@ export class Advantages {
     spread[1]! *= share
     const rarity = novelty ? rest.shift()! / steps : 0
     adaptation.weighNovelty(rarity, rateShare)
-    const truncations = adaptation.warmsGamma ? rest.shift()! : 0
+    const ends = adaptation.warmsGamma ? rest.shift()! : 0
     trace?.observe(rest)
 
     const unit = popArt?.normalise(samples, Math.ceil(share * steps), rarity > 0 && recipeOf(this.#settings).remembersRareRewards) || 1
@@ -88,7 +88,7 @@ export class Advantages {
     const lengthsVary = popArt?.lengthsVary
     return {
       steps,
-      truncations,
+      ends,
       terminated: lengthsVary ?? terminated > 0,
       isUnrewarded: this.#settings.prolongsExploration && ended > 0 && (unrewarded === ended || rarity > 0),
       gains: gain > 0 && lengthsVary !== false,

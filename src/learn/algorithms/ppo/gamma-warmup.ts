@@ -1,7 +1,8 @@
 /**
- * A gamma that rises during a run of short, truncated episodes. Where the horizon 1 / (1 - gamma) spans many such episodes, a value target
- * is mostly the critic's own guess at a final observation, and the policy learns to exploit the errors of that guess. So the horizon starts
- * at the length of an episode, and grows geometrically to its full length.
+ * A gamma that rises during a run of short episodes. The horizon 1 / (1 - gamma) starts at the mean length of an episode, and grows
+ * geometrically to its full length. A horizon of many episodes harms a new policy in two ways. After a truncation, a value target is mostly
+ * the critic's own guess, whose errors the policy learns to exploit. And a failure costs nearly the same whenever it comes, so quitting at
+ * once looks best. Episodes that all terminate at one step have neither problem, and keep the full horizon.
  */
 import { pow } from '../../../util/maths.ts'
 
@@ -9,9 +10,9 @@ import { pow } from '../../../util/maths.ts'
 const LEAST_HORIZON = 30
 
 /** `progress` runs from 0 to 1 during the warm-up. */
-export function warmedGamma(gamma: number, stepsPerTruncation: number, progress: number): number {
+export function warmedGamma(gamma: number, episodeSteps: number, progress: number): number {
   const full = 1 / (1 - gamma)
-  const first = Math.max(LEAST_HORIZON, stepsPerTruncation)
+  const first = Math.max(LEAST_HORIZON, episodeSteps)
   if (progress >= 1 || first >= full || gamma === 1) return gamma
   return 1 - 1 / (first * pow(full / first, progress))
 }

@@ -159,7 +159,7 @@ export const HYPERPARAMETERS = {
     min: 0,
     max: 1e12,
     added: true,
-    about: 'steps of the schedule over which gamma rises to its value, where short episodes are truncated',
+    about: 'steps of the schedule over which gamma rises to its value, where episodes are short',
   },
   recipeVersion: {
     kind: 'integer',

@@ -4,6 +4,8 @@ import type { NetworkSpec } from '../../../ports/model.ts'
 export interface RecipeVersion {
   /** Whether neighbouring values of an integer Box share their gradient (maths/amounts.ts). */
   readonly smoothsAmounts: boolean
+  /** Whether the target of the KL divergence grows with the discrete components of an action, as it does with the continuous ones. */
+  readonly countsComponents: boolean
   /** Whether PopArt remembers more rollouts while rewards are rare. */
   readonly remembersRareRewards: boolean
   /** The share of the log-barrier that stays. Without it, an action that has once become very rare is never tried again. */
@@ -29,6 +31,7 @@ export interface RecipeVersion {
 const VERSIONS: readonly RecipeVersion[] = [
   {
     smoothsAmounts: false,
+    countsComponents: false,
     remembersRareRewards: true,
     lastingBarrier: 0,
     traceDecay: 0.95,
@@ -39,6 +42,7 @@ const VERSIONS: readonly RecipeVersion[] = [
   },
   {
     smoothsAmounts: true,
+    countsComponents: true,
     remembersRareRewards: false,
     lastingBarrier: 0.05,
     traceDecay: 0.98,
