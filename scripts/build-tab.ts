@@ -21,6 +21,17 @@ const withoutGossipMetrics: Plugin = {
   },
 }
 
+/** Leaves out the flags' help texts, which only the command line prints. */
+const withoutHelp: Plugin = {
+  name: 'without-help',
+  setup(bundler) {
+    bundler.onLoad({ filter: /flag-table\.ts$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/\bhelp: ('[^']*'|"[^"]*")/g, "help: ''"),
+      loader: 'ts',
+    }))
+  },
+}
+
 const { metafile } = await build({
   absWorkingDir: root,
   entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
@@ -39,7 +50,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
-  plugins: [withoutGossipMetrics],
+  plugins: [withoutGossipMetrics, withoutHelp],
   metafile: true,
   logLevel: 'warning',
 })

@@ -135,7 +135,12 @@ test('a run takes the network and the wrappers of the policy that it starts from
       assert.deepEqual([network, wrappers.slice(0, -2)], [source.network, source.wrappers.slice(0, -1)])
     }
     const chosen = { layers: [8], wrappers: [] }
-    assert.deepEqual(plan(id, { source, ...chosen }), plan(id, chosen))
+    // A trained policy keeps the full horizon.
+    const {
+      hyperparameters: { gammaWarmupSteps: _, ...hyperparameters },
+      ...fresh
+    } = plan(id, chosen)
+    assert.deepEqual(plan(id, { source, ...chosen }), { ...fresh, hyperparameters })
   }
   assert.deepEqual(plan('CartPole-v1', { source: plan(custom([8, 8], 0, 1, codes(2))) }), plan('CartPole-v1'))
 })

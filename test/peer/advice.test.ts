@@ -16,7 +16,11 @@ function summaryAfter(returnAt: (share: number) => number, rateAt: (share: numbe
   let progress: object = { steps: 0 }
   const learner = { progress: () => progress, onProgress: (listener: () => void) => listeners.push(listener) }
   const manifest = { algorithm: { id: 'ppo', hyperparameters: { learningRate: 1 } }, environment: {}, network: {} }
-  const summariser = new Summariser({ run: { learner, manifest }, evaluations: null } as never, 'it is off', 'save it.')
+  const summariser = new Summariser(
+    { run: { learner, manifest }, evaluations: null, solved: { isReached: false } } as never,
+    'it is off',
+    'save it.',
+  )
   for (let i = 1; i <= 60; i++) {
     const [statistics, signs] = [{ 'train/learning_rate': rateAt(i / 60) }, { window: { count: 100, std }, lengthsDiffer: true }]
     progress = { steps: 1_000 * i, episodes: 100 * i, returnMean: returnAt(i / 60), lengthMean, statistics, signs }
@@ -40,6 +44,12 @@ test('nothing is known of a return that never left its start, as before the firs
   const { improving, lines } = summaryAfter(() => 2.5, constant, 0)
   assert.equal(improving, null)
   assert.match(lines.join(' '), /whether more steps would help is not known\. Next: compare the return with that of random actions/)
+})
+
+test('a run that was solved and then stopped is not doubted, unless an evaluation failed it', () => {
+  const stopped = { ...summaryAfter(risesUntil(0.2), constant), reason: 'stopped' } as const
+  assert.equal(nextStep(stopped, 'save it.', true), 'save it.')
+  assert.match(nextStep({ ...stopped, learned: false }, 'save it.', true), /^check that the reward/)
 })
 
 test('only a policy that has learned is told to save itself, and memory is named only where the run can have it', () => {

@@ -4,13 +4,13 @@
  */
 import type { Episodes } from '../../collect/episodes.ts'
 import type { Rollout } from '../../collect/rollout.ts'
+import { recipeOf } from '../../defaults/recipe-versions.ts'
 import type { StateFields } from '../../state.ts'
 import { powerSums, type Reducing, standardiseBy, summed, varianceOf } from '../reducing.ts'
 import type { Adaptation, Observed } from './adaptation.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { Novelty, rarityOfRewards } from './novelty.ts'
 import type { PopArt } from './pop-art.ts'
-import { recipeOf } from './recipe-versions.ts'
 import type { PpoSamples } from './samples.ts'
 import { subtractShorter } from './trace-length.ts'
 

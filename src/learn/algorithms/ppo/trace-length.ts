@@ -10,11 +10,11 @@
  */
 import type { EngineNetwork } from '../../../engines/engine.ts'
 import { exp } from '../../../util/maths.ts'
+import { recipeOf } from '../../defaults/recipe-versions.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { addImmediacy, IMMEDIACY_SUMS, weighImmediacy } from './immediacy.ts'
-import { recipeOf } from './recipe-versions.ts'
 
 /** The initial and the longest trace length, 1 / (1 - lambda), in steps. The trace starts long, because a new critic foresees nothing. */
 const TRACE_STEPS = { first: 30, most: 100 }

@@ -1,5 +1,5 @@
 /** The constants in which the values of the hyperparameter `recipeVersion` differ. A stored run keeps its version. */
-import type { NetworkSpec } from '../../../ports/model.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 
 export interface RecipeVersion {
   /** Whether neighbouring values of an integer Box share their gradient (maths/amounts.ts). */
