@@ -37,7 +37,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-entropy': { tasks: ['Trading', 'Cliff'], patch: [RECIPE, "actionSpace.kind === 'box' && { entropy", 'true && { entropy'] },
   'no-novelty': { tasks: ['Key', 'FarKey'], set: { noveltyBonus: '0' } },
   'no-variance-floor': { tasks: RARE, patch: [`${PPO}/advantages.ts`, 'rarity * rarity * unit * unit', '0'] },
-  'no-gamma-warmup': { tasks: ['Arm', 'Dispatch', 'Chain'], set: { gammaWarmupSteps: '0' } },
+  'no-gamma-warmup': { tasks: ['Arm', 'Dispatch', 'Bins'], set: { gammaWarmupSteps: '0' } },
   'no-sized-rollout': { tasks: ['Dials', 'Pendulum'], set: { rolloutLength: '256', batchSize: '1024' } },
   'no-grids': { tasks: ['Board'], patch: ['learn/defaults/shapes.ts', 'LEAST_SIDE = 4', 'LEAST_SIDE = Infinity'] },
   'no-image-rates': { tasks: ['Board', 'Wave'], patch: [RECIPE, '...byObservation(situation),', ''] },
