@@ -8,11 +8,11 @@ import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
 import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
+import { recipeOf } from '../algorithms/recipe-versions.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
 import { isTable, numbersOfRow } from '../networks/tables.ts'
 import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
-import { recipeOf } from './recipe-versions.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
 

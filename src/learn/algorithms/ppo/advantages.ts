@@ -4,8 +4,8 @@
  */
 import type { Episodes } from '../../collect/episodes.ts'
 import type { Rollout } from '../../collect/rollout.ts'
-import { recipeOf } from '../../defaults/recipe-versions.ts'
 import type { StateFields } from '../../state.ts'
+import { recipeOf } from '../recipe-versions.ts'
 import { powerSums, type Reducing, standardiseBy, summed, varianceOf } from '../reducing.ts'
 import type { Adaptation, Observed } from './adaptation.ts'
 import type { Hyperparameters } from './hyperparameters.ts'

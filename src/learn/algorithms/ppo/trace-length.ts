@@ -10,9 +10,9 @@
  */
 import type { EngineNetwork } from '../../../engines/engine.ts'
 import { exp } from '../../../util/maths.ts'
-import { recipeOf } from '../../defaults/recipe-versions.ts'
 import type { PolicyHead } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
+import { recipeOf } from '../recipe-versions.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { addImmediacy, IMMEDIACY_SUMS, weighImmediacy } from './immediacy.ts'
 
