@@ -22,6 +22,7 @@ for (const more of [{ engine: 'tfjs', set: ['layers=16'] }, { set: ['memory=8'] 
       'falling-lambda',
       'log-barrier',
       'normalised-values',
+      'recipe-2',
       'reported-ends',
       'timed-exploration',
     ])

@@ -83,7 +83,7 @@ for (const [way, flags] of Object.entries(WAYS)) {
         [1, 1, 0],
       ],
     )
-    assert.deepEqual(Object.keys(first.of('solved')[0]!), ['event', 'steps', 'seconds', 'returnMean'])
+    assert.deepEqual(Object.keys(first.of('solved')[0]!), ['event', 'steps', 'seconds', 'returnMean', 'pooled'])
     await leave(...peers)
   })
 }
