@@ -32,6 +32,14 @@ const withoutHelp: Plugin = {
   },
 }
 
+/** Leaves out the curve secp256k1 (20 kB), which libp2p supports for peer ids. Every Grapevine peer has an Ed25519 key. */
+const withoutSecp256k1: Plugin = {
+  name: 'without-secp256k1',
+  setup(bundler) {
+    bundler.onLoad({ filter: /@noble.curves.secp256k1\.js$/ }, () => ({ contents: 'export const secp256k1 = null' }))
+  },
+}
+
 const { metafile } = await build({
   absWorkingDir: root,
   entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
@@ -50,7 +58,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
-  plugins: [withoutGossipMetrics, withoutHelp],
+  plugins: [withoutGossipMetrics, withoutHelp, withoutSecp256k1],
   metafile: true,
   logLevel: 'warning',
 })
