@@ -54,9 +54,12 @@ const BY_URL = ['engines/wasm/kernels/helper', 'library/thread/entry']
 /** One module by itself: a launcher sends it to hosts that have no file of the package yet. */
 const AGENT = 'launch/host/agent'
 
+/** A call starts this thread five times or more, and the thread needs a tenth of the shared files that hold its modules. So it gets its own. */
+const BRIDGE_THREAD = 'bridge-worker'
+
 /** Fills `lib` from the modules `entries` (paths in src without their extension) and every thread's. */
 export async function bundle(lib: string, entries: readonly string[]): Promise<void> {
-  const threads = readdirSync(join(src, THREAD_ENTRIES)).filter((name) => name.endsWith('-worker.ts'))
+  const threads = readdirSync(join(src, THREAD_ENTRIES)).filter((name) => name.endsWith('-worker.ts') && name !== `${BRIDGE_THREAD}.ts`)
   const all = [...entries, ...threads.map((name) => `${THREAD_ENTRIES}/${name.slice(0, -3)}`), ...BY_URL]
   const entryPoints = Object.fromEntries(all.map((entry) => [entry, join(src, `${entry}.ts`)]))
   const options: BuildOptions = {
@@ -90,7 +93,15 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
     outfile: join(lib, TFJS_FOLDER, 'tfjs.cjs'),
   })
   const agent = await bundled({ entryPoints: [join(src, `${AGENT}.ts`)], format: 'cjs', outfile: join(lib, `${AGENT}.cjs`) })
-  for (const { path, text } of [...tfjs.outputFiles, ...agent.outputFiles]) write(path, text)
+  // The bundle lies in shared/, because it contains LOCATOR.
+  const bridge = await bundled({
+    entryPoints: [join(src, THREAD_ENTRIES, `${BRIDGE_THREAD}.ts`)],
+    format: 'esm',
+    outdir: join(lib, 'shared'),
+    plugins: [withoutComments, pureCatalogue],
+  })
+  write(join(lib, THREAD_ENTRIES, `${BRIDGE_THREAD}.js`), `import '../../../shared/${BRIDGE_THREAD}.js'\n`)
+  for (const { path, text } of [...tfjs.outputFiles, ...agent.outputFiles, ...bridge.outputFiles]) write(path, text)
   copyFileSync(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), TFJS_BINARY), join(lib, TFJS_FOLDER, TFJS_BINARY))
   mkdirSync(join(lib, 'observe/uplot'), { recursive: true })
   for (const name of PLOTS_FILES) copyFileSync(plotsFile(name), join(lib, 'observe/uplot', name))
@@ -122,6 +133,14 @@ const tfjsApart: Plugin = {
   name: 'TensorFlow.js apart',
   setup({ onResolve }) {
     onResolve({ filter: /^@tensorflow\/tfjs(-backend-wasm)?$/ }, () => ({ path: `${LIB}/${TFJS_FOLDER}/tfjs.cjs`, external: true }))
+  },
+}
+
+/** Lets a bundle that never reads the list of built-in environments drop them, with their physics engine. */
+const pureCatalogue: Plugin = {
+  name: 'pure catalogue',
+  setup({ onResolve }) {
+    onResolve({ filter: /builtin\/catalogue\.ts$/ }, ({ path, resolveDir }) => ({ path: join(resolveDir, path), sideEffects: false }))
   },
 }
 

@@ -1,6 +1,7 @@
 /**
- * The seconds of a whole call with the built package: Python's `train` on three robots, split into before, in and after training, and the
- * README's two corridor programs from start to exit. It needs idle cores, and Gymnasium with MuJoCo.
+ * The seconds of a whole call with the built package: Python's `train` on three robots and the README's corridor, split into before, in
+ * and after training, and the README's two corridor programs from start to exit.
+ * It needs idle cores, and Gymnasium with MuJoCo.
  */
 import { execFile } from 'node:child_process'
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -26,7 +27,10 @@ function readmeProject(before?: string): string {
 
 export const study: Study<Run<'env' | 'steps' | 'python'> & { readonly before?: string }> = {
   setup: { steps: 100_000, python: 'python3' },
-  tasks: Object.fromEntries(['Hopper-v5', 'HalfCheetah-v5', 'Walker2d-v5', 'train.ts', 'train.py'].map((env) => [env, { env }])),
+  tasks: {
+    Corridor: { env: 'Corridor', steps: 10_000 },
+    ...Object.fromEntries(['Hopper-v5', 'HalfCheetah-v5', 'Walker2d-v5', 'train.ts', 'train.py'].map((env) => [env, { env }])),
+  },
   sides: { before: { before: '' }, now: {} },
   seeds: { first: 1, count: 3 },
   figure: { name: 'seconds', better: 'lower' },

@@ -6,7 +6,7 @@
 import type { Engine } from '../engines/engine.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { Transitions } from '../ports/learner.ts'
-import { seededRandom } from '../util/random.ts'
+import { type SeededRandom, seededRandom } from '../util/random.ts'
 import { initialParameters } from './networks/initialise.ts'
 
 /** How many steps ago the earlier observations were made. None is from before the episode, so the last is the episode's first. */
@@ -31,8 +31,11 @@ const HIDDEN = { unexplained: 0.1, removed: 0.35, errors: 4 }
 /** Yields often, so that other work can run. */
 export function* hasHiddenState(engine: Engine, transitions: Transitions): Generator<void, boolean> {
   const rows = rowsOf(transitions)
+  yield
   const present = standardised(rows.map((row) => row.present))
+  yield
   const withPast = standardised(rows.map((row) => row.present.concat(row.past)))
+  yield
   function* suspectsAmong(values: readonly number[], updates: number): Generator<void, number[]> {
     const targets = standardised(rows.map(({ target }) => values.map((k) => target[k]!)))
     const without = yield* heldOutErrors(engine, present, targets, rows.length, updates)
@@ -49,9 +52,11 @@ export function* hasHiddenState(engine: Engine, transitions: Transitions): Gener
 
 function rowsOf({ environments, observations, actions, rewards, ends }: Transitions) {
   const choices = actions.length === ends.length && actions.every(Number.isInteger) ? Math.max(...actions) + 1 : 0
-  const rowOf = (values: Float32Array, row: number, size = values.length / ends.length) => [
-    ...values.subarray(row * size, (row + 1) * size),
-  ]
+  const rowOf = (values: Float32Array, row: number, size = values.length / ends.length) => {
+    const numbers: number[] = []
+    for (let k = 0; k < size; k++) numbers.push(values[row * size + k]!)
+    return numbers
+  }
   const seen = Array.from(ends, (_, row) => rowOf(observations, row))
   const ages = new Int32Array(environments)
   return seen.slice(0, -environments).map((now, row) => {
@@ -79,7 +84,11 @@ function standardised(rows: readonly number[][]): Float32Array {
   const values = new Float32Array(rows.length * size)
   for (const [i, row] of rows.entries()) values.set(row, i * size)
   const { mean, m2 } = momentsOf(values, rows.length)
-  return values.map((value, i) => Math.max(-CLIP, Math.min(CLIP, (value - mean[i % size]!) / Math.sqrt(m2[i % size]! / rows.length) || 0)))
+  for (let k = 0; k < size; k++) {
+    const std = Math.sqrt(m2[k]! / rows.length)
+    for (let i = k; i < values.length; i += size) values[i] = Math.max(-CLIP, Math.min(CLIP, (values[i]! - mean[k]!) / std || 0))
+  }
+  return values
 }
 
 /** Fits a network to all but the last of `count` rows, and returns its squared errors on those last rows [heldOut, targets]. */
@@ -97,12 +106,14 @@ function* heldOutErrors(
   const optimiser = network.createOptimiser({ kind: 'adamw', beta1: 0.9, beta2: 0.99, epsilon: 1e-8, weightDecay: 0.3 })
   network.write(parameters, initialParameters(spec, 0))
   const batch = new Float32Array(FIT.batch * width)
+  const batchTargets = new Float32Array(FIT.batch * size)
+  const rows = new Int32Array(FIT.batch)
   for (let update = 0; update < updates; update++) {
-    const rows = Array.from({ length: FIT.batch }, () => random.below(trained))
-    for (const [i, row] of rows.entries()) batch.set(inputs.subarray(row * width, (row + 1) * width), i * width)
+    drawRows(random, trained, rows)
+    gather(inputs, rows, batch)
+    gather(targets, rows, batchTargets)
     network.forward(parameters, batch, FIT.batch)
-    const [outputs, slopes] = [network.output('value'), network.outputGradient('value')]
-    for (let i = 0; i < slopes.length; i++) slopes[i] = outputs[i]! - targets[rows[Math.floor(i / size)]! * size + (i % size)]!
+    subtract(network.output('value'), batchTargets, network.outputGradient('value'))
     network.backward(parameters, batch, FIT.batch, gradient)
     network.step(optimiser, parameters, gradient, FIT.learningRate * (1 - update / updates), null)
     yield
@@ -111,4 +122,18 @@ function* heldOutErrors(
   const errors = network.output('value').map((output, i) => output - targets[trained * size + i]!)
   network.dispose()
   return errors.map((error) => error * error)
+}
+
+function drawRows(random: SeededRandom, count: number, rows: Int32Array): void {
+  for (let i = 0; i < rows.length; i++) rows[i] = random.below(count)
+}
+
+/** Copies the `rows` of `table` to `batch`. */
+function gather(table: Float32Array, rows: Int32Array, batch: Float32Array): void {
+  const width = batch.length / rows.length
+  for (let i = 0; i < rows.length; i++) for (let k = 0; k < width; k++) batch[i * width + k] = table[rows[i]! * width + k]!
+}
+
+function subtract(from: Float32Array, values: Float32Array, out: Float32Array): void {
+  for (let i = 0; i < out.length; i++) out[i] = from[i]! - values[i]!
 }

@@ -74,6 +74,7 @@ export class Evaluations {
   #running: Promise<void> | null = null
   /** Whether an evaluation has found a length at which the evaluation environment's episodes end. */
   #knowsLength = false
+  #isPrepared = false
   #concluding = false
   #concluded: Promise<void> | null = null
   #stopped = false
@@ -166,6 +167,11 @@ export class Evaluations {
       return
     }
     if (everySteps === null && (holding || this.#failures >= MOST_FAILURES)) return
+    // From now on the run will end with an evaluation, whose evaluator can load beside training.
+    if (!this.#isPrepared && everySteps === null && this.obstacle === null) {
+      this.#isPrepared = true
+      this.#options.evaluator.prepare?.()
+    }
     if (this.#waiting.length === 0 && this.#isComparisonDue()) this.#start(() => this.#compare(budget!.leftMs))
     else {
       const plan = everySteps === null ? budget!.due() : ASKED

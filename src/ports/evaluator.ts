@@ -73,6 +73,8 @@ export interface EvaluatorFacts {
 }
 
 export interface ReplicaEvaluator {
+  /** Begins to load in the background, so that the first evaluation need not wait for that. A failure shows in that evaluation. */
+  prepare?(): void
   /** Starts the evaluator unless it is running. Rejects as `evaluate` does. */
   describe(): Promise<EvaluatorFacts>
   /**

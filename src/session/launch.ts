@@ -83,7 +83,11 @@ async function resolveAndRun(
   timeDescribedTasks()
   const dataDir = [onLine['data-dir'], onLine.resume, inFile['data-dir']].find((value) => typeof value === 'string')
   if (dataDir !== undefined) keepCopiesIn(dataDir)
-  if (typeof env === 'string' && namedSource(env)?.inPython) startTemplate(options.python)
+  if (typeof env === 'string' && namedSource(env)?.inPython) {
+    startTemplate(options.python, (onLine['eval-env'] ?? inFile['eval-env']) === undefined ? env : undefined)
+    // Describing the environment blocks this thread, so the daemon loads first, while the template imports.
+    if (!flags.dryRun) await prepare(false)
+  }
   const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false
   const own = await ownEnvironment(env, options, creates, { surveys: creates }).catch(told(faults, ['env']))
   const network = onLine.network ?? inFile.network
@@ -109,7 +113,7 @@ async function resolveAndRun(
   })
   // Set the priority now, because threads inherit it when they start.
   if (resolved.nice !== null && !flags.dryRun) setPriority(resolved.nice)
-  // `withSurvey` tries the environment in another thread, so this one loads the daemon meanwhile. The loading cannot distort the step time,
+  // `withSurvey` tries the environment in another thread, so this one prepares the daemon meanwhile. That cannot distort the step time,
   // which was measured when the environment was loaded. Kernels wait for a module, which may compile WebAssembly too (see MAY_COMPILE).
   const load = (id: string) => (sourceOf(id).inPython ? prepare(creates && resolved.modules.length > 0) : loadDaemon())
   const [surveyed] = await Promise.all([withSurvey(resolved).finally(endPreflight), !flags.dryRun && own !== null && load(own.id)])
@@ -137,7 +141,8 @@ async function claimBesideHosts(settings: PeerSettings, io: Io): Promise<Pick<Ru
   const { dataDir, initFrom, rendezvous } = settings
   if (rendezvous !== undefined || ![dataDir ?? (await defaultFolders()), initFrom ?? []].flat().some(hasLaunched)) return null
   const [{ claimFolder, fetchSources }, { Ssh }] = await Promise.all([import('../launch/claim.ts'), import('../launch/ssh.ts')])
-  const [ssh, { signal }] = [new Ssh(sshOptions(io)), new AbortController()]
+  const ssh = new Ssh(sshOptions(io))
+  const { signal } = new AbortController()
   const { path, held } = await claimFolder(settings, ssh, signal, (_, message) => io.err.write(`grapevine: ${message}\n`))
   return { folder: held!, warnings: await fetchSources(settings, path, ssh, signal) }
 }

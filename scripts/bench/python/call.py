@@ -3,21 +3,29 @@
 import json
 import sys
 import time
+from pathlib import Path
 
 import grapevine
 import gymnasium
 
 
+def readme_corridor() -> object:
+    """The class of the README's program, which call.ts has written to the working directory."""
+    exec(Path("train.py").read_text().partition("policy = ")[0], globals())  # noqa: S102
+    return globals()["Corridor"]
+
+
 def main(name: str, steps: int, seed: int) -> dict[str, float]:
     """The moments of the first and the last step lie between two reports, and follow from the mean speed."""
     reports: list[tuple[float, int]] = []
-    env, began = gymnasium.make(name), time.monotonic()
+    env = readme_corridor() if name == "Corridor" else gymnasium.make(name)
+    began = time.monotonic()
     policy = grapevine.train(env, steps, seed=seed, verbose=False, callback=lambda now: reports.append((time.monotonic(), now.steps)))
     ended, summary = time.monotonic(), policy.summary
     (first_at, first), *_, (last_at, last) = [report for report in reports if 0 < report[1] < steps]
     step_seconds = (last_at - first_at) / (last - first)
     before, after = first_at - first * step_seconds - began, ended - last_at - (summary.steps - last) * step_seconds
-    times = {"seconds": ended - began, "before": before, "after": after, "outside": (before + after) / (ended - began)}
+    times = {"seconds": ended - began, "before": before, "after": after, "outside": before + after}
     return {**times, "learned": float(summary.learned is True), "return": summary.mean}
 
 

@@ -59,8 +59,12 @@ export const addEval: AddCommand = (program, { io }) => {
     const deterministic = flags.deterministic === true
     const [at] = await namedRuns('eval', path, run, io.err)
     const of = asked ?? (await usualReplica(at))
-    // The workers' imports then overlap with those of the process that describes the environment.
-    if (env !== undefined && namedSource(env)?.kind === 'python-file') startTemplate(earlyOptions([set]).python)
+    if (env !== undefined && namedSource(env)?.inPython) {
+      startTemplate(earlyOptions([set]).python, env)
+      // The kernels compile while the template imports.
+      const { rankKernels } = await import('../../engines/wasm/builds.ts')
+      rankKernels()
+    }
     const choice = await environmentChoice(env, set, io.err)
     const { hostFetcher, lackOf } = await import('../hosts/whole-run.ts')
     const request = { ...at, choice, network, fetchHosts: hostFetcher(io), warn: warningsTo(io.err) }

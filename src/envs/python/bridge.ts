@@ -10,7 +10,6 @@
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from 'node:worker_threads'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { newWorker } from '../../util/threads/new-worker.ts'
 import { episodeOver } from '../builtin/rows.ts'
 import { goalLayout } from '../goals/layout.ts'
 import { rewardFailure } from '../goals/module.ts'
@@ -20,8 +19,8 @@ import type { Picture } from '../picture.ts'
 import type { BoxSpace, ComputeRewards, GoalRewards, Space } from '../types.ts'
 import { closedError, type LaneRows, type Transport } from '../workers/transport.ts'
 import { DirectSteps } from './direct-steps.ts'
-import { WORKER } from './files.ts'
 import { decodeRewards, goalsFrame, type RowsLayout } from './frames.ts'
+import { startBridgeThread } from './life/bridge-thread.ts'
 import { beforeCall, keepOpen } from './life/instances.ts'
 import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
 import { claimIndex, moved, openInProcess, releaseIndex } from './life/threads.ts'
@@ -301,12 +300,7 @@ interface Thread {
 function startThread(plan: BridgePlan, indices: readonly number[]): Thread {
   const { port1, port2 } = new MessageChannel()
   const data: BridgeThreadData = { plan, indices, port: port2 }
-  // Inherited Node arguments, such as --eval, would keep the thread from starting.
-  const worker = newWorker(WORKER, { workerData: data, transferList: [port2], name: 'environment bridge', execArgv: [] })
-  // The caller's deadline detects a dead thread. Without this listener, the thread's error would end the process.
-  worker.on('error', () => undefined)
-  // Neither the thread nor its port may keep alive a process that forgot to close its environment.
-  worker.unref()
+  const worker = startBridgeThread(data)
   port1.unref()
   return { worker, port: port1 }
 }

@@ -1,25 +1,15 @@
-/**
- * Starts and ends the bridge's Python processes. Each gets its own process group, which Ctrl-C in a terminal does not reach, and an
- * environment variable by which a cleanup process (life/warden.ts) finds and ends whatever it leaves running.
- */
+/** Ends the bridge's Python processes, and runs the one that describes an environment. */
 import { spawnSync } from 'node:child_process'
 import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { temporaryFolder } from '../../util/temporary-folder.ts'
-import { oneThreadEach } from './blas.ts'
 import { SCRIPT } from './files.ts'
+import { type DescribeJob, describeInFork, type Ended } from './life/forked-description.ts'
 import { CLOSE_TIMEOUT_MS } from './life/limits.ts'
+import { spawnOptions } from './life/spawn-options.ts'
 import { countOpen } from './life/threads.ts'
-import { HAS_WARDENS, newMark, Warden } from './life/warden.ts'
+import { newMark, Warden } from './life/warden.ts'
 import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, REMOVAL_RETRIES, TEXT_BYTES_MAX } from './limits.ts'
-
-/** `oneThread` limits NumPy and PyTorch to one thread, unless the user has chosen a number. */
-export function spawnOptions(mark: string, oneThread = false) {
-  const threads = oneThread ? oneThreadEach(process.env) : {}
-  // With a random hash seed, the order of a set of strings would differ between two runs with the same --seed.
-  const env = { PYTHONHASHSEED: '0', ...process.env, ...threads, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
-  return { env, detached: HAS_WARDENS, windowsHide: true }
-}
 
 /**
  * Ends a child whose input is being closed: interrupts it, and kills it if it stays silent for too long. Call `alive` at each sign of life,
@@ -56,19 +46,15 @@ export interface Described {
  */
 export function runDescribe(python: string, input: string, timeoutMs: number): Described {
   const folder = temporaryFolder()
-  const [out, err] = [openSync(join(folder, 'out'), 'a+'), openSync(join(folder, 'err'), 'a+')]
+  const out = openSync(join(folder, 'out'), 'a+')
+  const err = openSync(join(folder, 'err'), 'a+')
   const mark = newMark()
   const warden = new Warden(mark)
   // Count the instance as open, so that this thread is not terminated before Python has closed it.
   countOpen(1)
   try {
-    const { error, status, signal, pid } = spawnSync(python, [SCRIPT, '--describe'], {
-      ...spawnOptions(mark),
-      input,
-      stdio: ['pipe', out, err],
-      timeout: timeoutMs,
-      killSignal: 'SIGKILL',
-    })
+    const job = { python, mark, input, out, err, timeoutMs }
+    const { error, status, signal, pid } = describeInFork(job) ?? describeInChild(job)
     warden.sweepNow(pid)
     return { error, status, signal, stdout: endOf(out), stderr: endOf(err) }
   } finally {
@@ -78,6 +64,16 @@ export function runDescribe(python: string, input: string, timeoutMs: number): D
     // On Windows, processes that the instance started keep the files open until their job object ends them, so removal is retried.
     rmSync(folder, { recursive: true, force: true, maxRetries: REMOVAL_RETRIES })
   }
+}
+
+function describeInChild({ python, mark, input, out, err, timeoutMs }: DescribeJob): Ended {
+  return spawnSync(python, [SCRIPT, '--describe'], {
+    ...spawnOptions(mark),
+    input,
+    stdio: ['pipe', out, err],
+    timeout: timeoutMs,
+    killSignal: 'SIGKILL',
+  })
 }
 
 function endOf(file: number): string {

@@ -1,5 +1,6 @@
 /** Workers that are forks of the template behave as those that were started by themselves. */
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { after, before, describe, type TestContext, test } from 'node:test'
 import { endTemplate, startTemplate } from '../../../src/envs/python/life/template.ts'
@@ -8,7 +9,7 @@ import { FIRST_ENVIRONMENT } from '../../../src/envs/python/tasks/first-environm
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, livesIn, running, simulator } from '../../support/simulators.ts'
-import { buffers, children, withoutGymnasium } from './support.ts'
+import { buffers, children, imports, withoutGymnasium } from './support.ts'
 
 // All instances note their lives in one log, which must not be put back after a check.
 process.env.GRAPEVINE_PROTECT_LOGS = '0'
@@ -75,6 +76,17 @@ describe('forked workers', { skip: process.platform === 'linux' ? withoutGymnasi
     assertAllEnded(log)
   })
 
+  test('a fork describes the environment, and its crash or delay is reported', () => {
+    const described = (code: string, options = {}) => {
+      const file = join(scratchFolder(), 'described.py')
+      writeFileSync(file, `import os, time\n${code}\n`)
+      return () => chooseTask(file, options)
+    }
+    assert.throws(described('raise ValueError(f"parent {os.getppid()}")'), new RegExp(`parent ${template}\\b`))
+    assert.throws(described('print("x" * 500_000); print("last words"); os._exit(7)'), /7.*last words/s)
+    assert.throws(described('time.sleep(60)', { startTimeoutMs: 1_000 }), /startTimeoutMs/)
+  })
+
   test('where the template is killed, workers are started as usual', (context) => {
     const { out, step } = begun(context, 'own_workers.py', 3)
     const first = processesIn(out)
@@ -82,4 +94,16 @@ describe('forked workers', { skip: process.platform === 'linux' ? withoutGymnasi
     while (processesIn(out).parents.some((parent) => parent !== process.pid)) step()
     assert.deepEqual(running([...first.workers, ...first.forks]), [])
   })
+})
+
+test("the template imports MuJoCo for Gymnasium's robots, but not for a user's file with such a name", {
+  skip: process.platform === 'linux' ? withoutGymnasium() || (!imports('mujoco') && 'python3 cannot import mujoco') : 'only Linux forks',
+}, async () => {
+  for (const isRobot of [true, false]) {
+    const file = join(scratchFolder(), 'Hopper-v5.py')
+    writeFileSync(file, 'import sys\nraise ValueError("imported" if "mujoco" in sys.modules else "absent")\n')
+    startTemplate(undefined, isRobot ? 'gym:Hopper-v5' : file)
+    assert.throws(() => chooseTask(file, {}), isRobot ? /ValueError: imported/ : /ValueError: absent/)
+    await endTemplate()
+  }
 })

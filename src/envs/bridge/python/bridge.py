@@ -2,7 +2,8 @@
 
 `bridge.py --describe` reads one JSON request from standard input and prints what the task is like as JSON; where the request is
 `timed`, a second line follows with what its steps and resets cost.
-`bridge.py --template FOLDER PARENT MARK` forks processes that go on as `bridge.py` (grapevine_bridge/life/template.py).
+`bridge.py --template FOLDER PARENT MARK ENV` forks processes that go on as `bridge.py`, or as `bridge.py --describe` if they are sent JSON
+(grapevine_bridge/life/template.py).
 `bridge.py` answers frames on its standard input with frames on its standard output until the input ends; what the environments print
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
@@ -55,6 +56,7 @@ from grapevine_bridge.refusal import Refusal  # noqa: E402
 from grapevine_bridge.unsaved import unsaved_statistics  # noqa: E402
 
 del sys.path[0]
+OWN_MODULES = set(sys.modules)
 
 MAGIC = 0x31425647
 HEADER = struct.Struct("<IIII")
@@ -199,7 +201,7 @@ def serve(pipes):
 def describe_once(pipes):
     request = json.loads(pipes.reader.read())
     guard_files(request)
-    watch = FileWatch(request["arguments"])
+    watch = FileWatch(request["arguments"], OWN_MODULES)
     try:
         task, form, _, timing, rehearsal = open_task(request)
         rehearsal.answer_caller(lambda: task.make(rehearsal.of_constructor(request["arguments"]), None))
@@ -232,13 +234,13 @@ def leave_with_parent():
         ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM)
 
 
-def be_template(folder, parent, mark):
+def be_template(folder, parent, mark, env=""):
     """Returns only in its forks."""
-    from grapevine_bridge.life.template import fork_workers
+    from grapevine_bridge.life.template import fork_workers, import_engine
 
     signal.signal(signal.SIGTERM, lambda *_: sys.exit())
     leave_with_parent()
-    if not fork_workers(folder, int(parent), mark, load_bridge):
+    if not fork_workers(folder, int(parent), mark, lambda: (load_bridge(), import_engine(env))):
         sys.exit()
 
 
@@ -247,7 +249,7 @@ def work(pipes):
     try:
         signal.signal(signal.SIGTERM, instances.leave)
         leave_with_parent()
-        describes = "--describe" in sys.argv
+        describes = "--describe" in sys.argv or ("--template" in sys.argv and pipes.reader.peek(1).startswith(b"{"))
         watch_over(None if describes else pipes.reader.fileno(), instances.leave)
         (describe_once if describes else serve)(pipes)
     except (Leave, BrokenPipeError):

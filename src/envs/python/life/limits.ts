@@ -24,6 +24,12 @@ export const INDICES_MAX = 65_536
  */
 export const FORK_TIMEOUT_MS = 5_000
 
+/** The time that a new template process has to open its socket, which it does before it imports Gymnasium. It needs a fifth of this. */
+export const TEMPLATE_START_MS = 1_000
+
+/** The polling interval while waiting for the template's socket. */
+export const TEMPLATE_POLL_MS = 20
+
 /**
  * If a step takes at least this much CPU time, a single worker lets NumPy and PyTorch use several threads. For shorter steps, waking the
  * threads costs more than it gains.

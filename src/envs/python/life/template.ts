@@ -6,20 +6,22 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
-import { rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { constants, getPriority, setPriority } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import { temporaryFolder } from '../../../util/temporary-folder.ts'
 import { defaultPython } from '../command.ts'
 import { SCRIPT } from '../files.ts'
-import { spawnOptions } from '../interpreter.ts'
 import { openPipe, type Pipe } from '../pipe.ts'
 import { isCommand } from '../tasks/options.ts'
+import { endBridgeAhead, loadBridgeAhead } from './bridge-thread.ts'
 import { closeAtExit } from './instances.ts'
-import { FORK_TIMEOUT_MS } from './limits.ts'
+import { FORK_TIMEOUT_MS, TEMPLATE_POLL_MS, TEMPLATE_START_MS } from './limits.ts'
+import { spawnOptions } from './spawn-options.ts'
 import { openInProcess } from './threads.ts'
 import { newMark } from './warden.ts'
 
@@ -28,12 +30,17 @@ const SHARED = 'grapevine: Python template'
 interface Template {
   readonly python: string
   readonly folder: string
+  /** The time until which a missing socket means that the template is still starting, on the clock of `process.uptime`. */
+  readonly startsUntilMs: number
 }
 
 let running: { readonly child: ChildProcess; readonly ended: Promise<void> } | null = null
 
-/** `given` is the unvalidated option `python`. An invalid value is ignored here, and reported when the environment is described. */
-export function startTemplate(given?: unknown): void {
+/**
+ * `given` is the unvalidated option `python`. An invalid value is ignored here, and reported when the environment is described. If all forks
+ * will create the same environment, `env` is its value of --env, so that the template can import its physics engine.
+ */
+export function startTemplate(given?: unknown, env = ''): void {
   if (process.platform !== 'linux' || running !== null) return
   const python = given ?? defaultPython()
   if (!isCommand(python)) return
@@ -44,7 +51,7 @@ export function startTemplate(given?: unknown): void {
   try {
     // The template's outputs are sockets, like a worker's, because Python checks only once whether its outputs are seekable, and a fork
     // inherits that answer.
-    child = spawn(python, [SCRIPT, '--template', folder, String(process.pid), mark], {
+    child = spawn(python, [SCRIPT, '--template', folder, String(process.pid), mark, env], {
       stdio: ['ignore', 'pipe', 'pipe'],
       ...spawnOptions(mark, true),
     })
@@ -61,8 +68,11 @@ export function startTemplate(given?: unknown): void {
     removeFolder()
   })
   child.unref()
-  setEnvironmentData(SHARED, { python, folder } satisfies Template)
   running = { child, ended }
+  if (child.pid === undefined) return
+  setEnvironmentData(SHARED, { python, folder, startsUntilMs: uptimeMs() + TEMPLATE_START_MS } satisfies Template)
+  // This thread has the environment described next.
+  loadBridgeAhead()
 }
 
 /**
@@ -74,9 +84,20 @@ export async function endTemplate(): Promise<void> {
   const { child, ended } = running
   running = null
   setEnvironmentData(SHARED, undefined)
+  endBridgeAhead()
   child.ref()
   child.kill('SIGKILL')
   await ended
+}
+
+/** Whether a template (of `python`, if that is given) was started, and has not given up. */
+export function hasTemplate(python?: string): boolean {
+  const template = getEnvironmentData(SHARED) as Template | undefined
+  return template !== undefined && (python === undefined || python === template.python) && existsSync(template.folder)
+}
+
+function uptimeMs(): number {
+  return 1_000 * process.uptime()
 }
 
 /**
@@ -86,17 +107,21 @@ export async function endTemplate(): Promise<void> {
 export async function forkWorker(python: string, mark: string): Promise<{ readonly process: Fork; readonly pipe: Pipe } | null> {
   const template = getEnvironmentData(SHARED) as Template | undefined
   if (template?.python !== python) return null
+  const address = join(template.folder, 'socket')
+  while (uptimeMs() < template.startsUntilMs && hasTemplate(python) && !existsSync(address)) await sleep(TEMPLATE_POLL_MS)
   const sockets: Socket[] = []
   const late = setTimeout(() => sockets.at(-1)!.destroy(new Error('late')), FORK_TIMEOUT_MS)
   const connection = async () => {
-    const socket = connect(join(template.folder, 'socket')).on('error', () => undefined)
+    const socket = connect(address).on('error', () => undefined)
     sockets.push(socket)
     await once(socket, 'connect')
     socket.write(`${mark}\n`)
     return socket
   }
   try {
-    const [stdout, stderr, status] = [await connection(), await connection(), await connection()]
+    const stdout = await connection()
+    const stderr = await connection()
+    const status = await connection()
     const lines = createInterface(status)[Symbol.asyncIterator]()
     const next = async (word: string) => Number(String((await lines.next()).value).replace(word, ''))
     const pid = await next('pid')

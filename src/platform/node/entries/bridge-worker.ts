@@ -1,6 +1,10 @@
 /** Entry point of the thread that owns the child processes of one Python environment. The thread ends when the environment is closed. */
-import { workerData } from 'node:worker_threads'
+import { once } from 'node:events'
+import { parentPort } from 'node:worker_threads'
+import { type DescribeThreadData, serveDescription } from '../../../envs/python/life/forked-description.ts'
 import type { BridgeThreadData } from '../../../envs/python/plan.ts'
 import { serveBridge } from '../../../envs/python/serve.ts'
 
-serveBridge(workerData as BridgeThreadData)
+const [data] = (await once(parentPort!, 'message')) as [BridgeThreadData | DescribeThreadData]
+if ('job' in data) await serveDescription(data)
+else serveBridge(data)

@@ -4,7 +4,9 @@
  */
 
 import { workerData } from 'node:worker_threads'
+import { loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
 import { beforeCall, watchCalls } from '../../../envs/python/life/instances.ts'
+import { sourceOf } from '../../../envs/source.ts'
 import { finished } from '../../../learn/evaluate/evaluate.ts'
 import { evaluatorFor, playBoth } from '../../../learn/evaluate/replica-evaluation.ts'
 import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts } from '../../../ports/evaluator.ts'
@@ -27,6 +29,7 @@ export type EvaluatorCalls = Awaited<ReturnType<typeof prepare>>
 async function prepare({ settings, beats }: EvaluatorData) {
   lowerPriority(LEARNER_NICENESS)
   watchCalls(() => Atomics.add(beats, 0, 1))
+  if (sourceOf(settings.environment.id).inPython) loadBridgeAhead()
   inheritKernelRanking()
   await registerOwn(settings)
   const evaluator = await evaluatorFor(settings)

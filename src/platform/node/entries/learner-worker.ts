@@ -13,7 +13,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
 import { rankKernels } from '../../../engines/wasm/builds.ts'
+import { loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
 import { watchCalls } from '../../../envs/python/life/instances.ts'
+import { hasTemplate } from '../../../envs/python/life/template.ts'
 import { inheritDescriptions } from '../../../envs/python/tasks/description.ts'
 import { type Answers, answer, answersOf } from '../../../learn/calls.ts'
 import { CollectingTime } from '../../../learn/collecting-time.ts'
@@ -310,6 +312,7 @@ function sharedVector(length: number): Float32Array {
 }
 
 try {
+  if (hasTemplate()) loadBridgeAhead()
   inheritKernelRanking()
   Atomics.wait(mailbox, MAY_COMPILE, 0)
   // Nearly every run uses the kernels, so benchmark them while waiting for the settings.

@@ -1,5 +1,5 @@
 /**
- * The evaluator port over a worker thread, which starts with the first evaluation. If the thread crashes, or its environments make no
+ * The evaluator port over a worker thread, which starts when it is first needed. If the thread crashes, or its environments make no
  * progress for ACTOR_HANG_MS, that evaluation rejects and the next one starts a new thread.
  */
 import { stepPatienceMs } from '../../../envs/source.ts'
@@ -25,6 +25,14 @@ export class ThreadEvaluator implements ReplicaEvaluator {
     this.#hangMs = stepPatienceMs(settings.environment.id, hangMs)
   }
 
+  prepare(): void {
+    try {
+      if (!this.#stopped) this.#started()
+    } catch {
+      // The system allows no further thread. The first evaluation tries again, and reports that.
+    }
+  }
+
   describe(): Promise<EvaluatorFacts> {
     return this.#inThread((thread, options) => thread.call('describe', [], options))
   }
@@ -37,11 +45,15 @@ export class ThreadEvaluator implements ReplicaEvaluator {
     return this.#inThread((thread, options) => thread.call('evaluate', [{ parameters, normalisers }, seed, plan], options))
   }
 
-  async #inThread<T>(call: (thread: Thread, options: Parameters<Thread['call']>[2]) => Promise<T>): Promise<T> {
-    if (this.#stopped) throw this.#error({ kind: 'ended' })
+  #started(): Thread {
     if (this.#thread === null || this.#thread.isOver)
       this.#thread = new CalledThread('evaluator-worker', { workerData: this.#data, name: 'evaluator' }, (failure) => this.#error(failure))
-    const thread = this.#thread
+    return this.#thread
+  }
+
+  async #inThread<T>(call: (thread: Thread, options: Parameters<Thread['call']>[2]) => Promise<T>): Promise<T> {
+    if (this.#stopped) throw this.#error({ kind: 'ended' })
+    const thread = this.#started()
     const progress = () => Atomics.load(this.#data.beats, 0)
     const deadline = { progress, limitMs: this.#hangMs, pollMs: Math.min(ACTOR_WATCH_MS, this.#hangMs) }
     try {

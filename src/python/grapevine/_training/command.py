@@ -161,8 +161,14 @@ class Command:
         with pipe:
             for line in pipe:
                 self._lines.put((pipe, line))
+        self._lines.put((pipe, b""))
 
     def _take(self, pipe: IO[bytes], line: bytes) -> Iterator[Message]:
+        if not line:
+            # The pipe has closed, so the process is about to end.
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self._process.wait(POLL_SECONDS)
+            return
         text = line.decode(errors="replace").rstrip("\r\n")
         message = _parsed(text)
         if pipe is self._process.stdout and message is not None:

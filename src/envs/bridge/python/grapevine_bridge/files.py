@@ -33,11 +33,12 @@ OVERWRITING = os.O_WRONLY | os.O_APPEND | os.O_TRUNC
 class FileWatch:
     """Notes every file that this process opens from now on. An audit hook cannot be removed, so it is for the describing process only."""
 
-    def __init__(self, arguments: Any = None) -> None:
+    def __init__(self, arguments: Any, modules: set[str]) -> None:
+        """`modules` names those that the bridge imported for itself."""
         self._arguments = {text: os.path.exists(text) for text in texts_in(arguments)}
         self._began_ns = time.time_ns()
         self._search_path = set(sys.path)
-        self._modules = set(sys.modules)
+        self._modules = modules
         self._read: dict[str, tuple[int, int] | None] = {}
         self._written: set[str] = set()
         # An environment that draws its first level must open the same one on every peer.

@@ -1,4 +1,4 @@
-"""A process from which workers are forked, on Linux. It has imported NumPy, Gymnasium and the bridge, and never any code of an environment, so a
+"""A process from which workers are forked, on Linux. It has imported NumPy, Gymnasium and the bridge, and never any code of the user, so a
 fork is in the state of a worker that was started by itself: threads, ports and child processes all come later.
 
 It listens on `socket` in a private folder. A worker is asked for with three connections, each of which sends one line with the worker's mark. The first
@@ -11,16 +11,39 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import gc
+import importlib
 import os
 import select
 import shutil
 import signal
 import socket
+import sys
 from collections.abc import Callable
+from pathlib import Path
 
 # Connections that may wait while this process imports: three for each worker of several vectors.
 BACKLOG = 2048
 CONNECTIONS = 3
+
+# Gymnasium's own packages that take long to import, and start no thread by it.
+ENGINES = ("gymnasium.envs.mujoco", "gymnasium.envs.box2d")
+# How a file that `grapevine.train` wrote begins. Such a file is named after an id only if it holds that environment.
+PICKLED = b"# grapevine-digest: "
+
+
+def import_engine(env: str) -> None:
+    """Imports the physics engine of `env` (the value of --env), if that is one of Gymnasium's own environments. A worker reports any failure."""
+    # The graphics drivers that this variable selects may not survive a fork.
+    if "MUJOCO_GL" in os.environ:
+        return
+    with contextlib.suppress(Exception):
+        if env.endswith(".py"):
+            with open(env, "rb") as file:
+                env = Path(env).stem if file.read(len(PICKLED)) == PICKLED else ""
+        entry_point = sys.modules["gymnasium"].registry[env.removeprefix("gym:")].entry_point
+        for engine in ENGINES:
+            if entry_point.startswith(engine):
+                importlib.import_module(engine)
 
 
 def fork_workers(folder: str, parent: int, mark: str, load: Callable[[], object]) -> bool:

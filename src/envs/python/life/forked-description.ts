@@ -1,0 +1,89 @@
+/**
+ * Has an environment described by a fork of the template (template.ts), which saves starting Python and importing Gymnasium again. The
+ * caller must block, and a fork is asked for through sockets, so a bridge thread does the asking.
+ */
+import { once } from 'node:events'
+import { closeSync, writeFileSync } from 'node:fs'
+import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
+import { sharedWords } from '../../../util/threads/shared.ts'
+import { THREAD_START_TIMEOUT_MS } from '../limits.ts'
+import { startBridgeThread } from './bridge-thread.ts'
+import { FORK_TIMEOUT_MS } from './limits.ts'
+import { forkWorker, hasTemplate } from './template.ts'
+
+export interface DescribeJob {
+  readonly python: string
+  /** The environment variable by which the fork's leftover processes are found. */
+  readonly mark: string
+  readonly input: string
+  /** The descriptors of the files that get the standard output and the standard error. */
+  readonly out: number
+  readonly err: number
+  readonly timeoutMs: number
+}
+
+export interface DescribeThreadData {
+  readonly job: DescribeJob
+  readonly port: MessagePort
+  /** Becomes 1 when the result is in `port`. */
+  readonly done: Int32Array
+}
+
+/** How a process ended, as `spawnSync` reports it. */
+export interface Ended {
+  readonly pid: number
+  readonly status: number | null
+  readonly signal: string | null
+  readonly error?: Error | undefined
+}
+
+type ForkEnd = Ended & { readonly isLate: boolean }
+
+/** Blocks until the fork has ended. Returns null if nothing was forked, so that Python must be started normally. */
+export function describeInFork(job: DescribeJob): Ended | null {
+  if (!hasTemplate(job.python)) return null
+  const { port1, port2 } = new MessageChannel()
+  const data: DescribeThreadData = { job, port: port2, done: sharedWords(1) }
+  const worker = startBridgeThread(data)
+  Atomics.wait(data.done, 0, 0, THREAD_START_TIMEOUT_MS + FORK_TIMEOUT_MS + job.timeoutMs)
+  const ended: ForkEnd | null = receiveMessageOnPort(port1)?.message ?? null
+  void worker.terminate()
+  return ended?.isLate ? { ...ended, error: Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' }) } : ended
+}
+
+/** The bridge thread's side of `describeInFork`. */
+export async function serveDescription({ job, port, done }: DescribeThreadData): Promise<void> {
+  try {
+    port.postMessage(await runFork(job))
+  } finally {
+    Atomics.store(done, 0, 1)
+    Atomics.notify(done, 0)
+  }
+}
+
+async function runFork({ python, mark, input, out, err, timeoutMs }: DescribeJob): Promise<ForkEnd | null> {
+  const forked = await forkWorker(python, mark)
+  if (forked === null) return null
+  const { process: fork, pipe } = forked
+  let isLate = false
+  const deadline = setTimeout(() => {
+    isLate = true
+    fork.kill('SIGKILL')
+  }, timeoutMs)
+  fork.stdout.on('data', (bytes) => writeFileSync(out, bytes))
+  fork.stderr.on('data', (bytes) => writeFileSync(err, bytes))
+  closeSync(pipe.readEnd)
+  try {
+    writeFileSync(pipe.writeEnd, input)
+  } catch {
+    // The fork has ended, and its status says why.
+  }
+  closeSync(pipe.writeEnd)
+  const [status, signal] = await once(fork, 'exit')
+  clearTimeout(deadline)
+  // A process that the environment left behind keeps the outputs open, so one more turn of the event loop reads what the fork wrote.
+  await new Promise(setImmediate)
+  fork.stdout.destroy()
+  fork.stderr.destroy()
+  return { pid: fork.pid, status, signal, isLate }
+}

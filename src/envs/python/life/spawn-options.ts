@@ -1,0 +1,15 @@
+/**
+ * How the bridge's Python processes are started. Each gets its own process group, which Ctrl-C in a terminal does not reach, and an
+ * environment variable by which a cleanup process (warden.ts) finds and ends whatever it leaves running.
+ */
+import { oneThreadEach } from '../blas.ts'
+import { CLOSE_TIMEOUT_MS } from './limits.ts'
+import { HAS_WARDENS } from './warden.ts'
+
+/** `oneThread` limits NumPy and PyTorch to one thread, unless the user has chosen a number. */
+export function spawnOptions(mark: string, oneThread = false) {
+  const threads = oneThread ? oneThreadEach(process.env) : {}
+  // With a random hash seed, the order of a set of strings would differ between two runs with the same --seed.
+  const env = { PYTHONHASHSEED: '0', ...process.env, ...threads, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
+  return { env, detached: HAS_WARDENS, windowsHide: true }
+}
