@@ -10,9 +10,11 @@ import { BAD_USAGE, DONE, exitCodeOf } from '../session/exit.ts'
 import type { Context } from '../session/io.ts'
 import { type Io, processIo } from '../session/io.ts'
 import { programOf, withProgram } from '../session/program-words.ts'
+import { absolutePath } from '../session/typed-path.ts'
 import { GrapevineError, messageOf, usageError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 import { ownFile } from '../util/own-files.ts'
+import { resolvePrintedPaths } from '../util/shell/command.ts'
 import { examples } from './command.ts'
 import { addCompare } from './commands/compare.ts'
 import { addCompletion } from './commands/completion.ts'
@@ -43,6 +45,7 @@ import { unknownFlag } from './unknown-flag.ts'
  * installs its own.
  */
 export async function main(argv: readonly string[], takeOver: () => void): Promise<number> {
+  resolvePrintedPaths(absolutePath)
   const code = await run(argv, processIo(takeOver))
   // The command is over, so a signal now only ends the process.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGBREAK'] as const) process.on(signal, () => process.exit(code))

@@ -9,7 +9,7 @@ import { type Host, hasRemote, hostsList } from '../settings/machines/hosts.ts'
 import { loadAdvice, saveAdvice } from '../store/hosts.ts'
 import { byCaller, caller, flag, keyword } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
-import { commandLine, flagWords } from '../util/shell/command.ts'
+import { commandAsTyped, flagWords } from '../util/shell/command.ts'
 
 const partsSchema = z.object({
   folder: z.string(),
@@ -74,5 +74,5 @@ function adviceOf({ folder, cwd, flags, keyFile, hosts }: Parts, givenBack: read
   if (flags === null) return `make the same call with ${keyword('data_dir', folder)}${list === null ? '' : `, ${keyword('hosts', list)}`}`
   const changed =
     list === null ? {} : { hosts: list, ...(!hasRemote(kept) && { requirements: undefined, 'swarm-key': keyFile ?? flags['swarm-key'] }) }
-  return `in ${cwd}, run: ${commandLine(['start'], { ...flags, ...changed })}`
+  return `in ${cwd}, run: ${commandAsTyped(['start'], { ...flags, ...changed })}`
 }

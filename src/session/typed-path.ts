@@ -1,6 +1,8 @@
 /** Paths as people type them, on the command line and in a settings file. */
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { homeFolder } from '../platform/node/data-folder.ts'
+import type { PathKind } from '../util/shell/command.ts'
 
 /** Matches the placeholders of paths, and the flags that also accept a path although their placeholder says otherwise. */
 export const TAKES_PATH = /[<[|](file|folder|module|path)\b|^--(env|check|partner) /
@@ -13,4 +15,9 @@ export function meantPath(typed: string, platform: string): string {
   const [, prefix = '', path = ''] = /^(graph:)?(.*)$/s.exec(text)!
   const isInHome = (platform === 'win32' ? /^~([/\\]|$)/ : /^~(\/|$)/).test(path)
   return isInHome && !existsSync(path) ? prefix + homeFolder() + path.slice(1) : text
+}
+
+/** The absolute form of a path in a printed command. A value of the kind `file` that names no file stays as it is. */
+export function absolutePath(typed: string, kind: PathKind): string {
+  return kind === 'path' || (existsSync(typed) && statSync(typed).isFile()) ? resolve(typed) : typed
 }

@@ -1,7 +1,7 @@
 /** `grapevine compare`: swarms that differ in their settings, simulated side by side, with a table and curves. */
 
 import { Option } from 'commander'
-import { commandLine, type Flags } from '../../util/shell/command.ts'
+import { commandAsTyped, type Flags } from '../../util/shell/command.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { addHelpAll, collected } from '../peer-options.ts'
 
@@ -77,6 +77,6 @@ export const addCompare: AddCommand = (program, { io }, finish) => {
       return
     }
     const { compare } = await import('../compare/run.ts')
-    finish(await compare(given, commandLine(['compare'], given as Flags), { io }))
+    finish(await compare(given, commandAsTyped(['compare'], given as Flags), { io }))
   })
 }

@@ -1,6 +1,6 @@
 /**
  * The commands that a peer suggests to its user: to join the run, to resume it, and to create a new run from its weights. Each command has
- * every flag that matters, with paths as they were typed. A caller in Python is told which keywords to change instead. No command contains
+ * every flag that matters. A caller in Python is told which keywords to change instead. No command contains
  * a secret, because the messages that quote them are also recorded as events. A launcher is a peer that starts other peers with `--hosts`.
  */
 
@@ -11,7 +11,7 @@ import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { caller, flag, flagsText, keyword } from '../../util/advice.ts'
-import { commandLine, type Flags, flagWords } from '../../util/shell/command.ts'
+import { commandLine, type Flags, flagWords, withAbsolutePaths } from '../../util/shell/command.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { type EvalEnvSettings, withEvalEnvFlags } from '../eval-env.ts'
 import type { PeerSettings } from '../settings.ts'
@@ -25,14 +25,18 @@ export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmen
   Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts'> &
   EvalEnvSettings
 
-/** The quoted flags that follow the address or invite token in a join command. They work on any machine that has the same files. */
+/**
+ * The quoted flags that follow the address or invite token in a join command. If other machines can join, paths stay as they were typed, so
+ * that the flags work in a copy of the working folder.
+ */
 export function joinFlags(settings: CommandSettings, environment: string): string[] {
   const { modules } = settings
-  return flagWords({
+  const flags = {
     ...environmentFlags(settings, environment),
     'allow-python': modules.length === 0 && sourceOf(environment).joinFlag === '--allow-python',
     ...admissionFlags(settings),
-  })
+  }
+  return flagWords(settings.listen.every(isLoopback) ? withAbsolutePaths(flags) : flags)
 }
 
 /** The flags that a joiner must repeat, apart from those for the environment. */
@@ -71,7 +75,7 @@ export function exportCommand(
 /** The quoted flags with which `grapevine export` finds the run's environment and network. Empty if those are built in. */
 export function exportFlags(settings: CommandSettings, environment: string): string {
   const { env, set, network } = choosingFlags(settings, environment)
-  return flagWords({ env, set, network }).join(' ')
+  return flagWords(withAbsolutePaths({ env, set, network })).join(' ')
 }
 
 /** How a stopped run gets its final evaluation: it is resumed with a limit that it has reached, or reaches at once. */

@@ -12,8 +12,49 @@ export function flagWords(flags: Flags): string[] {
   })
 }
 
-/** `words` are the subcommand and its arguments. */
-export function commandLine(words: readonly string[], flags: Flags = {}): string {
+/** The flags that take a path. One marked `file` also takes other values, such as an id, or a placeholder for the user to replace. */
+const PATH_FLAGS: Readonly<Record<string, PathKind>> = {
+  'data-dir': 'path',
+  'init-from': 'path',
+  env: 'file',
+  'eval-env': 'file',
+  check: 'file',
+  network: 'file',
+  config: 'file',
+  demonstrations: 'file',
+  'swarm-key': 'file',
+  allow: 'file',
+  hosts: 'file',
+  requirements: 'file',
+}
+
+/** The subcommands whose arguments are paths. */
+const PATH_COMMANDS = ['export', 'dashboard', 'runs']
+
+export type PathKind = 'path' | 'file'
+
+let absolute = (typed: string, _kind: PathKind): string => typed
+
+/** From now on, commands name their paths as `resolve` gives them, so that they work in any folder. */
+export function resolvePrintedPaths(resolve: typeof absolute): void {
+  absolute = resolve
+}
+
+/** The flags for a command that is pasted in any folder of this machine. */
+export function withAbsolutePaths(flags: Flags): Flags {
+  const resolved = (value: Flags[string], kind: PathKind | undefined): Flags[string] =>
+    kind === undefined || value === undefined || typeof value === 'boolean' ? value : [value].flat().map((one) => absolute(one, kind))
+  return Object.fromEntries(Object.entries(flags).map(([name, value]) => [name, resolved(value, PATH_FLAGS[name])]))
+}
+
+/** A command for any folder of this machine. The first parameter holds the subcommand and its arguments. */
+export function commandLine([name = '', ...given]: readonly string[], flags: Flags = {}): string {
+  const words = PATH_COMMANDS.includes(name) ? given.map((path) => absolute(path, 'path')) : given
+  return commandAsTyped([name, ...words], withAbsolutePaths(flags))
+}
+
+/** Like `commandLine`, but relative paths stay relative. */
+export function commandAsTyped(words: readonly string[], flags: Flags): string {
   return ['grapevine', ...words.map((word) => quoted(word)), ...flagWords(flags)].join(' ')
 }
 
