@@ -37,7 +37,8 @@ export const study: Study<Run<'env' | 'steps' | 'python'> & { readonly before?: 
   async measure({ env, steps, seed, python, before }) {
     await useBuiltPackage(before)
     const words = env in PROGRAMS ? [env] : [join(import.meta.dirname, 'python/call.py'), env, String(steps), String(seed)]
-    const [cwd, beganMs] = [readmeProject(before), performance.now()]
+    const cwd = readmeProject(before)
+    const beganMs = performance.now()
     const { stdout } = await promisify(execFile)(env.endsWith('.ts') ? process.execPath : python, words, { cwd })
     return { figures: env in PROGRAMS ? { seconds: (performance.now() - beganMs) / 1_000 } : JSON.parse(stdout) }
   },

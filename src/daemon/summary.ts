@@ -125,8 +125,15 @@ function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFig
   return {
     source: 'evaluation',
     trainingMean,
-    ...{ mean: count === 0 ? null : mean, std: count === 0 ? null : std, episodes: count, cutEpisodes: cut, sampled: needsSampling },
-    ...{ version, randomMean: baselines?.random.mean ?? null, constantMean: baselines?.constant.mean ?? null, learned },
+    mean: count === 0 ? null : mean,
+    std: count === 0 ? null : std,
+    episodes: count,
+    cutEpisodes: cut,
+    sampled: needsSampling,
+    version,
+    randomMean: baselines?.random.mean ?? null,
+    constantMean: baselines?.constant.mean ?? null,
+    learned,
   }
 }
 

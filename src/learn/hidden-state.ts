@@ -40,7 +40,8 @@ export function* hasHiddenState(engine: Engine, transitions: Transitions): Gener
     const targets = standardised(rows.map(({ target }) => values.map((k) => target[k]!)))
     const without = yield* heldOutErrors(engine, present, targets, rows.length, updates)
     const gains = (yield* heldOutErrors(engine, withPast, targets, rows.length, UPDATES.usual)).map((error, i) => without[i]! - error)
-    const [{ mean: left }, { mean, m2 }] = [momentsOf(without, FIT.heldOut), momentsOf(gains, FIT.heldOut)]
+    const { mean: left } = momentsOf(without, FIT.heldOut)
+    const { mean, m2 } = momentsOf(gains, FIT.heldOut)
     const least = (k: number) => Math.max(HIDDEN.removed * left[k]!, (HIDDEN.errors * Math.sqrt(m2[k]!)) / FIT.heldOut)
     return values.filter((_, k) => left[k]! > HIDDEN.unexplained && mean[k]! > least(k))
   }
@@ -99,10 +100,14 @@ function* heldOutErrors(
   count: number,
   updates: number,
 ): Generator<void, Float32Array> {
-  const [width, size, trained] = [inputs.length / count, targets.length / count, count - FIT.heldOut]
+  const width = inputs.length / count
+  const size = targets.length / count
+  const trained = count - FIT.heldOut
   const spec = { input: [width], torso: [LAYER, LAYER], heads: [{ name: 'value', layers: [], size, gain: 0.1 }], vectors: [] }
   const network = engine.build(spec, FIT.heldOut)
-  const [parameters, gradient, random] = [network.allocate(), network.allocate(), seededRandom(0)]
+  const parameters = network.allocate()
+  const gradient = network.allocate()
+  const random = seededRandom(0)
   const optimiser = network.createOptimiser({ kind: 'adamw', beta1: 0.9, beta2: 0.99, epsilon: 1e-8, weightDecay: 0.3 })
   network.write(parameters, initialParameters(spec, 0))
   const batch = new Float32Array(FIT.batch * width)

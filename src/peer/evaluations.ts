@@ -301,7 +301,9 @@ export class Evaluations {
   }
 
   async #report(policy: Policy, played: Played): Promise<void> {
-    const [{ emit }, { steps, replica }, { successRate, outcomes }] = [this.#options, policy, played]
+    const { emit } = this.#options
+    const { steps, replica } = policy
+    const { successRate, outcomes } = played
     emit({ event: 'evaluation', steps, ...finite(played), ...infoMetrics(played), ...(!played.plan.alsoSamples && { automatic: true }) })
     const sample = sampleOf(outcomes.flatMap((outcome) => outcome?.value ?? []))
     if (Number.isFinite(sample.mean)) {

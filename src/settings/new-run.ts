@@ -202,7 +202,9 @@ function proposeFor(asked: Asked, { given: typed, environment, options, randomSe
   const unsupported = game ? gameChoiceFaults(algorithm, choices, given) : memoryFaults(algorithm, choices, given, trials)
   for (const fault of unsupported) faults.add('usage', fault)
   const task: Task = {
-    ...{ environment, environmentOptions: options, algorithm },
+    environment,
+    environmentOptions: options,
+    algorithm,
     ...(given.preset === undefined ? {} : { preset: given.preset }),
     ...(isEntry && { isEntry }),
     ...(!ENGINES[given.engine ?? DEFAULT_ENGINE].tables && { lacksTables: true }),
@@ -249,7 +251,9 @@ function proposeFor(asked: Asked, { given: typed, environment, options, randomSe
     )
   return {
     ...task,
-    ...{ asked, reason, ...(base?.adapts && { adapts: true }) },
+    asked,
+    reason,
+    ...(base?.adapts && { adapts: true }),
     ...averaging,
     ...('shrink' in assigned ? {} : { presetShrink: base?.swarm?.shrink }),
     ...horizon,

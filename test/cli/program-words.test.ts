@@ -8,7 +8,9 @@ import { temporaryFolder } from '../platform/node/folder.ts'
 /** A machine with a launcher, a Node, and a folder in PATH where both may be linked. */
 async function machine(context: TestContext) {
   const root = await temporaryFolder(context)
-  const [launcher, node, bin] = [join(root, 'my lib', 'grapevine.cjs'), join(root, 'node-22', 'node'), join(root, 'bin')]
+  const launcher = join(root, 'my lib', 'grapevine.cjs')
+  const node = join(root, 'node-22', 'node')
+  const bin = join(root, 'bin')
   for (const folder of ['my lib', 'node-22', 'bin']) await mkdir(join(root, folder))
   for (const file of [launcher, node]) {
     await writeFile(file, '')

@@ -110,7 +110,8 @@ test('the short horizon holds until an episode terminates, and a copy goes on al
 test("the adapted rate scales the policy's step alone", () => {
   const spec = ppo.network(fitted().network, ROBOT.observationSpace, ROBOT.actionSpace)
   const network = createWasmEngine({ deterministic: true }).build(spec, 1)
-  const [parameters, values] = [network.allocate(), new Float32Array(network.parameterCount).fill(1)]
+  const parameters = network.allocate()
+  const values = new Float32Array(network.parameterCount).fill(1)
   new PolicyRate(network, parameters, 2).scaled(0.25, 1, () => {
     network.add(parameters, values)
     return true

@@ -111,7 +111,9 @@ function settingsOf(id: keyof typeof QUICK, world: LaneWorld, changes: Partial<L
     ...toySettings(world.id),
     algorithm: { id, hyperparameters, horizonSteps: 10_000 },
     network: presetNetwork(id, { torso: id === 'ppo' ? [] : [hidden], head: [] }, world.id, {}),
-    ...{ deterministic: false, machine, ...changes },
+    deterministic: false,
+    machine,
+    ...changes,
   }
 }
 
@@ -133,7 +135,8 @@ for (const [id, changes, widening] of [
       return world.nowMs
     }
     // A lane needs 11 ms a step, and the slowest of eight 57.
-    const [lanes, lockStep] = [await tookMs(false), await tookMs(true)]
+    const lanes = await tookMs(false)
+    const lockStep = await tookMs(true)
     assert.ok(lanes < lockStep / 3, `${lanes} ms against ${lockStep} ms`)
   })
 }

@@ -125,7 +125,8 @@ for (const [name, settings, player, least] of [
 ] as const) {
   test(`a cloned ${name} policy reaches the flag`, async () => {
     const episodes = recorded(makeEnv(settings.environment.id), player, 4, 1)
-    const [engine, initial] = [await createEngine('wasm', { deterministic: true }), parametersOf(await createLearner(settings))]
+    const engine = await createEngine('wasm', { deterministic: true })
+    const initial = parametersOf(await createLearner(settings))
     const replica = finished(clonePolicy({ episodes, spaces: spacesOf(settings), settings, engine, initial }))
     const { mean } = (await evaluatorFor(settings)).evaluate(replica, { episodes: 10, deterministic: true, seed: 50 })
     assert.ok(mean > least, `${mean}`)
@@ -158,11 +159,9 @@ function iterateInGroup(members: readonly LearnerCore[]): void {
 
 test("PPO's warm-up moves only the critic, and ends at the same step for a resumed member and a newcomer", async () => {
   const settings = small('ppo', 'Pendulum-v1', { environments: 2, rolloutLength: 32, epochs: 2, adaptiveKl: 0.01, criticWarmupSteps: 100 })
-  const [first, resumed, newcomer] = [
-    await createLearner(settings),
-    await createLearner(settings),
-    await createLearner({ ...settings, actorSeed: 9 }),
-  ]
+  const first = await createLearner(settings)
+  const resumed = await createLearner(settings)
+  const newcomer = await createLearner({ ...settings, actorSeed: 9 })
   assert.deepEqual(
     changedBy(first, () => first.update()),
     ['value'],

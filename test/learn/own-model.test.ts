@@ -44,7 +44,8 @@ for (const [algorithm, environment, overrides] of CASES) {
     assert.equal(tf.memory().numTensors, tensors)
     assert.equal(learner.updates, reference.updates)
     assert.equal(learner.steps, reference.steps)
-    const [expected, actual] = [parametersOf(reference), reordered(parametersOf(learner), spec, own.spec, true)]
+    const expected = parametersOf(reference)
+    const actual = reordered(parametersOf(learner), spec, own.spec, true)
     const moved = distance(expected, initial)
     assert.ok(moved > 0, 'the reference learned')
     assert.ok(distance(actual, expected) < 0.02 * moved, `${distance(actual, expected)} apart after a way of ${moved}`)

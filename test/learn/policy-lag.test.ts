@@ -93,8 +93,10 @@ function rolloutsOf(spec: NetworkSpec, lags: boolean, answered = 1) {
 }
 
 test('a rollout has the actions of the previous weights, and the values and importance weights of the newest', () => {
-  const [lagging, plain] = [rolloutsOf(SPEC, true), rolloutsOf(SPEC, false)]
-  const [rollout, expected] = [lagging.sized.next(shrunk(1)), plain.sized.next(shrunk(1))]
+  const lagging = rolloutsOf(SPEC, true)
+  const plain = rolloutsOf(SPEC, false)
+  const rollout = lagging.sized.next(shrunk(1))
+  const expected = plain.sized.next(shrunk(1))
   for (const [newest, acting] of [0, 0, 1].entries()) {
     rollout.collect(lagging.weights[newest]!)
     expected.collect(plain.weights[acting]!)
@@ -115,9 +117,11 @@ test('a rollout has the actions of the previous weights, and the values and impo
 
 for (const [kind, spec] of Object.entries({ 'a dense network': SPEC, 'a GRU': RECURRENT })) {
   test(`with unchanged weights of ${kind}, a lag changes no value, also of final observations and in shorter rollouts`, () => {
-    const [lagging, plain] = [rolloutsOf(spec, true, 0), rolloutsOf(spec, false)]
+    const lagging = rolloutsOf(spec, true, 0)
+    const plain = rolloutsOf(spec, false)
     for (const times of [1, 2, 4, 1]) {
-      const [rollout, expected] = [lagging.sized.next(shrunk(times)), plain.sized.next(shrunk(times))]
+      const rollout = lagging.sized.next(shrunk(times))
+      const expected = plain.sized.next(shrunk(times))
       rollout.collect(lagging.weights[0]!)
       expected.collect(plain.weights[0]!)
       assert.ok(times > 1 || expected.trajectory.truncated.includes(1))
@@ -208,10 +212,13 @@ const unpaced = () => ({ isDue: () => true, awaitDue() {}, isLate: (): boolean =
 for (const lag of [0, 1]) {
   for (const id of ['ppo', 'a2c']) {
     test(`a member that is late gives what it has, but at least a quarter: ${id} with a lag of ${lag}`, async () => {
-      const [worker, tempo] = [inWorker(0), unpaced()]
+      const worker = inWorker(0)
+      const tempo = unpaced()
       const learner = await learnerOf(id, worker.id, {}, tempo, lag)
       const stepsOf = (lateFrom: number) => {
-        const [before, madeBefore, updates] = [learner.steps, worker.steps, learner.updates]
+        const before = learner.steps
+        const madeBefore = worker.steps
+        const updates = learner.updates
         tempo.isLate = () => worker.steps - madeBefore >= lateFrom
         let answer = learner.member!.answer({ kind: 'begin', rank: 0, share: 1, scheduleAt: 0 })!
         while ('part' in answer) answer = learner.member!.answer({ kind: 'continue', total: answer.part })!
@@ -225,7 +232,8 @@ for (const lag of [0, 1]) {
   }
 
   test(`PPO that a group calls gives up its own iteration at the next step, with a lag of ${lag}`, async () => {
-    const [worker, tempo] = [inWorker(0), unpaced()]
+    const worker = inWorker(0)
+    const tempo = unpaced()
     const learner = await learnerOf('ppo', worker.id, {}, tempo, lag)
     tempo.isLate = () => worker.steps >= 8
     learner.update()
@@ -249,7 +257,8 @@ for (const lag of [0, 1]) {
 
   for (const [kind, spec] of Object.entries({ 'a dense network': SPEC, 'a GRU': RECURRENT })) {
     test(`a rollout of ${kind} that is cut equals one that was planned so short, with a lag of ${lag}`, () => {
-      const [cut, planned] = [rolloutsOf(spec, lag === 1, 0), rolloutsOf(spec, false)]
+      const cut = rolloutsOf(spec, lag === 1, 0)
+      const planned = rolloutsOf(spec, false)
       const sized = (fragment: number) => sizesAlone({ ...RUN, fragment }, MACHINE, 0)
       // 96 steps are collected in pieces of 32.
       for (const [whole, made] of [

@@ -72,7 +72,8 @@ for (const environment of ['CartPole-v1', 'MinAtar/Breakout-v1', ticTacToe.id]) 
 
 test('ppo with rollouts that a swarm made smaller: saved and restored equals never stopped', async () => {
   const chosen = settings('ppo', 'CartPole-v1', { environments: 4, rolloutLength: 32, batchSize: 32, epochs: 2 })
-  const [whole, second] = [await createLearner(chosen), await createLearner(chosen)]
+  const whole = await createLearner(chosen)
+  const second = await createLearner(chosen)
   advance(whole, 8)
   whole.setShrink(2)
   advance(whole, 24)
@@ -119,7 +120,8 @@ for (const [algorithm, hyperparameters, updates] of WRAPPED) {
     ]
     const { network } = planOverPreset({ algorithm, environment, environmentOptions: {}, hyperparameters, wrappers, layers: [16] })
     const chosen = { ...settings(algorithm, environment, hyperparameters), wrappers, network }
-    const [whole, second] = [await createLearner(chosen), await createLearner(chosen)]
+    const whole = await createLearner(chosen)
+    const second = await createLearner(chosen)
     advance(whole, updates)
     second.restoreState(structuredClone(whole.saveState(WITH_REPLAY)))
     for (const core of [whole, second]) advance(core, 2 * updates)

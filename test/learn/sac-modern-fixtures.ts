@@ -8,7 +8,9 @@ const UNIT = { kind: 'box', shape: [1], low: Float32Array.of(-1), high: Float32A
 
 /** A point that is to be pushed to 0 within five steps; its squared distance costs `scale` a step. Doing nothing returns -3.2 of that, the best -0.09. */
 registerEnv('Toy/Centre', ({ scale }) => {
-  let [episodes, steps, place] = [0, 0, 0]
+  let episodes = 0
+  let steps = 0
+  let place = 0
   return {
     observationSpace: UNIT,
     actionSpace: UNIT,
@@ -27,7 +29,11 @@ registerEnv('Toy/Centre', ({ scale }) => {
 
 export function settings(id: string, options = {}, name = 'modern'): LearnerSettings {
   const { wrappers, network, hyperparameters } = planOverPreset({
-    ...{ algorithm: 'sac', environment: id, environmentOptions: options, preset: name, layers: [24, 24] },
+    algorithm: 'sac',
+    environment: id,
+    environmentOptions: options,
+    preset: name,
+    layers: [24, 24],
     hyperparameters: { learningStarts: 100, batchSize: 32, replayCapacity: 2_000, learningRate: 0.003 },
   })
   const algorithm = { id: 'sac', hyperparameters, horizonSteps: 10_000 }

@@ -16,8 +16,10 @@ import { planOverPreset } from '../support/task-plan.ts'
 import { parametersOf, toySettings } from './toy.ts'
 
 const box = (low: readonly number[], high: readonly number[]): BoxSpace => ({
-  ...{ kind: 'box', shape: [low.length] },
-  ...{ low: Float32Array.from(low), high: Float32Array.from(high) },
+  kind: 'box',
+  shape: [low.length],
+  low: Float32Array.from(low),
+  high: Float32Array.from(high),
 })
 const OBSERVED = box([-1, -1], [1, 1])
 
@@ -40,8 +42,11 @@ registerEnv('Toy/Pays', ({ terminated, truncated }) => ({
   actionSpace: box([-1], [1]),
   reset: () => ({ observation: Float32Array.of(1, 0), info: {} }),
   step: () => ({
-    ...{ observation: Float32Array.of(1, 0), reward: 1, info: {} },
-    ...{ terminated: terminated === true, truncated: truncated === true },
+    observation: Float32Array.of(1, 0),
+    reward: 1,
+    info: {},
+    terminated: terminated === true,
+    truncated: truncated === true,
   }),
   close() {},
 }))
@@ -166,7 +171,9 @@ test('pictures pass convolutions that both critics share, beside vectors as well
     const seen = new Float32Array(144).fill(7)
     const observation = name === 'Toy/Sees' ? seen : { arm: [8, -8], camera: seen }
     const own = {
-      ...{ observationSpace, actionSpace: box([0], [5]), reset: () => ({ observation, info: {} }) },
+      observationSpace,
+      actionSpace: box([0], [5]),
+      reset: () => ({ observation, info: {} }),
       step: () => ({ observation, reward: 1, terminated: false, truncated: false, info: {} }),
     }
     registerEnv(name, () => own as unknown as Environment)

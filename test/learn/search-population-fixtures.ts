@@ -33,7 +33,9 @@ export function learner(
   const plan = { ...preset(id, environment).network, torso: LAYERS, head: [] }
   const settings: LearnerSettings = {
     ...toySettings('Toy/Choice'),
-    ...{ environment: { id: environment, options: {} }, wrappers: [], threshold: null },
+    environment: { id: environment, options: {} },
+    wrappers: [],
+    threshold: null,
     algorithm: { id, hyperparameters, horizonSteps },
     network: presetNetwork(id, plan, environment, {}, []),
     ...(space === null ? {} : { search: { space: space ?? defaultSpace(id, hyperparameters), self: 'me', isCreator: true } }),

@@ -40,7 +40,8 @@ for (const id of algorithmsWith(({ search: space }) => space !== undefined)) {
 
   test(`${id}: a restored learner goes on with its members bit for bit`, async () => {
     const make = () => learner(id, 1_280, {}, undefined, { wrappers: id === 'ppo' ? NORMALISED : [] })
-    const [whole, restored] = [train(await make(), 150), await make()]
+    const whole = train(await make(), 150)
+    const restored = await make()
     const state = structuredClone(whole.saveState({ replay: true }))
     restored.restoreState(state)
     assert.deepEqual(search(restored), search(whole))
@@ -87,10 +88,8 @@ test('with more peers the best members stay, and with fewer the best is varied',
 
 test('a member copies only a sound candidate that plays better, takes all of it, and the episode window starts afresh', async () => {
   const space = { learningRate: { low: 1e-9, high: 0.01, scale: 'log' } } as const
-  const [good, bad] = [
-    await learner('ppo', 5_120, {}, space),
-    await learner('ppo', 5_120, { learningRate: 1e-9, finalLearningRate: 1e-9 }, space),
-  ]
+  const good = await learner('ppo', 5_120, {}, space)
+  const bad = await learner('ppo', 5_120, { learningRate: 1e-9, finalLearningRate: 1e-9 }, space)
   for (const core of [good, bad]) core.search({ kind: 'peers', peers: 4 })
   const state = give(train(good, 2_048), 0)
   const check = (changes: Partial<CandidateState>, claimed = 0) =>

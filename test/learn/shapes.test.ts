@@ -98,7 +98,13 @@ test('training, a policy and its exports move channels alike', () => {
   wrapVector(makeVectorEnv(id, 1), [grid]).reset(0, seen)
   assert.deepEqual([...seen], [0, 1, 1, 4, 2, 5, 3, 6])
   const facts = policyFacts({
-    ...{ environment: { id, options: {} }, algorithm: 'ppo', network: plan(id).network, run: '', version: 1, steps: 1, returnMean: null },
+    environment: { id, options: {} },
+    algorithm: 'ppo',
+    network: plan(id).network,
+    run: '',
+    version: 1,
+    steps: 1,
+    returnMean: null,
     wrappers: [{ id: 'normaliseObservations', options: {} }, grid],
     normalisers: [{ count: 1, mean: Float64Array.of(1, 2, 3, 4, 5, 6), m2: new Float64Array(6) }],
   })

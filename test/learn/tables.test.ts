@@ -25,7 +25,9 @@ function custom(observationSpace: object, actionSpace: object, look: (step: numb
   registerEnv(id, () => {
     let step = 0
     return {
-      ...{ observationSpace, actionSpace, reset: () => ({ observation: look(step) }) },
+      observationSpace,
+      actionSpace,
+      reset: () => ({ observation: look(step) }),
       step: () => ({ observation: look(++step), reward: 0, terminated: false, truncated: step % 100 === 0 }),
     } as unknown as Environment
   })
@@ -88,7 +90,8 @@ test('a run from a policy with fewer rows reads its table in the same ways', () 
 })
 
 test('the setting decides, and is refused where it cannot hold', () => {
-  const [rows, vector] = [custom(box([9, 4]), discrete(2), () => cells(36)), custom(box([4]), discrete(2), () => cells(4))]
+  const rows = custom(box([9, 4]), discrete(2), () => cells(36))
+  const vector = custom(box([4]), discrete(2), () => cells(4))
   const board = custom(box([8, 8], 0, 1), discrete(2), flags(64))
   for (const observationLayout of ['table', 'grid', 'flat'] as const)
     for (const algorithm of ['ppo', 'a2c'])
@@ -168,7 +171,8 @@ test("padding enters no statistics, and one absurd value does not spoil a column
  * those values. Random actions return 0, the best choice 0.71, and the best continuous actions 0.5.
  */
 registerEnv('Toy/Rows', ({ continuous = 0, asSequence = 0 }) => {
-  let [own, rows] = [seededRandom(0), [[0]]]
+  let own = seededRandom(0)
+  let rows = [[0]]
   const reset = ({ seed }: { seed?: number } = {}) => {
     if (seed !== undefined) own = seededRandom(seed)
     rows = Array.from({ length: 6 }, () => cells(2, () => 2 * own.uniform() - 1))
@@ -177,7 +181,9 @@ registerEnv('Toy/Rows', ({ continuous = 0, asSequence = 0 }) => {
   const rewardOf = (action: number | Float32Array) =>
     typeof action === 'number' ? rows[action]![0] : rows.reduce((sum, [worth], i) => sum + (worth! * action[i]!) / 6, 0)
   return {
-    ...{ observationSpace: asSequence ? sequence : box([6, 2]), actionSpace: continuous ? box([6], -1, 1) : discrete(6), reset },
+    observationSpace: asSequence ? sequence : box([6, 2]),
+    actionSpace: continuous ? box([6], -1, 1) : discrete(6),
+    reset,
     step: (action: number) => ({ observation: rows, reward: rewardOf(action), terminated: true, truncated: false }),
   } as unknown as Environment
 })

@@ -33,7 +33,8 @@ function task(observationSpace: Box | Readonly<Record<string, Box>>, actionSpace
     ? Object.fromEntries(Object.entries(observationSpace).map(([name, box]) => [name, look(box)]))
     : look(observationSpace as Box)
   const own = {
-    ...{ observationSpace: space, actionSpace },
+    observationSpace: space,
+    actionSpace,
     reset: () => ({ observation, info: {} }),
     step: () => ({ observation, reward: 1, terminated: false, truncated: true, info: {} }),
   }
@@ -137,15 +138,19 @@ test('a learner of such a task runs, with parts and with numbers between 100 and
       hyperparameters,
     } = planOverPreset({ ...chosen, hyperparameters: { rolloutLength: 16, batchSize: 32 } })
     const learner = await createLearner({
-      ...{ modules: [], environment: { id: chosen.environment, options: {} }, wrappers: uses, network },
-      ...{
-        algorithm: { id: 'ppo', hyperparameters, horizonSteps: 1_000 },
-        weightsSeed: 1,
-        actorSeed: 1,
-        engine: 'wasm',
-        deterministic: true,
-      },
-      ...{ threads: 1, actors: 0, threshold: null, untilSteps: null },
+      modules: [],
+      environment: { id: chosen.environment, options: {} },
+      wrappers: uses,
+      network,
+      algorithm: { id: 'ppo', hyperparameters, horizonSteps: 1_000 },
+      weightsSeed: 1,
+      actorSeed: 1,
+      engine: 'wasm',
+      deterministic: true,
+      threads: 1,
+      actors: 0,
+      threshold: null,
+      untilSteps: null,
     })
     learner.update()
     assert.equal(learner.steps, 128)

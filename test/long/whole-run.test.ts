@@ -45,7 +45,8 @@ async function leave(...peers: VirtualPeer[]) {
 for (const [way, flags] of Object.entries(WAYS)) {
   for (const end of ['leave', 'crash'] as const) {
     test(`${way}: after a peer's ${end}, a late joiner counts its steps once, ends at the total, and resumes with them`, async () => {
-      const [until, storage] = [{ until: 'total=3000' }, new MemoryStorage()]
+      const until = { until: 'total=3000' }
+      const storage = new MemoryStorage()
       const { swarm, first, join, pass, wait } = await created({ ...flags, until: 'steps=800' })
       const second = await join(first, { flags: until })
       await wait(() => progressOf(first).steps >= 800)
@@ -101,7 +102,8 @@ test('a peer beside a guest is solved by its own 100 episodes, and its summary h
 
 test('a guest cannot end a run, even through a trusted peer that trusts it', async () => {
   const { first, join, pass, say } = await created(WAYS.gossip)
-  const [lenient, guest] = [await join(first, { flags: { trust: true } }), await join(first, { ...GUEST, flags: { trust: true } })]
+  const lenient = await join(first, { flags: { trust: true } })
+  const guest = await join(first, { ...GUEST, flags: { trust: true } })
   await pass(5_000)
   await say(guest, 1, 500, Array(100).fill(500))
   await pass(35_000)

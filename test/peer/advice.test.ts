@@ -22,14 +22,16 @@ function summaryAfter(returnAt: (share: number) => number, rateAt: (share: numbe
     'save it.',
   )
   for (let i = 1; i <= 60; i++) {
-    const [statistics, signs] = [{ 'train/learning_rate': rateAt(i / 60) }, { window: { count: 100, std }, lengthsDiffer: true }]
+    const statistics = { 'train/learning_rate': rateAt(i / 60) }
+    const signs = { window: { count: 100, std }, lengthsDiffer: true }
     progress = { steps: 1_000 * i, episodes: 100 * i, returnMean: returnAt(i / 60), lengthMean, statistics, signs }
     for (const listener of listeners) listener(progress)
   }
   return summariser.of({ peer: 'a', steps: 60_000, peers: [] } as never, 'reached 60000 steps')!
 }
 
-const [annealed, constant] = [(share: number) => 1 - share, () => 1]
+const annealed = (share: number) => 1 - share
+const constant = () => 1
 const risesUntil = (end: number) => (share: number) => 100 * Math.min(1, share / end)
 
 test('a return is no longer rising only if it was flat while the learning rate was high', () => {
@@ -71,11 +73,13 @@ test('a summary names an action that stays at one bound, and episodes that end a
 test('a pendulum has a hidden state exactly if its speed is not observed', async () => {
   const engine = await createEngine('wasm', { deterministic: true })
   for (const observationSize of [2, 3]) {
-    const [random, { recorder }] = [seededRandom(1), new Signs()]
+    const random = seededRandom(1)
+    const { recorder } = new Signs()
     const rollout = new Experience({ steps: 50, environments: 10, observationSize, actionWidth: 1, discrete: true })
     while (recorder.latest === null) {
       for (let first = 0; first < 10; first++) {
-        let [angle, speed] = [6 * random.uniform(), 0]
+        let angle = 6 * random.uniform()
+        let speed = 0
         for (let row = first; row < 500; row += 10) {
           rollout.observations.set([Math.cos(angle), Math.sin(angle), speed].slice(0, observationSize), row * observationSize)
           rollout.actions[row] = random.below(3)

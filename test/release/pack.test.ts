@@ -37,7 +37,9 @@ import { WITH_TENSORFLOW } from '../support/tensorflow.ts'
 
 const root = join(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'grapevine-pack-'))
-const [fromGit, fromTarball, fromFolder] = [join(folder, 'from-git'), join(folder, 'from-tarball'), join(folder, 'from-folder')]
+const fromGit = join(folder, 'from-git')
+const fromTarball = join(folder, 'from-tarball')
+const fromFolder = join(folder, 'from-folder')
 /** The newest that the package is for, which .ci/release installs. */
 const newerNode = without('nodes') ? process.execPath : newerNodes().at(-1)!
 /** Seconds that npm took, by project. */

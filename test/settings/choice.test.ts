@@ -130,7 +130,8 @@ test('an initial policy decides between PPO and SAC, whatever a step takes', asy
 const EARLIER = [{ preset: 'classic' }, { algo: 'sac' }, { set: ['recipeVersion=1'] }]
 
 test('a rendezvous accepts the run of the same command from a faster or slower machine, or an earlier release', async () => {
-  const [fast, slow] = [await surveyed({}, 0), await surveyed({})]
+  const fast = await surveyed({}, 0)
+  const slow = await surveyed({})
   for (const here of [fast, slow]) {
     const meet = (there: PeerSettings) => requireProposed(manifestOf(there), { newRun: runOf(here) }, here)
     for (const there of [fast, slow, ...EARLIER.map((flags) => resolved({ env: ARM, ...flags }))]) meet(there)

@@ -43,7 +43,9 @@ function tank(changes: Changes): Environment {
   const { length = 200, rewardScale = 1, rewardOffset = 0, observationScale = 1, observationOffset = 0, delay = 0, fineness = 1 } = changes
   const isFirst = instances++ === 0
   let random = seededRandom(0)
-  let [level, step, total] = [0, 0, 0]
+  let level = 0
+  let step = 0
+  let total = 0
   let owed: number[] = []
   const debt = () => owed.reduce((sum, each) => sum + each, 0)
   const observe = () => Float32Array.of(level, debt()).map((value) => observationScale * value + observationOffset)
@@ -84,14 +86,20 @@ export function defaultSettings(
   choices: Partial<Task> = {},
 ): LearnerSettings {
   const plan = planTask({
-    ...{ algorithm, environment: environment.id, environmentOptions: environment.options, preset: 'modern', horizonSteps: steps },
+    algorithm,
+    environment: environment.id,
+    environmentOptions: environment.options,
+    preset: 'modern',
+    horizonSteps: steps,
     hyperparameters: { ...preset(algorithm, environment.id, choices.preset ?? 'modern').hyperparameters, ...hyperparameters },
     given: Object.keys(hyperparameters),
     ...choices,
   })
   return {
     ...presetSettings('ppo', 'CartPole-v1'),
-    ...{ environment, wrappers: plan.wrappers, network: plan.network },
+    environment,
+    wrappers: plan.wrappers,
+    network: plan.network,
     algorithm: { id: algorithm, hyperparameters: plan.hyperparameters, horizonSteps: steps },
   }
 }

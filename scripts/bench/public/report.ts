@@ -16,12 +16,10 @@ function sideOf(rows: readonly Row[], name: string) {
 }
 
 function compared([task, rows]: [string, readonly Row[]]) {
-  const [rival, ours, random, reference] = [
-    sideOf(rows, 'sb3'),
-    sideOf(rows, 'grapevine'),
-    sideOf(rows, 'random').mean,
-    sideOf(rows, 'reference').mean,
-  ]
+  const rival = sideOf(rows, 'sb3')
+  const ours = sideOf(rows, 'grapevine')
+  const random = sideOf(rows, 'random').mean
+  const reference = sideOf(rows, 'reference').mean
   const zero = reference > 0 && random < -RUINOUS * reference ? 0 : random
   const noise = Math.max(CLEAR.errors * Math.hypot(ours.error, rival.error), CLEAR.score * (reference - zero) || 0)
   const verdict = ours.mean > rival.mean + noise ? 'ahead' : ours.mean < rival.mean - noise ? '**behind**' : 'level'
@@ -93,7 +91,9 @@ function picture(all: readonly Compared[]): string {
   const rows = all.flatMap((row, i) => {
     const y = AT.top + AT.row * i
     const marks = (['rival', 'ours'] as const).flatMap((side, k) => {
-      const [{ returns, seconds }, fill, middle] = [row[side], `fill="${COLOURS[side]}"`, y - 5 + 10 * k]
+      const { returns, seconds } = row[side]
+      const fill = `fill="${COLOURS[side]}"`
+      const middle = y - 5 + 10 * k
       const width = Math.round((AT.longest * seconds) / longest)
       const xOf = (value: number) => Math.round(AT.zero + AT.score * clipped(row.score(value)))
       return [

@@ -133,9 +133,14 @@ function similarRun(settings: CommandSettings, { environment, algorithm }: Task,
   const { resume: _, continue: __, ...typed } = settings.typed ?? {}
   const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
   return commandLine(['start'], {
-    ...{ env, algo: algorithm.id, ...files, ...ownAccessFlags(settings), ...typed },
+    env,
+    algo: algorithm.id,
+    ...files,
+    ...ownAccessFlags(settings),
+    ...typed,
     // A peer that joined or resumed was not given the environment's options on its command line, so take them from the manifest.
-    ...{ set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run))), ...more },
+    set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run))),
+    ...more,
   })
 }
 

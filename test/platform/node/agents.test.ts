@@ -19,7 +19,10 @@ const SPACES = { observationSpace: { kind: 'box', shape: [1], low: -1, high: 1 }
 function learnerOf(context: TestContext, task: AgentTask, algorithm = 'ppo', wrappers: readonly string[] = []) {
   const { environment, actionSpace } = { environment: { id: task.id, options: {} }, actionSpace: task.acted.space }
   const plan = planOverPreset({
-    ...{ algorithm, environment: task.id, environmentOptions: {}, hyperparameters: {} },
+    algorithm,
+    environment: task.id,
+    environmentOptions: {},
+    hyperparameters: {},
     wrappers: wrappers.map((id) => ({ id, options: {} })),
   })
   const channel = new Channel<ToldPolicy>(policiesOf(task.episodes.line))
@@ -64,7 +67,8 @@ function declared(spaces: AgentSpaces = SPACES): AgentTask {
 test('a learner sees the episodes of several agents one after another, with what they did and earned', (context) => {
   const task = declared()
   const { step } = learnerOf(context, task)
-  const [a, b] = [new ExternalAgent(task), new ExternalAgent(task)]
+  const a = new ExternalAgent(task)
+  const b = new ExternalAgent(task)
   const first = a.act([0.1])
   const other = b.act([0.2])
   a.reward(1)
@@ -83,7 +87,8 @@ test('a learner sees the episodes of several agents one after another, with what
 test('an agent that is silent keeps the others from the learner for so many steps only', (context) => {
   const task = declared()
   const { step } = learnerOf(context, task)
-  const [silent, busy] = [new ExternalAgent(task), new ExternalAgent(task)]
+  const silent = new ExternalAgent(task)
+  const busy = new ExternalAgent(task)
   silent.act([0.1])
   silent.reward(3)
   for (let i = 0; i < WAITING_STEPS; i++) busy.act([0.2])

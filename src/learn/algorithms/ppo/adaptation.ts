@@ -185,7 +185,8 @@ export class Adaptation {
 
   /** The entropy bonus after the given `share` of the exploration phase. Negative if the entropy is above the floor. */
   #bonus(observed: Observed, share: number): number {
-    const [first, { entropy }] = [this.#firstEntropy!, observed]
+    const first = this.#firstEntropy!
+    const { entropy } = observed
     if (this.#continuousActions > 0) return continuousBonus((first - entropy) / this.#continuousActions, share, observed)
     return BONUS_PER_NAT * (DISCRETE_FLOOR * first * (1 - share) - entropy)
   }

@@ -203,12 +203,26 @@ export const SEARCH: DefaultRanges = {
 }
 
 export const SB3: Counterpart = {
-  ...{ critic: 'vf', layers: [64, 64], activation: 'tanh', period: 64 },
+  critic: 'vf',
+  layers: [64, 64],
+  activation: 'tanh',
+  period: 64,
   hyperparameters: {},
   defaults: {
-    ...{ n_envs: 1, gamma: 0.99, ent_coef: 0, vf_coef: 0.5, max_grad_norm: 0.5 },
-    ...{ learning_rate: 3e-4, n_steps: 2048, batch_size: 64, n_epochs: 10, gae_lambda: 0.95 },
-    ...{ clip_range: 0.2, clip_range_vf: null, normalize_advantage: true, target_kl: null },
+    n_envs: 1,
+    gamma: 0.99,
+    ent_coef: 0,
+    vf_coef: 0.5,
+    max_grad_norm: 0.5,
+    learning_rate: 3e-4,
+    n_steps: 2048,
+    batch_size: 64,
+    n_epochs: 10,
+    gae_lambda: 0.95,
+    clip_range: 0.2,
+    clip_range_vf: null,
+    normalize_advantage: true,
+    target_kl: null,
   },
 }
 

@@ -11,7 +11,11 @@ import { flatCopySlices } from '../../networks/tables.ts'
  * The part of the network to which a parameter belongs. VALUE is 0 because the padding between parameters in the engine's buffer (arena)
  * reads as 0, and must stay unscaled like the value head.
  */
-const [VALUE, POLICY, LOG_STD, BESIDE_ROWS, FLAT_COPY] = [0, 1, 2, 3, 4]
+const VALUE = 0
+const POLICY = 1
+const LOG_STD = 2
+const BESIDE_ROWS = 3
+const FLAT_COPY = 4
 
 /**
  * Beside n rows, the ordinary head learns at this number over n of the policy's rate, if that is less. It has weights for each row, which
@@ -69,7 +73,8 @@ export class PolicyRate {
     }
     this.#before.data.set(this.#parameters.data)
     if (!step()) return false
-    const [now, before] = [this.#parameters.data, this.#before.data]
+    const now = this.#parameters.data
+    const before = this.#before.data
     for (const { owner, from, to } of this.#ranges) scaleChange(now, before, from, to, factorOf(owner))
     return true
   }

@@ -99,7 +99,8 @@ export class PopArt implements NormalisedCritic {
     const factor = deviation > 0 ? 1 / deviation : 0
     for (let i = 0; i < returns.length; i++) returns[i] = factor * (returns[i]! - mean)
     if (!this.#values.options.popArt) return deviation
-    const [scale, shift] = [factor * this.#units.deviation, factor * (this.#units.mean - mean)]
+    const scale = factor * this.#units.deviation
+    const shift = factor * (this.#units.mean - mean)
     for (let i = 0; i < values.length; i++) values[i] = scale * values[i]! + shift
     this.#rescale(scale, shift)
     for (const moments of this.normalisers) moments.fade(REMEMBERED_ROLLOUTS[areRewardsRare ? 'rareRewards' : 'usual'] * steps)

@@ -129,7 +129,9 @@ class LearnerThread {
    * otherwise only the time spent in environment steps does.
    */
   #timedUpdate(): void {
-    const [startedAtMs, updates, steppedMs] = [performance.now(), this.#core.updates, this.#watch.steppingMs]
+    const startedAtMs = performance.now()
+    const updates = this.#core.updates
+    const steppedMs = this.#watch.steppingMs
     this.#core.update()
     const ms = performance.now() - startedAtMs
     const learned = this.#core.updates > updates

@@ -72,7 +72,8 @@ export function pythonStepCost(id: string, options: Task['environmentOptions']):
 export function builtinStepCost(id: string, options: Task['environmentOptions']): StepCost {
   const { rows, steps } = BUILTIN_TIMING
   const vector = makeVectorEnv(id, rows, options)
-  const [actions, out] = [allocateActions(vector.actionSpace, vector.count), allocateBuffers(vector)]
+  const actions = allocateActions(vector.actionSpace, vector.count)
+  const out = allocateBuffers(vector)
   const masks = vector.actionMasks?.observations
   const choices = (masks?.length ?? 0) / vector.count
   vector.reset(0, out.observations)
@@ -95,7 +96,8 @@ async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
   const { critics } = network
   const criticRows = critics?.normalisesBatches ? most : batch
   const criticInputs = new Float32Array(criticRows * product(spec.input))
-  const [parameters, gradient] = [network.allocate(), network.allocate()]
+  const parameters = network.allocate()
+  const gradient = network.allocate()
   const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-5 })
   const observations = criticInputs.subarray(0, batch * product(spec.input))
   let least = Number.POSITIVE_INFINITY
