@@ -5,11 +5,11 @@
 
 import { GrapevineError } from '../../util/errors.ts'
 import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
-import { requireRoom } from '../max-rows.ts'
+import { requireRoom, tooManyRows } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
 import { noteDeclaration } from './declarations.ts'
 import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf, refused } from './declared.ts'
-import { type Cell, type Piece, sequencePiece, unsetRows, widthOf } from './sequences.ts'
+import { type Cell, type Piece, type RowsError, sequencePiece, unsetRows, widthOf } from './sequences.ts'
 import { copyNumbers, joined, valueAt, wrongObservation } from './values.ts'
 
 export interface ObservationForm {
@@ -37,8 +37,17 @@ const ROW = 'row'
  * valid observation space.
  */
 export function observationForm(declared: unknown, maxRows?: number): ObservationForm {
+  return formOf(declared, maxRows, (...overflow) => tooManyRows('The environment', ...overflow))
+}
+
+/** The form for a policy, which always gives `beyond`. Its bundle for browsers therefore needs no advice on settings for training. */
+export function policyObservationForm(declared: unknown, maxRows?: number): ObservationForm {
+  return formOf(declared, maxRows, (name) => new RangeError(`"${name}" has too many rows.`))
+}
+
+function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsError): ObservationForm {
   const leaves = leavesOf(declared, 'observationSpace')
-  const pieces = piecesOf(leaves, maxRows)
+  const pieces = piecesOf(leaves, maxRows, tooMany)
   const size = pieces.reduce((sum, piece) => sum + piece.size, 0)
   if (size > OBSERVATION_NUMBERS_MAX)
     throw new GrapevineError(
@@ -94,14 +103,14 @@ function axesAlone(leaf: Leaf, piece: Piece): Pick<BoxSpace, 'axes'> {
   return axes.length === shapeAlone(leaf, piece).length ? {} : { axes }
 }
 
-function piecesOf(leaves: readonly Leaf[], maxRows: number | undefined): readonly Piece[] {
+function piecesOf(leaves: readonly Leaf[], maxRows: number | undefined, tooMany: RowsError): readonly Piece[] {
   const cells = leaves.map((leaf) => (leaf.kind === 'sequence' ? leaf.row.map(cellOf) : []))
   const width = cells.reduce((sum, row) => sum + (row.length > 0 ? widthOf(row) : 0), 0)
   const rows = maxRows ?? unsetRows(width)
   requireRoom(rows, width)
   return leaves.map((leaf, i) => {
     const name = leaf.path.join('.') || WHOLE
-    return leaf.kind === 'sequence' ? sequencePiece(name, cells[i]!, rows) : pieceOf(name, leaf)
+    return leaf.kind === 'sequence' ? sequencePiece(name, cells[i]!, rows, tooMany) : pieceOf(name, leaf)
   })
 }
 

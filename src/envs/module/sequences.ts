@@ -5,7 +5,6 @@
 
 import { GrapevineError } from '../../util/errors.ts'
 import { UNSET_ROWS, UNSET_ROWS_NUMBERS } from '../limits.ts'
-import { tooManyRows } from '../max-rows.ts'
 import type { ObservationPart } from '../types.ts'
 import { isList, joined, valueAt, wrongObservation } from './values.ts'
 
@@ -36,8 +35,11 @@ export function unsetRows(width: number): number {
   return Math.max(1, Math.min(UNSET_ROWS, Math.floor(UNSET_ROWS_NUMBERS / width)))
 }
 
-/** Its `write` throws `too_many_rows`, or `observation` for a row that does not fit. */
-export function sequencePiece(name: string, cells: readonly Cell[], maxRows: number): Piece {
+/** Creates the error for a sequence that has more `rows` than its `limit`. */
+export type RowsError = (name: string, rows: number, limit: number) => Error
+
+/** Its `write` throws the error of `tooMany`, or `observation` for a row that does not fit. */
+export function sequencePiece(name: string, cells: readonly Cell[], maxRows: number, tooMany: RowsError): Piece {
   const width = widthOf(cells)
   const size = maxRows * width
   const bounds = (side: 'low' | 'high', flag: number) =>
@@ -50,7 +52,7 @@ export function sequencePiece(name: string, cells: readonly Cell[], maxRows: num
       throw wrongObservation(`"${name}" that is no array of rows, but its space is a sequence; correct one of them.`)
     }
     const overflows = rows.length > maxRows
-    if (overflows && beyond === undefined) throw tooManyRows('The environment', name, rows.length, maxRows)
+    if (overflows && beyond === undefined) throw tooMany(name, rows.length, maxRows)
     const table = overflows ? new Float32Array(rows.length * width) : out
     let row = 0
     try {
@@ -70,6 +72,10 @@ export function sequencePiece(name: string, cells: readonly Cell[], maxRows: num
   }
   return {
     part: { name, kind: 'vector', shape: [size], axes: [maxRows, width], isSequence: true, ...(columns.length > 0 && { columns }) },
-    ...{ size, low: bounds('low', 0), high: bounds('high', 1), write, asItIs: false },
+    size,
+    low: bounds('low', 0),
+    high: bounds('high', 1),
+    write,
+    asItIs: false,
   }
 }

@@ -2,7 +2,7 @@
 import { OBSERVATION_NUMBERS_MAX } from '../../envs/limits.ts'
 import { actionForm } from '../../envs/module/acting.ts'
 import type { DeclaredSpace } from '../../envs/module/declared.ts'
-import { type ObservationForm, observationForm } from '../../envs/module/observing.ts'
+import { type ObservationForm, policyObservationForm } from '../../envs/module/observing.ts'
 import { maskIn } from '../../envs/module/results.ts'
 import { isList } from '../../envs/module/values.ts'
 import type { DeclaredSpaces, PolicyFacts, StoredSpace, StoredSpaces } from '../../ports/policy.ts'
@@ -57,7 +57,7 @@ function conversions(facts: PolicyFacts, spaces: StoredSpaces | DeclaredSpaces, 
   const acted = actionForm(declared)
   const isPythons = 'masked' in spaces
   const read = isPythons && spaces.masked ? withoutFlatMask(spaces.observation, acted.layout.size) : spaces.observation
-  const seen = observationForm(restoredObservations(read, facts.observationShape), facts.sequences?.[0]?.rows)
+  const seen = policyObservationForm(restoredObservations(read, facts.observationShape), facts.sequences?.[0]?.rows)
   if (seen.space.low.length !== width || String(acted.layout.counts) !== String(choices) || isInteger.length !== continuous)
     throw new Error('they do not fit its network')
   const rounds = isInteger.includes(true)
