@@ -9,6 +9,17 @@ import { gatherPages, navigationOf } from './site/pages.ts'
 
 const NODE_TOOLS = { typedoc: '0.28.20', 'typedoc-plugin-markdown': '4.14.1', typescript: '6.0.2' }
 
+const PYTHON_PAGE = `# Python reference
+
+Most programs need only [train][grapevine.train], [load_policy][grapevine.load_policy] and [Policy][grapevine.Policy].
+
+::: grapevine
+
+## Stable-Baselines3
+
+::: grapevine.sb3.Swarm
+`
+
 const root = join(import.meta.dirname, '..')
 const tools = join(root, 'node_modules/.cache/site')
 const pages = join(tools, 'pages')
@@ -52,7 +63,7 @@ function writeReferences(): void {
     validation: false,
   })
   run(process.execPath, 'node_modules/typedoc/bin/typedoc')
-  writeFileSync(join(pages, 'python.md'), '# Python reference\n\n::: grapevine\n\n## Stable-Baselines3\n\n::: grapevine.sb3.Swarm\n')
+  writeFileSync(join(pages, 'python.md'), PYTHON_PAGE)
 }
 
 function buildSite(): void {
@@ -71,6 +82,7 @@ function buildSite(): void {
     { 'grapevine-rl': 'typescript/index/README.md' },
     { 'grapevine-rl/policy': 'typescript/policy/README.md' },
   ]
+  writeFileSync(join(pages, 'wrap.css'), '.language-sh code, .language-bash code { white-space: pre-wrap }\n')
   // JSON is valid YAML.
   writeJson('mkdocs.yml', {
     site_name: 'Grapevine',
@@ -79,8 +91,13 @@ function buildSite(): void {
     theme: { name: 'material', font: false, palette: { primary: 'deep purple' }, features: ['content.code.copy'] },
     nav: ['README.md', ...navigationOf(readFileSync(join(root, 'README.md'), 'utf8')), { 'API reference': references }],
     validation: { omitted_files: 'ignore', anchors: 'warn' },
-    markdown_extensions: ['pymdownx.highlight', 'pymdownx.superfences', { toc: { permalink: true } }],
-    plugins: ['search', { mkdocstrings: { handlers: { python: { paths: [join(root, 'src/python')], options } } } }],
+    markdown_extensions: [{ 'pymdownx.highlight': { pygments_lang_class: true } }, 'pymdownx.superfences', { toc: { permalink: true } }],
+    extra_css: ['wrap.css'],
+    // Splitting at punctuation lets a search for load_policy find grapevine.load_policy(path).
+    plugins: [
+      { search: { separator: '[\\s\\-.,:=()\\[\\]"/]+' } },
+      { mkdocstrings: { handlers: { python: { paths: [join(root, 'src/python')], options } } } },
+    ],
     use_directory_urls: false,
   })
   run(python, '-m', 'mkdocs', 'build', '--strict')

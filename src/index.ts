@@ -85,7 +85,10 @@ type Dashed<Name> = Name extends `${infer First}${infer Rest}`
 /** Accepts each option under its command-line name as well: `dataDir` or `data-dir`. */
 type Named<Flags> = Flags & { readonly [Name in keyof Flags as Dashed<Name>]?: Flags[Name] }
 
-/** The flags of `grapevine start` (or `join`), spelled as `data-dir` or `dataDir`. A dashboard is served only if `http` is set. */
+/**
+ * The flags of `grapevine start` (or `join`), spelled as `data-dir` or `dataDir`. A dashboard is served only if `http` is set.
+ * @interface
+ */
 export type PeerChoices = Named<
   Omit<PeerFlags, 'env' | 'evalEnv'> & { readonly env?: EnvironmentLike; readonly evalEnv?: EnvironmentLike }
 > & {
@@ -93,7 +96,10 @@ export type PeerChoices = Named<
   readonly join?: readonly string[]
 }
 
-/** The flags of `grapevine simulate`, with a list of steps as `scenario`, and the environment, steps and hyperparameters of `train`. */
+/**
+ * The flags of `grapevine simulate`, with a list of steps as `scenario`, and the environment, steps and hyperparameters of `train`.
+ * @interface
+ */
 export type SimulationChoices<Env = unknown> = Named<Omit<SimulationFlags, 'env'>> & TrainingChoices<Env>
 
 /**

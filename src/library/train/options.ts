@@ -81,7 +81,10 @@ export interface OwnOptions {
   readonly signal?: AbortSignal
 }
 
-/** The options of Python's `train` in camel case: its own, the flags of `grapevine start`, and hyperparameters. */
+/**
+ * The options of Python's `train` in camel case: its own, the flags of `grapevine start`, and hyperparameters.
+ * @interface
+ */
 export type TrainOptions = OwnOptions & Omit<PeerFlags, NotInTrain> & Hyperparameters
 
 /** The part of the request that needs no environment. Throws `usage`. */
@@ -108,7 +111,10 @@ export function requestOf(options: TrainOptions): Omit<TrainRequest, 'env' | 'se
     throw usageError('train() takes either steps (of each peer) or totalSteps (of all peers together); leave one out.')
   const ends = [steps, totalSteps, minutes, settings.until, callback, joined, signal, settings.nTimesteps]
   return {
-    ...{ steps: steps ?? null, totalSteps: totalSteps ?? null, minutes: minutes ?? null, threshold: null },
+    steps: steps ?? null,
+    totalSteps: totalSteps ?? null,
+    minutes: minutes ?? null,
+    threshold: null,
     join: joined === undefined ? null : ([plainValue('join', joined)].flat() as string[]),
     needsEnd: ends.every((end) => end === undefined),
     hasFolder: dataDir !== undefined,
