@@ -16,6 +16,7 @@ import { systemLog } from '../platform/node/log.ts'
 import type { Clock } from '../ports/clock.ts'
 import { exportCommand, joinFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings, Until } from '../settings/settings.ts'
+import { isLoopback } from '../util/addresses/address.ts'
 import { decodeInvitation } from '../wire/invitation.ts'
 import { detachedText } from './detached.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
@@ -69,6 +70,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             dataDir: daemon.dataDir ?? '',
             sharing: status.cooperation,
             trialEpisodes: (daemon.settings ?? settings).environmentOptions.trialEpisodes,
+            isExposed: !(daemon.settings ?? settings).listen.every(isLoopback),
             invitation: tokenToPaste(daemon),
             joinFlags: joinFlags(daemon.settings ?? settings, status.environment),
             // The link for browsers contains a private swarm's key, so it is printed only on a terminal.

@@ -44,6 +44,14 @@ test('the greeting on loopback says how others could reach it and ends with the 
   ])
 })
 
+test('a peer that listens on every interface says so, whatever it announces, and where a joiner finds its files', () => {
+  const lines = greeting({ ...facts, addresses: [HERE], isExposed: true, joinFlags: ['--env', './my.py'] })
+  assert.deepEqual(lines.slice(3, 5), [
+    '  open to      other machines that reach the addresses of --listen',
+    '  joining      from a folder that has the files which the command names',
+  ])
+})
+
 test('the dashboard’s token is shown on a terminal only', () => {
   const lines = (token: string | null) => greeting({ ...facts, addresses: [HERE], dashboard: { url: 'http://127.0.0.1:8080/', token } })
   assert.deepEqual(lines('abc').slice(4, 6), ['  dashboard    http://127.0.0.1:8080/', '  its token    abc'])

@@ -22,10 +22,10 @@ function open(guide: string): string[] {
   return [...text.matchAll(/```sh\n(.*?)```/gs)].flatMap(([, block]) => block!.trim().split('\n'))
 }
 
-function typed(command: string) {
+function typed(command: string, folder = cwd) {
   const env = withBuiltDaemon()
   const line = command.replace(/^grapevine/, env.GRAPEVINE!).replace(/^python /, 'python3 ')
-  return promisify(execFile)('sh', ['-c', `exec ${line}`], { cwd, env: { ...env, HOME: cwd } })
+  return promisify(execFile)('sh', ['-c', `exec ${line}`], { cwd: folder, env: { ...env, HOME: cwd } })
 }
 
 async function printedBy(commands: readonly string[]): Promise<string> {
@@ -42,6 +42,12 @@ test('a custom environment is trained, and its policy is deployed', { skip }, as
 test('a slow simulator is trained with a host', { skip }, async () => {
   const commands = open('machines').map((line) => line.replace('second --requirements requirements.txt', 'localhost'))
   assert.match(await printedBy(commands), /Its 2 peers made.*wrote slow\.safetensors/s)
+})
+
+test('the printed command exports the policy from another folder', { skip }, async () => {
+  const printed = await printedBy(['grapevine start --env ./corridor.py --until solved --threshold 0.9 --data-dir near'])
+  const [, command] = /export the best policy: (.*)/.exec(printed)!
+  assert.match((await typed(command!, scratchFolder())).stdout, /wrote policy\.safetensors/)
 })
 
 test('a friend joins with the key', { skip }, async (context) => {

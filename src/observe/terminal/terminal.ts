@@ -34,6 +34,8 @@ export interface Greeting
   readonly program: string
   /** The command that starts this program on another machine. The default is `program`. */
   readonly remoteProgram?: string
+  /** True if the peer listens beyond loopback, which the addresses that it announces need not show. */
+  readonly isExposed?: boolean
   /** The invite token, which replaces the address in the line to paste. Absent or null if there is none. */
   readonly invitation?: string | null
   /** The flags that a joiner on this machine must add, quoted for a shell. */
@@ -58,9 +60,12 @@ export interface Greeting
 /** The first lines of a start: what is trained, the data folder, the addresses, and how others join. */
 export function greeting(facts: Greeting): string[] {
   const best = bestAddress(facts.addresses)
-  const isLocal = facts.addresses.every(isLoopback)
+  const isAnnouncedLocally = facts.addresses.every(isLoopback)
+  const isLocal = isAnnouncedLocally && !facts.isExposed
   const program = isLocal ? facts.program : (facts.remoteProgram ?? facts.program)
-  const reach = isLocal ? `this machine only; for others: ${facts.command} --lan` : 'other machines that reach these addresses'
+  const reached = isAnnouncedLocally ? 'the addresses of --listen' : 'these addresses'
+  const namesFiles = facts.joinFlags.some((word) => ['--env', '--network', '--swarm-key', '--allow'].includes(word))
+  const reach = isLocal ? `this machine only; for others: ${facts.command} --lan` : `other machines that reach ${reached}`
   return [
     `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm} (${facts.engine})${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     `  data folder  ${facts.dataDir}`,
@@ -78,6 +83,7 @@ export function greeting(facts: Greeting): string[] {
     ...cooperationLines(facts),
     ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
     ...dashboardLines(facts),
+    ...(namesFiles && !isLocal ? ['  joining      from a folder that has the files which the command names'] : []),
     ...(best === undefined
       ? []
       : ['Paste this to join:', `  ${[program, 'join', facts.invitation ?? best, ...facts.joinFlags].join(' ')}`]),

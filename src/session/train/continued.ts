@@ -47,9 +47,9 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runM
   const isOver = isTimeUp || schedulePosition(algorithm, horizonCounts === 'total' ? totalSteps : steps, 0) >= horizonSteps
   if (!isOver || Number(finalLearningRate) >= Number(learningRate)) return null
   const [when, remedy] = isTimeUp
-    ? [`in ${count(horizonSeconds)} s`, `${keyword('horizon_seconds')} the time`]
-    : [`by step ${count(horizonSteps)}`, `${keyword('horizon_steps')} the steps`]
-  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. To train in several calls, give the first ${remedy} of all; ${keyword('init_from')} begins a new schedule with what was learned.`
+    ? [`in ${count(horizonSeconds)} s`, `the time of all calls as ${keyword('horizon_seconds')}`]
+    : [`by step ${count(horizonSteps)}`, `the steps of all calls as ${keyword('horizon_steps')}`]
+  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. To train in several calls, give ${remedy} in the first call; ${keyword('init_from')} begins a new schedule with what was learned.`
 }
 
 /**
