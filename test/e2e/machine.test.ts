@@ -48,13 +48,15 @@ describe('in Python', { skip: withoutGymnasium() }, () => {
   test('courier gets more processes than cores and stays below 1 GB, learns, and resumes with fewer', async (context) => {
     const { daemon, machine } = await started(context, ['start', ...COURIER, '--cores', '2', '--seed', '1', '--threshold', '0.8'])
     assert.ok(machine.workers >= 5, machine.summary)
-    const { steps } = await daemon.event('solved', PATIENCE_MS)
+    await daemon.event('solved', PATIENCE_MS)
     const pythons = processTree(daemon.pid).filter(({ command }) => command.includes('bridge.py'))
     const templates = process.platform === 'linux' ? 1 : 0
     assert.equal(pythons.length, machine.workers + templates)
     assert.ok(residentBytes(daemon.pid) < 1e9, `${residentBytes(daemon.pid)} bytes`)
     assert.deepEqual((await daemon.status(PATIENCE_MS)).machine, machine)
     assert.equal(await daemon.terminate(), 0)
+    // The steps at `solved` may include an unfinished rollout, which a stop drops.
+    const { steps } = daemon.all('stopped')[0]!
 
     const resumed = await started(context, ['start', '--resume', ...COURIER, '--set', 'env.processes=2'], daemon.dataDir)
     assert.deepEqual([resumed.machine.workers, resumed.machine.environments], [2, 8])
