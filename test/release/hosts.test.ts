@@ -55,10 +55,12 @@ async function startServers(context: TestContext, network: NatNetwork, hosts: Fa
 test('one command each trains courier on three hosts, restarts one, moves all to an edit, stops them, and exports', {
   skip,
 }, async (context) => {
-  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  const network = new NatNetwork()
+  const hosts = new FakeHosts(context)
   context.after(() => network.remove())
   const env = { GRAPEVINE_SSH: await startServers(context, network, hosts) }
-  const [office, laptop] = [network.open(), network.behindNat('port')]
+  const office = network.open()
+  const laptop = network.behindNat('port')
   const cwd = join(hosts.root, 'project')
   const dataDir = join(cwd, 'run')
   cpSync(join(import.meta.dirname, '../support/courier'), cwd, { recursive: true })
@@ -143,10 +145,12 @@ class Signs(gym.Env):
 test('a detached run sets up three hosts behind port 22, and its folder answers while they train and afterwards', {
   skip,
 }, async (context) => {
-  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  const network = new NatNetwork()
+  const hosts = new FakeHosts(context)
   context.after(() => network.remove())
   const { before, host: laptop } = network.open()
-  const [cwd, site] = [join(hosts.root, 'project'), join(hosts.root, 'site-packages')]
+  const cwd = join(hosts.root, 'project')
+  const site = join(hosts.root, 'site-packages')
   const env = {
     ...process.env,
     SSH_CONNECTION: undefined,
@@ -200,7 +204,8 @@ test('a detached run sets up three hosts behind port 22, and its folder answers 
 })
 
 test('with a loopback --listen the peers of another machine stay on loopback, and average through ssh', { skip }, async (context) => {
-  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  const network = new NatNetwork()
+  const hosts = new FakeHosts(context)
   context.after(() => network.remove())
   const env = { GRAPEVINE_SSH: await startServers(context, network, hosts) }
   const options = { ...network.open(), env, stepsPerSecond: 500 }
@@ -219,7 +224,8 @@ test('with a loopback --listen the peers of another machine stay on loopback, an
 })
 
 test('a search on hosts ends with the best of the members of all, and leaves no peer', { skip }, async (context) => {
-  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  const network = new NatNetwork()
+  const hosts = new FakeHosts(context)
   context.after(() => network.remove())
   const env = { GRAPEVINE_SSH: await startServers(context, network, hosts) }
   const task = ['--env', './my_env.py', '--search', 'learningRate=1e-5..1e-2,epochs=2..10', '--until', 'steps=10k']
@@ -237,7 +243,8 @@ test('a search on hosts ends with the best of the members of all, and leaves no 
 test('a night on three hosts: one is killed and restarted, one is given back, and the morning shows the whole run', {
   skip,
 }, async (context) => {
-  const [network, hosts] = [new NatNetwork(), new FakeHosts(context)]
+  const network = new NatNetwork()
+  const hosts = new FakeHosts(context)
   context.after(() => network.remove())
   const cwd = join(hosts.root, 'données')
   const env = { ...process.env, SSH_CONNECTION: undefined, GRAPEVINE_SSH: await startServers(context, network, hosts) }
@@ -271,6 +278,6 @@ test('a night on three hosts: one is killed and restarted, one is given back, an
   const morning = await grapevine('status --data-dir night')
   assert.match(morning, /^summary +The policy has learned.*^a +stopped \(plateau\).*^b +stopped \(plateau\)/ms)
   assert.match(await grapevine('stop --all --data-dir night'), /^nothing that .* launched is running\n$/)
-  await grapevine(/Next: export the best policy: .*?(export night .*)$/m.exec(morning)![1]!)
+  await grapevine(/Next: export the best policy: .*?(export '?\/.*\/night'? .*)$/m.exec(morning)![1]!.replaceAll("'", ''))
   assert.equal(JSON.parse(await grapevine('eval policy.safetensors --env ./signs.py --deterministic --json')).mean, 10)
 })
