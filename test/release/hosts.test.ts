@@ -278,6 +278,7 @@ test('a night on three hosts: one is killed and restarted, one is given back, an
   const morning = await grapevine('status --data-dir night')
   assert.match(morning, /^summary +The policy has learned.*^a +stopped \(plateau\).*^b +stopped \(plateau\)/ms)
   assert.match(await grapevine('stop --all --data-dir night'), /^nothing that .* launched is running\n$/)
-  await grapevine(/Next: export the best policy: .*?(export '?\/.*\/night'? .*)$/m.exec(morning)![1]!.replaceAll("'", ''))
+  const [, exporting] = /Next: export the best policy: .*?(export .*)$/m.exec(morning)!
+  await promisify(execFile)('sh', ['-c', `"$@" ${exporting}`, 'sh', program!, ...words], { cwd, env })
   assert.equal(JSON.parse(await grapevine('eval policy.safetensors --env ./signs.py --deterministic --json')).mean, 10)
 })
