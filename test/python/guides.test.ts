@@ -25,7 +25,8 @@ function open(guide: string): string[] {
 function typed(command: string, folder = cwd) {
   const env = withBuiltDaemon()
   const line = command.replace(/^grapevine/, env.GRAPEVINE!).replace(/^python /, 'python3 ')
-  return promisify(execFile)('sh', ['-c', `exec ${line}`], { cwd: folder, env: { ...env, HOME: cwd } })
+  // A user's shell lacks the variable by which npm marks the script that runs these tests.
+  return promisify(execFile)('sh', ['-c', `exec ${line}`], { cwd: folder, env: { ...env, HOME: cwd, npm_package_name: undefined } })
 }
 
 async function printedBy(commands: readonly string[]): Promise<string> {
