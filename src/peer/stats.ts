@@ -74,7 +74,11 @@ export class Stats {
     }
     const sinceMs = atMs - last.atMs
     if (sinceMs <= 0) return
-    const { made, tookMs } = steps === last.steps ? last : { made: steps - last.steps, tookMs: sinceMs }
+    // A run's final event may follow the one before it by a moment, in which a whole batch of steps arrived.
+    const isBrief = sinceMs < STATS_PERIOD_MS / 2
+    if (isBrief && last.tookMs === 0) return
+    const earlier = isBrief ? last : { made: 0, tookMs: 0 }
+    const { made, tookMs } = steps === last.steps ? last : { made: earlier.made + steps - last.steps, tookMs: earlier.tookMs + sinceMs }
     this.stepsPerSecond = roundedRate((made / Math.max(tookMs, sinceMs)) * 1_000)
     if (steps !== last.steps) this.#last = { atMs, steps, made, tookMs }
   }

@@ -7,7 +7,7 @@ import { Stats } from '../../src/peer/stats.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 
 /** Steps a second as told every two seconds, of a learner that has made `stepsAt` steps after so many seconds. */
-async function ratesOf(stepsAt: (seconds: number) => number, events: number): Promise<readonly (number | null)[]> {
+async function ratesOf(stepsAt: (seconds: number) => number, events: number, endsAfterMs?: number): Promise<readonly (number | null)[]> {
   const clock = new VirtualClock()
   const over = new AbortController()
   const rates: (number | null)[] = []
@@ -26,7 +26,8 @@ async function ratesOf(stepsAt: (seconds: number) => number, events: number): Pr
     consensusDistance: () => null,
   })
   const run = stats.run()
-  await clock.run(2_000 * events + 1)
+  await clock.run(2_000 * events + (endsAfterMs ?? 1))
+  if (endsAfterMs) stats.tell()
   over.abort()
   await run
   return rates
@@ -38,6 +39,12 @@ test('steps a second are those between two events', async () => {
 
 test('eight environments that take a second each, one after the other, make one step a second, whenever one looks', async () => {
   assert.deepEqual(await ratesOf((seconds) => 8 * Math.floor(seconds / 8), 9), [null, 0, 0, 1.3, 1.3, 1.3, 1.3, 1, 1])
+})
+
+test('a batch that arrives just before the end does not inflate the final rate', async () => {
+  const inBatches = (seconds: number) => 500 * Math.ceil(2 * seconds)
+  assert.deepEqual(await ratesOf(inBatches, 2, 50), [null, 1_000, Math.round(2_500 / 2.05)])
+  assert.deepEqual(await ratesOf(inBatches, 1, 50), [null, null])
 })
 
 test('a learner that makes no more steps comes to nothing', async () => {
