@@ -55,6 +55,8 @@ export interface MachinePlan {
   readonly shards: number
   /** The processes (Python) or threads (modules) that step environments, over all shards. A module's only worker is its shard's thread. */
   readonly workers: number
+  /** The most workers of an evaluation: one for each core, or as many as train. Absent from the status of older daemons. */
+  readonly evaluationWorkers?: number
   /** The environments of all shards: the manifest's number times `widening`. */
   readonly environments: number
   readonly widening: number

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { stepCostOf } from '../../src/envs/step-cost.ts'
+import { evaluationWorkers } from '../../src/learn/evaluate/workers.ts'
 import { choose, planMachine, type Workload } from '../../src/learn/machine/plan.ts'
 import { baseSizes, environmentsOf, fragmentWith, sizesAlone, sizesInGroup, steppedEnvironments } from '../../src/learn/sizes/sizes.ts'
+import { settingsOfFlags } from '../support/machine.ts'
 import { between, computing, KINDS, MIB, RUNS, usual, workloads } from './machine-plan-fixtures.ts'
 
 const waiting = { ...computing(2.1), cpuMs: 0.04 }
@@ -87,6 +89,24 @@ test('a step costs its mean without the slowest one, and its share of the quicke
   const noisy = [0.02, 0.02, 0.1, 0.15, 9].map((ms) => [ms, ms] as const)
   assert.equal(stepCostOf({ steps: noisy, resets: [], episodes: 0, workerBytes: 7 }, null, 'linux')?.stepMs, 0.02)
   assert.equal(stepCostOf({ steps: [], resets, episodes: 0, workerBytes: 7 }, null, 'linux'), null)
+})
+
+test('an evaluation uses the cores that training leaves idle, within what the user and the machine allow', () => {
+  const settings = { ...settingsOfFlags({ env: 'CartPole-v1' }), environment: { id: 'gym:Hopper-v5', options: {} } }
+  const step = { ...computing(0.15), workerBytes: 100 * MIB }
+  const workersWith = (changes: Partial<Workload>) => {
+    const plan = planMachine({ ...usual, cores: 4, budget: { steps: 3_000 }, step, ...changes })
+    assert.equal(plan.workers, 1)
+    return evaluationWorkers({ ...settings, machine: { ...plan, summary: '' } })
+  }
+  assert.equal(workersWith({}), 4)
+  assert.equal(workersWith({ cores: 64 }), usual.run.environments)
+  assert.equal(workersWith({ memoryBytes: 350 * MIB }), 2)
+  assert.equal(workersWith({ openFiles: 25 }), 1)
+  assert.equal(workersWith({ spareThreads: 0 }), 1)
+  assert.equal(workersWith({ given: { workers: 1 } }), 1)
+  assert.equal(workersWith({ mostWorkersEach: 1 }), 1)
+  assert.equal(workersWith({ step: computing(0.01) }), 1)
 })
 
 test('a member of a group steps every numbered instance, however small its share', () => {

@@ -32,7 +32,9 @@ export async function evaluatorSettings(
     inEvalEnv: true,
     modules: module === undefined ? [] : [module],
     algorithm: { ...algorithm, hyperparameters: { ...algorithm.hyperparameters, environments: instances } },
-    ...(isSpread && { machine: { ...machine, workers, environments: instances, step: { stepMs, cpuMs: stepMs, workerBytes: 0 } } }),
+    ...(isSpread && {
+      machine: { ...machine, evaluationWorkers: workers, environments: instances, step: { stepMs, cpuMs: stepMs, workerBytes: 0 } },
+    }),
   }
 }
 

@@ -101,11 +101,22 @@ export function planMachine(workload: Workload): MachinePlan {
   const sampleMs = collectMs + updateMs
   return {
     ...(step.stepMs / shards / workersEach / run.agents > sampleMs / 2 && { sampleMs }),
-    ...{ cores, usedCores: usedCores(workload, best), shards, workers: shards * workersEach },
-    ...{ environments, widening: environments / run.environments, threads: given.threads ?? threadsOf(workload, best, sizes) },
-    ...{ rollout: sizes.rollout * run.agents, minibatch: sizes.minibatch, fragment: sizes.fragment },
-    ...{ ...(overlaps && { overlaps }), ...(balances && { balances }), ...(wholeVectors && { wholeVectors }) },
-    ...{ ...limitOf(workload, best), step },
+    cores,
+    usedCores: usedCores(workload, best),
+    shards,
+    workers: shards * workersEach,
+    evaluationWorkers: evaluationWorkersOf(workload, best),
+    environments,
+    widening: environments / run.environments,
+    threads: given.threads ?? threadsOf(workload, best, sizes),
+    rollout: sizes.rollout * run.agents,
+    minibatch: sizes.minibatch,
+    fragment: sizes.fragment,
+    ...(overlaps && { overlaps }),
+    ...(balances && { balances }),
+    ...(wholeVectors && { wholeVectors }),
+    ...limitOf(workload, best),
+    step,
   }
 }
 
@@ -184,15 +195,14 @@ function mayStep({ run, updates, members, keepsEnvironments }: Workload, environ
 }
 
 function fits(workload: Workload, arrangement: Arrangement, lengths: readonly number[]): boolean {
-  const { cores, run, step, network, memoryBytes, openFiles, inPython, collectsAhead } = workload
+  const { cores, run, step, network, memoryBytes, collectsAhead } = workload
   const { shards, workersEach, environments } = arrangement
   const workers = shards * workersEach
   const bytes = processBytes(workload, arrangement)
   // The memory of what an asynchronous instance waits for, such as a browser's page, is not known.
   if (step.waitsTogether && (workers > cores || environments > workers * Math.max(run.environments, MOST_TOGETHER))) return false
   if (workers > Math.max(cores, run.environments) && bytes > SURPLUS_WORKERS_BYTES) return false
-  if (shards * FILES.shard + (inPython || workersEach > 1 ? workers * FILES.worker : 0) > openFiles) return false
-  if (threadsLeft(workload, arrangement) < 0) return false
+  if (!hasFilesAndThreads(workload, arrangement)) return false
   const samples = environments * run.agents * fragmentFloor(run, baseSizes(run, lengths.at(-1)!))
   const rolloutBytes = (collectsAhead ? 2 : 1) * samples * network.inputs * Float32Array.BYTES_PER_ELEMENT
   // The manifest's instances exist in every plan, so only a plan with more of them, or with more copies of a module, pays for instances.
@@ -202,6 +212,27 @@ function fits(workload: Workload, arrangement: Arrangement, lengths: readonly nu
   // Only more hardware gets a larger rollout. A shard always steps all its environments, so they must suit the shortest run too.
   const shortest = baseSizes(run, lengths[0]!)
   return (environments / workers) * fragmentFloor(run, shortest) <= run.environments * shortest.fragment
+}
+
+/**
+ * Training may leave cores idle, because its budget is small or its updates take the time. An evaluation only steps, so it may use every
+ * core, as far as the machine has room for its workers beside those of training.
+ */
+function evaluationWorkersOf(workload: Workload, training: Arrangement): number {
+  const { cores, step, given, mostWorkersEach, memoryBytes } = workload
+  const { shards, workersEach, environments } = training
+  if (given.workers !== undefined || step.waitsTogether) return shards * workersEach
+  for (let workers = Math.min(cores, environments, mostWorkersEach); workers > shards * workersEach; workers--) {
+    const both = { shards, workersEach: workersEach + Math.ceil(workers / shards), environments }
+    if (hasFilesAndThreads(workload, both) && processBytes(workload, both) <= memoryBytes) return workers
+  }
+  return shards * workersEach
+}
+
+function hasFilesAndThreads(workload: Workload, arrangement: Arrangement): boolean {
+  const { shards, workersEach } = arrangement
+  const files = shards * (FILES.shard + (workload.inPython || workersEach > 1 ? workersEach * FILES.worker : 0))
+  return files <= workload.openFiles && threadsLeft(workload, arrangement) >= 0
 }
 
 function usedCores(workload: Workload, choice: Choice): number {
