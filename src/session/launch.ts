@@ -26,7 +26,7 @@ import { allowKernels, raiseAhead } from '../platform/node/learner/watched-threa
 import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
-import { endPreflight, tryNetwork } from '../platform/node/threads/preflight.ts'
+import { endPreflight, loadSurveyAhead, tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
@@ -83,12 +83,13 @@ async function resolveAndRun(
   timeDescribedTasks()
   const dataDir = [onLine['data-dir'], onLine.resume, inFile['data-dir']].find((value) => typeof value === 'string')
   if (dataDir !== undefined) keepCopiesIn(dataDir)
+  const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false
   if (typeof env === 'string' && namedSource(env)?.inPython) {
     startTemplate(options.python, (onLine['eval-env'] ?? inFile['eval-env']) === undefined ? env : undefined)
+    if (creates) loadSurveyAhead(env)
     // Describing the environment blocks this thread, so the daemon loads first, while the template imports.
     if (!flags.dryRun) await prepare(false)
   }
-  const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false
   const own = await ownEnvironment(env, options, creates, { surveys: creates }).catch(told(faults, ['env']))
   const network = onLine.network ?? inFile.network
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))

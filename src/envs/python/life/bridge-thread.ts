@@ -3,27 +3,25 @@ import type { MessagePort, Worker } from 'node:worker_threads'
 import { newWorker } from '../../../util/threads/new-worker.ts'
 import { WORKER } from '../files.ts'
 
-let ahead: Worker | null = null
+const ahead: Worker[] = []
 
-/** Starts the thread for this thread's next `startBridgeThread` now. */
-export function loadBridgeAhead(): void {
+/** Starts the threads for this thread's next `count` calls of `startBridgeThread` now. */
+export function loadBridgeAhead(count = 1): void {
   try {
-    ahead ??= loadingThread()
+    while (ahead.length < count) ahead.push(loadingThread())
   } catch {
     // The system allows no further thread. `startBridgeThread` tries again, and reports that.
   }
 }
 
-/** Ends the thread of `loadBridgeAhead`, if it got no work. */
+/** Ends the threads of `loadBridgeAhead` that got no work. */
 export function endBridgeAhead(): void {
-  void ahead?.terminate()
-  ahead = null
+  for (const worker of ahead.splice(0)) void worker.terminate()
 }
 
 /** The thread takes over `work.port`. It does not keep alive a process that forgot to close its environment. */
 export function startBridgeThread(work: { readonly port: MessagePort }): Worker {
-  const worker = ahead ?? loadingThread()
-  ahead = null
+  const worker = ahead.shift() ?? loadingThread()
   worker.postMessage(work, [work.port])
   return worker
 }

@@ -107,6 +107,7 @@ const SHARED = 'grapevine: described tasks'
 /** Replaces this thread's cached descriptions with those of another thread, which may have gained more since it started this one. */
 export function inheritDescriptions(descriptions: Readonly<Record<string, Description>>): void {
   setEnvironmentData(SHARED, descriptions)
+  noteOutputs(Object.values(descriptions).flatMap(({ outputs = [] }) => outputs))
 }
 
 export function knownDescriptions(): Readonly<Record<string, Description>> {

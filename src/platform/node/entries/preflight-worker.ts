@@ -5,9 +5,12 @@
 import { workerData } from 'node:worker_threads'
 import { type Alone, surveyEnvironment, surveyRecorded } from '../../../envs/module/survey.ts'
 import type { Options } from '../../../envs/options.ts'
+import { loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
 import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
+import { hasTemplate } from '../../../envs/python/life/template.ts'
 import { awaitThreads } from '../../../envs/python/life/threads.ts'
 import { newRunOptions } from '../../../envs/python/tasks/atari.ts'
+import { type Description, inheritDescriptions } from '../../../envs/python/tasks/description.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
 import { namedSource, sourceOf } from '../../../envs/source.ts'
 import { awaitingIfNeeded, loadOwnModule } from '../modules/own-module.ts'
@@ -48,16 +51,20 @@ const calls = {
   /** The full check, which lists every problem. It creates at most `instances` instances at once. */
   examine: (path: string, options: Options, instances?: number) =>
     withEnvironment(path, options, (id) => examine(id, { path, options: newRunOptions(id, options), enter: enterStage }, instances)),
-  survey: (path: string, options: Options, how: SurveyJob) =>
-    withEnvironment(recorded?.id ?? path, options, (id) => {
+  survey(path: string, options: Options, how: SurveyJob, descriptions: Readonly<Record<string, Description>>) {
+    inheritDescriptions(descriptions)
+    return withEnvironment(recorded?.id ?? path, options, (id) => {
       enterStage('check')
       const timed = { ...how, nowMs: () => performance.now() }
       return recorded?.alone ? surveyRecorded(id, options, timed, recorded.alone) : surveyEnvironment(id, options, timed)
-    }),
+    })
+  },
 }
 
 export type PreflightCalls = typeof calls
 
+// The survey of a Python environment opens one instance and then a pair, each through a bridge thread of its own.
+if (hasTemplate()) loadBridgeAhead(2)
 watchCalls((call) => {
   Atomics.add(stage, CALLS, 1)
   if (call !== undefined) enterStage(call)

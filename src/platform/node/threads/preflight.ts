@@ -6,7 +6,8 @@
 import { resolve as absolute } from 'node:path'
 import { type Survey, surveyEnvironment } from '../../../envs/module/survey.ts'
 import type { Options } from '../../../envs/options.ts'
-import { sourceOf } from '../../../envs/source.ts'
+import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
+import { namedSource, sourceOf } from '../../../envs/source.ts'
 import type { LearnerSettings, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import { flag } from '../../../util/advice.ts'
@@ -19,7 +20,9 @@ import { PreflightThread } from './preflight-thread.ts'
 
 type Thread = PreflightThread<PreflightCalls>
 
-/** The thread of `tryBeforeSurvey`, which has imported and recorded the module, and waits for the survey. */
+const ANY_IN_PYTHON = 'a Python environment'
+
+/** The thread that waits for a survey. `what` names the module that it has imported and recorded, or is ANY_IN_PYTHON. */
 let waiting: { readonly what: string; readonly thread: Thread } | null = null
 
 /**
@@ -52,6 +55,15 @@ export async function tryBeforeSurvey(path: string, options: Options): Promise<P
   return found
 }
 
+/** Starts the thread for the survey of a Python environment, so that it loads while Python does. The caller must call `endPreflight`. */
+export function loadSurveyAhead(path: string): void {
+  try {
+    waiting ??= { what: ANY_IN_PYTHON, thread: threadFor(path) }
+  } catch {
+    // The system allows no further thread. The survey tries again.
+  }
+}
+
 export async function endPreflight(): Promise<void> {
   const thread = waiting?.thread
   waiting = null
@@ -60,9 +72,10 @@ export async function endPreflight(): Promise<void> {
 
 /** Runs `surveyEnvironment` in a preflight thread on what --env names. Throws what `tryModule` and the environment throw. */
 export function surveyModule(path: string, options: Options, how: SurveyJob): Promise<Survey> {
-  const thread = waiting?.what === nameOf(path, options) ? waiting.thread : threadFor(path)
+  const what = namedSource(path)?.inPython ? ANY_IN_PYTHON : nameOf(path, options)
+  const thread = waiting?.what === what ? waiting.thread : threadFor(path)
   if (thread === waiting?.thread) waiting = null
-  return noted(path, options, thread, thread.call('survey', path, options, how)).finally(() => thread.end())
+  return noted(path, options, thread, thread.call('survey', path, options, how, knownDescriptions())).finally(() => thread.end())
 }
 
 /** Surveys a loaded environment. One that the user's program registered exists only in this thread, and is surveyed here. */
