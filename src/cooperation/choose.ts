@@ -122,8 +122,8 @@ export function againstChanges({ changed, outer }: CooperationRequest, strategy:
   return changed.filter((name) => !allowed.includes(name))
 }
 
-/** Whether a new run's manifest gets the marker that `hasMarker` reads. */
-export function takesMarker({ outer, algorithm, changed, gossip }: CooperationRequest, { way }: Cooperation): boolean {
+/** The value of `AveragingRule.groups` for a new run. */
+export function allowsGroups({ outer, algorithm, changed, gossip }: CooperationRequest, { way }: Cooperation): boolean {
   return (
     way === 'gradients' ||
     outer === 'rounds' ||

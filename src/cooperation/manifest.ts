@@ -1,10 +1,12 @@
 /** Reads a run's way of cooperating from its manifest, which does not record the reason. */
+
 import { isPlainAveraging } from '../average/outer.ts'
 import { sourceOf } from '../envs/source.ts'
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { sharesReplay } from '../learn/sharing-support.ts'
 import type { Manifest } from '../wire/manifest.ts'
+import { ruleOf } from '../wire/rule.ts'
 import type { Cooperation, Reason } from './types.ts'
 
 /** The manifest of a training loop has no algorithm and no environment. */
@@ -17,7 +19,7 @@ export function cooperationOf(manifest: Stated): Cooperation {
   if (search !== undefined) return { way: 'search', reason: 'asked' }
   if (pooling(manifest) === 'adaptive') return { way: 'rollouts', reason: 'slow_steps' }
   if (experience !== undefined) return { way: sharesAll(experience.share) ? 'rollouts' : 'samples', reason: 'asked', experience }
-  const isDriven = !hasMarker(manifest) && sourceOf(environment?.id ?? '').kind === 'program'
+  const isDriven = !ruleOf(manifest).groups && sourceOf(environment?.id ?? '').kind === 'program'
   const unable = algorithmAgainstGroup(algorithm?.id ?? null) ?? (isDriven ? 'own_pace' : null)
   if (unable === null && asksForGroup(manifest) && suitsGroup(averaging)) return { way: 'gradients', reason: 'manifest' }
   return { way: 'averaging', reason: averaging.strategy === 'none' ? 'no_averaging' : (unable ?? 'manifest') }
@@ -47,33 +49,9 @@ export function needsTrust({ experience }: Stated): boolean {
   return sharesAll(experience?.share) && experience?.auto !== true
 }
 
-/**
- * Whether the manifest has an outer step that does nothing, which every release accepts. It marks a run whose trusted peers may form a
- * group, and a training loop with the default averaging settings.
- */
-export function hasMarker({ averaging: { outer } }: Pick<Manifest, 'averaging'>): boolean {
-  return outer !== undefined && isPlainAveraging(outer)
-}
-
-/** Whether the run's built-in learners gossip changes. Its strategy then serves only peers of earlier releases. */
-export function gossipsChanges({ averaging }: Pick<Manifest, 'averaging'>): boolean {
-  return averaging.boost === true || averaging.divides === true
-}
-
-/** Whether a peer hears every other equally often. */
-function reachesAll(strategy: string, partner: string): boolean {
-  return strategy === 'broadcast' ? partner === 'all' : strategy === 'pairwise' && ['random', 'groups'].includes(partner)
-}
-
-/** Whether an on-policy training loop gossips changes. `--outer rounds` gives the marker also beside settings that rule that out. */
-export function boostsLoop(manifest: Pick<Manifest, 'averaging'>): boolean {
-  const { strategy, partner, codec, robust, shrink } = manifest.averaging
-  return hasMarker(manifest) && reachesAll(strategy, partner) && codec === 'f32' && robust === 'clip' && shrink !== undefined
-}
-
 /** Whether the manifest asks for a group, even if its algorithm cannot have one. */
 export function asksForGroup(manifest: Stated): boolean {
-  return hasMarker(manifest) || experienceOf(manifest) !== manifest.experience
+  return ruleOf(manifest).groups || experienceOf(manifest) !== manifest.experience
 }
 
 /** A group needs averaging steps that only add a difference to the parameters, and that can leave its members out. */

@@ -97,8 +97,8 @@ export interface Facts {
    * raises its learning rate with the number of peers.
    */
   readonly periodWork?: number
-  /** The manifest's fields for the gossip of changes. Absent if the run's learner cannot take part in it. */
-  readonly changes?: Pick<Manifest['averaging'], 'boost' | 'divides'> | undefined
+  /** Absent if the run's learner cannot take part in the gossip of changes. */
+  readonly changes?: { readonly shortens: boolean } | undefined
   /** The number of other trusted peers that are present. */
   readonly trustedPeers?: number | undefined
   /** `member` if this peer is currently averaging gradients, and otherwise the reason why not. */

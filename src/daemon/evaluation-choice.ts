@@ -4,7 +4,7 @@
 
 import { sourceOf } from '../envs/source.ts'
 import { ALLOWANCES } from '../peer/evaluating/limits.ts'
-import type { EvaluationChoice } from '../peer/peer.ts'
+import type { EvaluationChoice } from '../peer/options.ts'
 import { learnerSettings, type Run } from '../peer/run/run.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { PeerSettings } from '../settings/settings.ts'

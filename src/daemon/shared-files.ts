@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { COPIES_FOLDER } from '../envs/role.ts'
-import type { EvaluationChoice } from '../peer/peer.ts'
+import type { EvaluationChoice } from '../peer/options.ts'
 import { assignment, flag } from '../util/advice.ts'
 
 type Warn = (code: string, message: string) => void

@@ -17,28 +17,18 @@ import { GrapevineError } from '../util/errors.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
 import { flatCopyScaleOf, recipeOf } from './algorithms/recipe-versions.ts'
 import type { Iteration } from './algorithms/update.ts'
+import { fitted, type LearnerParts, learnerFields } from './checkpoint-fields.ts'
 import { describeLearner } from './description.ts'
 import type { Faults } from './faults.ts'
 import type { SelfPlay } from './games/self-play.ts'
 import { GroupMember } from './group-member.ts'
-import { MAX_BAD_UPDATES } from './limits.ts'
 import { initialParameters } from './networks/initialise.ts'
 import { mixMoments, readMoments } from './networks/moments.ts'
 import { RunPosition } from './position.ts'
 import type { Population } from './search/population.ts'
 import type { Sizer } from './sizes/sizer.ts'
-import {
-  arenaField,
-  normaliserFields,
-  numberField,
-  optimiserFields,
-  type Room,
-  RUN_TIME_FIELD,
-  restoreFields,
-  type StateFields,
-  saveFields,
-  withNewEpisodes,
-} from './state.ts'
+import { type Room, restoreFields, saveFields } from './state.ts'
+import { UpdateCounts } from './update-counts.ts'
 
 /** The caller's arrays into which a snapshot is written. */
 export interface SnapshotTarget {
@@ -47,9 +37,6 @@ export interface SnapshotTarget {
   /** The optimiser's moments, in the order of the learner's description. Absent if the caller does not need them. */
   readonly moments?: Float32Array | null
 }
-
-/** The field for the number of a shard's environments. It is saved only if that number is not the manifest's. */
-const ENVIRONMENTS_FIELD = 'environmentCount'
 
 export class LearnerCore {
   readonly description: LearnerDescription
@@ -61,18 +48,13 @@ export class LearnerCore {
   selfPlay: SelfPlay | null = null
   /** Null if the algorithm cannot average gradients. */
   readonly member: GroupMember | null
+  readonly parts: LearnerParts
   readonly #algorithm: Algorithm
   readonly #normalisers: readonly RunningMoments[]
   readonly #position: RunPosition
   readonly #sizer: Sizer
-  /** The number of this shard's environments. */
-  readonly #environments: number
   readonly #faults: Faults
-  #updates = 0
-  #badUpdates = 0
-  #badInARow = 0
-  /** The replica's updates that this peer did not make, because it adopted the replica. */
-  #adoptedVersion = 0
+  readonly #counts = new UpdateCounts()
   #rateFactor = 1
   /** The statistics from the last `progress` call that fell between two updates. */
   #statistics: Record<string, number> = {}
@@ -99,7 +81,8 @@ export class LearnerCore {
     if (settings.search === undefined) algorithm.update.countedSteps = () => this.#position.scheduleAt
     sizer.position = () => [this.scheduleSteps, this.#position.scheduleAt, this.steps]
     this.#sizer = sizer
-    this.#environments = Number(settings.algorithm.hyperparameters.environments)
+    const environments = { own: Number(settings.algorithm.hyperparameters.environments), stated: sizer.run.environments }
+    this.parts = { algorithm, normalisers, position: this.#position, counts: this.#counts, environments }
     this.hasTarget = target !== null
     this.#resetMoments = settings.moments === 'reset'
     this.description = describeLearner(algorithm, engine, settings, normalisers)
@@ -113,7 +96,7 @@ export class LearnerCore {
 
   /** Optimiser steps of this peer. */
   get updates(): number {
-    return this.#updates
+    return this.#counts.updates
   }
 
   /** Environment steps of this peer. */
@@ -140,7 +123,7 @@ export class LearnerCore {
   }
 
   raiseVersion(version: number): void {
-    this.#adoptedVersion += Math.max(0, version - this.version)
+    this.#counts.adoptedVersion += Math.max(0, version - this.version)
   }
 
   shortenSchedules(share: number): void {
@@ -158,7 +141,7 @@ export class LearnerCore {
 
   /** The number of updates that produced the replica, including those before it was adopted. */
   get version(): number {
-    return this.#adoptedVersion + this.#updates
+    return this.#counts.adoptedVersion + this.#counts.updates
   }
 
   /** The environment steps that the replica has learned from, including other peers'. */
@@ -184,20 +167,10 @@ export class LearnerCore {
   /** Updates the counters after an iteration. Throws like `update`. */
   count({ updates, bad, othersSteps = 0 }: Iteration): void {
     this.#stepsBefore = this.steps
-    this.#updates += updates
+    this.#counts.updates += updates
     this.#position.settle(othersSteps)
     this.selfPlay?.afterIteration()
-    if (bad !== null) this.#badUpdates++
-    if (updates > 0) this.#badInARow = 0
-    if (bad === null || updates > 0) return
-    if (++this.#badInARow < MAX_BAD_UPDATES) return
-    this.#badInARow = 0
-    throw new GrapevineError(
-      'diverged',
-      'local',
-      `Training stopped because ${bad} ${bad.includes(' and ') ? 'were no finite numbers' : 'was not a finite number'} in ${MAX_BAD_UPDATES} updates in a row; lower the learning rate or check the rewards of the environment.`,
-      { term: bad, steps: this.steps },
-    )
+    this.#counts.judge(updates, bad, this.steps)
   }
 
   /**
@@ -212,8 +185,8 @@ export class LearnerCore {
       for (const [name, value] of Object.entries(this.#statistics)) if (!Number.isFinite(value)) delete this.#statistics[name]
     }
     const statistics = { ...this.#statistics, ...infoStatistics(infos), ...this.selfPlay?.statistics() }
-    statistics['train/n_updates'] = this.#updates
-    statistics['train/skipped_updates'] = this.#badUpdates
+    statistics['train/n_updates'] = this.#counts.updates
+    statistics['train/skipped_updates'] = this.#counts.badUpdates
     if (returnMean !== null) statistics['rollout/ep_rew_mean'] = returnMean
     if (lengthMean !== null) statistics['rollout/ep_len_mean'] = lengthMean
     const { replaced, absurd, hints } = this.#faults
@@ -224,7 +197,7 @@ export class LearnerCore {
     return {
       // If the next rollout is collected during the update, `within` includes its steps, which do not count yet.
       steps: within === null || this.#algorithm.actor ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
-      updates: this.#updates,
+      updates: this.#counts.updates,
       episodes: episodes.finished,
       returnMean,
       lengthMean,
@@ -357,65 +330,18 @@ export class LearnerCore {
 
   /** Sets the replica's update count and step count. */
   place(version: number, scheduleSteps: number): void {
-    this.#adoptedVersion = version - this.#updates
+    this.#counts.adoptedVersion = version - this.#counts.updates
     this.#position.adoptedSteps = scheduleSteps - this.steps
-  }
-
-  #state(fields: StateFields, replay: boolean): void {
-    const { network, parameters, target, update, episodes } = this.#algorithm
-    arenaField(fields, 'parameters', network, parameters)
-    if (target !== null) arenaField(fields, 'target', network, target)
-    optimiserFields(fields.under('optimiser'), network, update.optimiser)
-    fields.numbers(
-      'counters',
-      () => [this.#updates, this.#badUpdates, this.#badInARow, this.#adoptedVersion, this.#position.adoptedSteps],
-      ([updates, badUpdates, badInARow, adoptedVersion, adoptedSteps]) => {
-        this.#updates = updates!
-        this.#badUpdates = badUpdates!
-        this.#badInARow = badInARow!
-        this.#adoptedVersion = adoptedVersion!
-        this.#position.adoptedSteps = adoptedSteps!
-      },
-    )
-    if (this.#position.followsTime && (!fields.restoring || fields.has(RUN_TIME_FIELD)))
-      this.#position.runMs = numberField(fields, RUN_TIME_FIELD, this.#position.runMs)
-    episodes.state(fields.under('episodes'))
-    // Restore the normalisers before the environments, which may reset and add their first observations to the statistics.
-    normaliserFields(fields, this.#normalisers)
-    this.#shardState(fields, replay)
-    this.selfPlay?.state(fields.under('game'))
-    this.population?.state(fields.under('search'))
-  }
-
-  /** What each shard has of its own: its environments and random streams. */
-  #shardState(fields: StateFields, replay: boolean): void {
-    if (!fields.restoring && this.#environments !== this.#sizer.run.environments)
-      fields.array(ENVIRONMENTS_FIELD, Float64Array.of(this.#environments))
-    this.#algorithm.state(fields.under('algorithm'), replay)
-  }
-
-  /** Like `saveState`, for a shard that follows another. */
-  saveShard(room: Room): LearnerState {
-    return saveFields((fields) => this.#shardState(fields, false), room)
-  }
-
-  restoreShard(state: LearnerState): void {
-    restoreFields(this.#fitted(state), (fields) => this.#shardState(fields, false))
-  }
-
-  /** Leaves out the saved environments if this shard has another number of them. */
-  #fitted(state: LearnerState): LearnerState {
-    return (state[ENVIRONMENTS_FIELD]?.[0] ?? this.#sizer.run.environments) === this.#environments ? state : withNewEpisodes(state, 0)
   }
 
   /** Saves the learner into new arrays, or into those that `room` provides. */
   saveState({ replay }: SaveOptions, room?: Room): LearnerState {
-    return saveFields((fields) => this.#state(fields, replay), room)
+    return saveFields((fields) => learnerFields(fields, this, replay), room)
   }
 
   /** Restores a learner that has not updated yet. Throws `state` if the saved state does not fit, after which the learner is unusable. */
   restoreState(state: LearnerState): void {
-    restoreFields(this.#fitted(state), (fields) => this.#state(fields, false))
+    restoreFields(fitted(state, this.parts), (fields) => learnerFields(fields, this, false))
     for (const moments of this.#normalisers) moments.keepOthers()
   }
 

@@ -7,40 +7,31 @@
 
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { Cooperation } from '../cooperation/types.ts'
-import { evaluationWorkers } from '../learn/evaluate/workers.ts'
-import type { PeerEvent } from '../observe/events.ts'
-import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { Snapshot } from '../ports/replica.ts'
-import type { StepsByPeer } from '../store/steps.ts'
 import { within } from '../util/deadline.ts'
-import { GrapevineError, messageOf } from '../util/errors.ts'
-import { Gcra } from '../util/gcra.ts'
+import { GrapevineError } from '../util/errors.ts'
 import { Averaging } from './averaging/averaging.ts'
-import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
-import type { RoundOptions } from './averaging/strategies/strategy.ts'
-import { EvaluationBudget } from './evaluating/budget.ts'
-import type { Allowance } from './evaluating/limits.ts'
+import type { RoundOptions } from './averaging/rule.ts'
 import { untilPlateau } from './evaluating/plateau.ts'
-import { Evaluations } from './evaluations.ts'
+import type { Evaluations } from './evaluations.ts'
 import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
-import type { Adopted } from './joining/adopt.ts'
 import { CatchUp } from './joining/catch-up.ts'
 import { compareLater } from './joining/source-check.ts'
 import { StateServer } from './joining/state-server.ts'
 import { LOOPS_END_MS } from './limits.ts'
-import { Authors } from './membership/authors.ts'
+import type { Authors } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
-import type { OwnCredential } from './membership/credentials.ts'
-import { Membership, muted } from './membership/membership.ts'
+import { Membership } from './membership/membership.ts'
 import { RunClock } from './membership/run-clock.ts'
 import { Solved } from './membership/solved.ts'
 import { SwarmSteps } from './membership/steps.ts'
-import { type Granted, TrustedPeers, trustScope } from './membership/trusted.ts'
+import type { TrustedPeers } from './membership/trusted.ts'
 import { Observer } from './observer.ts'
-import { releasedFieldsOf } from './released-fields.ts'
+import type { PeerOptions } from './options.ts'
+import { contextOf, evaluationsOf } from './parts.ts'
+import { releasedFieldsOf } from './released.ts'
 import type { PeerPorts, Run } from './run/run.ts'
-import { Snapshots } from './run/snapshots.ts'
 import { searchOf } from './search/search.ts'
 import { sharingOf } from './sharing/sharing.ts'
 import { Stats } from './stats.ts'
@@ -49,76 +40,6 @@ import type { Way, WayContext } from './way.ts'
 
 /** The ways of cooperating besides parameter averaging. Each factory returns null in a run that does not use its way. */
 const WAYS: readonly ((context: WayContext) => Way | null)[] = [releasedFieldsOf, sharingOf, gradientsOf, searchOf]
-
-export interface EvaluationChoice {
-  /** The environment steps of this peer between two evaluations. If null, they run as often as `allowance` allows. */
-  readonly everySteps: number | null
-  /** The learner's settings. */
-  readonly settings: LearnerSettings
-  /** The time that the peer may spend on evaluations and baselines which it schedules itself. If absent, it schedules none. */
-  readonly allowance?: Allowance
-  /** Whether the baselines may be evaluated: policies that take random or constant actions, to compare the trained policy with. */
-  readonly playsBaselines?: boolean
-  /** Says why evaluations must end, or null while they may run. */
-  readonly obstacle?: () => string | null
-}
-
-export interface PeerOptions {
-  readonly incarnation: number
-  readonly minPeriodMs: number
-  /** Whether this peer may average gradients. The default is true. */
-  readonly averageGradients?: boolean | undefined
-  /**
-   * The number of peers above which the averaging rounds of the strategy `broadcast` get proportionally longer, unless the manifest gives
-   * its own. If neither does, rounds never get longer.
-   */
-  readonly stretch?: number
-  /** Addresses to keep trying: those given to `join` and those stored earlier. */
-  readonly knownAddresses: readonly string[]
-  /** Other peers' steps, as stored earlier. If absent, as in the simulator, the peer does not ask its neighbours for them either. */
-  readonly knownSteps?: StepsByPeer
-  /** True if the learner stops at a total number of steps across all peers. */
-  readonly endsAtTotal?: boolean
-  /** The mean return at which the episodes of all trusted peers solve the run. Without it, only the learner decides. */
-  readonly threshold?: number | null
-  /** Like `threshold`, for the share of successful episodes. If absent, this peer does not report its successes either. */
-  readonly successRate?: number | null
-  /** Training does not start until this many other peers are alive. */
-  readonly waitForPeers: number
-  /** Who is trusted without proof. If false, only peers that prove the secret in `credential` are trusted. */
-  readonly trust?: Granted
-  readonly credential?: OwnCredential
-  /** Applies the quota of senders per IP address to private and loopback addresses too. */
-  readonly strictQuotas?: boolean
-  /** Judges the changes of trusted peers like those of guests. A simulation with attackers sets this, since no peer knows who they are. */
-  readonly guardsAll?: boolean
-  /** If absent, there is no evaluation. */
-  readonly evaluation?: EvaluationChoice | null
-  /**
-   * With `own` (the default), the peer schedules its rounds itself. With `driven`, a round happens only when `round` is called, so that the
-   * simulator can run all peers in lock step.
-   */
-  readonly pace?: 'own' | 'driven'
-  /**
-   * A shared, sorted list of all participating peers, including this one, for lock step. By default, the peer uses those that it knows to
-   * be alive.
-   */
-  readonly view?: () => readonly PeerId[]
-  /**
-   * Keeps the parameter changes of pairwise exchanges that only one side applied. Such exchanges shift the swarm's mean parameters, and the
-   * kept changes let a caller check that `ledger` accounts for that shift.
-   */
-  readonly keepDeltas?: boolean
-  /** If true, the peer only copies other peers' snapshots, and neither trains nor averages. */
-  readonly observing?: boolean
-  /** The snapshot that was adopted when joining, and the heartbeats received meanwhile. */
-  readonly adopted?: Pick<Adopted, 'source' | 'heard'> | null
-  /** Called if a process that started later uses this peer's identity, so that other peers ignore this one. It may be called repeatedly. */
-  readonly onUsurped?: () => void
-  /** Called with true when training starts or resumes, and with false when it is paused. */
-  readonly onLearning?: (isLearning: boolean) => void
-  readonly emit: (event: PeerEvent) => void
-}
 
 export class Peer {
   readonly run: Run
@@ -140,42 +61,16 @@ export class Peer {
   readonly training: Training
   readonly stats: Stats
   readonly #stopping = new AbortController()
-  readonly #refusalEvents = new Gcra(TOLD_REFUSALS)
   #loops: Promise<unknown>[] = []
   #releases: (() => void)[] = []
-  /** True once the learner has failed permanently, which ends the run. */
-  #learnerFailed = false
 
   constructor(run: Run, ports: PeerPorts, options: PeerOptions) {
     this.run = run
     this.#options = options
-    const { learner } = run
-    const { incarnation, minPeriodMs, evaluation, emit, observing = false } = options
+    const { minPeriodMs, evaluation, observing = false } = options
     const driven = options.pace === 'driven'
-    const authors = new Authors((author) => emit(muted(author)))
-    const context: PeerContext = {
-      ...ports,
-      compute: ports.workers.compute,
-      run,
-      learner,
-      snapshots: new Snapshots(learner, ports.clock),
-      authors,
-      trusted: new TrustedPeers(
-        authors,
-        trustScope(run.manifest, options.trust !== false, options.credential?.secret != null),
-        options.trust === 'loopback' ? ports.network : null,
-      ),
-      incarnation,
-      observing,
-      signal: this.#stopping.signal,
-      emit,
-      refuse: (peer, code) => this.#refuse(peer, code),
-      onFailure: (error) => this.#loopFailed(error),
-    }
+    const context = contextOf(run, ports, options, this.#stopping.signal)
     this.#context = context
-    learner.failed.catch(() => {
-      this.#learnerFailed = true
-    })
     this.swarmSteps = new SwarmSteps(context, options.knownSteps)
     this.solved = new Solved(context, options.threshold)
     this.succeeded = new Solved(context, options.successRate, 'successes')
@@ -223,7 +118,7 @@ export class Peer {
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
       beside: () => this.way(GradientAveraging) ?? null,
       onHeard: (author) => this.membership.met(author),
-      onUnreached: (id) => this.membership.unreached(id),
+      unreached: (id) => this.membership.unreached(id),
     })
     const shared: WayContext = {
       ...context,
@@ -242,25 +137,7 @@ export class Peer {
       order: () => ({ epoch: this.averaging.epoch, sequence: this.averaging.sequence }),
       onServed: (id, version) => catchUp?.served(id, version),
     })
-    this.evaluations =
-      evaluation == null
-        ? null
-        : new Evaluations({
-            ...context,
-            ...evaluation,
-            evaluator: ports.workers.evaluator(evaluation.settings),
-            seed: evaluation.settings.actorSeed,
-            inEvalEnv: evaluation.settings.inEvalEnv,
-            ...(evaluation.allowance && {
-              budget: new EvaluationBudget(
-                ports.clock,
-                learner,
-                evaluation.allowance,
-                evaluationWorkers(evaluation.settings),
-                evaluation.settings.inEvalEnv,
-              ),
-            }),
-          })
+    this.evaluations = evaluation == null ? null : evaluationsOf(context, evaluation)
     const othersSteps = () => this.swarmSteps.byPeer()
     this.stats = new Stats({ ...context, othersSteps, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
   }
@@ -276,7 +153,7 @@ export class Peer {
     if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
     if (this.#options.knownSteps) this.#loops.push(this.swarmSteps.exchange())
-    for (const loop of this.#loops) loop.catch((error: unknown) => this.#loopFailed(error))
+    for (const loop of this.#loops) loop.catch(this.#context.onFailure)
     await this.averaging.begin()
     this.#arrive()
     const { manifest } = this.run
@@ -391,22 +268,6 @@ export class Peer {
       ...prefixed('refused_', this.authors.refused()),
       ...prefixed('refused_network_', this.#context.network.refusals?.() ?? {}),
     }
-  }
-
-  /** All refusals are counted; their events are rate-limited. */
-  #refuse(peer: PeerId, code: string): void {
-    const { authors, clock, emit } = this.#context
-    const nowMs = clock.now()
-    authors.refuse(authors.hear(peer, nowMs), code, nowMs)
-    if (this.#refusalEvents.take(nowMs) === 0) emit({ event: 'refused', peer, code })
-  }
-
-  #loopFailed(error: unknown): void {
-    // A failure of the learner is reported by its owner, who ends the run.
-    if (this.#stopping.signal.aborted || this.#learnerFailed) return
-    const message = messageOf(error)
-    this.#context.log.error('part of the averaging failed; learning continues', { message })
-    this.#options.emit({ event: 'warning', code: 'averaging_failed', message })
   }
 }
 

@@ -2,7 +2,6 @@
 
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
-import { gossipsChanges } from '../cooperation/manifest.ts'
 import { aloneForecastText, cooperationText, forecastText, oneMoreText } from '../cooperation/texts.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { DEFAULT_OPPONENT } from '../learn/evaluate/opponents.ts'
@@ -54,7 +53,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     environment: taskOf(manifest),
     ...(manifest.environment?.players && { opponent: manifest.environment.opponent ?? DEFAULT_OPPONENT }),
     algorithm: algorithmOf(manifest),
-    strategy: gossipsChanges(manifest) ? 'broadcast' : manifest.averaging.strategy,
+    strategy: peer.run.rule.kind === 'changes' ? 'broadcast' : manifest.averaging.strategy,
     ...graphOf(manifest.averaging.partner),
     engine,
     ...(machine && { machine }),

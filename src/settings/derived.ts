@@ -4,11 +4,11 @@
  * one counts as given.
  */
 
-import { gossipsChanges } from '../cooperation/manifest.ts'
 import { schedulesOf } from '../learn/algorithms/finals.ts'
 import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { planTask } from '../learn/task-plan.ts'
 import type { Manifest } from '../wire/manifest.ts'
+import { ruleOf } from '../wire/rule.ts'
 import { type Assigned, earlyAssignments } from './assignments.ts'
 import { flagsOf } from './given.ts'
 import { yesOrNo } from './readers.ts'
@@ -71,7 +71,7 @@ export function derivedOf(
   return {
     ...local,
     ...(manifest &&
-      gossipsChanges(manifest) && {
+      ruleOf(manifest).kind === 'changes' && {
         averaging: { strategy: manifest.averaging.strategy, partner: manifest.averaging.partner, period: manifest.averaging.period },
       }),
     ...(names.length === 0 ? {} : { schedules: Object.fromEntries(names.map((name) => [name, values[name]!])) }),

@@ -5,7 +5,6 @@
  * effect.
  */
 
-import { isPlainAveraging, type OuterSettings } from '../average/outer.ts'
 import { isModuleLiteral } from '../envs/python/tasks/arguments.ts'
 import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
@@ -15,6 +14,7 @@ import { ALGORITHMS } from '../learn/algorithms/registry.ts'
 import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { CLASSIC_PRESET, DEFAULT_PRESET, forHindsight, MODERN_PRESET, preset, presetNames } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
+import { ruleOf } from '../wire/rule.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions } from './assignments.ts'
 import { prefixed } from './eval-env.ts'
 import { type Flag, LOCAL_FLAGS, settingOf } from './flag-table.ts'
@@ -124,8 +124,8 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
     shrink = 1,
     stretch,
   } = givenAveraging(mapOf(averaging), derived)
-  const hasMarker = outer !== undefined && isPlainAveraging(mapOf(outer) as unknown as OuterSettings)
-  const { learningRate, momentum } = mapOf(hasMarker ? {} : outer)
+  const { groups, shortens } = ruleOf({ averaging: mapOf(averaging) })
+  const { learningRate, momentum } = mapOf(groups ? {} : outer)
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps, horizonCounts, horizonSeconds, horizonOpen } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
@@ -146,9 +146,9 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
     cooperation: settings.cooperation,
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
     // An rl-zoo3 entry has its own period and no rule for the rate. Beside a preset's, these would count as asking for plain averaging.
-    'usual-period': mapOf(averaging).divides && rate === undefined ? mapOf(derived).period : undefined,
+    'usual-period': shortens && rate === undefined ? mapOf(derived).period : undefined,
     period: periodTarget === undefined ? period : 'auto',
-    outer: outer === undefined ? undefined : hasMarker ? 'rounds' : 'nesterov',
+    outer: outer === undefined ? undefined : groups ? 'rounds' : 'nesterov',
     'share-experience': mapOf(experience).auto === true ? 'adaptive' : (mapOf(experience).share ?? unshared),
     set: {
       ...Object.fromEntries(given),
@@ -170,7 +170,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
 function givenAveraging(averaging: Map, derived: unknown = averaging): Map {
   const { strategy, partner, ...others } = averaging
   const isUnedited = strategy === mapOf(derived).strategy && partner === mapOf(derived).partner
-  return (averaging.boost || averaging.divides) && strategy === 'pairwise' && isUnedited ? others : averaging
+  return ruleOf({ averaging }).kind === 'changes' && strategy === 'pairwise' && isUnedited ? others : averaging
 }
 
 /** If the command line or the file asks for gossip, drops the group or the shared replay that `auto` had chosen for the printed run. */

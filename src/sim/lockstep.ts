@@ -9,11 +9,11 @@
  */
 
 import { matching, pairRuleNamed, partnerBy } from '../average/partners.ts'
-import { gossipsChanges } from '../cooperation/manifest.ts'
 import { GradientAveraging } from '../peer/gradients/gradients.ts'
 import { SampledSharing } from '../peer/sharing/sampled.ts'
 import type { PeerId } from '../ports/network.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
+import { ruleOf } from '../wire/rule.ts'
 import type { VirtualClock } from './clock.ts'
 import { STEP_LIMIT_MS } from './limits.ts'
 import { LockstepHub } from './network/lockstep-network.ts'
@@ -53,7 +53,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
       else await clock.run(passMs)
       for (const { failure } of nodes) if (failure !== undefined) throw failure
       hub.step()
-      if (averaging.strategy !== 'pairwise' || gossipsChanges({ averaging })) await together(clock, nodes)
+      if (averaging.strategy !== 'pairwise' || ruleOf({ averaging }).kind === 'changes') await together(clock, nodes)
       else if (averaging.partner === 'random') await ticks(clock, hub, nodes, random)
       else await pairs(clock, byId, pairsOf(averaging.partner, view, nodes[0]!.run!.id, number, random))
       context.between?.look(nodes)

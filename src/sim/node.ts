@@ -1,12 +1,12 @@
 /** One simulated machine: its clock, its speed, its network address, and the real peer that runs on it. The peer can crash and restart. */
 
-import { gossipsChanges } from '../cooperation/manifest.ts'
 import type { PacedCore } from '../learn/calls.ts'
 import { StepPace } from '../learn/step-pace.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import type { LedgerEntry } from '../peer/averaging/exchange/ledger.ts'
+import type { LedgerEntry } from '../peer/averaging/snapshots/exchange/ledger.ts'
 import { joinRun } from '../peer/joining/join.ts'
-import { Peer, type PeerOptions } from '../peer/peer.ts'
+import type { PeerOptions } from '../peer/options.ts'
+import { Peer } from '../peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../peer/run/run.ts'
 import type { Pace } from '../platform/inline/learner.ts'
 import { MemoryStorage } from '../platform/inline/storage.ts'
@@ -242,7 +242,7 @@ export class SimulatedNode {
 
   /** On an attacker, wraps the learner so that its snapshots are false. Changes are forged by the attacker's network instead. */
   #disguised(run: Run): Run {
-    if (this.#hostility === null || gossipsChanges(run.manifest)) return run
+    if (this.#hostility === null || run.rule.kind === 'changes') return run
     return { ...run, learner: hostileLearner(run.learner, this.#hostility.attack, this.#hostility.knowledge) }
   }
 

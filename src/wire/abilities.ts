@@ -8,9 +8,11 @@
  *
  * From 1.2 on, the version number implies no setting. A new run declares the lowest version that can describe it.
  */
+
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
+import { type ChangeMarkers, needsNewField } from './rule.ts'
 
 /** The minor version that implies an `experience` field for PPO. Stored runs depend on this number. */
 const SHARING_MINOR = 1
@@ -25,7 +27,7 @@ interface Plan {
   readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>>; readonly sizing?: unknown }
   readonly wrappers?: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly network?: NetworkSpec
-  readonly averaging?: { readonly strategy: string; readonly boost?: true | undefined }
+  readonly averaging?: ChangeMarkers & { readonly strategy: string }
   readonly search?: unknown
   readonly experience?: { readonly share: number; readonly auto?: true | undefined } | undefined
 }
@@ -91,7 +93,7 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
   if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
   // Older peers can safely skip these fields, so they need protocol 1.2 but no ability.
-  if (plan.environment?.coversData || plan.environment?.spaces || plan.algorithm?.sizing !== undefined || plan.averaging?.boost)
+  if (plan.environment?.coversData || plan.environment?.spaces || plan.algorithm?.sizing !== undefined || needsNewField(plan.averaging))
     return { ...plan, protocol: [major, GROWING_MINOR] }
   return { ...plan, protocol: PROTOCOL_VERSION }
 }

@@ -5,6 +5,7 @@
  * A manifest contains ids, digests and names to compare, never code or a path to load. The schema uses zod/mini, which is a fifth of the
  * size of zod, because browser tabs load it.
  */
+
 import { decode, encode } from 'cborg'
 import * as z from 'zod/mini'
 import english from 'zod/v4/locales/en.js'
@@ -31,6 +32,7 @@ import {
 } from './limits.ts'
 import { asRead, asWritten, HORIZON_COUNTS, MAX_HORIZON_SECONDS } from './nonce.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
+import { CHANGE_MARKERS, type ChangeMarkers } from './rule.ts'
 
 /** The learning rate is multiplied by sqrt(peers / from), at least 1 and at most `cap`. */
 export interface RateRule {
@@ -46,7 +48,7 @@ interface Agreed {
   /** The abilities that a joining peer must have (abilities.ts). If absent, none are required. */
   readonly needs?: readonly string[] | undefined
   readonly name: string
-  readonly averaging: {
+  readonly averaging: ChangeMarkers & {
     readonly strategy: string
     /** The number of updates between averaging rounds. */
     readonly period: number
@@ -62,10 +64,6 @@ interface Agreed {
     readonly rate?: RateRule | undefined
     /** The largest factor by which rollouts and batches shrink as the swarm grows. If absent, they keep their size. */
     readonly shrink?: number | undefined
-    /** Set if peers of PPO's general defaults gossip changes. `strategy`, `period` and `rate` then serve only earlier releases. */
-    readonly boost?: true | undefined
-    /** Like `boost`, for other PPO runs, in which version 0.5.0 must average plainly. Their stated rollout is the swarm's. */
-    readonly divides?: true | undefined
     /** In a swarm of more peers than this, the period grows in proportion to their number. If absent, it does not. */
     readonly stretch?: number | undefined
     /** What an averaging step does to the optimiser's moments. If absent, they are left unchanged. */
@@ -228,8 +226,7 @@ const agreed = {
       z.strictObject({ rule: z.literal('sqrt'), from: z.number().check(z.gte(1)), cap: z.number().check(z.gte(1), z.lte(64)) }),
     ),
     shrink: z.exactOptional(z.int().check(z.gte(2), z.lte(64))),
-    divides: z.exactOptional(z.literal(true)),
-    boost: z.exactOptional(z.literal(true)),
+    ...CHANGE_MARKERS,
     stretch: z.exactOptional(z.int().check(z.gte(2), z.lte(4_096))),
     moments: z.exactOptional(z.enum(['reset', 'averaged'])),
     outer: z.exactOptional(

@@ -2,10 +2,11 @@
  * Stores in a manifest the fields that say when a run's schedules end: `horizonCounts` (whose steps count), `horizonSeconds` (after a time)
  * and `horizonOpen` (never). From protocol 1.2 on they are ordinary fields, which older peers skip. In earlier protocols, peers reject
  * unknown fields, so the values are encoded at the start of the manifest's random nonce instead. Older peers can then still join, and
- * compute their schedules from `horizonSteps` alone. `averaging.divides` is encoded likewise, at the nonce's end.
+ * compute their schedules from `horizonSteps` alone. rule.ts uses the nonce's end likewise.
  */
 import type { Horizon, HorizonCounts } from '../ports/learner-settings.ts'
 import { canGrow } from './abilities.ts'
+import { ruleFromNonce, ruleIntoNonce, type WithNonce } from './rule.ts'
 
 export const HORIZON_COUNTS = ['peer', 'total'] as const satisfies readonly HorizonCounts[]
 
@@ -29,25 +30,14 @@ const MARKS: readonly { readonly hex: string; readonly fields: Partial<Horizon>;
   { hex: '687a3a7365632b74', fields: { horizonCounts: 'total' }, isTimed: true },
 ]
 
-/** The end of a PPO run's nonce that encodes `divides`. It is short, because a timed mark leaves only eight digits. */
-const DIVIDES = 'd171d'
-
-interface Marked {
-  readonly averaging: { readonly strategy: string; readonly divides?: true | undefined }
-  readonly protocol: readonly [number, number]
-  readonly nonce: string
-  readonly algorithm?: { readonly id: string } & Partial<Horizon>
-}
+type Marked = WithNonce & { readonly protocol: readonly [number, number]; readonly algorithm?: Partial<Horizon> }
 
 export function asWritten<Manifest extends Marked>(manifest: Manifest): Manifest {
-  const { divides, ...averaging } = manifest.averaging
-  if (divides === undefined || canGrow(manifest.protocol[1])) return horizonAsWritten(manifest)
-  return horizonAsWritten({ ...manifest, averaging, nonce: manifest.nonce.slice(0, -DIVIDES.length) + DIVIDES })
+  return canGrow(manifest.protocol[1]) ? manifest : horizonAsWritten(ruleIntoNonce(manifest))
 }
 
 export function asRead<Manifest extends Marked>(manifest: Manifest): Manifest {
-  const divides = manifest.nonce.endsWith(DIVIDES) && manifest.algorithm?.id === 'ppo' && !canGrow(manifest.protocol[1])
-  return horizonAsRead(divides ? { ...manifest, averaging: { ...manifest.averaging, divides } } : manifest)
+  return canGrow(manifest.protocol[1]) ? manifest : horizonAsRead(ruleFromNonce(manifest))
 }
 
 function horizonAsWritten<Manifest extends Marked>(manifest: Manifest): Manifest {
@@ -56,14 +46,14 @@ function horizonAsWritten<Manifest extends Marked>(manifest: Manifest): Manifest
     ({ fields, isTimed = false }) =>
       fields.horizonCounts === horizonCounts && fields.horizonOpen === horizonOpen && isTimed === (horizonSeconds !== undefined),
   )
-  if (mark === undefined || canGrow(manifest.protocol[1])) return manifest
+  if (mark === undefined) return manifest
   const start = mark.hex + (horizonSeconds?.toString(16).padStart(SECONDS_DIGITS, '0') ?? '')
   return { ...manifest, algorithm, nonce: start + manifest.nonce.slice(start.length) }
 }
 
 function horizonAsRead<Manifest extends Marked>(manifest: Manifest): Manifest {
   const mark = MARKS.find(({ hex }) => manifest.nonce.startsWith(hex))
-  if (mark === undefined || manifest.algorithm === undefined || canGrow(manifest.protocol[1])) return manifest
+  if (mark === undefined || manifest.algorithm === undefined) return manifest
   const seconds = Number.parseInt(manifest.nonce.slice(mark.hex.length, mark.hex.length + SECONDS_DIGITS), 16)
   return {
     ...manifest,

@@ -1,10 +1,11 @@
 /**
  * What every strategy keeps, whoever wrote it: one suite on virtual time, learning off, f32, four peers with different parameters.
  */
+
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { exactConsensusDistance } from '../../src/average/distance.ts'
-import type { RoundOptions } from '../../src/peer/averaging/strategies/strategy.ts'
+import type { RoundOptions } from '../../src/peer/averaging/rule.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 export interface StrategyCase {

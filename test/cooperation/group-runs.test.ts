@@ -2,12 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { cooperationOf, experienceOf, hasMarker, needsTrust } from '../../src/cooperation/manifest.ts'
+import { cooperationOf, experienceOf, needsTrust } from '../../src/cooperation/manifest.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { ruleOf } from '../../src/wire/rule.ts'
 
 async function planned(flags: Readonly<Record<string, unknown>>) {
   const asked = resolveSettings({ command: 'start', addresses: [], file: null, randomSeed: 1, flags: { algo: 'ppo', ...flags } })
@@ -15,6 +16,8 @@ async function planned(flags: Readonly<Record<string, unknown>>) {
   assert.ok('newRun' in run)
   return planRun(run.newRun, seededRandom(1), 'this peer')
 }
+
+const hasMarker = (manifest: Parameters<typeof ruleOf>[0]) => ruleOf(manifest).groups
 
 test('a new run may have a group unless its creator chose how peers average, or its iterations are tiny', async () => {
   const lander = { env: 'LunarLander-v3' }

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { codecNamed } from '../../src/average/codecs.ts'
-import { NO_CLIP } from '../../src/peer/averaging/clip.ts'
-import type { OwnFrame } from '../../src/peer/averaging/own-frames.ts'
-import type { LastMix } from '../../src/peer/averaging/own-moves.ts'
-import { broadcast } from '../../src/peer/averaging/strategies/broadcast.ts'
-import type { StrategyContext } from '../../src/peer/averaging/strategies/strategy.ts'
+import { NO_CLIP } from '../../src/peer/averaging/snapshots/clip.ts'
+import type { OwnFrame } from '../../src/peer/averaging/snapshots/own-frames.ts'
+import type { LastMix } from '../../src/peer/averaging/snapshots/own-moves.ts'
+import { broadcast } from '../../src/peer/averaging/snapshots/strategies/broadcast.ts'
+import type { StrategyContext } from '../../src/peer/averaging/snapshots/strategies/strategy.ts'
 import { Authors } from '../../src/peer/membership/authors.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
@@ -27,10 +27,10 @@ function fixture(last: LastMix | null = null, codec = 'f32') {
     },
     authors,
     clock: { now: () => at.nowMs },
-    run: { id: 'run', parameterCount: 2, normaliserSizes: [], manifest: { averaging: {} } },
+    run: { id: 'run', parameterCount: 2, normaliserSizes: [], manifest: { averaging: {} }, rule: { kind: 'snapshots' } },
     codec: codecNamed(codec, { run: 'run', slices: [2], moments: [] }),
     isMate: () => false,
-    boosted: () => null,
+    diverted: () => null,
     poolsWith: () => false,
     clip: NO_CLIP,
     robust: 'none',

@@ -1,6 +1,6 @@
 /** Draws histories of a simulated swarm, and checks that it comes out of each as one swarm that has lost nothing. */
 import assert from 'node:assert/strict'
-import { tensorOf } from '../../src/average/boost.ts'
+import { tensorOf } from '../../src/average/changes.ts'
 import { squaredDistance, sumOfSquares } from '../../src/average/distance.ts'
 import { planHere } from '../../src/cli/compare/task.ts'
 import { isCriticOutput } from '../../src/envs/wrappers/values/units.ts'

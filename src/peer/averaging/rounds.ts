@@ -1,50 +1,34 @@
 /**
- * Schedules averaging rounds: every `period` updates but at most once per `minPeriodMs`, or in lock step when a caller such as a simulation
- * starts each one with `once`. The strategy decides what a round does. Training never waits for a round: the learner hands out a copy and
+ * Decides when an averaging round happens: at the pace that the rule asks for, or in lock step when a caller such as a simulation
+ * starts each one with `once`. The rule decides what a round does. Training never waits for a round: the learner hands out a copy and
  * later adds a delta, both at update boundaries. While the learner is paused, rounds continue on a timer.
  */
+
 import { nextShift } from '../../average/partners.ts'
 import type { Progress } from '../../ports/learner.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { turns } from '../../util/turns.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { HOLDING_PERIOD_MS } from '../membership/limits.ts'
-import type { Changes } from './changes/changes.ts'
 import { ARRIVING_MS, MIXES_PER_ROUND } from './limits.ts'
-import type { RoundOptions, RunningStrategy } from './strategies/strategy.ts'
+import type { RoundOptions, Rule } from './rule.ts'
 
 export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | 'onFailure'> {
-  readonly strategy: RunningStrategy
-  /** The number of updates between rounds. It is read again for each round. */
-  readonly period: () => number
-  readonly minPeriodMs: number
-  /** Not null if the peer gossips changes, and so has a round after each iteration as far as the link allows. */
-  readonly changes?: () => Changes | null
-  /** Whether another peer cannot read changes, so that the strategy's rounds are needed beside them. */
-  readonly needsSnapshots?: () => boolean
-  /** A factor by which rounds are lengthened. It is read again for each round, and is 1 if absent. */
-  readonly stretch?: () => number
-  /** A round starts after this long, however few updates were made. If absent, a round always waits for its updates. */
-  readonly patienceMs?: number | undefined
+  /** It is asked for each round, because a training loop's rule may switch. */
+  readonly rule: () => Rule
   /** For each other peer: its round number (epoch), minus this peer's round count when that number arrived. */
   readonly ahead: () => readonly number[]
   /** Whether there is another peer to average with. */
   readonly inCompany: () => boolean
-  /**
-   * Called at the start of each round. Returns true if all other peers are in this peer's synchronous group, so that there is nothing to
-   * average.
-   */
+  /** Whether all other peers are in this peer's group, so that there is nothing to average. */
   readonly isCovered?: () => boolean
   /** Whether this peer is about to take another's replica, and so has nothing worth sending. */
   readonly isBehind?: () => boolean
-  /** Called instead of a round if there is no other peer. */
-  readonly onAlone: () => Promise<void>
 }
 
 export class Rounds {
   readonly #options: RoundsOptions
   #shift = 0
-  #nextSnapshotMs = 0
   /** Until this time the peer counts as new, and may jump directly to the other peers' round number. Null before its first round. */
   #arrivedAtMs: number | null = null
   /** The number of rounds that this peer has made. */
@@ -67,15 +51,15 @@ export class Rounds {
 
   /** Runs rounds until `signal` aborts. A failed round does not affect later ones. */
   async run(signal: AbortSignal): Promise<void> {
-    const { strategy, onFailure } = this.#options
-    const parts = strategy.takeIn === undefined ? 1 : MIXES_PER_ROUND
+    const { rule, onFailure } = this.#options
+    const parts = rule().takeIn === undefined ? 1 : MIXES_PER_ROUND
     while (!signal.aborted) {
       const since = { atMs: this.#options.clock.now(), updates: this.#options.learner.progress().updates }
-      const times = this.#options.stretch?.() ?? 1
+      const times = rule().pace().stretch ?? 1
       for (let part = 1; part <= parts && !signal.aborted; part++) {
         await this.#reach(since, (times * part) / parts, signal)
         try {
-          await (part === parts ? this.once({}) : this.#inTurn(() => strategy.takeIn!()))
+          await (part === parts ? this.once({}) : this.#inTurn(() => rule().takeIn!()))
         } catch (error) {
           if (signal.aborted) return
           onFailure(error)
@@ -86,14 +70,13 @@ export class Rounds {
 
   /** Waits until `share` periods, which may be a fraction, have passed after `since`. */
   async #reach(since: { readonly atMs: number; readonly updates: number }, share: number, signal: AbortSignal): Promise<void> {
-    const { learner, clock, period, patienceMs } = this.#options
-    const changes = this.#options.changes?.()
-    const minPeriodMs = changes?.divider.roundMs ?? this.#options.minPeriodMs
-    const updates = since.updates + (changes ? 1 : Math.ceil(share * period()))
-    const progress = await (patienceMs === undefined || changes
+    const { learner, clock, rule } = this.#options
+    const { updates: period, leastMs, patienceMs } = rule().pace()
+    const updates = since.updates + Math.ceil(share * period)
+    const progress = await (patienceMs === undefined
       ? learner.reach(updates, signal)
       : this.#reachInTime(updates, since.atMs + share * patienceMs, signal))
-    const paceMs = progress.holding ? Math.max(minPeriodMs, HOLDING_PERIOD_MS) : minPeriodMs
+    const paceMs = progress.holding ? Math.max(leastMs, HOLDING_PERIOD_MS) : leastMs
     await clock.sleep(Math.max(0, since.atMs + share * paceMs - clock.now()), signal)
   }
 
@@ -115,19 +98,16 @@ export class Rounds {
   }
 
   async #round(options: RoundOptions): Promise<void> {
-    const { clock, inCompany, isCovered, onAlone, ahead, strategy } = this.#options
-    const changes = this.#options.changes?.()
-    if (!inCompany()) return changes ? changes.rest() : onAlone()
-    if (this.#options.isBehind?.()) return changes?.forget()
+    const { clock, inCompany, isCovered, ahead } = this.#options
+    const rule = this.#options.rule()
+    if (!inCompany()) return rule.skip('alone')
+    if (this.#options.isBehind?.()) return rule.skip('behind')
     this.count++
     this.#arrivedAtMs ??= clock.now() + ARRIVING_MS
     this.#shift = nextShift(this.#shift, ahead(), clock.now() < this.#arrivedAtMs)
-    if (isCovered?.()) return changes?.rest()
+    if (isCovered?.()) return rule.skip('grouped')
     try {
-      if (changes) await changes.next()
-      if (changes && (clock.now() < this.#nextSnapshotMs || !this.#options.needsSnapshots?.())) return
-      this.#nextSnapshotMs = clock.now() + this.#options.minPeriodMs
-      await strategy.round(options)
+      await rule.round(options)
     } catch (error) {
       this.failed++
       throw error

@@ -2,7 +2,7 @@
  * The statistics that gossip peers pool, as pure functions. Most normalisers count all samples of a run. The two from which PopArt takes
  * the critic's units remember only a few rollouts, and absorb what they are given, so a peer's values are used in one round only.
  */
-import { tensorOf } from '../../average/boost.ts'
+import { tensorOf } from '../../average/changes.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import { noMoments, pooled, withCount } from '../../envs/wrappers/moments.ts'
 import { isCriticOutput, RAW_UNITS, rescaleCritic, VALUE_OPTIONS, type ValueUnits, valueUnits } from '../../envs/wrappers/values/units.ts'

@@ -43,7 +43,7 @@ export class GroupChoice {
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
     if (ownMs === null || link === null || othersMs.length === 0) return null
     const { stated, next, overlap } = this.#times
-    const gossips = this.#options.run.manifest.averaging.boost === true
+    const gossips = this.#options.run.rule.kind === 'changes' && !this.#options.run.rule.shortens
     return withBestGrowth({ ...stated, values, link, ownMs, othersMs, overlap, gossips }, next, this.#wantedGrowth)
   }
 

@@ -2,14 +2,16 @@
  * Builds the fields that the manifest of every new run has, whether a built-in learner or a custom training loop trains it. Some depend on
  * how the peers will cooperate (a group, averaging and so on), so that is chosen here too.
  */
+
 import { isPlainAveraging } from '../../average/outer.ts'
-import { againstChanges, chooseCooperation, takesMarker, takesPresetShrink } from '../../cooperation/choose.ts'
+import { againstChanges, allowsGroups, chooseCooperation, takesPresetShrink } from '../../cooperation/choose.ts'
 import type { Cooperation, Facts } from '../../cooperation/types.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import type { NewProgramRun, NewRun } from '../../settings/new-run.ts'
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
-import { resolveAveraging } from '../averaging/strategies/registry.ts'
+import { markersOf } from '../../wire/rule.ts'
+import { resolveAveraging } from '../averaging/snapshots/strategies/registry.ts'
 
 export function agreedBy(
   newRun: NewRun | NewProgramRun,
@@ -42,10 +44,10 @@ export function agreedBy(
       ...(newRun.periodTarget === null ? {} : { periodTarget: newRun.periodTarget }),
       ...(newRun.rate === null ? {} : { rate: newRun.rate }),
       ...(shrink === 1 ? {} : { shrink }),
-      ...changes,
+      ...markersOf({ kind: changes ? 'changes' : 'snapshots', groups: allowsGroups(request, cooperation), shortens: false, ...changes }),
       ...(stretch === undefined ? {} : { stretch }),
       ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),
-      ...(isPlainAveraging(newRun.outer) && !takesMarker(request, cooperation) ? {} : { outer: newRun.outer }),
+      ...(isPlainAveraging(newRun.outer) ? {} : { outer: newRun.outer }),
     },
     seed: newRun.seed,
     nonce: nonce(random),

@@ -4,7 +4,7 @@
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
-import type { Cooperation, Facts } from '../../cooperation/types.ts'
+import type { Cooperation } from '../../cooperation/types.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { dataCovered } from '../../envs/files/pickled.ts'
@@ -57,11 +57,10 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
   const model = { parameterCount, slices: slices.map(({ length }) => length), moments }
-  const changes: Facts['changes'] = isDivisible ? { boost: true } : { divides: true }
   const facts = {
     times: newRun.times,
     periodWork: samplesPerPeriod(newRun, hyperparameters) * parameterCount,
-    changes: algorithmNamed(algorithm).shrinks && newRun.search === undefined ? changes : undefined,
+    changes: algorithmNamed(algorithm).shrinks && newRun.search === undefined ? { shortens: !isDivisible } : undefined,
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = listFiles(environment, newRun.environmentOptions, files)

@@ -3,7 +3,7 @@
  * settings and meet at one address (a rendezvous), where one creates the run and the others join it.
  */
 
-import { experienceOf, hasMarker, needsTrust, pooling } from '../../cooperation/manifest.ts'
+import { experienceOf, needsTrust, pooling } from '../../cooperation/manifest.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import type { ProposedRun } from '../../settings/run-choice.ts'
 import { spaceText } from '../../settings/search/read.ts'
@@ -13,6 +13,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
+import { CHANGE_MARKERS, ruleOf } from '../../wire/rule.ts'
 import { planRun } from './create.ts'
 import { planProgramRun } from './program-run.ts'
 
@@ -77,10 +78,9 @@ function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: 
     'averaging.rate': isOfFlag && !cooperation.changed.includes('rateRule'),
     [flag('seed')]: rendezvous?.seeded !== true,
     [flag('share-experience')]: isTimed && (experienceOf(manifest) === undefined || pooling(manifest) === 'adaptive'),
-    'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || hasMarker(manifest)),
+    'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || ruleOf(manifest).groups),
     policyLag: 'newRun' in proposed && !proposed.newRun.given?.includes('policyLag'),
-    'averaging.boost': true,
-    'averaging.divides': true,
+    ...Object.fromEntries(Object.keys(CHANGE_MARKERS).map((name) => [`averaging.${name}`, true])),
     'averaging.shrink': presetShrink !== undefined && shrink === presetShrink,
   }
 }

@@ -309,3 +309,12 @@ export function isNewer(next: Order, last: Order | null): boolean {
   if (last === null) return true
   return next.incarnation > last.incarnation || (next.incarnation === last.incarnation && next.sequence > last.sequence)
 }
+
+/** Whether a peer has sent a change since it last started. */
+export function sendsChanges(author: Author | undefined): boolean {
+  return (author?.change?.incarnation ?? -1) >= (author?.frame?.incarnation ?? 0)
+}
+
+export function sendsOnlySnapshots(author: Author): boolean {
+  return author.frame !== null && !sendsChanges(author)
+}

@@ -25,6 +25,7 @@ import { hasGoal } from '../../settings/until.ts'
 import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
 import { type Manifest, type ProgramManifest, type RunManifest, requireOwn, runId } from '../../wire/manifest.ts'
+import { type AveragingRule, ruleOf } from '../../wire/rule.ts'
 
 /** The ports through which a peer reaches the outside world. */
 export interface PeerPorts {
@@ -53,6 +54,7 @@ export interface Run {
    * knows them all.
    */
   readonly cooperation: Cooperation
+  readonly rule: AveragingRule
   readonly choice?: ChoiceText
   /** Null if a custom training loop, which has its own environment, does the learning. */
   readonly environment: EnvironmentSpec | null
@@ -87,6 +89,7 @@ export function runOf(
     manifest,
     manifestBytes,
     cooperation: cooperationOf(manifest),
+    rule: ruleOf(manifest),
     environment,
     learner,
     joined,

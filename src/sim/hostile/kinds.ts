@@ -1,6 +1,6 @@
 /** The attacks by name, and the wrappers that turn a simulated peer into an attacker. */
 
-import { pieceOf } from '../../peer/averaging/changes/blocks.ts'
+import { pieceOf, pieceStart } from '../../average/changes.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { Network } from '../../ports/network.ts'
 import { type Change, decodeChange, encodeChange } from '../../wire/change.ts'
@@ -79,7 +79,8 @@ function withLie(change: Change, sender: string, { lie, disguise }: Attack, know
   const shown = lie(mean, knowledge)
   const pull = shown.map((value, i) => value - mean[i]!)
   const rounded = blocks.round(disguise?.(pull, blocks.add(new Float32Array(mean.length), change)) ?? pull, change)
-  return { ...change, ...rounded, piece: pieceOf(shown, sender, change.sequence, change.piece.length), critic: blocks.criticOf(shown) }
+  const piece = pieceOf(shown, pieceStart(sender, change.sequence, shown.length), change.piece.length)
+  return { ...change, ...rounded, piece, critic: blocks.criticOf(shown) }
 }
 
 /** `object` with some of its properties replaced. */

@@ -12,13 +12,10 @@ import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 /** Rounds of a peer that hears what `ahead` says. */
 function rounds(clock: VirtualClock, ahead: () => readonly number[]): Rounds {
   return new Rounds({
-    strategy: { round: async () => undefined, counters: () => ({}) },
+    rule: () => ({ round: async () => undefined, skip: () => undefined, pace: () => ({ updates: 1, leastMs: 0 }) }),
     clock,
     learner: null as never,
-    period: () => 1,
-    minPeriodMs: 0,
     inCompany: () => true,
-    onAlone: async () => undefined,
     ahead,
     onFailure: (error) => assert.fail(String(error)),
   })
@@ -49,14 +46,14 @@ test('rounds get longer with the number of peers, in updates and in time', async
   }
   const stopping = new AbortController()
   const going = new Rounds({
-    strategy: { round: async () => void done.push(`${updates} updates, ${clock.now()} ms`), counters: () => ({}) },
+    rule: () => ({
+      round: async () => void done.push(`${updates} updates, ${clock.now()} ms`),
+      skip: () => undefined,
+      pace: () => ({ updates: 10, leastMs: 200, stretch: done.length < 2 ? 1 : 2.5 }),
+    }),
     clock,
     learner: { progress: () => ({ updates }), reach } as never,
-    period: () => 10,
-    minPeriodMs: 200,
-    stretch: () => (done.length < 2 ? 1 : 2.5),
     inCompany: () => true,
-    onAlone: async () => undefined,
     ahead: () => [],
     onFailure: (error) => assert.fail(String(error)),
   }).run(stopping.signal)
@@ -72,13 +69,10 @@ test('a strategy that takes in what comes within a round may do so three times, 
   const tell = (what: string) => async () => void done.push(`${what} at ${clock.now()}`)
   const stopping = new AbortController()
   const going = new Rounds({
-    strategy: { round: tell('round'), takeIn: tell('taken in'), counters: () => ({}) },
+    rule: () => ({ round: tell('round'), takeIn: tell('taken in'), skip: () => undefined, pace: () => ({ updates: 1, leastMs: 200 }) }),
     clock,
     learner: { progress: () => ({ updates: 0 }), reach: async () => ({ holding: false }) } as never,
-    period: () => 1,
-    minPeriodMs: 200,
     inCompany: () => true,
-    onAlone: async () => undefined,
     ahead: () => [],
     onFailure: (error) => assert.fail(String(error)),
   }).run(stopping.signal)
@@ -95,14 +89,14 @@ test('with patience rounds come though no update is made', async () => {
   const never = (_: number, signal?: AbortSignal) =>
     new Promise<never>((_, reject) => signal?.addEventListener('abort', () => reject(signal.reason), { once: true }))
   const going = new Rounds({
-    strategy: { round: async () => void atMs.push(clock.now()), counters: () => ({}) },
+    rule: () => ({
+      round: async () => void atMs.push(clock.now()),
+      skip: () => undefined,
+      pace: () => ({ updates: 1, leastMs: 200, patienceMs: 2_000 }),
+    }),
     clock,
     learner: { progress: () => ({ updates: 0, holding: false }), reach: never } as never,
-    period: () => 1,
-    minPeriodMs: 200,
-    patienceMs: 2_000,
     inCompany: () => true,
-    onAlone: async () => undefined,
     ahead: () => [],
     onFailure: (error) => assert.fail(String(error)),
   }).run(stopping.signal)

@@ -1,29 +1,11 @@
-/** Where the parts of a message lie in a model's parameters: the blocks of a change, the piece, and the critic's last layer. */
-import { tensorOf } from '../../../average/boost.ts'
+/** Where the parts of a message lie in a model's parameters: the blocks of a change, and the critic's last layer. */
+import { tensorOf } from '../../../average/changes.ts'
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
 import { BLOCK_VALUES, blockBytes } from '../../../engines/wasm/kernels/bits.ts'
 import { isCriticOutput } from '../../../envs/wrappers/values/units.ts'
 import type { Slice } from '../../../ports/model.ts'
-import { hash32 } from '../../../util/random.ts'
 import type { Rounded } from '../../../wire/change.ts'
 import type { Model } from '../statistics.ts'
-
-/** 2^32 divided by the golden ratio. With steps of this size, a sender's pieces of any length cover the parameters evenly. */
-const GOLDEN_STEP = 0x9e3779b9
-
-/** The index of a piece's first parameter. A piece continues at index 0 after the last parameter. */
-export function pieceStart(sender: string, sequence: number, parameterCount: number): number {
-  return Math.floor((((hash32(sender, 0) + Math.imul(sequence, GOLDEN_STEP)) >>> 0) / 0x1_0000_0000) * parameterCount)
-}
-
-export function pieceOf(parameters: Float32Array, sender: string, sequence: number, length: number): Float32Array {
-  const start = pieceStart(sender, sequence, parameters.length)
-  const piece = new Float32Array(length)
-  const head = parameters.subarray(start, start + length)
-  piece.set(head)
-  piece.set(parameters.subarray(0, length - head.length), head.length)
-  return piece
-}
 
 export class Blocks {
   readonly count: number = 0

@@ -1,23 +1,18 @@
 /** Tells a gossip peer's learner its part of one learner's rollout, from the peers' speeds and from what the link allows. */
+
 import type { Division } from '../../../ports/learner.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import { DEFAULT_MIN_PERIOD_MS } from '../../../settings/limits.ts'
 import type { Pace } from '../../membership/authors.ts'
 import { PACE_FADING } from '../../membership/limits.ts'
-import type { FrameContext } from '../own-frames.ts'
+import type { RuleContext } from '../rule.ts'
 import { DIVISION, MESSAGE } from './limits.ts'
 import type { Traffic } from './traffic.ts'
-
-export interface DividerOptions extends FrameContext {
-  readonly minPeriodMs: number
-  /** True in lock step, where all peers are equally fast and rounds take no time. */
-  readonly driven: boolean
-}
 
 export class Divider {
   /** The least time between two rounds. */
   roundMs: number
-  readonly #options: DividerOptions
+  readonly #options: RuleContext
   readonly #traffic: Traffic
   #division: Division | null = null
   /** The division in force, the number of peers for which it was made, and when it last fitted their speeds. */
@@ -25,7 +20,7 @@ export class Divider {
   /** This peer's speed, and its steps when that was last measured. */
   #pace: (Pace & { readonly made: number }) | null = null
 
-  constructor(options: DividerOptions, traffic: Traffic) {
+  constructor(options: RuleContext, traffic: Traffic) {
     this.#traffic = traffic
     this.#options = options
     this.roundMs = options.minPeriodMs
@@ -49,7 +44,7 @@ export class Divider {
     this.roundMs = others.length === 0 ? this.#options.minPeriodMs : this.#roundMs(others.length)
     const [last, leastSteps] = [this.#division, DIVISION.tolerance * speed * this.roundMs]
     if (last?.peers === peers && isNear(last.leastSteps, leastSteps)) return last.peers
-    this.#division = { peers, leastSteps, shortens: run.manifest.averaging.divides === true }
+    this.#division = { peers, leastSteps, shortens: run.rule.shortens }
     learner.setDivision(this.#division).catch(onFailure)
     return peers
   }

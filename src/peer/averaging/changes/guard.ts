@@ -2,6 +2,7 @@
  * Limits what one sender can do to a replica, by comparing it with the median sender. Every sender's change and piece are bounded. A guest is
  * also left out while it keeps pushing one way, keeps opposing this peer's own changes, or sends far more often than the others.
  */
+import { clamped } from '../../../average/changes.ts'
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
 import { BLOCK_VALUES, blockBytes, codeOf, scaleOf } from '../../../engines/wasm/kernels/bits.ts'
 import type { PeerId } from '../../../ports/network.ts'
@@ -182,8 +183,4 @@ export class Guard {
     for (let i = 0; i < sample.length; i++) sample[i] = values[this.#sampled[i]!]!
     return sample
   }
-}
-
-export function clamped(value: number, most: number): number {
-  return Math.min(most, Math.max(-most, value))
 }

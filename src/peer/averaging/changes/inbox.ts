@@ -2,15 +2,18 @@
  * The receiving side of the gossip of changes. It keeps the replica, which is the sum of all changes that were sent or taken. The learner's
  * parameters differ from the replica by what the learner has learned since the round began, and by `pending`.
  */
+
+import { addRepair, pieceGap, pieceStart, rootMeanSquare } from '../../../average/changes.ts'
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import type { Random } from '../../../ports/random.ts'
 import type { Normaliser } from '../../../ports/replica.ts'
 import type { Change, Rounded } from '../../../wire/change.ts'
+import type { TakenSnapshot } from '../../run/snapshots.ts'
 import { differenceOf, type Normalised } from '../statistics.ts'
-import { type Blocks, pieceOf, pieceStart } from './blocks.ts'
-import { clamped, Guard, type Sender } from './guard.ts'
-import { FIRST_SIZE, PULL, REPAIR } from './limits.ts'
+import type { Blocks } from './blocks.ts'
+import { Guard, type Sender } from './guard.ts'
+import { FIRST_SIZE, JUMP_TIMES, PULL, REPAIR, ROUNDING, SIZE_WEIGHT } from './limits.ts'
 
 export interface Round {
   /** The critic's last layer at the round's start. */
@@ -19,6 +22,19 @@ export interface Round {
   readonly peers: number
   /** The statistics of each sender whose message was taken in this round. */
   readonly taken: Map<PeerId, readonly Normaliser[]>
+}
+
+export interface OwnRound extends Round {
+  readonly inbox: Inbox
+  readonly start: Omit<TakenSnapshot, 'parameters'>
+  /** This peer's own updates at the round's start. The version also rises with those of faster peers. */
+  readonly updates: number
+  /** The senders of this round, also those that were left out. */
+  readonly heard: Set<PeerId>
+  /** The root mean square of the parameters. */
+  readonly magnitude: number
+  /** The other peers' pooled statistics, apart from the critic's. */
+  readonly statistics: readonly Normaliser[]
 }
 
 export class Inbox {
@@ -30,8 +46,7 @@ export class Inbox {
   latest: Rounded | null = null
   /** The root mean square of this peer's recent changes. */
   size: number
-  /** The number of changes that were bounded. */
-  clipped = 0
+  #clipped = 0
   readonly #blocks: Blocks
   readonly #step: Float32Array
 
@@ -50,25 +65,52 @@ export class Inbox {
     return Math.ceil((share * this.replica.length) / peers)
   }
 
+  /**
+   * What the learner has learned since the round began, or null if it has not learned. The replica follows any other move of the learner.
+   * `magnitude` is the root mean square of the learner's `parameters`.
+   */
+  learned(parameters: Float32Array, magnitude: number, hasUpdated: boolean): Float32Array | null {
+    for (const index of this.#blocks.critic) this.replica[index] = parameters[index]!
+    const change = parameters.slice()
+    const size = Math.sqrt(arrayMaths().difference(change, this.replica, 1) / change.length)
+    const hasLearned = hasUpdated && size > ROUNDING * magnitude
+    const most = JUMP_TIMES * this.size
+    if (hasLearned) this.size += SIZE_WEIGHT * (Math.min(size, most) - this.size)
+    if (hasLearned && size <= most) return change
+    this.replica.set(parameters)
+    return null
+  }
+
+  /** Puts `sent` in the place of the learner's own change `due`. A group adds the mean of its members' steps, so each adds it `members` times. */
+  takeOwn(due: Float32Array, sent: Float32Array, members: number): void {
+    for (const sum of [this.replica, this.pending]) arrayMaths().axpy(sum, members, sent)
+    arrayMaths().axpy(this.pending, -1, due)
+  }
+
+  /** Shows the guard what this peer has sent to the `present` peers. Returns the number of their changes that were bounded in the round. */
+  endRound(rounded: Rounded, sent: Float32Array | null, present: readonly PeerId[]): number {
+    const clipped = this.#clipped
+    this.guard.bound(this.guard.own, rounded)
+    this.guard.next(sent, present)
+    this.latest = null
+    this.#clipped = 0
+    return clipped
+  }
+
   /** Adds a change, and moves halfway to its piece. Returns false if the sender is left out. */
   takeChange(id: PeerId, sender: Sender, change: Change, round: Round): boolean {
     const { guard, replica } = this
-    if (guard.bound(sender, change)) this.clipped++
+    if (guard.bound(sender, change)) this.#clipped++
     const step = this.#blocks.add(this.#step.fill(0), change)
     const start = pieceStart(id, change.sequence, replica.length)
     const length = Math.min(change.piece.length, sender.isGuest ? this.pieceValues(round.peers) : replica.length)
-    const differences = pieceOf(replica, id, change.sequence, length)
-    arrayMaths().axpy(differences, 1, pieceOf(step, id, change.sequence, length))
-    // Both sides are rounded alike, so that equal replicas stay equal.
-    if (change.count > 0) roundToHalves(differences)
-    arrayMaths().difference(differences, change.piece.subarray(0, length), -1)
+    const gap = pieceGap(replica, step, start, change.piece.subarray(0, length), change.count > 0)
     for (const index of this.#blocks.critic) {
       const at = (index - start + replica.length) % replica.length
-      if (at < length) differences[at] = 0
+      if (at < length) gap[at] = 0
     }
-    sender.piece = Math.max(PULL.fading * sender.piece, rootMeanSquare(differences))
-    const most = this.#mostPull('piece', sender.isGuest ? 1 : PULL.ofDistanceIfTrusted)
-    for (let i = 0; i < length; i++) step[(start + i) % replica.length]! += clamped(differences[i]! / 2, most)
+    sender.piece = Math.max(PULL.fading * sender.piece, rootMeanSquare(gap))
+    addRepair(step, start, gap, this.#mostPull('piece', sender.isGuest ? 1 : PULL.ofDistanceIfTrusted))
     if (!this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round)) return false
     this.latest = change
     return true
@@ -99,14 +141,4 @@ export class Inbox {
   #mostPull(part: 'piece' | 'critic', times = 1): number {
     return Math.max(PULL.ofSize * this.size, times * this.guard.distance(part, this.size))
   }
-}
-
-function roundToHalves(values: Float32Array): void {
-  const halves = new Uint16Array(values.length)
-  arrayMaths().encodeF16(values, halves)
-  arrayMaths().decodeF16(halves, values)
-}
-
-export function rootMeanSquare(values: Float32Array): number {
-  return Math.sqrt(arrayMaths().sumOfSquares(values) / Math.max(1, values.length))
 }

@@ -1,8 +1,5 @@
 /** Limits of the gossip of changes. */
 
-/** With `pairwise`, a peer averages itself and about two others in a round: the partner that it asks, and one that asks it. */
-export const PAIRWISE_PEERS = 3
-
 /**
  * How gossip peers divide a rollout. Speeds are measured over at least `sampleMs`, and another peer's counts after `timedMs` of heartbeats.
  * It is believed within the factor `speedRatio` of this peer's. The division follows only changes beyond the factor `tolerance` that last

@@ -4,6 +4,7 @@
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { restoreShard, saveShard } from '../../../learn/checkpoint-fields.ts'
 import type { LearnerCore } from '../../../learn/learner-core.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
 import { drain } from '../../../util/threads/shared.ts'
@@ -17,13 +18,13 @@ export async function follow(core: LearnerCore, link: SharedLink, watch: Rollout
   watch.onProgress = () => core.member!.shard!.show()
   link.onOrder = () => {
     drain(port, (message: LearnerMessage) => {
-      if (message.kind === 'call' && message.call.name === 'restoreState') core.restoreShard(...message.call.args)
+      if (message.kind === 'call' && message.call.name === 'restoreState') restoreShard(core.parts, ...message.call.args)
     })
     watch.begun(performance.now())
   }
   link.onRollout = () => {
     try {
-      published.write((room) => core.saveShard(room))
+      published.write((room) => saveShard(core.parts, room))
     } catch {
       // A custom environment may fail to save its state. The checkpoint then holds this shard's previous state, or none.
     }

@@ -10,21 +10,18 @@
  * MIXES_PER_ROUND times per round, and k counts the senders of the whole round. A sender that publishes constantly is included in only
  * every third of these steps. The less a snapshot waits, the closer replicas stay: for random walks, the squared distance is 1.6 times that
  * of lock step with one step per round, 1.2 times with two, and the same with four.
- *
- * A peer that gossips changes (changes/changes.ts) takes each snapshot as it arrives, and averages by its own rule.
  */
-import { robustDelta } from '../../../average/combine.ts'
-import { squaredDistance } from '../../../average/distance.ts'
-import { broughtForward, cameEvenly, shareAfter } from '../../../average/forward.ts'
-import { EVEN_ROUNDS } from '../../../average/limits.ts'
-import { isPlainAveraging, NO_OUTER_STEP } from '../../../average/outer.ts'
-import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../average/partners/graph.ts'
-import { ringNeighbours } from '../../../average/partners.ts'
-import { gossipsChanges } from '../../../cooperation/manifest.ts'
-import type { PeerId, Verdict } from '../../../ports/network.ts'
-import { parameterTopic } from '../../../wire/protocol.ts'
-import type { PendingFrame } from '../../membership/authors.ts'
-import { MIXES_PER_ROUND } from '../limits.ts'
+import { robustDelta } from '../../../../average/combine.ts'
+import { squaredDistance } from '../../../../average/distance.ts'
+import { broughtForward, cameEvenly, shareAfter } from '../../../../average/forward.ts'
+import { EVEN_ROUNDS } from '../../../../average/limits.ts'
+import { isPlainAveraging, NO_OUTER_STEP } from '../../../../average/outer.ts'
+import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../../average/partners/graph.ts'
+import { ringNeighbours } from '../../../../average/partners.ts'
+import type { PeerId, Verdict } from '../../../../ports/network.ts'
+import { parameterTopic } from '../../../../wire/protocol.ts'
+import type { PendingFrame } from '../../../membership/authors.ts'
+import { MIXES_PER_ROUND } from '../../limits.ts'
 import { weighted } from '../mixing.ts'
 import type { OwnFrame } from '../own-frames.ts'
 import { MAX_FRAME_AGE_MS } from './limits.ts'
@@ -51,7 +48,7 @@ export const broadcast: Strategy = {
       (robust !== 'clip' && robust !== 'none') ||
       !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) ||
       run.manifest.program ||
-      gossipsChanges(run.manifest)
+      run.rule.kind === 'changes'
     const mixesPerRound = waits ? 1 : MIXES_PER_ROUND
     // If the codec sends only some coordinates, each is averaged so rarely that the drift within one round does not matter, and snapshots
     // are not extrapolated.
@@ -88,7 +85,7 @@ export const broadcast: Strategy = {
         }
         await delivered?.()
         if (delivered !== undefined) lately = []
-        if (context.boosted() === null) await mixAll(own, false)
+        if (context.diverted() === null) await mixAll(own, false)
       },
       ...(waits ? {} : { takeIn }),
       counters: () => ({ published, undelivered }),
@@ -104,9 +101,9 @@ function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdi
   const { author, frame, parameters, moments } = result
   const { normalisers, version, epoch } = frame
   const pending = { parameters, moments, normalisers, version, epoch, bytes: bytes.length, receivedAtMs: clock.now() }
-  const changes = context.boosted()
-  if (changes === null) authors.hold(author, pending)
-  else changes.take({ ...pending, author })
+  const take = context.diverted()
+  if (take === null) authors.hold(author, pending)
+  else take({ ...pending, author })
   return 'accept'
 }
 

@@ -3,9 +3,9 @@
  * (one from the partner that the partner rule assigns for a round) until that round comes. On `commit` it moves its weights by its half of
  * the difference between the two peers, and answers later queries about the result.
  */
-import type { PeerId } from '../../../ports/network.ts'
-import { within } from '../../../util/deadline.ts'
-import { GrapevineError } from '../../../util/errors.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import { within } from '../../../../util/deadline.ts'
+import { GrapevineError } from '../../../../util/errors.ts'
 import {
   decodeExchangeRequest,
   type ExchangeId,
@@ -13,9 +13,9 @@ import {
   type ExchangeRequest,
   type ExchangeResponse,
   exchangeResponseParts,
-} from '../../../wire/exchange.ts'
-import { MAX_RESPONSE_BYTES, RANGE_BYTES } from '../../../wire/limits.ts'
-import { EXCHANGE_PROTOCOL } from '../../../wire/protocol.ts'
+} from '../../../../wire/exchange.ts'
+import { MAX_RESPONSE_BYTES, RANGE_BYTES } from '../../../../wire/limits.ts'
+import { EXCHANGE_PROTOCOL } from '../../../../wire/protocol.ts'
 import type { OwnFrame } from '../own-frames.ts'
 import type { StrategyContext } from '../strategies/strategy.ts'
 import type { AnswerTimes } from './answer-times.ts'

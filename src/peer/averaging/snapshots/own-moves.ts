@@ -3,11 +3,11 @@
  * the parameters after the last round's averaging, plus any deltas added since. Each outgoing snapshot and each averaging step costs one
  * pass over the parameters, in a helper thread if they are large. Calls are handled in order.
  */
-import { addPass, distancePass } from '../../average/threaded-passes.ts'
-import type { Compute } from '../../ports/workers.ts'
-import { giveBack, reuseFloats } from '../../util/memory.ts'
-import { turns } from '../../util/turns.ts'
-import type { TakenSnapshot } from '../run/snapshots.ts'
+import { addPass, distancePass } from '../../../average/threaded-passes.ts'
+import type { Compute } from '../../../ports/workers.ts'
+import { giveBack, reuseFloats } from '../../../util/memory.ts'
+import { turns } from '../../../util/turns.ts'
+import type { TakenSnapshot } from '../../run/snapshots.ts'
 
 /** The replica after the last round's averaging step, plus any deltas added during the current round. */
 export interface LastMix {

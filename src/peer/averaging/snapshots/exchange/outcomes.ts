@@ -4,9 +4,9 @@
  * the oldest entry moves to the ledger of unsettled exchanges (ledger.ts). For that initiator's exchanges up to that one, a missing entry
  * then no longer proves that nothing was applied.
  */
-import type { PeerId } from '../../../ports/network.ts'
-import { setLatest } from '../../../util/latest.ts'
-import type { ExchangeId } from '../../../wire/exchange.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import { setLatest } from '../../../../util/latest.ts'
+import type { ExchangeId } from '../../../../wire/exchange.ts'
 import type { Ledger, LedgerEntry } from './ledger.ts'
 import { MAX_OUTCOMES } from './limits.ts'
 

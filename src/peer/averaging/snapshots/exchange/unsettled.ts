@@ -3,9 +3,9 @@
  * their weights. If the reply to a commit was lost, the initiator asks again at growing intervals, until it learns the result or the
  * responder restarts. Once it has applied its half, it tells the responder that the result can be forgotten.
  */
-import type { PeerId } from '../../../ports/network.ts'
-import type { ExchangeId } from '../../../wire/exchange.ts'
-import { MAX_SETTLED, MAX_SETTLED_WITH_OPEN } from '../../../wire/limits.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import type { ExchangeId } from '../../../../wire/exchange.ts'
+import { MAX_SETTLED, MAX_SETTLED_WITH_OPEN } from '../../../../wire/limits.ts'
 import { type AskingPorts, ask } from './asking.ts'
 import type { Ledger, LedgerEntry } from './ledger.ts'
 import { ASK_AGAIN_FIRST_MS, ASK_AGAIN_LAST_MS, GIVE_UP_MS, MAX_OUTCOMES, MAX_UNSETTLED_BYTES, SETTLED_DELAY_MS } from './limits.ts'

@@ -11,9 +11,9 @@
  * partner rule pairs their sender with us in this round or soon after; those wait for their turn (pair-turns.ts). When two peers propose to
  * each other at once, the proposal from the lower peer id wins. An exchange that is not committed in time has no effect.
  */
-import type { PeerId } from '../../../ports/network.ts'
-import type { ExchangeRequest, ExchangeResponse } from '../../../wire/exchange.ts'
-import { RANGE_BYTES } from '../../../wire/limits.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import type { ExchangeRequest, ExchangeResponse } from '../../../../wire/exchange.ts'
+import { RANGE_BYTES } from '../../../../wire/limits.ts'
 import type { OwnFrame } from '../own-frames.ts'
 import type { StrategyContext } from '../strategies/strategy.ts'
 import { AnswerTimes } from './answer-times.ts'

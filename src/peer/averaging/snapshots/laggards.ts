@@ -8,10 +8,10 @@
  * key must be secret, or a peer could forge a replica that only appears to be near the trajectory. Being slow only spares a sender the loss
  * of trust: its difference is still clipped.
  */
-import { squaredDistance } from '../../average/distance.ts'
-import { FAR_AUTHORS, LATE_MIXES, LATE_PACE, LATE_WAY, MAX_PLACE_STRIDE, NEARER, PLACE_DENSITY } from '../../average/limits.ts'
-import type { PeerId } from '../../ports/network.ts'
-import { setLatest } from '../../util/latest.ts'
+import { squaredDistance } from '../../../average/distance.ts'
+import { FAR_AUTHORS, LATE_MIXES, LATE_PACE, LATE_WAY, MAX_PLACE_STRIDE, NEARER, PLACE_DENSITY } from '../../../average/limits.ts'
+import type { PeerId } from '../../../ports/network.ts'
+import { setLatest } from '../../../util/latest.ts'
 
 interface Waypoint {
   /** The number of the averaging step, starting at 1. */

@@ -3,9 +3,9 @@
  * it ends, the first waiting proposal whose round has come goes next. A second slot holds an exchange with a slow partner
  * (answer-times.ts), which mostly waits for the network. There are never two exchanges with the same partner.
  */
-import type { Clock } from '../../../ports/clock.ts'
-import type { PeerId } from '../../../ports/network.ts'
-import type { ExchangeId } from '../../../wire/exchange.ts'
+import type { Clock } from '../../../../ports/clock.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import type { ExchangeId } from '../../../../wire/exchange.ts'
 import type { OwnFrame } from '../own-frames.ts'
 import { isSameExchange } from './outcomes.ts'
 import type { Theirs } from './taking.ts'

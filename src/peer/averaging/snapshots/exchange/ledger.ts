@@ -4,7 +4,7 @@
  * learning of that. The swarm's mean therefore drifts by exactly the halves that a responder applied and its initiator never did. The
  * ledgers of all peers together account for that drift.
  */
-import type { PeerId } from '../../../ports/network.ts'
+import type { PeerId } from '../../../../ports/network.ts'
 import { MAX_LEDGER_ENTRIES } from './limits.ts'
 
 export interface LedgerEntry {

@@ -11,13 +11,13 @@
  *
  * `start` may subscribe to topics and serve protocols. Everything must end when `context.signal` aborts.
  */
-import type { RobustRule } from '../../../average/combine.ts'
-import type { PeerId } from '../../../ports/network.ts'
-import type { Changes } from '../changes/changes.ts'
+
+import type { RobustRule } from '../../../../average/combine.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import type { ReceivedFrame, VerifyOptions } from '../../gate/gate.ts'
+import type { Mixed, RoundOptions } from '../../rule.ts'
 import type { Clip } from '../clip.ts'
 import type { LedgerEntry } from '../exchange/ledger.ts'
-import type { ReceivedFrame, VerifyOptions } from '../gate/gate.ts'
-import type { Mixed } from '../mixing.ts'
 import type { FrameContext, OwnFrame } from '../own-frames.ts'
 import type { Mass } from './push-sum-mass.ts'
 
@@ -46,18 +46,6 @@ export interface RunningStrategy {
   mass?(): Mass
 }
 
-/** Options for a round in lock step, where a caller such as a simulation starts the peers' rounds itself. Otherwise both are absent. */
-export interface RoundOptions {
-  /** The only peer to average with; the partner rule's choice when absent. */
-  readonly partner?: PeerId
-  /**
-   * Given if all peers make the round simultaneously. It resolves once every peer's snapshot has been delivered, so a strategy that
-   * publishes awaits it before averaging. In a pairwise strategy, only one peer of each pair then proposes, and none falls back to other
-   * partners.
-   */
-  readonly delivered?: () => Promise<void>
-}
-
 type SharedWithStrategies =
   | ('network' | 'clock' | 'random' | 'compute' | 'learner' | 'authors' | 'run' | 'codec' | 'frameBytes')
   | ('incarnation' | 'signal' | 'onFailure')
@@ -76,8 +64,10 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   isMate(peer: PeerId): boolean
   /** @deprecated Always false. Custom strategies of earlier releases may call it. */
   poolsWith(peer: PeerId): boolean
-  /** If the peer gossips changes, what averages the snapshots in place of `apply`. Null for every custom strategy. */
-  boosted(): Pick<Changes, 'take'> | null
+  /** @deprecated Always null. Custom strategies of earlier releases may call it. */
+  boosted(): null
+  /** What takes received snapshots in place of `apply`, while the strategy serves only earlier releases. Null for a custom strategy. */
+  diverted(): ((snapshot: Omit<Mixed, 'distance' | 'moments'> & { readonly parameters: Float32Array }) => void) | null
   /** The number of the current round, aligned with the other peers' round numbers. */
   epoch(): number
   /**

@@ -2,51 +2,32 @@
  * Applies one averaging step (a "mix"): adds the delta to the replica, merges the senders' normaliser statistics, and emits one `mix` event
  * per sender.
  */
-import { sumOfSquares } from '../../average/distance.ts'
-import type { MixedMoments } from '../../average/moments.ts'
-import { isPlainAveraging, NO_OUTER_STEP } from '../../average/outer.ts'
-import { clipFactor } from '../../average/robust.ts'
-import { momentsPass, outerPass } from '../../average/threaded-passes.ts'
-import { withCount } from '../../envs/wrappers/moments.ts'
-import type { MomentMix, Moments, Normaliser } from '../../ports/replica.ts'
-import type { Author } from '../membership/authors.ts'
-import type { PeerContext } from '../membership/context.ts'
-import type { TakenSnapshot } from '../run/snapshots.ts'
-import { type Beside, mostBeside } from './beside.ts'
+
+import { sumOfSquares } from '../../../average/distance.ts'
+import { isPlainAveraging, NO_OUTER_STEP } from '../../../average/outer.ts'
+import { clipFactor } from '../../../average/robust.ts'
+import { momentsPass, outerPass } from '../../../average/threaded-passes.ts'
+import { withCount } from '../../../envs/wrappers/moments.ts'
+import type { MomentMix, Moments, Normaliser } from '../../../ports/replica.ts'
+import type { TakenSnapshot } from '../../run/snapshots.ts'
+import { mostBeside } from '../beside.ts'
+import { MAX_NORMALISER_AUTHORS, MOMENT_REACH } from '../limits.ts'
+import { type Mixed, type RuleContext, tellMixed } from '../rule.ts'
+import { lasting } from '../statistics.ts'
 import type { Consensus } from './consensus.ts'
-import { MAX_NORMALISER_AUTHORS, MOMENT_REACH } from './limits.ts'
-import type { NewSamples } from './new-samples.ts'
 import type { FrameContext, OwnFrame } from './own-frames.ts'
 import type { Scaler } from './scaler.ts'
-import { lasting } from './statistics.ts'
-
-/** One sender's part in an averaging step. */
-export interface Mixed {
-  readonly author: Author
-  readonly normalisers: readonly Normaliser[]
-  /** The number of updates that produced the sender's parameters, according to its frame. */
-  readonly version: number
-  /** The norm of the difference, divided by the norm of this peer's parameters. */
-  readonly distance: number | null
-  /** The size of the sender's frame. */
-  readonly bytes: number
-  readonly receivedAtMs: number
-  /** The sender's optimiser moments, with the same weight as its parameters. Absent if the run does not send them. */
-  readonly moments?: MixedMoments
-}
 
 /** Prepares a frame's optimiser moments for averaging. `draw` is the frame's round number, and `weight` is the weight of its parameters. */
 export function weighted(moments: Moments | null, draw: number, weight: number): Pick<Mixed, 'moments'> {
   return moments === null ? {} : { moments: { ...moments, draw, weight } }
 }
 
-interface MixingOptions extends FrameContext {
+interface MixingOptions extends FrameContext, RuleContext {
   readonly consensus: Consensus
   readonly scaler: Scaler
-  readonly samples: NewSamples
   /** The number of peers in the swarm, including this one. */
   readonly peers: () => number
-  readonly beside: () => Beside | null
 }
 
 export class Mixing {
@@ -128,26 +109,6 @@ export class Mixing {
     learner.mergeNormalisers(authors.normalisers(MAX_NORMALISER_AUTHORS)).catch(onFailure)
     for (const { author } of mixed) author.normalisers = lasting(learner.describe(), author.normalisers!)
   }
-}
-
-/** Counts an averaging step with a sender, and emits its `mix` event. */
-export function tellMixed(
-  { author, version, distance, bytes, receivedAtMs }: Omit<Mixed, 'normalisers' | 'moments'>,
-  strategy: string,
-  { authors, clock, emit }: Pick<PeerContext, 'authors' | 'clock' | 'emit'>,
-): void {
-  const nowMs = clock.now()
-  authors.mixed(author, nowMs)
-  author.mixedBytes += bytes
-  emit({
-    event: 'mix',
-    with: author.id,
-    strategy,
-    distance,
-    staleness: author.beacon === null ? null : Math.max(0, author.beacon.version - version),
-    stalenessMs: Math.round(nowMs - receivedAtMs),
-    bytes,
-  })
 }
 
 function noLongerThan(delta: Float32Array, most: number): Float32Array {

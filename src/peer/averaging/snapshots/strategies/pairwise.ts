@@ -3,9 +3,9 @@
  * the difference, or neither does. If the partner is busy or absent, random others are tried. The same happens if it is slow, while the
  * exchange with it continues in the background. An exchange that both sides have applied preserves the swarm's mean exactly.
  */
-import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../average/partners/graph.ts'
-import { PAIR_RULES, randomPartner } from '../../../average/partners.ts'
-import type { PeerId } from '../../../ports/network.ts'
+import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../../average/partners/graph.ts'
+import { PAIR_RULES, randomPartner } from '../../../../average/partners.ts'
+import type { PeerId } from '../../../../ports/network.ts'
 import { Exchanges } from '../exchange/exchanges.ts'
 import { FALLBACK_PARTNERS } from './limits.ts'
 import type { Strategy, StrategyContext } from './strategy.ts'

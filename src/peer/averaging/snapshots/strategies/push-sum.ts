@@ -7,13 +7,14 @@
  * Gehrke 2003]
  */
 
-import { GRAPH_RULE } from '../../../average/partners/graph.ts'
-import { PAIR_RULES } from '../../../average/partners.ts'
-import { differencePass } from '../../../average/threaded-passes.ts'
-import type { PeerId } from '../../../ports/network.ts'
-import type { ExchangeId, ExchangeRequest, ExchangeResponse } from '../../../wire/exchange.ts'
-import { RANGE_BYTES } from '../../../wire/limits.ts'
-import type { Author, PendingFrame } from '../../membership/authors.ts'
+import { GRAPH_RULE } from '../../../../average/partners/graph.ts'
+import { PAIR_RULES } from '../../../../average/partners.ts'
+import { differencePass } from '../../../../average/threaded-passes.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import type { ExchangeId, ExchangeRequest, ExchangeResponse } from '../../../../wire/exchange.ts'
+import { RANGE_BYTES } from '../../../../wire/limits.ts'
+import type { Author, PendingFrame } from '../../../membership/authors.ts'
+import type { RoundOptions } from '../../rule.ts'
 import { serveExchanges } from '../exchange/answers.ts'
 import { askPatiently, exchangeTimeoutMs, isUnconnected, pullFrame, reaching } from '../exchange/asking.ts'
 import { ASK_AGAIN_FIRST_MS, ASK_AGAIN_LAST_MS, GIVE_UP_MS } from '../exchange/limits.ts'
@@ -22,7 +23,7 @@ import { weighted } from '../mixing.ts'
 import type { OwnFrame } from '../own-frames.ts'
 import { MAX_PUSH_WEIGHT, MAX_PUSHES_KEPT, MAX_PUSHES_REMEMBERED, MIN_PUSH_WEIGHT } from './limits.ts'
 import type { Mass, Push } from './push-sum-mass.ts'
-import type { RoundOptions, RunningStrategy, Strategy, StrategyContext } from './strategy.ts'
+import type { RunningStrategy, Strategy, StrategyContext } from './strategy.ts'
 
 export const pushSum: Strategy = {
   name: 'push-sum',

@@ -5,7 +5,7 @@
  * the same if a codec sends only a fraction of the coordinates, because each coordinate then drifts for proportionally more rounds before
  * it is sent.
  */
-import { CROWD_LEAST, FAR_AUTHORS, FAR_FACTOR, FAR_LEAST_OTHERS, FAR_MAJORITY, FAR_STRIKES } from '../../average/limits.ts'
+import { CROWD_LEAST, FAR_AUTHORS, FAR_FACTOR, FAR_LEAST_OTHERS, FAR_MAJORITY, FAR_STRIKES } from '../../../average/limits.ts'
 import {
   afterMix,
   afterUpdates,
@@ -15,9 +15,9 @@ import {
   crowdFactor,
   farReach,
   NEW_CLIP_STATE,
-} from '../../average/robust.ts'
-import type { PeerId } from '../../ports/network.ts'
-import { setLatest } from '../../util/latest.ts'
+} from '../../../average/robust.ts'
+import type { PeerId } from '../../../ports/network.ts'
+import { setLatest } from '../../../util/latest.ts'
 import type { Laggards } from './laggards.ts'
 
 export interface Difference {

@@ -7,12 +7,12 @@
  * senders keeps a few dishonest peers from distorting the estimate.
  */
 
-import { BEARABLE_MOVES, CONSENSUS_MEMORY_MIXES, OTHER_CONSENSUS_LEVELS } from '../../average/limits.ts'
-import { nextPeriod, type PeriodBounds } from '../../average/period.ts'
-import { median } from '../../average/sketch.ts'
-import type { PeerEvent } from '../../observe/events.ts'
-import type { ConsensusLevels } from '../../ports/learner.ts'
-import { flag } from '../../util/advice.ts'
+import { BEARABLE_MOVES, CONSENSUS_MEMORY_MIXES, OTHER_CONSENSUS_LEVELS } from '../../../average/limits.ts'
+import { nextPeriod, type PeriodBounds } from '../../../average/period.ts'
+import { median } from '../../../average/sketch.ts'
+import type { PeerEvent } from '../../../observe/events.ts'
+import type { ConsensusLevels } from '../../../ports/learner.ts'
+import { flag } from '../../../util/advice.ts'
 
 export interface ConsensusOptions {
   /** Null if the algorithm is unknown. The danger level is then derived from how far this peer's own updates move it. */

@@ -2,13 +2,15 @@
  * Handles the partner's frame (its encoded weights) in a pairwise exchange: fetches it, validates it, computes the difference, and applies
  * half of that.
  */
-import { scalePass } from '../../../average/threaded-passes.ts'
-import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
-import type { PeerId } from '../../../ports/network.ts'
-import type { Moments } from '../../../ports/replica.ts'
-import { giveBack } from '../../../util/memory.ts'
-import type { ExchangeId } from '../../../wire/exchange.ts'
-import { type Mixed, weighted } from '../mixing.ts'
+
+import { scalePass } from '../../../../average/threaded-passes.ts'
+import { arrayMaths } from '../../../../engines/wasm/kernels/arrays.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import type { Moments } from '../../../../ports/replica.ts'
+import { giveBack } from '../../../../util/memory.ts'
+import type { ExchangeId } from '../../../../wire/exchange.ts'
+import type { Mixed } from '../../rule.ts'
+import { weighted } from '../mixing.ts'
 import type { OwnFrame } from '../own-frames.ts'
 import type { StrategyContext } from '../strategies/strategy.ts'
 import { pullFrame } from './asking.ts'
@@ -71,13 +73,13 @@ export async function takeTheirs(
 export async function applyHalf(context: StrategyContext, factor: number, own: OwnFrame, theirs: Theirs): Promise<Float32Array> {
   const { compute, clip, keepDeltas } = context
   const { half, norm, moments, mixed } = theirs
-  const boosted = context.boosted()
-  if (boosted !== null) {
+  const take = context.diverted()
+  if (take !== null) {
     // The gossip of changes bounds the partner's snapshot by itself.
     const parameters = own.mine.slice()
     arrayMaths().axpy(parameters, 2, half)
     own.release()
-    boosted.take({ ...mixed, parameters })
+    take({ ...mixed, parameters })
     return half
   }
   const delta = factor === 1 ? half : await compute.pass(scalePass, { values: half, weight: factor }, half.byteLength)

@@ -2,7 +2,7 @@
  * The `server` strategy, a parameter-server baseline for comparisons. Once per round, each peer makes an exchange with one designated peer,
  * and with no other. The server handles one exchange at a time; a peer that gets `busy` retries shortly afterwards.
  */
-import type { PeerId } from '../../../ports/network.ts'
+import type { PeerId } from '../../../../ports/network.ts'
 import { Exchanges } from '../exchange/exchanges.ts'
 import { SERVER_ATTEMPTS, SERVER_RETRY_MS } from './limits.ts'
 import type { Strategy, StrategyContext } from './strategy.ts'

@@ -2,15 +2,14 @@
  * Creates this peer's parameter frames: its replica, encoded for other peers. Frames are numbered consecutively from each start of the
  * peer.
  */
-import type { Codec, CodecModel } from '../../average/codecs.ts'
-import { sumOfSquares } from '../../average/distance.ts'
-import { type CodecUse, framePass } from '../../average/threaded-passes.ts'
-import { gossipsChanges } from '../../cooperation/manifest.ts'
-import { copyFloats, giveBack, reuseBytes } from '../../util/memory.ts'
-import type { PeerContext } from '../membership/context.ts'
-import type { TakenSnapshot } from '../run/snapshots.ts'
+import type { Codec, CodecModel } from '../../../average/codecs.ts'
+import { sumOfSquares } from '../../../average/distance.ts'
+import { type CodecUse, framePass } from '../../../average/threaded-passes.ts'
+import { copyFloats, giveBack, reuseBytes } from '../../../util/memory.ts'
+import type { PeerContext } from '../../membership/context.ts'
+import type { TakenSnapshot } from '../../run/snapshots.ts'
+import { convertCritic } from '../statistics.ts'
 import type { LastMix, OwnMoves } from './own-moves.ts'
-import { convertCritic } from './statistics.ts'
 
 /** The context shared by the code that creates, validates and averages parameter frames. */
 export interface FrameContext extends PeerContext {
@@ -68,7 +67,7 @@ export class OwnFrames {
     const snapshot = await snapshots.take()
     const { parameters, moments, version, ownNormalisers: normalisers } = snapshot
     // Receivers of the gossip of changes take the critic's units from the frame's statistics, which are only this peer's own.
-    const values = gossipsChanges(run.manifest) ? copyFloats(parameters) : parameters
+    const values = run.rule.kind === 'changes' ? copyFloats(parameters) : parameters
     if (values !== parameters) convertCritic(this.#context.learner.describe(), { ...snapshot, parameters: values }, normalisers)
     const sequence = ++this.sequence
     const header = { runPrefix: run.prefix, author: network.id, incarnation, sequence, version, epoch, normalisers }

@@ -2,10 +2,10 @@
  * Sends the requests with which two peers exchange their weights. A request is repeated while the response is `wait`, and a large frame
  * (the encoded weights) is fetched in ranges, a few at a time. A partner that is known only through gossip is dialled when it is needed.
  */
-import type { Clock } from '../../../ports/clock.ts'
-import type { Network, PeerId } from '../../../ports/network.ts'
-import { GrapevineError } from '../../../util/errors.ts'
-import { reuseBytes } from '../../../util/memory.ts'
+import type { Clock } from '../../../../ports/clock.ts'
+import type { Network, PeerId } from '../../../../ports/network.ts'
+import { GrapevineError } from '../../../../util/errors.ts'
+import { reuseBytes } from '../../../../util/memory.ts'
 import {
   decodeExchangeResponse,
   type ExchangeId,
@@ -13,12 +13,12 @@ import {
   type ExchangeResponse,
   encodeExchangeRequest,
   RANGE_HEAD_BYTES,
-} from '../../../wire/exchange.ts'
-import { EXCHANGE_RANGE_BYTES, MAX_EXCHANGE_RESPONSE_BYTES } from '../../../wire/limits.ts'
-import { EXCHANGE_PROTOCOL } from '../../../wire/protocol.ts'
-import type { Authors } from '../../membership/authors.ts'
-import { REQUEST_TIMEOUT_MS } from '../../membership/limits.ts'
-import { reachPeer } from '../../membership/reach-peer.ts'
+} from '../../../../wire/exchange.ts'
+import { EXCHANGE_RANGE_BYTES, MAX_EXCHANGE_RESPONSE_BYTES } from '../../../../wire/limits.ts'
+import { EXCHANGE_PROTOCOL } from '../../../../wire/protocol.ts'
+import type { Authors } from '../../../membership/authors.ts'
+import { REQUEST_TIMEOUT_MS } from '../../../membership/limits.ts'
+import { reachPeer } from '../../../membership/reach-peer.ts'
 import {
   EXCHANGE_BASE_MS,
   EXCHANGE_BYTES_PER_SECOND,

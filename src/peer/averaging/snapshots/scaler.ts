@@ -1,6 +1,5 @@
 /**
  * Adapts a running peer to the number of peers that it averaged with in the last RATE_MEMORY_ROUNDS rounds and that are still present.
- * The gossip of changes (changes/changes.ts) uses only that count.
  *
  * - Learning-rate multiplier: averaging N updates keeps the expected step but reduces its noise, so more peers allow a higher rate. It is
  *   sqrt(peers / from), between 1 and the manifest's cap. It falls immediately and rises slowly, so that neither churn nor fake peers
@@ -10,36 +9,33 @@
  * Other peers count only while the replicas agree, and not while a run shares its replay only because that is faster.
  */
 
-import { RATE_RISE } from '../../average/limits.ts'
-import { hasMarker, pooling } from '../../cooperation/manifest.ts'
-import { shrinkFor } from '../../learn/sizes/sizes.ts'
-import type { Learner } from '../../ports/learner.ts'
-import type { PeerId } from '../../ports/network.ts'
-import { SHARING_PERIOD_TIMES } from '../../settings/limits.ts'
+import { RATE_RISE } from '../../../average/limits.ts'
+import { pooling } from '../../../cooperation/manifest.ts'
+import { shrinkFor } from '../../../learn/sizes/sizes.ts'
+import type { Learner } from '../../../ports/learner.ts'
+import type { PeerId } from '../../../ports/network.ts'
+import { SHARING_PERIOD_TIMES } from '../../../settings/limits.ts'
+import { ruleOf } from '../../../wire/rule.ts'
+import { type RuleContext, recentSenders } from '../rule.ts'
 import type { Consensus } from './consensus.ts'
-import { RATE_MEMORY_ROUNDS } from './limits.ts'
 
-interface ScalerOptions {
+interface ScalerOptions extends Pick<RuleContext, 'rounds' | 'isThere'> {
   readonly manifest: Parameters<typeof pooling>[0]
   readonly learner: Pick<Learner, 'setRateFactor' | 'setShrink'>
   readonly consensus: Pick<Consensus, 'together' | 'period'>
-  /** The number of rounds that this peer has made. */
-  readonly rounds: () => number
-  /** False if that peer has left, gone silent or been muted. */
-  readonly isThere: (author: PeerId) => boolean
   /** True if this peer currently uses only its own transitions, in a run that shares them while that is faster. */
   readonly collectsAlone: () => boolean
 }
 
 export class Scaler {
   readonly #options: ScalerOptions
-  /** For each sender, the last round in which this peer averaged with it. */
-  readonly #lastMixed = new Map<PeerId, number>()
+  readonly #recent: ReturnType<typeof recentSenders>
   /** The values last sent to the learner. */
   #told = { rateFactor: 1, shrink: 1 }
 
   constructor(options: ScalerOptions) {
     this.#options = options
+    this.#recent = recentSenders(options)
   }
 
   /** The updates between two rounds. */
@@ -52,18 +48,7 @@ export class Scaler {
     const { manifest, learner } = this.#options
     this.#told.shrink = shrinkFor(this.#counted(present), manifest.averaging.shrink ?? 1)
     // Sent even if it is 1, because a restored checkpoint may come from a time with more peers.
-    if (manifest.averaging.shrink !== undefined || hasMarker(manifest)) await learner.setShrink(this.#told.shrink)
-  }
-
-  /** Records an averaging step with these senders, and returns all peers that count as being averaged. */
-  averaged(authors: readonly PeerId[]): readonly PeerId[] {
-    const { rounds, isThere } = this.#options
-    const now = rounds()
-    for (const author of authors) this.#lastMixed.set(author, now)
-    for (const [author, round] of this.#lastMixed) {
-      if (now - round >= RATE_MEMORY_ROUNDS || !isThere(author)) this.#lastMixed.delete(author)
-    }
-    return [...this.#lastMixed.keys()]
+    if (manifest.averaging.shrink !== undefined || ruleOf(manifest).groups) await learner.setShrink(this.#told.shrink)
   }
 
   /**
@@ -74,7 +59,7 @@ export class Scaler {
     const { manifest, learner } = this.#options
     const { rate, shrink: mostShrink = 1 } = manifest.averaging
     const last = this.#told
-    const peers = this.#counted(1 + this.averaged(authors).length)
+    const peers = this.#counted(1 + this.#recent(authors).length)
     const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
     const rateFactor = Math.min(wanted, last.rateFactor * (within ? 1 : RATE_RISE))
     const shrink = shrinkFor(peers, within ? last.shrink : mostShrink)

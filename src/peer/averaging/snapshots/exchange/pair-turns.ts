@@ -3,8 +3,8 @@
  * finished all earlier rounds, so that all peers meet their partners in the same order. A proposal that is too many rounds ahead is not
  * queued, because its turn would come too late.
  */
-import type { PeerId } from '../../../ports/network.ts'
-import { setLatest } from '../../../util/latest.ts'
+import type { PeerId } from '../../../../ports/network.ts'
+import { setLatest } from '../../../../util/latest.ts'
 import { MAX_PAIRS_ANSWERED, MAX_ROUNDS_WAITED } from './limits.ts'
 
 export class PairTurns {

@@ -1,0 +1,92 @@
+/** The contract between the schedule of rounds (rounds.ts) and the two averaging rules: the gossip of changes, and snapshots. */
+
+import type { MixedMoments } from '../../average/moments.ts'
+import type { PeerId } from '../../ports/network.ts'
+import type { Normaliser } from '../../ports/replica.ts'
+import type { Author } from '../membership/authors.ts'
+import type { PeerContext } from '../membership/context.ts'
+import type { Beside } from './beside.ts'
+import { RATE_MEMORY_ROUNDS } from './limits.ts'
+import type { NewSamples } from './new-samples.ts'
+
+export interface Rule {
+  /** A round lasts `stretch` times `updates` and `leastMs`. After `patienceMs` it ends even without those updates. */
+  pace(): { readonly updates: number; readonly leastMs: number; readonly stretch?: number; readonly patienceMs?: number | undefined }
+  /** Ends a round. If it throws, only this round fails. */
+  round(options: RoundOptions): Promise<void>
+  /** Averages with what has arrived, in the middle of a round. */
+  readonly takeIn?: (() => Promise<void>) | undefined
+  /** Takes the place of `round` if there is no other peer, if all others are in this peer's group, or if this peer is far behind them. */
+  skip(reason: 'alone' | 'grouped' | 'behind'): Promise<void> | undefined
+}
+
+export interface RuleContext extends PeerContext {
+  readonly minPeriodMs: number
+  /** True in lock step, where all peers are equally fast and rounds take no time. */
+  readonly driven: boolean
+  readonly samples: NewSamples
+  readonly isGuest: (id: PeerId) => boolean
+  /** False if that peer has left, gone silent or been muted. */
+  readonly isThere: (id: PeerId) => boolean
+  /** The group with which this peer averages gradients. Null if this peer can be in none. */
+  readonly beside: () => Beside | null
+  /** The number of rounds that this peer has made. */
+  readonly rounds: () => number
+}
+
+/** Options for a round in lock step, where a caller such as a simulation starts the peers' rounds itself. Otherwise both are absent. */
+export interface RoundOptions {
+  /** The only peer to average with; the partner rule's choice when absent. */
+  readonly partner?: PeerId
+  /**
+   * Given if all peers make the round simultaneously. It resolves once every peer's snapshot has been delivered, so a strategy that
+   * publishes awaits it before averaging. In a pairwise strategy, only one peer of each pair then proposes, and none falls back to other
+   * partners.
+   */
+  readonly delivered?: () => Promise<void>
+}
+
+/** One sender's part in an averaging step. */
+export interface Mixed {
+  readonly author: Author
+  readonly normalisers: readonly Normaliser[]
+  /** The number of updates that produced the sender's parameters, according to its frame. */
+  readonly version: number
+  /** The norm of the difference, divided by the norm of this peer's parameters. */
+  readonly distance: number | null
+  /** The size of the sender's frame. */
+  readonly bytes: number
+  readonly receivedAtMs: number
+  /** The sender's optimiser moments, with the same weight as its parameters. Absent if the run does not send them. */
+  readonly moments?: MixedMoments
+}
+
+/** Counts an averaging step with a sender, and emits its `mix` event. */
+export function tellMixed(
+  { author, version, distance, bytes, receivedAtMs }: Omit<Mixed, 'normalisers' | 'moments'>,
+  strategy: string,
+  { authors, clock, emit }: Pick<PeerContext, 'authors' | 'clock' | 'emit'>,
+): void {
+  const nowMs = clock.now()
+  authors.mixed(author, nowMs)
+  author.mixedBytes += bytes
+  emit({
+    event: 'mix',
+    with: author.id,
+    strategy,
+    distance,
+    staleness: author.beacon === null ? null : Math.max(0, author.beacon.version - version),
+    stalenessMs: Math.round(nowMs - receivedAtMs),
+    bytes,
+  })
+}
+
+/** The senders that a peer has averaged with in its last RATE_MEMORY_ROUNDS rounds, and that are still there. */
+export function recentSenders({ rounds, isThere }: Pick<RuleContext, 'rounds' | 'isThere'>): (heard: readonly PeerId[]) => PeerId[] {
+  const lastRounds = new Map<PeerId, number>()
+  return (heard) => {
+    for (const id of heard) lastRounds.set(id, rounds())
+    for (const [id, round] of lastRounds) if (rounds() - round >= RATE_MEMORY_ROUNDS || !isThere(id)) lastRounds.delete(id)
+    return [...lastRounds.keys()]
+  }
+}

@@ -1,0 +1,159 @@
+/**
+ * The rule that averages whole snapshots. It runs the manifest's strategy, and connects the parts that a strategy needs: encoding frames
+ * (the messages that carry a peer's weights), choosing partners, clipping, and scaling the learning rate with the number of peers.
+ */
+
+import { type CodecModel, codecNamed, payloadBytes } from '../../../average/codecs.ts'
+import { robustRule } from '../../../average/combine.ts'
+import { isPlainAveraging, NO_OUTER_STEP } from '../../../average/outer.ts'
+import { isMutual, pairRuleNamed, partnerBy } from '../../../average/partners.ts'
+import { consensusLevels } from '../../../average/period.ts'
+import { Sketcher } from '../../../average/sketch.ts'
+import type { PeerId } from '../../../ports/network.ts'
+import { encodedFrameBytes } from '../../../wire/frame.ts'
+import type { Gate } from '../gate/gate.ts'
+import { MAX_GOSSIP_FRAME_BYTES, MOST_AUTO_PERIOD_UPDATES, PROGRAM_ROUND_MS } from '../limits.ts'
+import type { RoundOptions, Rule, RuleContext } from '../rule.ts'
+import { NO_CLIP, SelfCentredClip } from './clip.ts'
+import { Consensus, farApart } from './consensus.ts'
+import { Laggards } from './laggards.ts'
+import { Mixing } from './mixing.ts'
+import { type FrameContext, OwnFrames } from './own-frames.ts'
+import { OwnMoves } from './own-moves.ts'
+import { Scaler } from './scaler.ts'
+import { broadcast } from './strategies/broadcast.ts'
+import { strategyNamed } from './strategies/registry.ts'
+import type { RunningStrategy, StrategyContext } from './strategies/strategy.ts'
+
+export interface SnapshotOptions extends RuleContext {
+  /** The number of peers above which `broadcast` rounds get longer. It applies if the manifest gives none. */
+  readonly stretch: number | undefined
+  readonly keepDeltas: boolean
+  /** Whether this peer currently uses only its own transitions, in a run where each peer decides whether to share them. */
+  readonly collectsAlone: () => boolean
+  /** Called when a partner does not respond or cannot be connected to. */
+  readonly unreached: (peer: PeerId) => void
+  readonly view: () => readonly PeerId[]
+  readonly epoch: () => number
+}
+
+export class SnapshotAveraging implements Rule {
+  readonly context: SnapshotOptions & FrameContext
+  readonly frames: OwnFrames
+  /** Null before `start`, and if the strategy has no rounds. */
+  strategy: RunningStrategy | null = null
+  /** Set while snapshots serve only the peers that cannot gossip changes (changes/released.ts). */
+  diversion: { readonly take: ReturnType<StrategyContext['diverted']>; leavesOut(id: PeerId): boolean } | null = null
+  takeIn: Rule['takeIn']
+  readonly #clip: SelfCentredClip | null
+  readonly #consensus: Consensus
+  readonly #scaler: Scaler
+  readonly #mixing: Mixing
+
+  constructor(options: SnapshotOptions) {
+    const { run, compute, learner, emit } = options
+    const { strategy, codec: name, robust, outer = NO_OUTER_STEP, period, periodTarget = null } = run.manifest.averaging
+    const { slices, moments = [] } = learner.describe()
+    const codecModel: CodecModel = { run: run.id, slices: slices.map(({ length }) => length), moments }
+    const codec = codecNamed(name, codecModel)
+    const frameBytes = encodedFrameBytes(payloadBytes(codec, run.parameterCount), run.normaliserSizes)
+    const moves = new OwnMoves(compute, robust !== 'none' || !isPlainAveraging(outer) || strategy === broadcast.name)
+    this.context = { ...options, codec, codecModel, frameBytes, moves }
+    this.#clip = robust === 'none' ? null : new SelfCentredClip((id) => this.#distrust(id), this.#laggards())
+    this.#consensus = new Consensus({
+      levels: run.manifest.program ? null : consensusLevels(run.manifest.algorithm.id),
+      period,
+      target: periodTarget,
+      bounds: { least: 1, most: Math.max(period, MOST_AUTO_PERIOD_UPDATES) },
+      onDanger: (relative) => emit(farApart(relative)),
+    })
+    this.frames = new OwnFrames(this.context)
+    this.#scaler = new Scaler({ ...options, manifest: run.manifest, consensus: this.#consensus })
+    this.#mixing = new Mixing({ ...this.context, consensus: this.#consensus, scaler: this.#scaler, peers: () => options.view().length })
+  }
+
+  /** Subscribes to the topics and serves the protocols that the strategy needs. */
+  start(gate: Gate): void {
+    const { run, beside, view, epoch, onFailure } = this.context
+    const { averaging } = run.manifest
+    this.strategy = strategyNamed(averaging.strategy).start({
+      ...this.context,
+      clip: this.#clip ?? NO_CLIP,
+      robust: robustRule(averaging.robust),
+      rule: averaging.partner,
+      isMate: (id) => Boolean(beside()?.otherMembers().includes(id) || this.diversion?.leavesOut(id)),
+      poolsWith: () => false,
+      boosted: () => null,
+      diverted: () => this.diversion?.take ?? null,
+      partner: () => this.#partner(),
+      ownFrame: (round = epoch()) => this.frames.take(round),
+      receive: (author, bytes) => gate.receive(author, bytes),
+      expects: (author, frameBytes) => gate.expects(author, frameBytes),
+      verify: (author, bytes, how) => gate.verify(author, bytes, how),
+      apply: (delta, own, mixed, within) => {
+        if (own.moved !== null) this.#consensus.moved(own.moved / own.norm)
+        return this.#mixing.apply(delta, own, mixed, within)
+      },
+    })
+    this.takeIn = this.strategy?.takeIn?.bind(this.strategy)
+    if (this.strategy !== null) this.#scaler.begin(view().length).catch(onFailure)
+  }
+
+  pace(): ReturnType<Rule['pace']> {
+    const { run, view, minPeriodMs, stretch } = this.context
+    const broadcasts = run.manifest.averaging.strategy === broadcast.name
+    const fromPeers = run.manifest.averaging.stretch ?? (broadcasts ? stretch : undefined)
+    const patienceMs = run.manifest.program && broadcasts ? PROGRAM_ROUND_MS : undefined
+    return {
+      updates: this.#scaler.period,
+      leastMs: minPeriodMs,
+      patienceMs,
+      stretch: fromPeers ? Math.max(1, view().length / fromPeers) : 1,
+    }
+  }
+
+  round(options: RoundOptions): Promise<void> {
+    this.#mixing.periodEnded()
+    return this.strategy!.round(options)
+  }
+
+  skip(reason: Parameters<Rule['skip']>[0]): Promise<void> | undefined {
+    if (reason === 'grouped') this.#mixing.periodEnded()
+    return reason === 'alone' ? this.#scaler.mixed([]) : undefined
+  }
+
+  counters(): Readonly<Record<string, number>> {
+    return { ...this.strategy?.counters(), clipped: this.#clip?.clipped ?? 0, period: this.#scaler.period }
+  }
+
+  /**
+   * Creates the detector that tells slow peers from dishonest ones by sketches (small random projections) of their weights. Returns null if
+   * frames are too large to sketch on this thread, or if the codec sends different coordinates in each round.
+   */
+  #laggards(): Laggards | null {
+    const { run, random, codec, frameBytes } = this.context
+    if (frameBytes > MAX_GOSSIP_FRAME_BYTES || codec.coordinates(run.parameterCount) !== null) return null
+    const secret = random.fork('places')
+    const key = Array.from({ length: 4 }, () => secret.uint32()).join(' ')
+    let sketcher: Sketcher | null = null
+    return new Laggards((parameters) => {
+      sketcher ??= new Sketcher(key, run.initial)
+      return sketcher.sketch(parameters)
+    })
+  }
+
+  #partner(): { readonly id: PeerId; readonly mutual: boolean } | null {
+    const { run, network, random } = this.context
+    const rule = pairRuleNamed(run.manifest.averaging.partner)
+    const view = this.context.view()
+    const context = { self: network.id, view, run: run.id, epoch: this.context.epoch(), random }
+    const id = partnerBy(rule, context)
+    return id === null ? null : { id, mutual: isMutual(rule, context) }
+  }
+
+  #distrust(id: PeerId): void {
+    const { authors, clock } = this.context
+    const author = authors.get(id)
+    if (author !== undefined && this.context.isGuest(id)) authors.refuse(author, 'far', clock.now())
+  }
+}

@@ -1,0 +1,78 @@
+import type { PeerEvent } from '../observe/events.ts'
+import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { PeerId } from '../ports/network.ts'
+import type { StepsByPeer } from '../store/steps.ts'
+import type { Allowance } from './evaluating/limits.ts'
+import type { Adopted } from './joining/adopt.ts'
+import type { OwnCredential } from './membership/credentials.ts'
+import type { Granted } from './membership/trusted.ts'
+
+export interface EvaluationChoice {
+  /** The environment steps of this peer between two evaluations. If null, they run as often as `allowance` allows. */
+  readonly everySteps: number | null
+  /** The learner's settings. */
+  readonly settings: LearnerSettings
+  /** The time that the peer may spend on evaluations and baselines which it schedules itself. If absent, it schedules none. */
+  readonly allowance?: Allowance
+  /** Whether the baselines may be evaluated: policies that take random or constant actions, to compare the trained policy with. */
+  readonly playsBaselines?: boolean
+  /** Says why evaluations must end, or null while they may run. */
+  readonly obstacle?: () => string | null
+}
+
+export interface PeerOptions {
+  readonly incarnation: number
+  readonly minPeriodMs: number
+  /** Whether this peer may average gradients. The default is true. */
+  readonly averageGradients?: boolean | undefined
+  /**
+   * The number of peers above which the averaging rounds of the strategy `broadcast` get proportionally longer, unless the manifest gives
+   * its own. If neither does, rounds never get longer.
+   */
+  readonly stretch?: number
+  /** Addresses to keep trying: those given to `join` and those stored earlier. */
+  readonly knownAddresses: readonly string[]
+  /** Other peers' steps, as stored earlier. If absent, as in the simulator, the peer does not ask its neighbours for them either. */
+  readonly knownSteps?: StepsByPeer
+  /** True if the learner stops at a total number of steps across all peers. */
+  readonly endsAtTotal?: boolean
+  /** The mean return at which the episodes of all trusted peers solve the run. Without it, only the learner decides. */
+  readonly threshold?: number | null
+  /** Like `threshold`, for the share of successful episodes. If absent, this peer does not report its successes either. */
+  readonly successRate?: number | null
+  /** Training does not start until this many other peers are alive. */
+  readonly waitForPeers: number
+  /** Who is trusted without proof. If false, only peers that prove the secret in `credential` are trusted. */
+  readonly trust?: Granted
+  readonly credential?: OwnCredential
+  /** Applies the quota of senders per IP address to private and loopback addresses too. */
+  readonly strictQuotas?: boolean
+  /** Judges the changes of trusted peers like those of guests. A simulation with attackers sets this, since no peer knows who they are. */
+  readonly guardsAll?: boolean
+  /** If absent, there is no evaluation. */
+  readonly evaluation?: EvaluationChoice | null
+  /**
+   * With `own` (the default), the peer schedules its rounds itself. With `driven`, a round happens only when `round` is called, so that the
+   * simulator can run all peers in lock step.
+   */
+  readonly pace?: 'own' | 'driven'
+  /**
+   * A shared, sorted list of all participating peers, including this one, for lock step. By default, the peer uses those that it knows to
+   * be alive.
+   */
+  readonly view?: () => readonly PeerId[]
+  /**
+   * Keeps the parameter changes of pairwise exchanges that only one side applied. Such exchanges shift the swarm's mean parameters, and the
+   * kept changes let a caller check that `ledger` accounts for that shift.
+   */
+  readonly keepDeltas?: boolean
+  /** If true, the peer only copies other peers' snapshots, and neither trains nor averages. */
+  readonly observing?: boolean
+  /** The snapshot that was adopted when joining, and the heartbeats received meanwhile. */
+  readonly adopted?: Pick<Adopted, 'source' | 'heard'> | null
+  /** Called if a process that started later uses this peer's identity, so that other peers ignore this one. It may be called repeatedly. */
+  readonly onUsurped?: () => void
+  /** Called with true when training starts or resumes, and with false when it is paused. */
+  readonly onLearning?: (isLearning: boolean) => void
+  readonly emit: (event: PeerEvent) => void
+}

@@ -1,0 +1,52 @@
+import { evaluationWorkers } from '../learn/evaluate/workers.ts'
+import { messageOf } from '../util/errors.ts'
+import { Gcra } from '../util/gcra.ts'
+import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
+import { EvaluationBudget } from './evaluating/budget.ts'
+import { Evaluations } from './evaluations.ts'
+import { Authors } from './membership/authors.ts'
+import type { PeerContext } from './membership/context.ts'
+import { muted } from './membership/membership.ts'
+import { TrustedPeers, trustScope } from './membership/trusted.ts'
+import type { EvaluationChoice, PeerOptions } from './options.ts'
+import type { PeerPorts, Run } from './run/run.ts'
+import { Snapshots } from './run/snapshots.ts'
+
+export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, signal: AbortSignal): PeerContext {
+  const { learner } = run
+  const { incarnation, emit, trust, credential, observing = false } = options
+  const authors = new Authors((author) => emit(muted(author)))
+  const scope = trustScope(run.manifest, trust !== false, credential?.secret != null)
+  const refusalEvents = new Gcra(TOLD_REFUSALS)
+  let hasLearnerFailed = false
+  learner.failed.catch(() => {
+    hasLearnerFailed = true
+  })
+  return {
+    ...ports,
+    ...{ run, learner, authors, incarnation, observing, signal, emit },
+    compute: ports.workers.compute,
+    snapshots: new Snapshots(learner, ports.clock),
+    trusted: new TrustedPeers(authors, scope, trust === 'loopback' ? ports.network : null),
+    refuse(peer, code) {
+      const nowMs = ports.clock.now()
+      authors.refuse(authors.hear(peer, nowMs), code, nowMs)
+      if (refusalEvents.take(nowMs) === 0) emit({ event: 'refused', peer, code })
+    },
+    onFailure(error) {
+      // A failure of the learner is reported by its owner, who ends the run.
+      if (signal.aborted || hasLearnerFailed) return
+      const message = messageOf(error)
+      ports.log.error('part of the averaging failed; learning continues', { message })
+      emit({ event: 'warning', code: 'averaging_failed', message })
+    },
+  }
+}
+
+export function evaluationsOf(context: PeerContext, choice: EvaluationChoice): Evaluations {
+  const { settings, allowance } = choice
+  const { actorSeed: seed, inEvalEnv } = settings
+  const evaluator = context.workers.evaluator(settings)
+  const budget = allowance && new EvaluationBudget(context.clock, context.learner, allowance, evaluationWorkers(settings), inEvalEnv)
+  return new Evaluations({ ...context, ...choice, evaluator, seed, inEvalEnv, ...(budget && { budget }) })
+}
