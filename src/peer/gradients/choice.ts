@@ -43,7 +43,7 @@ export class GroupChoice {
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
     if (ownMs === null || link === null || othersMs.length === 0) return null
     const { stated, next, overlap } = this.#times
-    const gossips = this.#options.run.rule.kind === 'changes' && !this.#options.run.rule.shortens
+    const gossips = this.#options.run.rule.kind === 'changes'
     return withBestGrowth({ ...stated, values, link, ownMs, othersMs, overlap, gossips }, next, this.#wantedGrowth)
   }
 
