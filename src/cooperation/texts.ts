@@ -52,16 +52,31 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
   return `${texts[reason]}${suggestsSearch ? `; ${flag('search')} would use the machines better` : ''}`
 }
 
-/** Describes how the peers of a run cooperate, and why. `now` is what this peer is doing at the moment. */
-export function cooperationText(run: Cooperation, status: Pick<PeerStatus, 'algorithm' | 'steps' | 'group'>, now = run): string {
-  // A preset for swarms is tuned for plain averaging, and so loses nothing by it.
-  if (run.givesUp === undefined || run.givesUp.includes('preset')) return wayText(run, status, now)
-  const loss = 'peers send whole snapshots instead of changes, which usually gains far less from each further peer'
-  return `${wayText(run, status, now)}; with the given ${listed(run.givesUp)}, ${loss}`
+const RULE_NAMES = { changes: 'the gossip of changes', snapshots: 'snapshots' }
+
+type Described = Pick<PeerStatus, 'algorithm' | 'steps' | 'group' | 'rule'>
+
+/** Names what the peers of a run exchange, without the reasons. */
+export function averagingText(run: Cooperation, rule: keyof typeof RULE_NAMES, strategy: string): string {
+  const averages = strategy === 'none' ? 'none' : `${RULE_NAMES[rule]}${rule === 'snapshots' ? ` (${strategy})` : ''}`
+  const closer = run.way === 'gradients' ? 'form a group where that is sooner' : run.way !== 'averaging' && 'also share experience'
+  return `${averages}${closer && run.way !== 'search' ? `; trusted peers ${closer}` : ''}${lossText(run)}`
 }
 
-function wayText(run: Cooperation, status: Parameters<typeof cooperationText>[1], now: Cooperation): string {
-  const { algorithm, steps, group } = status
+/** Describes how the peers of a run cooperate, and why. `now` is what this peer is doing at the moment. */
+export function cooperationText(run: Cooperation, status: Described, now = run): string {
+  return wayText(run, status, now) + lossText(run)
+}
+
+function lossText({ givesUp }: Cooperation): string {
+  // A preset for swarms is tuned for snapshots, and so loses nothing by them.
+  if (givesUp === undefined || givesUp.includes('preset')) return ''
+  return `; with the given ${listed(givesUp)}, peers send whole snapshots instead of changes, which usually gains far less from each further peer`
+}
+
+function wayText(run: Cooperation, status: Described, now: Cooperation): string {
+  const { algorithm, steps, group, rule } = status
+  const byChanges = rule === 'changes' ? ` by ${RULE_NAMES.changes}` : ''
   const why = reasonText(now.reason, now, algorithm)
   const unshared = run.rejected?.rollouts && `; they share no transitions, because ${reasonText(run.rejected.rollouts, run, algorithm)}`
   switch (run.way) {
@@ -76,15 +91,15 @@ function wayText(run: Cooperation, status: Parameters<typeof cooperationText>[1]
       return `trusted peers share transitions, because ${why}${run.times && steps === 0 ? `; ${forecastText(run.times.collecting, 1)}` : ''}`
     case 'gradients': {
       if (group) return groupText(group)
-      const does = 'trusted peers average gradients where their link is fast, and otherwise parameters'
+      const does = `trusted peers average gradients where their link is fast, and otherwise parameters${byChanges}`
       if (now.way === run.way) return `${does}, because ${why}`
       if (now.reason === 'none_ready' || now.reason === 'observing') return `${does} (${why})`
-      return `this peer averages parameters, and no gradients, because ${why}`
+      return `this peer averages parameters${byChanges}, and no gradients, because ${why}`
     }
     case 'averaging': {
       if (run.reason === 'no_averaging') return why
-      if (run.reason === 'gossip') return gossipText(run, why)
-      const averages = `peers average: ${why}${run.times && run.rejected?.rollouts !== 'algorithm' ? unshared : ''}`
+      if (run.reason === 'gossip') return gossipText(run, why, byChanges)
+      const averages = `peers average${byChanges}: ${why}${run.times && run.rejected?.rollouts !== 'algorithm' ? unshared : ''}`
       // The updates from a replay buffer cannot be divided among peers.
       if (findAlgorithm(algorithm)?.sharing?.sampled !== 'replay') return averages
       if (run.rejected?.rollouts !== 'slow_updates') return `a swarm brings little where updates take the time; ${averages}`
@@ -93,9 +108,9 @@ function wayText(run: Cooperation, status: Parameters<typeof cooperationText>[1]
   }
 }
 
-function gossipText({ direct }: Cooperation, why: string): string {
+function gossipText({ direct }: Cooperation, why: string, byChanges: string): string {
   const how = direct ? `over direct connections (${direct.strategy})` : 'over gossipsub'
-  return `every peer trains on its own and averages parameters ${how}, because ${why}${direct?.isTooLarge ? '; the model is too large for gossipsub' : ''}`
+  return `every peer trains on its own and averages parameters${byChanges || ` ${how}`}, because ${why}${direct?.isTooLarge ? '; the model is too large for gossipsub' : ''}`
 }
 
 const SPEEDUP_LIMITS = {

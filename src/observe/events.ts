@@ -183,6 +183,9 @@ export interface PeerStatus extends InfoMetrics {
   readonly swarm?: SwarmTotals
   readonly trusts?: TrustScope
   readonly cooperation?: string
+  /** The averaging rule in force, as a code and in words. With `changes`, `strategy` is `broadcast`. Absent up to version 0.6.0. */
+  readonly rule?: 'changes' | 'snapshots'
+  readonly averaging?: string
   /**
    * How the trusted peers cooperate, as a code: gradient averaging, shared replay (`rollouts`), averaging with a sample of all experience,
    * a search, or averaging alone. Only daemons of earlier releases report `rounds`, and the oldest report no way.

@@ -2,7 +2,7 @@
 
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
-import { aloneForecastText, cooperationText, forecastText, oneMoreText } from '../cooperation/texts.ts'
+import { aloneForecastText, averagingText, cooperationText, forecastText, oneMoreText } from '../cooperation/texts.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { DEFAULT_OPPONENT } from '../learn/evaluate/opponents.ts'
 import type { PeerStatus } from '../observe/events.ts'
@@ -83,8 +83,16 @@ function cooperationStatus(peer: Peer): Partial<PeerStatus> {
   const { steps, collecting } = learner.progress()
   const now = peer.cooperation()
   const fields: Partial<PeerStatus> = Object.assign({}, ...peer.ways.map((way) => way.status?.()))
-  const cooperation = cooperationText(ofRun, { ...fields, algorithm: algorithmOf(manifest), steps }, now)
-  const status = { cooperation, way: now.way, reason: now.reason, ...fields }
+  const rule = peer.averaging.kind
+  const cooperation = cooperationText(ofRun, { ...fields, rule, algorithm: algorithmOf(manifest), steps }, now)
+  const status = {
+    cooperation,
+    rule,
+    averaging: averagingText(ofRun, rule, manifest.averaging.strategy),
+    way: now.way,
+    reason: now.reason,
+    ...fields,
+  }
   const { times, peers = 1 } = fields.group ?? {}
   if (times) return { ...status, forecast: oneMoreText(times.soonerWithOneMore, peers, 'exchanges would take most of what it saves') }
   if (ofRun.way === 'rollouts' && now.way !== ofRun.way) return { ...status, forecast: aloneForecastText(now.reason) }

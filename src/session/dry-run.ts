@@ -19,6 +19,7 @@ import { choiceText } from '../settings/choice-text.ts'
 import { derivedOf, type Sources } from '../settings/derived.ts'
 import type { ProposedRun } from '../settings/run-choice.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+import { ruleOf } from '../wire/rule.ts'
 
 /** The placeholder for the creator's peer id, which is unknown until its data folder is open. */
 const NO_PEER_YET = 'this peer'
@@ -26,25 +27,27 @@ const NO_PEER_YET = 'this peer'
 /** The released name, in the JSON output, of a run whose peers may form a group. */
 const GROUP_IN_JSON = 'rounds'
 
+const CHANGES_NOTE = 'the gossip of changes; the values below serve only the snapshots of versions up to 0.5.0'
+
 /** Returns the output as YAML, or as one line of JSON. Throws the errors that creating the run would throw before it allocates anything. */
 export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, machine?: MachineUse): string {
   const { run, typed: _, ...rest } = settings
   // A key from an invite token is secret, so it is not printed.
   const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
-  const { manifest, cooperation, choice } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
+  const { manifest, cooperation, choice, rule } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
   const which = 'join' in run ? { join: run.join } : 'resume' in run ? run : { manifest }
   // The manifest does not record this request, which a saved file needs in order to derive the same defaults.
   const asked = cooperation?.reason === 'gossip' && { cooperation: 'gossip' }
   const printed = { ...which, settings: { ...local, ...asked }, derived: derivedOf(settings, sources, manifest) }
-  if (json) return `${JSON.stringify({ choice, cooperation, machine, ...printed })}\n`
+  if (json) return `${JSON.stringify({ choice, rule, cooperation, machine, ...printed })}\n`
   // Printed as a YAML comment, because editing it would have no effect.
   const comment = cooperation
     ? `# cooperation: ${cooperation.way === GROUP_IN_JSON ? 'group' : cooperation.way} (${cooperation.reason})\n# ${cooperation.text}\n`
     : ''
+  const yaml = stringify(printed, { aliasDuplicateObjects: false })
+  const noted = rule === 'changes' ? yaml.replace(/^ {2}averaging:$/m, `$& # ${CHANGES_NOTE}`) : yaml
   const chosen = choice ? `# algorithm: ${choice.algorithm}\n# ${choice.settings}\n` : ''
-  return (
-    stringify(printed, { aliasDuplicateObjects: false }) + chosen + (machine ? machineComment(machine, manifest?.algorithm) : '') + comment
-  )
+  return noted + chosen + (machine ? machineComment(machine, manifest?.algorithm) : '') + comment
 }
 
 /** How a new run would use this machine. Undefined for a run that exists already, whose manifest is not read, and for a training loop. */
@@ -72,8 +75,9 @@ function planned(run: ProposedRun, settings: PeerSettings) {
   if (!plan.program) requireFits(plan, settings, defaultMemoryLimit())
   const algorithm = plan.algorithm?.id ?? ''
   const now = chooseCooperation(cooperation, settings.averageGradients === false ? { gradients: 'group_off' } : {})
-  const text = cooperationText(cooperation, { algorithm, steps: 0 }, now)
+  const rule = ruleOf(plan).kind
+  const text = cooperationText(cooperation, { rule, algorithm, steps: 0 }, now)
   const way = cooperation.way === 'gradients' ? GROUP_IN_JSON : cooperation.way
   const choice = 'newRun' in run && !plan.program ? choiceText(run.newRun, plan) : undefined
-  return { choice, manifest: { ...plan, nonce: undefined }, cooperation: { way, reason: cooperation.reason, text } }
+  return { choice, rule, manifest: { ...plan, nonce: undefined }, cooperation: { way, reason: cooperation.reason, text } }
 }

@@ -68,7 +68,6 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             ...status,
             version: options.version,
             dataDir: daemon.dataDir ?? '',
-            sharing: status.cooperation,
             trialEpisodes: (daemon.settings ?? settings).environmentOptions.trialEpisodes,
             isExposed: !(daemon.settings ?? settings).listen.every(isLoopback),
             invitation: tokenToPaste(daemon),

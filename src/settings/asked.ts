@@ -17,4 +17,6 @@ export interface Asked {
   readonly given: GivenSettings
   readonly sets: readonly Assigned[]
   readonly origin?: Origin | undefined
+  /** A simulation keeps A2C where PPO ties with it, so that a seed repeats the run that it gave in earlier releases. */
+  readonly isSimulated?: boolean | undefined
 }

@@ -58,7 +58,7 @@ function reasonText({ reason, adapts, asked }: NewRun): string {
     return asked.given.algo === undefined ? 'the default for an entry of rl-zoo3' : 'as given'
   return {
     given: 'as given',
-    best_result: adapts ? 'the default for this environment' : 'whose preset has the best measured return here, or ties for it',
+    best_result: adapts ? 'the default for this environment' : 'since no other preset has a clearly higher return here',
     general: 'the default for an environment without a preset',
     classic: 'the default of earlier releases',
     settings: 'since the usual algorithm does not accept the given settings',

@@ -5,6 +5,7 @@
 
 import { OTHER_CONSENSUS_LEVELS } from '../average/limits.ts'
 import { consensusLevels } from '../average/period.ts'
+import { againstChanges } from '../cooperation/choose.ts'
 import type { TaskTimes } from '../cooperation/types.ts'
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
@@ -37,7 +38,7 @@ import type { Asked } from './asked.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, environmentOptions, OWN_ASSIGNMENTS } from './assignments.ts'
 import { type AveragingChoice, averagingChoice, DEFAULT_RATE_CAP, withoutDefaults } from './averaging.ts'
 import { withoutPooling } from './cooperation.ts'
-import type { Faults } from './faults.ts'
+import { Faults } from './faults.ts'
 import { RUN_FLAGS } from './flag-table.ts'
 import type { GivenSettings } from './flags.ts'
 import { withHindsight } from './hindsight-choice.ts'
@@ -112,7 +113,15 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
   const environment = given.env ?? DEFAULT_ENVIRONMENT
   const options = newRunOptions(environment, environmentOptions(Object.assign({}, ...sets), sourceOf(environment).inPython))
   const propose = (into: Faults, forGoals?: string) => proposeFor(asked, { given, environment, options, randomSeed, forGoals }, into)
-  return { newRun: withHindsight({ given, sets }, faults, propose, environment, options) }
+  const newRun = withHindsight({ given, sets }, faults, propose, environment, options)
+  const isTie = environment === DEFAULT_ENVIRONMENT && (newRun.reason === 'best_result' || given.algo === DEFAULT_ALGORITHM)
+  if (!isTie || asked.isSimulated || faults.count > 0) return { newRun }
+  if (given.algo !== undefined) return { newRun: { ...newRun, reason: 'best_result' } }
+  // PPO wins its tie with A2C because it gossips changes. Settings that rule that out, or that PPO refuses, were written for A2C.
+  const refused = new Faults([])
+  const rival = proposeFor(asked, { given: { ...given, algo: DEFAULT_ALGORITHM }, environment, options, randomSeed }, refused)
+  const wins = refused.count === 0 && againstChanges(rival.cooperation, rival.strategy, rival.partner ?? 'all').length === 0
+  return { newRun: wins ? { ...rival, reason: 'best_result' } : newRun }
 }
 
 interface Proposal {
@@ -121,7 +130,7 @@ interface Proposal {
   readonly options: Task['environmentOptions']
   readonly randomSeed: number
   /** The algorithm to use with hindsight replay, or undefined for a run without it. */
-  readonly forGoals: string | undefined
+  readonly forGoals?: string | undefined
 }
 
 function proposeFor(asked: Asked, { given: typed, environment, options, randomSeed, forGoals }: Proposal, faults: Faults): NewRun {

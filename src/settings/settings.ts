@@ -117,6 +117,7 @@ export interface SettingsSources {
   readonly variables?: Variables
   /** The seed of a new run for which none is given. */
   readonly randomSeed: number
+  readonly isSimulated?: boolean
 }
 
 /** The engine that can train a custom model. */
@@ -170,7 +171,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const origin = file === null ? undefined : { path: file.path, entry: file.entry, lines: file.lines }
   const target = readJoinWords(sources.addresses)
   for (const { code, message } of target.faults) faults.add(code, message)
-  const run = chooseRun(sources, { given, sets, origin }, target, faults)
+  const run = chooseRun(sources, { given, sets, origin, isSimulated: sources.isSimulated }, target, faults)
   const averagesGradients = isOn('averageGradients', assigned, faults)
   const minPeriodMs = wholeAssignment('minPeriodMs', assigned, 0, MAX_MIN_PERIOD_MS, faults) ?? DEFAULT_MIN_PERIOD_MS
   const checkpointSeconds = wholeAssignment('checkpointSeconds', assigned, 1, MAX_CHECKPOINT_SECONDS, faults) ?? DEFAULT_CHECKPOINT_SECONDS

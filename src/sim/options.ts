@@ -159,6 +159,7 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     file: null,
     faults,
     randomSeed: DEFAULT_SEED,
+    isSimulated: true,
   })
   if (hasEvalEnv(asked)) throw usageError('A simulation has no separate evaluation environment; leave --set evalEnv.OPTION out.')
   const learning = given.learning !== 'off'

@@ -34,14 +34,14 @@ test('on a terminal one line updates, and what else is said goes above it', asyn
   presenter.event(listening)
   assert.equal(fresh(), 'hello\n')
   await clock.run(LIVE_PERIOD_MS)
-  const live = '12.0k steps  6.00k/s  return 42.0 ▄  1 peer'
+  const live = '12.0k steps  6.00k/s  return 42.0 ▄  1 other peer'
   assert.equal(fresh(), ERASE + live)
   presenter.event({ event: 'peer', id: '12D3KooWone', state: 'alive' })
   assert.equal(fresh(), `${ERASE}peer ..3KooWone is here\n${live}`)
   await clock.run(LIVE_PERIOD_MS)
-  assert.equal(fresh(), `${ERASE}12.0k steps  6.00k/s  return 42.0 ▄▄  1 peer`)
+  assert.equal(fresh(), `${ERASE}12.0k steps  6.00k/s  return 42.0 ▄▄  1 other peer`)
   presenter.event({ event: 'stopped', reason: 'interrupted', steps: 5 })
-  assert.equal(fresh(), '\nstopped after 5 steps (interrupted)\n')
+  assert.equal(fresh(), '\nthis peer stopped after 5 steps (interrupted)\n')
   presenter.close()
   await clock.run(10 * LIVE_PERIOD_MS)
   assert.equal(fresh(), '')
@@ -73,7 +73,7 @@ test('off a terminal a plain line every five seconds and no escape sequences', a
   presenter.event(listening)
   presenter.event({ event: 'warning', code: 'x', message: 'watch out' })
   await clock.run(2 * PLAIN_PERIOD_MS)
-  const line = '12,000 steps (6,000/s), 100 episodes, mean return 42.0, 1 peer\n'
+  const line = '12,000 steps (6,000/s), 100 episodes, mean return 42.0, 1 other peer\n'
   assert.equal(fresh(), `hello\nwarning: watch out\n${line}${line}`)
 })
 
@@ -109,7 +109,7 @@ test('json: each event as it is, logs elsewhere, and dropped lines told of once'
 test('off a terminal a run ends with its last statistics, unless a line has shown them', async () => {
   const stats = { event: 'stats', steps: 12_000, updates: 1, stepsPerSecond: null, returnMean: 7.5, episodes: 9, peers: 0 } as const
   for (const [waitMs, line] of [
-    [0, '12,000 steps, 9 episodes, mean return 7.50, 0 peers\n'],
+    [0, '12,000 steps, 9 episodes, mean return 7.50, 0 other peers\n'],
     [PLAIN_PERIOD_MS, ''],
   ] as const) {
     const { clock, presenter, fresh } = watch(fakeIo())
@@ -118,6 +118,6 @@ test('off a terminal a run ends with its last statistics, unless a line has show
     fresh()
     presenter.event({ ...stats, consensusDistance: null, bytesIn: 0, bytesOut: 0 })
     presenter.event({ event: 'stopped', reason: 'interrupted', steps: 12_000 })
-    assert.equal(fresh(), `${line}stopped after 12,000 steps (interrupted)\n`)
+    assert.equal(fresh(), `${line}this peer stopped after 12,000 steps (interrupted)\n`)
   }
 })

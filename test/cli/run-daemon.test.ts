@@ -151,19 +151,19 @@ test('a person is greeted, told of progress every five seconds, and of the end',
   await clock.run(4_999)
   assert.match(
     io.written.out,
-    /^Grapevine 0\.1\.0: training CartPole-v1 with a2c \(wasm\), resuming from step 12,000\n {2}data folder {2}\/home\/u\/\.grapevine\/default\n/,
+    /^Grapevine 0\.1\.0: training CartPole-v1 with a2c, resuming from step 12,000\n {2}data folder {2}\/home\/u\/\.grapevine\/default\n/,
   )
   assert.match(io.written.out, /\n {2}grapevine join \/ip4\/127\.0\.0\.1\/tcp\/4001\/p2p\/12D3KooWself\n$/)
   io.written.out = ''
   await clock.run(1)
-  assert.equal(io.written.out, '12,000 steps (6,000/s), 100 episodes, mean return 42.0, 1 peer\n')
+  assert.equal(io.written.out, '12,000 steps (6,000/s), 100 episodes, mean return 42.0, 1 other peer\n')
   daemon.emit({ event: 'solved', steps: 12_000, seconds: 2, returnMean: 480 })
   daemon.stopped.resolve()
   await daemon.stop('reached 20000 steps')
   await code
   assert.deepEqual(io.written.out.split('\n').slice(1), [
     'solved CartPole-v1: mean return 480.0 over 100 episodes after 12,000 steps in 2.0 s; continuing until 20,000 steps',
-    'stopped after 12,000 steps (reached 20000 steps)',
+    'this peer stopped after 12,000 steps (reached 20000 steps)',
     '',
   ])
 })

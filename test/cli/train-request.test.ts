@@ -23,7 +23,7 @@ test("a keyword is a hyperparameter under any library's name, or a flag", () => 
   const { epochs, environments, rolloutLength, finalClipRange, lambda } = hyperparameters
   assert.deepEqual([epochs, environments, rolloutLength, finalClipRange, lambda], [3, 2, 16, 0.1, 0.5])
   assert.deepEqual([algorithm, layers, evalEvery, http], ['ppo', [8], 9, null])
-  assert.equal(resolved({ gamma: 0.9 }).algorithm, 'a2c')
+  assert.equal(resolved({ gamma: 0.9 }).algorithm, 'ppo')
 })
 
 test('schedules end with the steps, unless those are the limit of a goal or a horizon is given', () => {
@@ -38,7 +38,7 @@ test('schedules end with the steps, unless those are the limit of a goal or a ho
     [
       [5_000, { kind: 'steps', steps: 5_000 }],
       [70_000, { kind: 'steps', steps: 5_000 }],
-      [preset('a2c', 'CartPole-v1').horizonSteps, { kind: 'solved', steps: 5_000 }],
+      [preset('ppo', 'CartPole-v1').horizonSteps, { kind: 'solved', steps: 5_000 }],
       [9_000, { kind: 'total', total: 9_000 }],
     ],
   )

@@ -56,7 +56,7 @@ test('an environment in Python trains until a success rate, which CSV and eval t
   assert.equal(run.code, 0, run.out + run.err)
   assert.match(
     run.out,
-    /success rate [\d.]+%, profit [\d.]+, 0 peers\nThe policy has learned.*\n.*reached the success rate.*\nNext: .*\nstopped after [\d,]+ steps \(success\)\n$/,
+    /success rate [\d.]+%, profit [\d.]+, 0 other peers\nThe policy has learned.*\n.*reached the success rate.*\nNext: .*\nthis peer stopped after [\d,]+ steps \(success\)\n$/,
   )
   const [csv] = readdirSync(join(folder, 'metrics'))
   const [header, ...rows] = readFileSync(join(folder, 'metrics', csv!), 'utf8')

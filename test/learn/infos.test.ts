@@ -107,9 +107,9 @@ test('the line of progress has the success rate, and the first others where they
   const info = { a: 10, 利益: 20, c: 30, d: 40, e: 50 }
   assert.equal(
     plainLine({ ...progress, info }),
-    '10 steps, 2 episodes, mean return 12.0, success rate 87.5%, a 10.0, 利益 20.0, c 30.0, d 40.0, 0 peers',
+    '10 steps, 2 episodes, mean return 12.0, success rate 87.5%, a 10.0, 利益 20.0, c 30.0, d 40.0, 0 other peers',
   )
-  assert.equal(liveLine({ ...progress, info }, '', 63), '10 steps  return 12.0  success 87.5%  0 peers  a 10.0')
+  assert.equal(liveLine({ ...progress, info }, '', 69), '10 steps  return 12.0  success 87.5%  0 other peers  a 10.0')
 })
 
 /** What `--until success=0.9` does as these episodes come, one at a time, each with its number. */

@@ -64,7 +64,7 @@ test('start, simulate and compare refuse a rollout of 4096 x 65536 steps', async
 test('batches, networks and replay buffers that cannot fit name the setting to lower', async () => {
   const cases = [
     [
-      '--set environments=4096 --set rolloutLength=4096',
+      '--algo a2c --set environments=4096 --set rolloutLength=4096',
       /at least 16\.4 GiB .* limit of 4 GiB that the engine wasm can address; lower environments, /,
     ],
     [

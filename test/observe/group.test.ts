@@ -13,18 +13,18 @@ import { VirtualSwarm } from '../support/virtual-swarm.ts'
 test('members have a consensus distance of 0, although their heartbeats differ in age', async () => {
   const swarm = new VirtualSwarm()
   const set = { layers: 8, rolloutLength: 8, epochs: 1, batchSize: 64 }
-  const first = await swarm.add({ flags: { env: 'MountainCar-v0', algo: 'ppo', outer: 'rounds' }, set, updateMs: 500, sliceUpdates: 1 })
-  const second = await swarm.add({ join: first.network.addresses(), updateMs: 500, sliceUpdates: 1 })
-  await swarm.clock.run(15_000)
+  const first = await swarm.add({ flags: { env: 'MountainCar-v0', algo: 'ppo', outer: 'rounds' }, set, updateMs: 2_000, sliceUpdates: 1 })
+  const second = await swarm.add({ join: first.network.addresses(), updateMs: 2_000, sliceUpdates: 1 })
+  await swarm.clock.run(30_000)
   for (const { peer, ports } of [first, second])
     assert.match(
       statusText(peerStatus(peer, ports, 0)).join('\n'),
-      /^averaging +gradients in its group, broadcast with others, consensus distance 0$/m,
+      /^averaging +the gossip of changes.*, consensus distance 0\nsharing +2 trusted peers average every gradient/m,
     )
   // 500 ms alone, against 250 ms for half of it and 20 ms for messages.
   assert.match(
     peerStatus(first.peer, first.ports, 0).cooperation!,
-    /make 1\.9 times the steps per second of the fastest alone, limited by their number$/,
+    /make 2\.0 times the steps per second of the fastest alone, limited by their number$/,
   )
   for (const one of [first, second]) await swarm.during(one.leave())
 })

@@ -32,7 +32,7 @@ function historyOf(selections: readonly number[], name?: string): SearchHistory 
 test('the terminal says what is searched, lists the members, and says nothing of averaging', () => {
   const status = at(4)
   const facts = { ...status, dataDir: '/d', program: 'grapevine', joinFlags: [], dashboard: null, command: 'start' } as const
-  const greeted = greeting({ ...facts, sharing: 'none: peers average' })
+  const greeted = greeting({ ...facts, averaging: 'none' })
   assert.ok(greeted.includes('  searches     gamma 0.9..0.9999, learningRate 1e-5..0.01'))
   assert.match(plainLine(liveStatus(status)), /; best 120\.0 of 3 candidates;/)
   assert.match(plainLine(liveStatus(at(0))), /; 3 candidates;/)

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
+import { addressLines } from '../../src/observe/terminal/addresses-text.ts'
 import { eventLine, greeting, liveLine, paint, plainLine, solvedLine } from '../../src/observe/terminal/terminal.ts'
 
 const ID = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
@@ -35,9 +36,8 @@ const facts = {
 
 test('the greeting on loopback says how others could reach it and ends with the line to paste', () => {
   assert.deepEqual(greeting({ ...facts, addresses: [HERE] }), [
-    'Grapevine 0.1.0: training CartPole-v1 with a2c (tfjs wasm)',
+    'Grapevine 0.1.0: training CartPole-v1 with a2c',
     '  data folder  /home/u/.grapevine/default',
-    `  addresses    ${HERE}`,
     '  open to      this machine only; for others: start --lan',
     'Paste this to join:',
     `  npm run grapevine -- join ${HERE}`,
@@ -46,30 +46,29 @@ test('the greeting on loopback says how others could reach it and ends with the 
 
 test('a peer that listens on every interface says so, whatever it announces, and where a joiner finds its files', () => {
   const lines = greeting({ ...facts, addresses: [HERE], isExposed: true, joinFlags: ['--env', './my.py'] })
-  assert.deepEqual(lines.slice(3, 5), [
-    '  open to      other machines that reach the addresses of --listen',
-    '  joining      from a folder that has the files which the command names',
-  ])
+  assert.equal(lines[2], "  open to      other machines that reach the addresses of --listen, and have the command's files")
 })
 
 test('the dashboard’s token is shown on a terminal only', () => {
   const lines = (token: string | null) => greeting({ ...facts, addresses: [HERE], dashboard: { url: 'http://127.0.0.1:8080/', token } })
-  assert.deepEqual(lines('abc').slice(4, 6), ['  dashboard    http://127.0.0.1:8080/', '  its token    abc'])
-  assert.equal(lines(null)[5], '  its token    in /home/u/.grapevine/default/http-token')
+  assert.equal(lines('abc')[3], '  dashboard    http://127.0.0.1:8080/ (token abc)')
+  assert.ok(lines(null)[3]!.endsWith('(token in /home/u/.grapevine/default/http-token)'))
   const onWindows = greeting({ ...facts, addresses: [HERE], dataDir: 'C:\\run', dashboard: { url: 'http://127.0.0.1:8080/', token: null } })
-  assert.ok(onWindows.includes('  its token    in C:\\run\\http-token'))
+  assert.ok(onWindows[3]!.endsWith('(token in C:\\run\\http-token)'))
 })
 
 test('the greeting says how many edges a graph has', () => {
-  assert.equal(greeting({ ...facts, addresses: [HERE], graph: '4 peers and 4 edges' })[4], '  graph        4 peers and 4 edges')
+  assert.equal(
+    greeting({ ...facts, addresses: [HERE], averaging: 'snapshots', graph: '4 peers and 4 edges' })[1],
+    '  averaging    snapshots, over a graph of 4 peers and 4 edges',
+  )
 })
 
 test('the line to paste names the address that reaches furthest', () => {
   const lines = greeting({ ...facts, command: 'join', addresses: [HERE, THERE] })
-  assert.equal(lines[0], 'Grapevine 0.1.0: joined a run that trains CartPole-v1 with a2c (tfjs wasm)')
-  assert.deepEqual(lines.slice(2, 4), [`  addresses    ${HERE}`, `               ${THERE}`])
+  assert.equal(lines[0], 'Grapevine 0.1.0: joined a run that trains CartPole-v1 with a2c')
   assert.equal(lines.at(-1), `  npm run grapevine -- join ${THERE}`)
-  assert.ok(lines.includes('  open to      other machines that reach these addresses'))
+  assert.ok(lines.includes(`  open to      other machines that reach ${THERE}`))
 })
 
 test('the line to paste names an IPv4 address where there is one: not every network has IPv6', () => {
@@ -84,19 +83,19 @@ test('the line to paste has what a joiner of this run must add', () => {
 })
 
 test('the live line fits its terminal', () => {
-  assert.equal(liveLine(stats, '▁▄█', 80), '143k steps  35.2k/s  return 476.2 ▁▄█  2 peers  distance 0.0031')
+  assert.equal(liveLine(stats, '▁▄█', 80), '143k steps  35.2k/s  return 476.2 ▁▄█  2 other peers  distance 0.0031')
   assert.equal(
     liveLine({ ...stats, returnMean: null, stepsPerSecond: null, consensusDistance: null, peers: 1 }, '', 80),
-    '143k steps  return -  1 peer',
+    '143k steps  return -  1 other peer',
   )
   assert.equal(liveLine(stats, '▁▄█', 20).length, 20)
 })
 
 test('the plain line has whole numbers', () => {
-  assert.equal(plainLine(stats), '143,000 steps (35,214/s), 1,200 episodes, mean return 476.2, 2 peers, consensus distance 0.0031')
+  assert.equal(plainLine(stats), '143,000 steps (35,214/s), 1,200 episodes, mean return 476.2, 2 other peers, consensus distance 0.0031')
   assert.equal(
     plainLine({ ...stats, stepsPerSecond: null, consensusDistance: null, peers: 0 }),
-    '143,000 steps, 1,200 episodes, mean return 476.2, 0 peers',
+    '143,000 steps, 1,200 episodes, mean return 476.2, 0 other peers',
   )
 })
 
@@ -132,7 +131,7 @@ test('events a person wants to know of', () => {
     'peer ..eQAJU5SA has left',
     null,
     'warning: a [2Jb',
-    'stopped after 12,000 steps (interrupted)',
+    'this peer stopped after 12,000 steps (interrupted)',
     null,
     null,
   ])
@@ -146,16 +145,23 @@ test('colours only where they are wanted', () => {
 test("with others, the line has the swarm's steps and the names of three of them", () => {
   const own = { steps: 1_000, stepsPerSecond: 200, returnMean: 1.5, episodes: 9, peers: 4, consensusDistance: null }
   const progress = { ...own, swarm: { steps: 4_200, stepsPerSecond: 810 }, names: ['a', 'b\u001b[2J', 'c', 'd'] }
-  assert.equal(liveLine(progress, '', 200), '1.00k steps  200/s  return 1.50  4 peers  swarm 4.20k 810/s  with a, b [2J, c and 1 more')
+  assert.equal(
+    liveLine(progress, '', 200),
+    '1.00k steps  200/s  return 1.50  4 other peers  swarm 4.20k 810/s  with a, b [2J, c and 1 more',
+  )
   assert.equal(plainLine(progress), `${plainLine(own)}; swarm 4,200 steps (810/s); with a, b [2J, c and 1 more`)
   assert.equal(plainLine({ ...own, swarm: own }), plainLine(own))
 })
 
 test('of many addresses the best is shown, and one at a relay', () => {
   const relayed = '/ip4/192.0.2.1/tcp/1/p2p/12D3KooWR/p2p-circuit/p2p/12D3KooWX'
-  const lines = greeting({ ...facts, addresses: [HERE, '/ip6/::1/tcp/1', THERE, relayed] })
-  assert.deepEqual(
-    lines.slice(2, 5).map((line) => line.slice(15)),
-    [THERE, relayed, 'and 2 more, which --json lists'],
-  )
+  assert.deepEqual(addressLines([HERE, '/ip6/::1/tcp/1', THERE, relayed]), [THERE, relayed, 'and 2 more, which --json lists'])
+})
+
+test('the start has at most eight lines, and names the averaging rule', () => {
+  const choice = { algorithm: 'ppo, as given', settings: 'tuned preset', schedule: 'falling' }
+  const dashboard = { url: 'http://127.0.0.1:8080/', token: 'abc' }
+  const more = { choice, dashboard, trialEpisodes: 2, joinFlags: ['--env', './my.py'], averaging: 'the gossip of changes' }
+  const lines = greeting({ ...facts, ...more, addresses: [HERE, THERE] })
+  assert.deepEqual([lines.length, lines[2]], [8, '  averaging    the gossip of changes'])
 })

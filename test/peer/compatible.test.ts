@@ -121,7 +121,7 @@ describe('can this peer run that manifest?', () => {
     assert.throws(
       () => checkCompatible({ ...manifest, ...own('99') }, { ...settings, run: { resume: true }, modules: [module], dataDir: 'run' }, true),
       {
-        message: `${before} /home/me/task.ts, or a file that it imports, has changed since this run was created; put it back, or begin a new run with what this one learned: \`grapevine start --env /home/me/task.ts --algo a2c --set env.length=2 --init-from run --data-dir run-2\`.`,
+        message: `${before} /home/me/task.ts, or a file that it imports, has changed since this run was created; put it back, or begin a new run with what this one learned: \`grapevine start --env /home/me/task.ts --algo ppo --set env.length=2 --init-from run --data-dir run-2\`.`,
       },
     )
   })

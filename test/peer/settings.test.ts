@@ -35,11 +35,11 @@ function founding(settings: PeerSettings) {
 
 const file = (values: unknown) => ({ path: 'run.yaml', values })
 
-test('without any flag: CartPole by A2C on this machine only', () => {
+test('without any flag: CartPole by PPO on this machine only', () => {
   const settings = resolve()
   const found = founding(settings)
-  assert.deepEqual([found.environment, found.algorithm, found.strategy, found.codec], ['CartPole-v1', 'a2c', 'auto', 'f32'])
-  assert.deepEqual([found.seed, found.horizonSteps, found.name], [77, 500_000, 'CartPole-v1'])
+  assert.deepEqual([found.environment, found.algorithm, found.strategy, found.codec], ['CartPole-v1', 'ppo', 'auto', 'f32'])
+  assert.deepEqual([found.seed, found.horizonSteps, found.name], [77, 20_000, 'CartPole-v1'])
   assert.deepEqual(settings.listen, ['/ip4/127.0.0.1/tcp/0'])
   assert.equal(settings.mdns, false)
   assert.deepEqual(settings.until, { kind: 'forever' })

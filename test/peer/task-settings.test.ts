@@ -124,7 +124,7 @@ test('a task that nobody tuned has the horizon of --until; what was tuned keeps 
   const horizon = (flags: Readonly<Record<string, unknown>>) => resolve(flags).found.horizonSteps
   assert.equal(horizon({ env: 'Acrobot-v1', algo: 'impala', until: 'steps=30000' }), 30_000)
   assert.equal(horizon({ env: 'Acrobot-v1', algo: 'impala', until: 'steps=30000', set: 'horizonSteps=7' }), 7)
-  assert.equal(horizon({ until: 'steps=30000' }), 500_000)
+  assert.equal(horizon({ until: 'steps=30000' }), 20_000)
 })
 
 test('what --dry-run printed is a settings file that founds the same run', () => {

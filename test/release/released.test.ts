@@ -100,8 +100,9 @@ for (const [release, more] of [
   ['2ef14ae', ['--set', 'logBarrier=0', '--cooperation', 'gossip']],
   ['4d3a1b9', ['--cooperation', 'gossip']],
   ['4d3a1b9', ['--outer', 'none', '--set', 'layers=128,128']],
+  ['16cfa6a', ['--cooperation', 'gossip']],
 ] as const)
-  test(`a peer of ${release} averages snapshots with one that gossips changes: ${more.join(' ')}`, async (context) => {
+  test(`a peer of ${release} averages with one that gossips changes: ${more.join(' ')}`, async (context) => {
     const flags = ['--no-http', '--set', 'maxStepsPerSecond=500']
     const creator = TestDaemon.spawn(context, ['start', '--preset', 'modern', '--set', 'recipeVersion=1', ...more, ...flags])
     const { addresses } = await creator.event('listening', DEADLINE_MS)

@@ -57,6 +57,9 @@ const STORED: readonly Stored[] = [
   { release: '2ef14ae', name: 'rounds', version: 192, mean: 820, until: 9_000, env: './tasks/bids.py' },
   { release: '4d3a1b9', name: 'orders', version: 640, mean: 97.1, until: 13_000, env: './tasks/orders.py', policy: 'orders.safetensors' },
   { release: '4d3a1b9', name: 'columns', version: 640, mean: 64.5, until: 13_000, env: './tasks/columns.py' },
+  { release: '16cfa6a', name: 'amounts', version: 640, mean: 91.6, until: 13_000, env: './tasks/amounts.py' },
+  { release: '16cfa6a', name: 'orders', version: 640, mean: 95.5, until: 13_000, env: './tasks/orders.py' },
+  { release: '16cfa6a', name: 'preset', version: 1_600, mean: -908.7, until: 13_000 },
 ]
 
 /** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
@@ -144,7 +147,7 @@ describe('of the releases', () => {
     })
   }
 
-  for (const release of ['95b1df5', '19b934f', 'c3625b9', '2ef14ae', '4d3a1b9'] as const)
+  for (const release of ['95b1df5', '19b934f', 'c3625b9', '2ef14ae', '4d3a1b9', '16cfa6a'] as const)
     test(`a program that calls train of ${release} continues its stored runs`, { skip: withoutGymnasium() }, async () => {
       const cwd = unpacked(release, 'stored')
       const { stdout } = await run('python3', ['program.py'], { cwd, env: { ...withBuiltDaemon(), TMPDIR: cwd } })

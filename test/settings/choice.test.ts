@@ -63,7 +63,10 @@ async function surveyed(flags: Flags, stepMs = 20): Promise<PeerSettings> {
 
 test('a built-in environment gets the algorithm with the best result that accepts the settings', () => {
   for (const [flags, algorithm] of [
-    [{ env: 'CartPole-v1' }, 'a2c'],
+    [{ env: 'CartPole-v1' }, 'ppo'],
+    [{ codec: 'f32', cooperation: 'gossip' }, 'ppo'],
+    [{ period: 5 }, 'a2c'],
+    [{ preset: 'classic' }, 'a2c'],
     [{ env: 'Acrobot-v1' }, 'a2c'],
     [{ env: 'MountainCar-v0' }, 'apex'],
     [{ env: 'Pendulum-v1' }, 'ppo'],
@@ -83,7 +86,7 @@ test('--preset classic changes nothing where the defaults stayed, and needs no a
   const others = ['a2c', 'a3c', 'impala'].map((algo) => ({ env: SWITCH, algo }))
   // The first has a tuned preset of Ape-X, and the second has none.
   const ofApex = ['CartPole-v1', 'MinAtar/Asterix-v0'].map((env) => ({ env, algo: 'apex' }))
-  const builtIn = ['CartPole-v1', 'ConnectFour-v0'].map((env) => ({ env }))
+  const builtIn = ['Acrobot-v1', 'ConnectFour-v0'].map((env) => ({ env }))
   const long = { env: 'LunarLander-v3', until: 'steps=1M' }
   assert.deepEqual(planned({ ...long, preset: 'classic' }), planned(long))
   for (const flags of [...others, ...ofApex, ...builtIn, { env: SWITCH, set: ['trialEpisodes=2'] }])

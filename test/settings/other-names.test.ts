@@ -19,7 +19,7 @@ function run(flags: Values, values?: Values) {
 test('each library’s names give the same run as ours', () => {
   const cases: readonly (readonly [Values, theirs: string, ours: string])[] = [
     [
-      {},
+      { algo: 'a2c' },
       'learning_rate=0.001 n_steps=7 ent_coef=0.1 normalize_advantage=true',
       'learningRate=0.001 rolloutLength=7 entropyCoefficient=0.1 normaliseAdvantages=true',
     ],

@@ -61,7 +61,7 @@ test('a joiner names the settings that differ, and a seed only where it was give
   assert.equal(refusal({ set: ['gamma=0.9'] }, { set: ['gamma=0.8'] }), 'gamma is 0.9 there and 0.8 here')
   assert.equal(refusal({ set: ['env.length=1'] }, {}), 'env.length is 1 there and not set here')
   assert.equal(refusal({}, { set: ['layers=32,32'] }), 'the network differs')
-  assert.equal(refusal({}, { env: 'Acrobot-v1' }), '--env is CartPole-v1 there and Acrobot-v1 here')
+  assert.equal(refusal({ algo: 'a2c' }, { env: 'Acrobot-v1' }), '--env is CartPole-v1 there and Acrobot-v1 here')
 })
 
 test('a peer says that it waits, and gives up where nobody ever listens', async (context) => {

@@ -50,8 +50,8 @@ test('the final value keeps its ratio to the first, with and without a preset', 
 test('a final value that is given stays, from a flag or a file', () => {
   assert.equal(resolved({ set: ['learningRate=0.00001', 'finalLearningRate=0.01'] }).finalLearningRate, 0.01)
   assert.equal(resolved({ set: 'learningRate=0.00001' }, { set: { finalLearningRate: 0.01 } }).finalLearningRate, 0.01)
-  assert.equal(resolved({}, { set: { learningRate: 0.001 } }).finalLearningRate, 0.0001)
-  assert.equal(resolved({ set: 'gamma=0.9' }).finalLearningRate, 0.0004)
+  assert.equal(resolved({ algo: 'a2c' }, { set: { learningRate: 0.001 } }).finalLearningRate, 0.0001)
+  assert.equal(resolved({ algo: 'a2c', set: 'gamma=0.9' }).finalLearningRate, 0.0004)
 })
 
 test('simulate and compare --vary scale it too', () => {

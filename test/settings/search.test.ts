@@ -50,7 +50,7 @@ test('a printed search is read back, follows the flags beside it, and can be tur
     const first = await printed(line)
     assert.deepEqual(await printed('', first), first)
   }
-  const [searching, plain] = [await printed('--seed 1 --search'), await printed('--seed 1')]
+  const [searching, plain] = [await printed('--seed 1 --search'), await printed('--seed 1 --algo a2c')]
   assert.deepEqual((await printed('--set learningRate=0.1', searching)).manifest.search.learningRate, {
     low: 0.0032,
     high: 3.2,

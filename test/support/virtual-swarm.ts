@@ -194,6 +194,7 @@ export class VirtualSwarm {
     const settings = resolveSettings({
       command: options.join === undefined ? 'start' : 'join',
       addresses: options.join === undefined ? [] : ['127.0.0.1:1'],
+      isSimulated: true,
       flags: {
         ...options.flags,
         set: [...((options.flags?.set as readonly string[] | undefined) ?? []), ...set],

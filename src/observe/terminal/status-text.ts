@@ -16,7 +16,7 @@ const TRUSTS: Readonly<Record<TrustScope, string>> = {
 }
 
 /** Describes whom a peer trusts. The mention of averaging is dropped in a hyperparameter search, which does not average. */
-export function trustsText(trusts: TrustScope, search: PeerStatus['search']): string {
+function trustsText(trusts: TrustScope, search: PeerStatus['search']): string {
   return search === undefined ? TRUSTS[trusts] : TRUSTS[trusts].replace(/(, and|; it) only averages$/, '')
 }
 
@@ -36,10 +36,7 @@ export function statusText(status: PeerStatus): string[] {
     ...summaryRows(status.summary),
     ...infoTexts(status).map((text, i): [string, string] => [i === 0 ? 'info' : '', text]),
     status.search === undefined
-      ? [
-          'averaging',
-          `${status.group ? `gradients in its group, ${status.strategy} with others` : status.strategy}, consensus distance ${distance(status.consensusDistance)}`,
-        ]
+      ? ['averaging', `${harmless(status.averaging ?? status.strategy)}, consensus distance ${distance(status.consensusDistance)}`]
       : ['search', spaceText(status.search.space)],
     ...row('sharing', status.cooperation),
     ...row('trusts', status.trusts && trustsText(status.trusts, status.search)),
@@ -48,6 +45,7 @@ export function statusText(status: PeerStatus): string[] {
     ...addressLines(status.addresses).map((address, i): [string, string] => [i === 0 ? 'addresses' : '', address]),
     ...reach(status),
     ['up', duration(status.uptimeSeconds)],
+    ...Object.entries(status.choice ?? {}).flatMap(([name, text]) => row(name, text)),
     ...row('machine', status.machine?.summary),
     ...row('kernels', status.kernels?.summary),
     ...row('forecast', status.forecast),

@@ -7,9 +7,8 @@ import type { PeerEvent, PeerStatus } from '../events.ts'
 import { compact, count, distance, duration, harmless, harmlessLines, mean, peerLabel, percent, plural, shortId } from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
 import { copyText, latestScore, spaceText } from '../search/text.ts'
-import { addressLines, bestAddress, isLoopback } from './addresses-text.ts'
+import { bestAddress, isLoopback } from './addresses-text.ts'
 import { infoTexts, successText } from './info-text.ts'
-import { trustsText } from './status-text.ts'
 
 type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
 
@@ -26,8 +25,8 @@ export function paint(colours: boolean): Paint {
 }
 
 export interface Greeting
-  extends Pick<PeerStatus, 'environment' | 'algorithm' | 'engine' | 'choice' | 'graph' | 'search'>,
-    Pick<PeerStatus, 'peerName' | 'addresses' | 'trusts' | 'machine' | 'kernels' | 'observing'> {
+  extends Pick<PeerStatus, 'environment' | 'algorithm' | 'choice' | 'graph' | 'search'>,
+    Pick<PeerStatus, 'addresses' | 'averaging' | 'observing'> {
   readonly version: string
   readonly dataDir: string
   /** The shell command that starts this program: `grapevine`, or its equivalent on this machine. */
@@ -46,8 +45,6 @@ export interface Greeting
   readonly tabLink?: string | null
   /** The command that the user gave, which the advice on reaching other machines repeats. */
   readonly command: 'start' | 'join'
-  /** How the peers share experience, and what another machine would gain. Absent if that is unknown. */
-  readonly sharing?: string | undefined
   /**
    * In meta-learning, the number of episodes on one variant of the environment that form a trial. Absent in other runs, or if the number is
    * unknown.
@@ -57,33 +54,23 @@ export interface Greeting
   readonly steps: number
 }
 
-/** The first lines of a start: what is trained, the data folder, the addresses, and how others join. */
+/** The first lines of a start: what is trained, where, and how others join. `grapevine status` has the details and the reasons. */
 export function greeting(facts: Greeting): string[] {
   const best = bestAddress(facts.addresses)
   const isAnnouncedLocally = facts.addresses.every(isLoopback)
   const isLocal = isAnnouncedLocally && !facts.isExposed
   const program = isLocal ? facts.program : (facts.remoteProgram ?? facts.program)
-  const reached = isAnnouncedLocally ? 'the addresses of --listen' : 'these addresses'
   const namesFiles = facts.joinFlags.some((word) => ['--env', '--network', '--swarm-key', '--allow'].includes(word))
-  const reach = isLocal ? `this machine only; for others: ${facts.command} --lan` : `other machines that reach ${reached}`
+  const others = `other machines that reach ${isAnnouncedLocally ? 'the addresses of --listen' : best}${namesFiles ? ", and have the command's files" : ''}`
+  const trials = facts.trialEpisodes === undefined ? [] : [`a trial of ${facts.trialEpisodes} episodes counts as one episode`]
+  const settings = [facts.choice?.settings ?? [], trials].flat().join('; ')
   return [
-    `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm} (${facts.engine})${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
-    `  data folder  ${facts.dataDir}`,
-    ...(facts.peerName === undefined ? [] : [`  peer name    ${harmless(facts.peerName)}`]),
-    ...addressLines(facts.addresses).map((address, i) => `  ${i === 0 ? 'addresses' : '         '}    ${address}`),
-    `  open to      ${reach}`,
-    ...(facts.trusts === undefined ? [] : [`  trusts       ${trustsText(facts.trusts, facts.search)}`]),
-    ...(facts.machine === undefined ? [] : [`  machine      ${facts.machine.summary}`]),
-    ...(facts.kernels === undefined ? [] : [`  kernels      ${facts.kernels.summary}`]),
-    ...(facts.trialEpisodes === undefined
-      ? []
-      : [`  trials       of ${facts.trialEpisodes} episodes each; a trial counts as one episode, and its return is their sum`]),
-    ...(facts.choice === undefined ? [] : [`  algorithm    ${facts.choice.algorithm}`, `  settings     ${facts.choice.settings}`]),
-    ...(facts.choice?.schedule === undefined ? [] : [`  schedule     ${facts.choice.schedule}`]),
+    `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm}${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
+    ...(settings === '' ? [] : [`  settings     ${settings}`]),
     ...cooperationLines(facts),
-    ...(facts.graph === undefined ? [] : [`  graph        ${facts.graph}`]),
+    `  data folder  ${facts.dataDir}`,
+    `  open to      ${isLocal ? `this machine only; for others: ${facts.command} --lan` : others}`,
     ...dashboardLines(facts),
-    ...(namesFiles && !isLocal ? ['  joining      from a folder that has the files which the command names'] : []),
     ...(best === undefined
       ? []
       : ['Paste this to join:', `  ${[program, 'join', facts.invitation ?? best, ...facts.joinFlags].join(' ')}`]),
@@ -98,15 +85,15 @@ function doing({ command, observing }: Greeting): string {
   return command === 'start' ? 'training' : 'joined a run that trains'
 }
 
-function cooperationLines({ search, sharing }: Greeting): string[] {
+function cooperationLines({ search, averaging, graph }: Greeting): string[] {
   if (search !== undefined) return [`  searches     ${spaceText(search.space)}`]
-  return sharing === undefined ? [] : [`  sharing      ${sharing}`]
+  return averaging === undefined ? [] : [`  averaging    ${averaging}${graph ? `, over a graph of ${graph}` : ''}`]
 }
 
 function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
   if (dashboard === null) return []
   const where = `${dataDir}${dataDir.startsWith('/') ? '/' : '\\'}http-token`
-  return [`  dashboard    ${dashboard.url}`, `  its token    ${dashboard.token ?? `in ${where}`}`]
+  return [`  dashboard    ${dashboard.url} (token ${dashboard.token ?? `in ${where}`})`]
 }
 
 /** A peer's progress: the fields that a `stats` event and a status have in common. */
@@ -138,7 +125,7 @@ export function liveLine(progress: LiveStatus, curve: string, columns: number): 
   const parts = [
     ...(progress.observing === true ? ['following'] : learned),
     ...searchText(progress),
-    plural(peers, 'peer'),
+    plural(peers, 'other peer'),
     ...swarmText(progress, (total, rate) => `swarm ${compact(total)}${rate === null ? '' : ` ${compact(rate)}/s`}`),
     ...(consensusDistance === null || peers === 0 ? [] : [`distance ${distance(consensusDistance)}`]),
     ...namesText(progress),
@@ -162,7 +149,7 @@ export function plainLine(progress: LiveStatus): string {
   const own =
     progress.observing === true ? 'following' : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, ${learned.join(', ')},`
   const swarm = swarmText(progress, (total, rate) => `swarm ${plural(total, 'step')}${rate === null ? '' : ` (${count(rate)}/s)`}`)
-  return [`${own} ${plural(peers, 'peer')}${apart}`, ...searchText(progress), ...swarm, ...namesText(progress)].join('; ')
+  return [`${own} ${plural(peers, 'other peer')}${apart}`, ...searchText(progress), ...swarm, ...namesText(progress)].join('; ')
 }
 
 /** The swarm's totals, or an empty list if this peer made all the steps. */
@@ -214,7 +201,7 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
     case 'error':
       return `error: ${harmless(event.message)}`
     case 'stopped':
-      return `stopped after ${plural(event.steps, 'step')} (${event.reason})`
+      return `this peer stopped after ${plural(event.steps, 'step')} (${event.reason})`
     case 'summary':
       return event.lines.map(harmless).join('\n')
     case 'evaluation': {

@@ -14,10 +14,12 @@ const WAYS = {
 }
 
 /** @param {LinkedStatus} standing */
-export function showCooperation({ peers, way = 'averaging', cooperation, group, collecting, forecast, search, stopped, contributions }) {
+export function showCooperation(standing) {
+  const { peers, way = 'averaging', rule, cooperation, group, collecting, forecast, search, stopped, contributions } = standing
+  const name = way === 'averaging' && rule === 'changes' ? 'The gossip of changes' : WAYS[way]
   byId('swarm-card').hidden = stopped === true
   const alone = !peers.some(({ state }) => state === 'alive')
-  const together = !alone ? WAYS[way] : peers.length === 0 && !contributions ? 'No other peers yet' : 'No other peer is alive'
+  const together = !alone ? name : peers.length === 0 && !contributions ? 'No other peers yet' : 'No other peer is alive'
   write(byId('swarm-way'), search === undefined ? together : WAYS.search)
   // Where this peer shares no transitions, the forecast would repeat the reason.
   const reasons = [cooperation, (group?.times ?? collecting) === undefined ? undefined : forecast].filter((text) => text !== undefined)
