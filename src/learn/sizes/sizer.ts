@@ -88,7 +88,7 @@ export class Sizer {
     const { horizonCounts, horizonSteps, horizonSeconds } = this.#horizon
     const ofSwarm = horizonCounts === 'peer' && horizonSeconds === undefined ? division.peers * horizonSteps : 0
     const sizes = sizesInGossip(run, layout, Math.max(runSteps, ofSwarm), division, this.#keepsAll ? layout.environments : this.leastEach)
-    return this.#keepsAll ? { ...sizes, shortFragment: 0 } : sizes
+    return { ...sizes, peers: division.peers, ...(this.#keepsAll && { shortFragment: 0 }) }
   }
 
   /** `scheduleAt` is the schedules' position that the members have agreed on. */

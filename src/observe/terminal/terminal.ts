@@ -26,7 +26,7 @@ export function paint(colours: boolean): Paint {
 
 export interface Greeting
   extends Pick<PeerStatus, 'environment' | 'algorithm' | 'choice' | 'graph' | 'search'>,
-    Pick<PeerStatus, 'addresses' | 'averaging' | 'observing'> {
+    Pick<PeerStatus, 'peerName' | 'addresses' | 'averaging' | 'observing'> {
   readonly version: string
   readonly dataDir: string
   /** The shell command that starts this program: `grapevine`, or its equivalent on this machine. */
@@ -68,7 +68,7 @@ export function greeting(facts: Greeting): string[] {
     `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm}${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     ...(settings === '' ? [] : [`  settings     ${settings}`]),
     ...cooperationLines(facts),
-    `  data folder  ${facts.dataDir}`,
+    `  data folder  ${facts.dataDir}${facts.peerName === undefined ? '' : ` (peer name ${harmless(facts.peerName)})`}`,
     `  open to      ${isLocal ? `this machine only; for others: ${facts.command} --lan` : others}`,
     ...dashboardLines(facts),
     ...(best === undefined

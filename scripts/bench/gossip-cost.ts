@@ -1,0 +1,63 @@
+/**
+ * What gossip costs at full speed: eight real peers on a fast environment, beside eight separate runs with the same sizes, which each make
+ * an eighth of the steps. CPU time counts all threads, from the first step until all processes together have made `--steps`. `steady` is the
+ * rate in the second half, when V8 has compiled most of the code. The final return is greedy. Needs Linux and `npm run build`.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { askDaemon } from '../../src/platform/node/control.ts'
+import { BUILT, grapevine, inCheckout } from './measures/command.ts'
+import { CpuWatch } from './measures/cpu.ts'
+import { type Daemon, type DaemonRun, withDaemons } from './measures/daemons.ts'
+import type { Result, Run, Study } from './runner/study.ts'
+
+const LOOK_MS = 1_000
+
+type CostRun = DaemonRun & Run<'steps'> & { readonly isSeparate?: true }
+
+export const study: Study<CostRun> = {
+  setup: { peers: 8, steps: 4_000_000, flags: { cooperation: 'gossip' } },
+  tasks: {
+    Arm: { env: inCheckout('scripts/bench/tasks/arm.ts') },
+    Advertising: { env: inCheckout('scripts/bench/tasks/advertising.ts') },
+  },
+  defaultTasks: ['Arm'],
+  sides: { separate: { isSeparate: true }, gossip: {}, one: { peers: 1 } },
+  seeds: { first: 1, count: 3 },
+  figure: { name: 'stepsPerCpuSecond', better: 'higher' },
+  measure(run) {
+    const flags = { ...run.flags, 'set.horizonSteps': String(run.steps), 'set.horizonCounts': 'total' }
+    const programs = { launcher: inCheckout(BUILT), joiner: inCheckout(BUILT) }
+    const daemons = { ...run, ...programs, flags, suffixes: Array(run.peers).fill(['--cores=1', '--eval-every=0']) }
+    if (!run.isSeparate) return withDaemons(daemons, (all) => watch(all, run))
+    // Each run pauses until all have started, as the peers of a swarm wait for each other.
+    const withRest = (started: readonly Daemon[]): Promise<Result> =>
+      started.length === run.peers
+        ? watch(started, run)
+        : withDaemons({ ...daemons, peers: 1 }, async ([daemon]) => {
+            await askDaemon(daemon.dataDir, 'pause')
+            return withRest([...started, daemon])
+          })
+    return withRest([])
+  },
+}
+
+async function watch(all: readonly Daemon[], { steps, env }: CostRun): Promise<Result> {
+  const [both, own] = [new CpuWatch(all.map(({ pid }) => pid)), new CpuWatch()]
+  const reach = async (wanted: number): Promise<{ made: number; seconds: number }> => {
+    for (; ; await sleep(LOOK_MS)) {
+      const made = (await Promise.all(all.map((daemon) => daemon.status()))).reduce((sum, status) => sum + status.steps, 0)
+      if (made >= wanted) return { made, seconds: both.seconds - own.seconds }
+    }
+  }
+  const tell = (command: 'pause' | 'resume'): Promise<unknown> => Promise.all(all.map(({ dataDir }) => askDaemon(dataDir, command)))
+  await tell('resume')
+  const [first, half, end] = [await reach(0), await reach(steps / 2), await reach(steps)]
+  await tell('pause')
+  const since = ({ made, seconds }: typeof first): number => (end.made - made) / (end.seconds - seconds)
+  const { counters, steps: ownSteps } = await all[0]!.status()
+  await askDaemon(all[0]!.dataDir, 'checkpoint')
+  const [{ mean }] = grapevine('eval', all[0]!.dataDir, '--env', env, '--of', 'self', '--deterministic', '--episodes', 100, '--seed', 1)
+  return {
+    figures: { stepsPerCpuSecond: since(first), steady: since(half), finalReturn: mean, stepsPerRound: ownSteps / counters.published! },
+  }
+}

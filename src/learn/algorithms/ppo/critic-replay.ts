@@ -1,0 +1,163 @@
+/**
+ * Trains a gossip peer's critic on its recent rollouts. Such a peer's rollout is often one fragment of one episode. Several
+ * updates on that fragment remove its common error at once, and then fit the differences within it. But the worth of a slowly changing
+ * stock, such as customers or a battery's charge, shows mostly between episodes. So every peer's critic undervalues the stock, which no
+ * averaging undoes, and the policy stops building it.
+ *
+ * Each iteration therefore draws earlier rollouts, computes their value targets again, and trains the critic on minibatches that mix them.
+ * The policy learns only from the newest rollout. Nothing here is saved, because a few iterations replace it.
+ */
+
+import type { Arena, Engine, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
+import { layout } from '../../../engines/layout/layout.ts'
+import { isOfValueHead, type ValueUnits } from '../../../envs/wrappers/values/units.ts'
+import type { NetworkSpec } from '../../../ports/model.ts'
+import type { SeededRandom } from '../../../util/random.ts'
+import type { Rollout } from '../../collect/rollout.ts'
+import { valueLoss } from '../../maths/losses.ts'
+import { generalisedAdvantages, type Trajectory } from '../../maths/returns.ts'
+import type { IterationSizes } from '../../sizes/sizes.ts'
+import type { UpdateStep } from '../update.ts'
+import type { Hyperparameters } from './hyperparameters.ts'
+
+/**
+ * An iteration draws as many rollouts as make one learner's, but at most `mostDrawn`, from `keptTimes` as many. The newest rollouts alone
+ * would all belong to one or two episodes. It then makes `updatesPerEpoch` updates for each epoch, as one learner with two minibatches does.
+ * A minibatch has the size of this peer's rollout, but at most `batchShare` of one learner's.
+ */
+const REPLAY = { mostDrawn: 8, keptTimes: 4, updatesPerEpoch: 2, batchShare: 0.25 }
+
+/** A larger share of one learner's rollout holds enough episodes, and needs no replay. */
+export const MOST_REPLAYED_SHARE = 0.6
+
+interface Kept extends Trajectory {
+  readonly observations: Float32Array
+  readonly absent: Uint8Array | undefined
+  /** The mean reward at that time. The present mean would give an older policy's rewards a common error. */
+  readonly centre: number
+  /** The next value minus the value, in units of return. It stands in for the observation after a fragment or a truncation. */
+  readonly rises: Float32Array
+  readonly targets: Float32Array
+}
+
+function criticOf(spec: NetworkSpec): NetworkSpec {
+  return { ...spec, heads: spec.heads.filter(({ name }) => name === 'value'), vectors: [] }
+}
+
+/** Whether the critic shares no layer with the policy, so that it can be trained alone. */
+export function hasOwnCritic(spec: NetworkSpec): boolean {
+  return spec.own === undefined && layout(criticOf(spec)).slices.every(isOfValueHead)
+}
+
+export class CriticReplay {
+  readonly #whole: EngineNetwork
+  /** The critic as a network of its own, which halves the time of a pass. */
+  readonly #network: EngineNetwork
+  readonly #parameters: Arena
+  readonly #gradient: Arena
+  readonly #optimiser: OptimiserState
+  readonly #update: UpdateStep
+  readonly #random: SeededRandom
+  /** The whole network's parameters in canonical order, and a view of the critic's part. */
+  readonly #canonical: Float32Array
+  readonly #ofCritic: Float32Array
+  /** Both lists begin with the newest rollout. */
+  #kept: Kept[] = []
+  #drawn: Kept[] = []
+
+  constructor(engine: Engine, whole: EngineNetwork, update: UpdateStep, random: SeededRandom) {
+    this.#whole = whole
+    this.#network = engine.build(criticOf(whole.spec), whole.maxBatch)
+    this.#parameters = this.#network.allocate()
+    this.#gradient = this.#network.allocate()
+    this.#optimiser = this.#network.createOptimiser(update.optimiser.spec)
+    this.#update = update
+    this.#random = random
+    this.#canonical = new Float32Array(whole.parameterCount)
+    const { offset } = whole.slices.find(isOfValueHead)!
+    this.#ofCritic = this.#canonical.subarray(offset, offset + this.#network.parameterCount)
+  }
+
+  /** Keeps a rollout that has just been collected, and that is this `share` of one learner's. Draws the rollouts of this iteration. */
+  keep({ trajectory, observations, absent }: Rollout, { centre, deviation }: ValueUnits, share: number): void {
+    const { rewards, discounts, truncated, values, nextValues } = trajectory
+    const rises = values.map((value, i) => deviation * (nextValues[i]! - value))
+    const copies = { rewards: rewards.slice(), discounts: discounts.slice(), truncated: truncated.slice(), absent: absent?.slice() }
+    const room = { values: values.slice(), nextValues: values.slice(), targets: values.slice() }
+    const count = Math.min(REPLAY.mostDrawn, Math.ceil(1 / share))
+    this.#kept.unshift({ ...trajectory, ...copies, ...room, centre, rises, observations: observations.slice() })
+    this.#kept.splice(REPLAY.keptTimes * count)
+    this.#drawn = this.#kept.slice()
+    while (this.#drawn.length > count) this.#drawn.splice(1 + this.#random.below(this.#drawn.length - 1), 1)
+  }
+
+  /** Computes the drawn rollouts' value targets. Call it before the iteration's updates. A rollout whose targets are not finite is left out. */
+  estimate(parameters: Arena, lambda: number, units: ValueUnits): void {
+    this.#copyCritic(parameters)
+    for (const kept of this.#drawn) {
+      const { values, nextValues, truncated, rises, targets, environments } = kept
+      this.#evaluate(kept)
+      for (let i = 0; i < values.length; i++) {
+        const isCut = truncated[i] === 1 || i + environments >= values.length
+        nextValues[i] = isCut ? values[i]! + rises[i]! / units.deviation : values[i + environments]!
+      }
+      // Rewards are no longer centred once the lengths of episodes have varied.
+      const centre = units.centre === 0 ? 0 : kept.centre
+      generalisedAdvantages(kept, lambda, new Float32Array(values.length), targets, null, { ...units, centre })
+      for (let i = 0; i < targets.length; i++) targets[i] = kept.absent?.[i] ? values[i]! : (targets[i]! - units.mean) / units.deviation
+    }
+    this.#drawn = this.#drawn.filter(({ targets }) => targets.every(Number.isFinite))
+  }
+
+  /**
+   * Trains the critic as `estimate` found it, and writes it to `parameters`. That undoes the iteration's own updates of the critic, unless
+   * the peer has several `shards`, whose other environments reach the critic only through those updates.
+   */
+  learn(parameters: Arena, { share = 1, shards }: IterationSizes, { epochs, valueCoefficient, maxGradientNorm }: Hyperparameters): void {
+    if (this.#drawn.length === 0) return
+    const network = this.#network
+    const rows = Math.min(network.maxBatch, Math.ceil(Math.min(1, REPLAY.batchShare / share) * this.#kept[0]!.targets.length))
+    const width = network.inputs.length / network.maxBatch
+    const [inputs, targets] = [network.inputs.subarray(0, rows * width), new Float32Array(rows)]
+    if (shards > 1) this.#copyCritic(parameters)
+    else this.#whole.read(parameters, this.#canonical)
+    for (let update = 0; update < REPLAY.updatesPerEpoch * epochs; update++) {
+      for (let i = 0; i < rows; i++) {
+        const kept = this.#drawn[i % this.#drawn.length]!
+        const row = this.#random.below(kept.targets.length)
+        for (let k = 0; k < width; k++) inputs[i * width + k] = kept.observations[row * width + k]!
+        targets[i] = kept.targets[row]!
+      }
+      network.forward(this.#parameters, inputs, rows)
+      valueLoss(network.output('value'), targets, valueCoefficient, network.outputGradient('value'))
+      network.backward(this.#parameters, inputs, rows, this.#gradient)
+      network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, maxGradientNorm)
+    }
+    network.read(this.#parameters, this.#ofCritic)
+    this.#whole.write(parameters, this.#canonical)
+  }
+
+  /** Call in an iteration that does not divide its rollout, so that the rollouts of a much older policy are never drawn. */
+  forget(): void {
+    this.#kept = []
+  }
+
+  dispose(): void {
+    this.#network.dispose()
+  }
+
+  #copyCritic(parameters: Arena): void {
+    this.#whole.read(parameters, this.#canonical)
+    this.#network.write(this.#parameters, this.#ofCritic)
+  }
+
+  #evaluate({ observations, values }: Kept): void {
+    const network = this.#network
+    const width = observations.length / values.length
+    for (let from = 0; from < values.length; from += network.maxBatch) {
+      const to = Math.min(values.length, from + network.maxBatch)
+      network.forward(this.#parameters, observations.subarray(from * width, to * width), to - from)
+      values.set(network.output('value'), from)
+    }
+  }
+}
