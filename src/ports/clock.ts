@@ -11,4 +11,6 @@ export interface Clock {
   sleep(ms: number, signal?: AbortSignal): Promise<void>
   /** Calls `run` once after `ms`; the returned function cancels. */
   after(ms: number, run: () => void): () => void
+  /** The CPU time of the calling thread. Absent or null where it is unknown, as on virtual time. */
+  cpuMs?(): number | null
 }

@@ -74,6 +74,8 @@ export interface Progress extends TrainingInfo {
   readonly iteration?: GroupDescription
   /** The CPU time of the learner's shards in milliseconds, or null if it is unknown. */
   readonly cpuMs: number | null
+  /** The time for which the learner's thread has waited for a core. Absent or 0 if that is unknown. */
+  readonly queuedMs?: number
   /** With shared replay, the fraction of the learner's time spent stepping environments. Absent if it is unknown. */
   readonly collecting?: number
   readonly goalWarning?: GoalWarning | undefined

@@ -80,7 +80,7 @@ function finiteValues(reader: Reader, width: 2 | 4): Float32Array {
   const values = new Float32Array(bytes.length / width)
   const read = width === 2 ? readHalves : readFloats
   read(bytes, values)
-  if (!values.every(Number.isFinite)) throw badChange('a parameter is not finite')
+  for (let i = 0; i < values.length; i++) if (!Number.isFinite(values[i])) throw badChange('a parameter is not finite')
   return values
 }
 

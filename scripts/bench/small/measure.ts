@@ -1,7 +1,10 @@
 /** One run of a small task, planned as `grapevine start` plans it, by the sources in any folder from version 0.3.0 on. */
+
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { Environment } from '../../../src/envs/types.ts'
+import type { ActingReplica } from '../../../src/learn/evaluate/episode-runner.ts'
+import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import type { NewRun } from '../../../src/settings/new-run.ts'
 import { seededRandom } from '../../../src/util/random.ts'
 import { CpuWatch } from '../measures/cpu.ts'
@@ -39,10 +42,14 @@ const EVALUATED_SIDE_BY_SIDE = 8
 /** The returns that score 0 and 1, for each task. A process measures only one folder. */
 const spans = new Map<SmallTask, readonly [number, number]>()
 
-export async function measureIn(root: string, task: SmallTask, seed: number, steps: number, flags: Flags): Promise<Result> {
+async function sourcesIn(root: string): Promise<Sources> {
   const modules = await Promise.all(MODULES.map((path) => import(pathToFileURL(join(root, 'src', `${path}.ts`)).href)))
-  const sources: Sources = Object.assign({}, ...modules)
-  const { make, makeEvaluated = make, maxEpisodeSteps = null, episodes, reference } = task
+  return Object.assign({}, ...modules)
+}
+
+export async function measureIn(root: string, task: SmallTask, seed: number, steps: number, flags: Flags): Promise<Result> {
+  const sources = await sourcesIn(root)
+  const { make, maxEpisodeSteps = null } = task
   sources.registerEnv('Small', { make, maxEpisodeSteps })
   const set = [`horizonSteps=${steps}`, ...Object.entries({ ...task.set, ...flags }).map((pair) => pair.join('=').replace(/^set\./, ''))]
   const start = { command: 'start', addresses: [], file: null, modules: [], randomSeed: 0 } as const
@@ -58,7 +65,18 @@ export async function measureIn(root: string, task: SmallTask, seed: number, ste
   const replica = replicaOf(learner)
   const { 'train/gae_lambda': lambda = Number.NaN } = learner.progress(false, null).statistics
   learner.dispose()
+  return { figures: { ...(await scoreOf(root, task, settings, replica)), lambda, cpuSeconds } }
+}
 
+/** The greedy return of a replica, and its score. */
+export async function scoreOf(
+  root: string,
+  task: SmallTask,
+  settings: Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>,
+  replica: ActingReplica,
+): Promise<{ score: number; greedy: number }> {
+  const sources = await sourcesIn(root)
+  const { make, makeEvaluated = make, maxEpisodeSteps = null, episodes, reference } = task
   const engine = await sources.createEngine('wasm', { deterministic: true })
   const play = (rule?: Rule): number => {
     sources.registerEnv('Played', {
@@ -76,7 +94,7 @@ export async function measureIn(root: string, task: SmallTask, seed: number, ste
   const [zero, one] = spans.get(task) ?? [play(baseline(task)), typeof reference === 'number' ? reference : play(reference)]
   spans.set(task, [zero, one])
   const greedy = play()
-  return { figures: { score: (greedy - zero) / (one - zero), greedy, lambda, cpuSeconds } }
+  return { score: (greedy - zero) / (one - zero), greedy }
 }
 
 function baseline({ idle, make, baseline: own }: SmallTask): Rule {

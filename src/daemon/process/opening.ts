@@ -5,6 +5,7 @@
 
 import type { PeerEvent } from '../../observe/events.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
+import { systemClock } from '../../platform/node/clock.ts'
 import { type DataFolder, openDataFolder, requireFolder } from '../../platform/node/data-folder.ts'
 import { inheritFolder, openSharedFolder } from '../../platform/node/inherited-folder.ts'
 import { defaultMemoryLimit, watchMemory } from '../../platform/node/memory-watchdog.ts'
@@ -12,6 +13,7 @@ import { type PatientClock, patientClock } from '../../platform/node/patient-clo
 import { ProgramLearner } from '../../platform/node/program/learner.ts'
 import { ProgramLink } from '../../platform/node/program/link.ts'
 import { systemRandom } from '../../platform/node/random.ts'
+import { threadCpuMs } from '../../platform/node/threads/thread-cpu.ts'
 import { threadWorkers } from '../../platform/node/workers.ts'
 import type { Log } from '../../ports/log.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -72,7 +74,7 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const identitySeed = await loadIdentity(storage, random)
   const listen = await withPort(settings.listen, await loadPort(storage))
   const allowed = allow === null ? null : await readAllowList(allow)
-  const clock = patientClock()
+  const clock = patientClock({ ...systemClock, cpuMs: threadCpuMs })
   life.closers.push(() => clock.stop())
   // Exit with a checkpoint before the system kills the process, which would lose more.
   const limitBytes = settings.memoryLimitBytes ?? defaultMemoryLimit()

@@ -71,7 +71,13 @@ export function medianOf(own: Normaliser, others: readonly Normaliser[]): Normal
 /** The median of `values`, which it sorts. Of two middle values, it takes the one that is nearer to the first value, this peer's own. */
 export function middleOf(values: number[]): number {
   const own = values[0]!
-  values.sort((a, b) => a - b)
+  // Insertion sort, because the built-in sort allocates, and a round takes a median of a few values for every block.
+  for (let i = 1; i < values.length; i++) {
+    const value = values[i]!
+    let at = i
+    for (; at > 0 && values[at - 1]! > value; at--) values[at] = values[at - 1]!
+    values[at] = value
+  }
   return Math.min(values[values.length >> 1]!, Math.max(values[(values.length - 1) >> 1]!, own))
 }
 

@@ -50,6 +50,7 @@ export function patientClock(real: Clock = systemClock, everyTick: (tick: () => 
   return {
     now,
     unixSeconds: real.unixSeconds,
+    cpuMs: () => real.cpuMs?.() ?? null,
     after,
     sleep: sleepOn(after),
     // Both clocks started at the same value. Read the real clock only once, so that time passing between two readings cannot make the

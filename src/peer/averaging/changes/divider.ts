@@ -3,11 +3,13 @@
 import type { Division } from '../../../ports/learner.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import { DEFAULT_MIN_PERIOD_MS } from '../../../settings/limits.ts'
-import type { Pace } from '../../membership/authors.ts'
 import { PACE_FADING } from '../../membership/limits.ts'
 import type { RuleContext } from '../rule.ts'
 import { DIVISION, MESSAGE } from './limits.ts'
 import type { Traffic } from './traffic.ts'
+
+/** The time, the learner's steps and its waiting for a core, and the main thread's CPU time and messages. */
+type Counters = Record<'ms' | 'steps' | 'queuedMs' | 'cpuMs' | 'messages', number>
 
 export class Divider {
   /** The least time between two rounds. */
@@ -17,8 +19,10 @@ export class Divider {
   #division: Division | null = null
   /** The division in force, the number of peers for which it was made, and when it last fitted their speeds. */
   #held = { peers: 1, equal: 1, fittedAtMs: 0 }
-  /** This peer's speed, and its steps when that was last measured. */
-  #pace: (Pace & { readonly made: number }) | null = null
+  /** The counters when they were last read, and their fading increases. */
+  #read: Counters | null = null
+  readonly #recent: Counters = { ms: 0, steps: 0, queuedMs: 0, cpuMs: 0, messages: 0 }
+  #messages = 0
 
   constructor(options: RuleContext, traffic: Traffic) {
     this.#traffic = traffic
@@ -30,6 +34,7 @@ export class Divider {
   divide(others: readonly PeerId[]): number {
     const { authors, learner, run, driven, onFailure } = this.#options
     if (this.#division === null && others.length === 0) return 1
+    this.#messages += others.length
     const speed = driven ? 0 : this.#speed()
     const ratios = others.map((id) => {
       const { steps = 0, tookMs = 0 } = authors.get(id)?.pace ?? {}
@@ -61,27 +66,31 @@ export class Divider {
   /** The default of `minPeriodMs` is meant for whole snapshots. Another value takes the place of the limit on messages. */
   #roundMs(others: number): number {
     const { minPeriodMs, run } = this.#options
-    return Math.max(
-      this.#traffic.leastRoundMs,
-      minPeriodMs === DEFAULT_MIN_PERIOD_MS ? messagesMs(others, run.parameterCount) : minPeriodMs,
-    )
+    const leastMs = minPeriodMs === DEFAULT_MIN_PERIOD_MS ? messagesMs(others, run.parameterCount, this.#recent) : minPeriodMs
+    return Math.max(this.#traffic.leastRoundMs, leastMs)
   }
 
-  /** This peer's steps per millisecond, or 0 until they are known. */
+  /** Reads the counters. Returns this peer's steps per millisecond, or 0 until they are known. */
   #speed(): number {
     const { clock, learner } = this.#options
-    const now = { atMs: clock.now(), made: learner.progress().steps }
-    this.#pace ??= { ...now, steps: 0, tookMs: 0 }
-    const { atMs, made, steps, tookMs } = this.#pace
-    if (now.atMs - atMs >= DIVISION.sampleMs)
-      this.#pace = { ...now, steps: PACE_FADING * steps + now.made - made, tookMs: PACE_FADING * tookMs + now.atMs - atMs }
-    return this.#pace.steps / Math.max(1, this.#pace.tookMs)
+    const { steps, queuedMs = 0 } = learner.progress()
+    const [now, recent] = [{ ms: clock.now(), steps, queuedMs, cpuMs: clock.cpuMs?.() ?? 0, messages: this.#messages }, this.#recent]
+    this.#read ??= now
+    if (now.ms - this.#read.ms >= DIVISION.sampleMs) {
+      for (const name of Object.keys(now) as (keyof Counters)[])
+        recent[name] = PACE_FADING * recent[name] + Math.max(0, now[name] - this.#read[name])
+      this.#read = now
+    }
+    return recent.steps / Math.max(1, recent.ms)
   }
 }
 
-/** The shortest round in which a peer reads the messages of all `others`. */
-export function messagesMs(others: number, parameterCount: number): number {
-  return others * Math.max(MESSAGE.leastMs, parameterCount / MESSAGE.valuesPerMs)
+/** The shortest round in which the messages of all `others` keep to their share of the CPU time. */
+export function messagesMs(others: number, parameterCount: number, measured?: Omit<Counters, 'steps'>): number {
+  const usualMs = Math.max(MESSAGE.usualMs, parameterCount / MESSAGE.valuesPerMs)
+  if (!measured?.cpuMs) return (others * usualMs) / MESSAGE.cpuShare
+  const eachMs = Math.min(usualMs * MESSAGE.believed, Math.max(usualMs / MESSAGE.believed, measured.cpuMs / measured.messages))
+  return (others * eachMs) / MESSAGE.cpuShare / Math.max(MESSAGE.leastCore, 1 - measured.queuedMs / measured.ms)
 }
 
 function isNear(a: number, b: number): boolean {

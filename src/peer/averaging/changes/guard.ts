@@ -99,10 +99,14 @@ export class Guard {
       if (!this.#crowd.has(sender)) sender.sizes = null
     }
     const all = [this.own, ...this.#crowd].flatMap(({ sizes }) => (sizes ? [sizes] : []))
+    const codes = all.map(() => 0)
     for (const { from, to } of this.#blocks.tensors) {
       // Only one sender may have seen a rare input, so no block's bound is far below that of its tensor's largest block.
       const largest = scaleOf(middleOf(all.map((sizes) => sizes.subarray(from, to).reduce((a, b) => Math.max(a, b), 0))))
-      for (let i = from; i < to; i++) this.#usual[i] = Math.max(largest / 2, scaleOf(middleOf(all.map((sizes) => sizes[i]!))))
+      for (let i = from; i < to; i++) {
+        for (let j = 0; j < codes.length; j++) codes[j] = all[j]![i]!
+        this.#usual[i] = Math.max(largest / 2, scaleOf(middleOf(codes)))
+      }
     }
   }
 

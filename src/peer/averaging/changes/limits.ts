@@ -7,8 +7,12 @@
  */
 export const DIVISION = { sampleMs: 500, timedMs: 3_000, speedRatio: 4, tolerance: 1.25, steadyMs: 6_000, mostPeers: 64 }
 
-/** A received message costs CPU time, so a round lasts `leastMs` for each other peer, or a millisecond for each `valuesPerMs` parameters. */
-export const MESSAGE = { leastMs: 20, valuesPerMs: 20_000 }
+/**
+ * Messages may take `cpuShare` of the CPU time that a peer gets. Until it is measured, a message is taken to cost `usualMs`, or a millisecond
+ * for each `valuesPerMs` parameters. The measurement includes other work of the main thread, so it is believed within the factor `believed`.
+ * A learner that waits for a core counts as having at least `leastCore` of one.
+ */
+export const MESSAGE = { cpuShare: 0.1, usualMs: 2, valuesPerMs: 200_000, believed: 2, leastCore: 0.2 }
 
 /**
  * The bytes per millisecond that a peer sends: 2 Mbit/s at `first`, and at `most` 24 Mbit/s, which is within what receivers accept. The other

@@ -52,7 +52,7 @@ import { lowerPriority } from '../priority.ts'
 import { follow } from '../shards/follower.ts'
 import { SharedLink } from '../shards/shared-link.ts'
 import { inheritKernelRanking, shareKernelRanking } from '../threads/kernel-ranking.ts'
-import { threadCpuMs } from '../threads/thread-cpu.ts'
+import { threadCpuMs, threadQueuedMs } from '../threads/thread-cpu.ts'
 import { plainError } from '../threads/thread-errors.ts'
 
 const { port, mailbox } = workerData as LearnerThreadData
@@ -301,7 +301,7 @@ class LearnerThread {
     const cpuMs = threadCpuMs()
     const progress = this.#core.progress(this.#holding, cpuMs && cpuMs + (this.#link?.followersCpuMs ?? 0), within)
     const { share } = this.#times
-    return share === null ? progress : { ...progress, collecting: share }
+    return { ...progress, queuedMs: threadQueuedMs(), ...(share !== null && { collecting: share }) }
   }
 }
 
