@@ -9,7 +9,6 @@
  */
 
 import type { Arena, Engine, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
-import { layout } from '../../../engines/layout/layout.ts'
 import { isOfValueHead, type ValueUnits } from '../../../envs/wrappers/values/units.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import type { SeededRandom } from '../../../util/random.ts'
@@ -44,9 +43,9 @@ function criticOf(spec: NetworkSpec): NetworkSpec {
   return { ...spec, heads: spec.heads.filter(({ name }) => name === 'value'), vectors: [] }
 }
 
-/** Whether the critic shares no layer with the policy, so that it can be trained alone. */
+/** Whether the critic has hidden layers of its own, which can be trained alone on single steps. The networks for images have none. */
 export function hasOwnCritic(spec: NetworkSpec): boolean {
-  return spec.own === undefined && layout(criticOf(spec)).slices.every(isOfValueHead)
+  return spec.memory === undefined && criticOf(spec).heads.some(({ layers }) => layers.length > 0)
 }
 
 export class CriticReplay {
@@ -58,9 +57,12 @@ export class CriticReplay {
   readonly #optimiser: OptimiserState
   readonly #update: UpdateStep
   readonly #random: SeededRandom
-  /** The whole network's parameters in canonical order, and a view of the critic's part. */
+  /** The whole network's parameters in canonical order, and a view of the value head's part. */
   readonly #canonical: Float32Array
-  readonly #ofCritic: Float32Array
+  readonly #ofHead: Float32Array
+  /** Room for the critic in canonical order. Its first `#shared` values belong to layers that the policy uses too, and are not trained here. */
+  readonly #room: Float32Array
+  readonly #shared: number
   /** Both lists begin with the newest rollout. */
   #kept: Kept[] = []
   #drawn: Kept[] = []
@@ -75,7 +77,9 @@ export class CriticReplay {
     this.#random = random
     this.#canonical = new Float32Array(whole.parameterCount)
     const { offset } = whole.slices.find(isOfValueHead)!
-    this.#ofCritic = this.#canonical.subarray(offset, offset + this.#network.parameterCount)
+    this.#room = new Float32Array(this.#network.parameterCount)
+    this.#shared = this.#network.slices.find(isOfValueHead)!.offset
+    this.#ofHead = this.#canonical.subarray(offset, offset + this.#room.length - this.#shared)
   }
 
   /** Keeps a rollout that has just been collected, and that is this `share` of one learner's. Draws the rollouts of this iteration. */
@@ -131,9 +135,14 @@ export class CriticReplay {
       network.forward(this.#parameters, inputs, rows)
       valueLoss(network.output('value'), targets, valueCoefficient, network.outputGradient('value'))
       network.backward(this.#parameters, inputs, rows, this.#gradient)
+      if (this.#shared > 0) {
+        network.read(this.#gradient, this.#room)
+        network.write(this.#gradient, this.#room.fill(0, 0, this.#shared))
+      }
       network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, maxGradientNorm)
     }
-    network.read(this.#parameters, this.#ofCritic)
+    network.read(this.#parameters, this.#room)
+    this.#ofHead.set(this.#room.subarray(this.#shared))
     this.#whole.write(parameters, this.#canonical)
   }
 
@@ -148,7 +157,9 @@ export class CriticReplay {
 
   #copyCritic(parameters: Arena): void {
     this.#whole.read(parameters, this.#canonical)
-    this.#network.write(this.#parameters, this.#ofCritic)
+    this.#room.set(this.#canonical.subarray(0, this.#shared))
+    this.#room.set(this.#ofHead, this.#shared)
+    this.#network.write(this.#parameters, this.#room)
   }
 
   #evaluate({ observations, values }: Kept): void {

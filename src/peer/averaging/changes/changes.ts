@@ -45,6 +45,8 @@ export class Changes implements Rule {
     this.#outbox = new Outbox(options, this.#blocks)
     this.#divider = new Divider(options, this.#outbox.traffic)
     this.#recent = recentSenders(options)
+    // Nobody has been heard yet. A whole first rollout on every peer would spend much of a small budget on one update.
+    if (!options.driven) this.#divider.divide(network.peers().map(({ id }) => id))
     learner.setRateFactor(1).catch(onFailure)
     network.subscribe(changeTopic(run.id), MAX_GOSSIP_FRAME_BYTES, (id, bytes) => this.#receive(gate, id, bytes))
   }
