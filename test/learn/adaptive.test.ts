@@ -107,6 +107,12 @@ test('the short horizon holds until an episode terminates, and a copy goes on al
   assert.deepEqual([copy.gamma, copy.lambda, copy.atLeastRecent(0).toFixed(6)], [0.99, 0.95, '9.000000'])
 })
 
+test("a gossip peer's fragment with a rare event is standardised as the whole rollout would be", () => {
+  const adaptation = adapting({})
+  for (let i = 0; i < 100; i++) adaptation.atLeastRecent(1, 1 / 8)
+  assert.equal(adaptation.atLeastRecent(800, 1 / 8), 100)
+})
+
 test("the adapted rate scales the policy's step alone", () => {
   const spec = ppo.network(fitted().network, ROBOT.observationSpace, ROBOT.actionSpace)
   const network = createWasmEngine({ deterministic: true }).build(spec, 1)

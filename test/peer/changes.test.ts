@@ -1,12 +1,13 @@
 /** The parts of the gossip of changes, with answers by hand. long/changes.test.ts has whole peers. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Agreement, pieceStart, weightOf } from '../../src/average/changes.ts'
+import { Agreement, cautiousWeightOf, pieceStart, weightOf } from '../../src/average/changes.ts'
 import { againstGroup } from '../../src/cooperation/choose.ts'
 import { arrayMaths } from '../../src/engines/wasm/kernels/arrays.ts'
 import { plain } from '../../src/engines/wasm/kernels/plain.ts'
 import { sizesAlone, sizesInGossip } from '../../src/learn/sizes/sizes.ts'
 import { Blocks } from '../../src/peer/averaging/changes/blocks.ts'
+import { messagesMs } from '../../src/peer/averaging/changes/divider.ts'
 import { Inbox } from '../../src/peer/averaging/changes/inbox.ts'
 import { Traffic } from '../../src/peer/averaging/changes/traffic.ts'
 import { openChange, withChange } from '../../src/peer/averaging/gate/change.ts'
@@ -23,6 +24,16 @@ const moments = (count: number, mean: number, variance: number) => ({
   count,
   mean: Float64Array.of(mean),
   m2: Float64Array.of(count * variance),
+})
+
+test("a critic's weight is from one to two times that of a plain mean", () => {
+  assert.deepEqual([cautiousWeightOf(2), cautiousWeightOf(8), cautiousWeightOf(32), cautiousWeightOf(8, 4)], [1 / 2, 2 / 8, 2 / 32, 1 / 8])
+})
+
+test('a round is so long that messages take a tenth of the CPU time that the peer gets', () => {
+  const roundMs = (cpuMs: number, queuedMs: number) => messagesMs(7, 10_000, { ms: 1_000, messages: 10, cpuMs, queuedMs })
+  assert.deepEqual([roundMs(0, 0), roundMs(15, 0), roundMs(15, 500)], [140, 105, 210])
+  assert.deepEqual([roundMs(1, 0), roundMs(900, 0), roundMs(20, 1_000)], [70, 280, 700], 'a measurement is believed within bounds')
 })
 
 test('the weight is the root of 2 r over N, and at most 1', () => {

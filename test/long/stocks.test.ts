@@ -1,0 +1,38 @@
+/** Gossip where an action builds a stock that pays much later. src/learn/algorithms/ppo/critic-replay.ts explains why that is hard. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { mean } from '../../scripts/bench/runner/statistics.ts'
+import { TASKS } from '../../scripts/bench/small/tasks.ts'
+import { measureWorth } from '../../scripts/bench/worth/measure.ts'
+import { registerEnv } from '../../src/envs/registry.ts'
+import { isOfValueHead } from '../../src/envs/wrappers/values/units.ts'
+import { createLearner } from '../../src/learn/learner.ts'
+import { settingsOfFlags } from '../support/machine.ts'
+
+test('eight gossip peers keep advertising', async () => {
+  const scores = []
+  for (const seed of [1, 2, 3]) {
+    const run = { algo: 'ppo', env: 'Advertising', peers: 8, times: 8, steps: 120_000, episodes: 8, flags: {}, seed }
+    scores.push((await measureWorth(run)).figures.score!)
+  }
+  // One peer with all the steps scores about 0.85.
+  assert.ok(mean(scores) > 0.65, String(scores))
+})
+
+registerEnv('Trading', { make: TASKS.Trading!.make, maxEpisodeSteps: 200 })
+
+for (const flags of [{ env: 'Pendulum-v1' }, { env: 'Pendulum-v1', engine: 'tfjs' }, { env: 'Trading' }, { env: 'Spread-v0' }])
+  test(`${JSON.stringify(flags)}: the replay changes the value head, and nothing that the policy uses`, async () => {
+    const set = ['layers=8', 'criticWarmupSteps=100000', 'horizonSteps=100000', 'horizonCounts=total']
+    const core = await createLearner(settingsOfFlags({ ...flags, algo: 'ppo', preset: 'modern', set }))
+    const { slices, parameterCount, replaysCritic } = core.description
+    const [before, after] = [new Float32Array(parameterCount), new Float32Array(parameterCount)]
+    core.setDivision({ peers: 8, leastSteps: 0 })
+    core.snapshot({ parameters: before, target: null })
+    for (let i = 0; i < 3; i++) core.update()
+    core.snapshot({ parameters: after, target: null })
+    core.dispose()
+    const moved = slices.filter(({ offset, length }) => after.subarray(offset, offset + length).some((x, i) => x !== before[offset + i]))
+    assert.deepEqual([replaysCritic, moved], [true, slices.filter(isOfValueHead)])
+    assert.ok(after.every((value, i) => Math.abs(value - before[i]!) < 100))
+  })
