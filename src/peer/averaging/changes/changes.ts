@@ -3,6 +3,7 @@
  * equations. `#publish` is the path of this peer's change, and `#receive` that of another peer's.
  *
  * The learner never waits. It keeps its own change until its next hand-over, at which the weighted and rounded change takes its place.
+ * `beside()` is the group with which this peer averages gradients, if it has one.
  */
 
 import { pay, rootMeanSquare } from '../../../average/changes.ts'

@@ -13,7 +13,7 @@ import type { TakenSnapshot } from '../../run/snapshots.ts'
 import { differenceOf, type Normalised } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
 import { Guard, type Sender } from './guard.ts'
-import { FIRST_SIZE, JUMP_TIMES, PULL, REPAIR, ROUNDING, SIZE_WEIGHT } from './limits.ts'
+import { FIRST_SIZE, JUMP_TIMES, PULL, REPAIR, FLOAT_NOISE, SIZE_WEIGHT } from './limits.ts'
 
 export interface Round {
   /** The critic's last layer at the round's start. */
@@ -66,14 +66,14 @@ export class Inbox {
   }
 
   /**
-   * What the learner has learned since the round began, or null if it has not learned. The replica follows any other move of the learner.
-   * `magnitude` is the root mean square of the learner's `parameters`.
+   * What the learner has learned since the round began, or null if its move is too small or too large to be learning. The replica then
+   * follows that move. `magnitude` is the root mean square of the learner's `parameters`.
    */
   learned(parameters: Float32Array, magnitude: number, hasUpdated: boolean): Float32Array | null {
     for (const index of this.#blocks.critic) this.replica[index] = parameters[index]!
     const change = parameters.slice()
     const size = Math.sqrt(arrayMaths().difference(change, this.replica, 1) / change.length)
-    const hasLearned = hasUpdated && size > ROUNDING * magnitude
+    const hasLearned = hasUpdated && size > FLOAT_NOISE * magnitude
     const most = JUMP_TIMES * this.size
     if (hasLearned) this.size += SIZE_WEIGHT * (Math.min(size, most) - this.size)
     if (hasLearned && size <= most) return change
@@ -104,6 +104,7 @@ export class Inbox {
     const step = this.#blocks.add(this.#step.fill(0), change)
     const start = pieceStart(id, change.sequence, replica.length)
     const length = Math.min(change.piece.length, sender.isGuest ? this.pieceValues(round.peers) : replica.length)
+    // A piece is exact only in a message without a change, so that the replicas of paused peers become equal.
     const gap = pieceGap(replica, step, start, change.piece.subarray(0, length), change.count > 0)
     for (const index of this.#blocks.critic) {
       const at = (index - start + replica.length) % replica.length

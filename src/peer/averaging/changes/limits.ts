@@ -62,4 +62,4 @@ export const SIZE_WEIGHT = 0.2
 export const JUMP_TIMES = 30
 
 /** A change below this share of the parameters' size is only what float32 rounded when other peers' changes were added. */
-export const ROUNDING = 1e-6
+export const FLOAT_NOISE = 1e-6
