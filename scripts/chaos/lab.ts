@@ -69,7 +69,9 @@ export class Lab {
   }
 
   spawn(args: readonly string[], options: { readonly before?: readonly string[]; readonly dataDir?: string } = {}): TestDaemon {
-    const daemon = TestDaemon.spawn({ after: (ending: () => unknown) => this.after(ending) } as never, args, {
+    // The cases' bounds are those of A2C and its snapshots.
+    const algo = args[0] === 'start' && !args.some((arg) => ['--algo', '--resume'].includes(arg)) ? ['--algo', 'a2c'] : []
+    const daemon = TestDaemon.spawn({ after: (ending: () => unknown) => this.after(ending) } as never, [...args, ...algo], {
       stepsPerSecond: null,
       ...options,
     })

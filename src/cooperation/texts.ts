@@ -99,7 +99,7 @@ function wayText(run: Cooperation, status: Described, now: Cooperation): string 
     case 'averaging': {
       if (run.reason === 'no_averaging') return why
       if (run.reason === 'gossip') return gossipText(run, why, byChanges)
-      const averages = `peers average${byChanges}: ${why}${run.times && run.rejected?.rollouts !== 'algorithm' ? unshared : ''}`
+      const averages = `peers average${rule === 'snapshots' ? ` ${RULE_NAMES.snapshots}` : byChanges}: ${why}${run.times && run.rejected?.rollouts !== 'algorithm' ? unshared : ''}`
       // The updates from a replay buffer cannot be divided among peers.
       if (findAlgorithm(algorithm)?.sharing?.sampled !== 'replay') return averages
       if (run.rejected?.rollouts !== 'slow_updates') return `a swarm brings little where updates take the time; ${averages}`

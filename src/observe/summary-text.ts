@@ -50,16 +50,19 @@ export function withLines(figures: SummaryFigures, result: string, taking: strin
   const unknown = reason === 'steps' || reason === 'minutes' ? '; whether more steps would help is not known' : ''
   const trend = improving === null ? unknown : `; the return was ${improving ? 'still' : 'no longer'} rising`
   const ending = reason && [
-    `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.${sharesText(peerSteps)}${findingsText(figures)}`,
+    `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.${sharesText(peerSteps, ENDS[reason] === undefined)}${findingsText(figures)}`,
     `Next: ${nextStep(figures, taking, wasSolved)}`,
   ]
   return { ...figures, peerSteps, lines: [result, ...(ending || [])] }
 }
 
-function sharesText(peerSteps: readonly number[]): string {
+/** A peer that `wasStopped` knows the others' steps only from their last heartbeats. */
+function sharesText(peerSteps: readonly number[], wasStopped: boolean): string {
   const shares = peerSteps.map((made) => count(made))
   const made = shares.length > LISTED_PEERS ? `${shares.at(-1)} to ${shares[0]} steps each` : `${listed(shares)} steps`
-  return shares.length < 2 ? '' : ` Its ${plural(shares.length, 'peer')} made ${made}.`
+  return shares.length < 2
+    ? ''
+    : ` Its ${plural(shares.length, 'peer')} made ${made}${wasStopped ? ', as far as this peer has heard' : ''}.`
 }
 
 export function resultLine(figures: SummaryFigures, notes: ResultNotes): string {

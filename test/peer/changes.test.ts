@@ -11,7 +11,7 @@ import { messagesMs } from '../../src/peer/averaging/changes/divider.ts'
 import { Inbox } from '../../src/peer/averaging/changes/inbox.ts'
 import { Traffic } from '../../src/peer/averaging/changes/traffic.ts'
 import { openChange, withChange } from '../../src/peer/averaging/gate/change.ts'
-import { bounded, differenceOf, medianOf } from '../../src/peer/averaging/statistics.ts'
+import { bounded, differenceOf, medianOf, withCritics } from '../../src/peer/averaging/statistics.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { decodeChange, encodeChange } from '../../src/wire/change.ts'
 
@@ -67,6 +67,25 @@ test("a guest's statistics have a bounded effect", () => {
   const [own, liar] = [moments(1, 1, 4), moments(1, 1e30, 0)]
   assert.deepEqual(medianOf(own, [liar]), own)
   assert.deepEqual(medianOf(own, [liar, moments(1, 2, 3)]), moments(1, 2, 3))
+})
+
+test('peers that have no samples yet do not pull the mean reward to 0', () => {
+  const [none, some] = [moments(0, 0, 0), moments(8, -5, 4)]
+  const guests = [none, none, some].map((each) => ({ normalisers: [each], isGuest: true }))
+  assert.deepEqual(withCritics(CRITIC, [none], [some], guests), [moments(1, -5, 4)])
+  assert.deepEqual(withCritics(CRITIC, [none], [none], guests), [none])
+})
+
+test('a critic that is huge in tiny units hardly pulls, and a near one is averaged', () => {
+  const pulled = (theirs: number) => {
+    const inbox = new Inbox(new Blocks(CRITIC), new Float32Array(3), seededRandom(1))
+    const normalisers = [moments(8, 1, 0), moments(8, 0, 0)]
+    const round = { critic: { parameters: new Float32Array(2), normalisers }, peers: 2, taken: new Map() }
+    inbox.takeSnapshot('a', inbox.guard.senderOf('a', false), { parameters: Float32Array.of(0, theirs, theirs), normalisers }, 0.5, round)
+    return inbox.pending[1]!
+  }
+  assert.equal(pulled(0.5), 0.25)
+  assert.ok(pulled(65_504) < 1e-4)
 })
 
 test('a rollout is divided down to its floor, as far as workers, shards and the link allow', () => {
@@ -223,6 +242,14 @@ test('a guest that pushes one way, opposes, or floods is left out; a large or tr
 test("a guest's steps are shortened while they keep being longer than the others'", () => {
   const { inbox, take } = receiver()
   for (const id of ['a', 'b']) take(id, changeOf(filled(1 / 64)))
+  take('long', changeOf(filled(2 / 64)))
+  assert.ok(Math.abs(64 * inbox.replica[0]! - 2 - 2 * 0.65 ** 3) < 1e-5)
+})
+
+test("a guest's long steps stay shortened while the replicas are twenty steps apart", () => {
+  const { inbox, take } = receiver()
+  for (const id of ['a', 'b']) take(id, changeOf(filled(1 / 64)))
+  for (const id of ['a', 'b']) inbox.guard.senderOf(id, true).piece = 20 / 64
   take('long', changeOf(filled(2 / 64)))
   assert.ok(Math.abs(64 * inbox.replica[0]! - 2 - 2 * 0.65 ** 3) < 1e-5)
 })

@@ -175,6 +175,7 @@ test('the summary gives the result, the end and one next step', () => {
   assert.equal(lines({})[1], 'The run ended after 400,000 steps, because it reached its limit of steps; the return was no longer rising.')
   assert.equal(lines({ peerSteps: [400_000, 0] })[1], lines({})[1])
   assert.equal(lines({ peerSteps: [90_000, 0, 300_000, 10_000] })[1], `${lines({})[1]} Its 3 peers made 300,000, 90,000 and 10,000 steps.`)
+  assert.match(lines({ peerSteps: [1, 2], reason: 'signal' })[1]!, / made 2 and 1 steps, as far as this peer has heard\.$/)
   assert.match(lines({ peerSteps: [1, 2, 3, 4, 9, 5, 6, 7, 8] })[1]!, / Its 9 peers made 1 to 9 steps each\.$/)
   assert.match(lines({ learned: null }).join(), /^Too few episodes have ended to know.*Next: train for longer/)
   assert.match(lines({}, { ignoresSeed: true })[0]!, /returns 900\S* over 16 episodes.* ignores its seed/)

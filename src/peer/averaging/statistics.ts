@@ -90,9 +90,11 @@ export function withCritics(
 ): readonly Normaliser[] {
   return statistics.map((lasts, i) => {
     if (!isOfCritic(model, i)) return lasts
-    const given = senders.map(({ normalisers }) => withCount(normalisers[i]!, 1))
-    const middle = senders.some(({ isGuest }) => isGuest) && medianOf(withCount(own[i]!, 1), given)
-    const used = given.map((each, j) => (senders[j]!.isGuest && middle) || each)
+    // Statistics without samples have a mean of 0, which must not enter a median. This peer needs its own to judge a guest's.
+    const heard = senders.filter(({ normalisers, isGuest }) => normalisers[i]!.count > 0 && (!isGuest || own[i]!.count > 0))
+    const given = heard.map(({ normalisers }) => withCount(normalisers[i]!, 1))
+    const middle = heard.some(({ isGuest }) => isGuest) && medianOf(withCount(own[i]!, 1), given)
+    const used = given.map((each, j) => (heard[j]!.isGuest && middle) || each)
     return pooled(used, lasts.mean.length)
   })
 }

@@ -20,7 +20,7 @@ const data = join(folder, 'data')
 const at = (name: string) => join(folder, name)
 
 before(async () => {
-  const flags = { 'data-dir': data, until: 'steps=30000', deterministic: true, 'eval-every': 10_000 }
+  const flags = { algo: 'a2c', 'data-dir': data, until: 'steps=30000', deterministic: true, 'eval-every': 10_000 }
   const quiet = { debug() {}, info() {}, warn() {}, error() {} }
   const peer = createPeer(resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 }), { log: quiet })
   await peer.start()

@@ -162,7 +162,7 @@ export class Guard {
       this.#median(({ length }) => length),
     )
     // While most senders are far, long steps are what brings this peer back.
-    if (usual === 0 || this.#median(({ piece }) => piece) * Math.sqrt(SAMPLED_VALUES) > SIZE_TIMES.trusted * usual) return 1
+    if (usual === 0 || this.#median(({ piece }) => piece) * Math.sqrt(SAMPLED_VALUES) > SIZE_TIMES.far * usual) return 1
     const room = (SIZE_TIMES.lasting * usual) / sender.length
     return room < 1 ? room * room * room : 1
   }

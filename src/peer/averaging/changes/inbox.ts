@@ -13,7 +13,7 @@ import type { TakenSnapshot } from '../../run/snapshots.ts'
 import { differenceOf, type Normalised } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
 import { Guard, type Sender } from './guard.ts'
-import { FIRST_SIZE, JUMP_TIMES, PULL, REPAIR, FLOAT_NOISE, SIZE_WEIGHT } from './limits.ts'
+import { FAR_CRITIC, FIRST_SIZE, FLOAT_NOISE, JUMP_TIMES, PULL, REPAIR, SIZE_WEIGHT } from './limits.ts'
 
 export interface Round {
   /** The critic's last layer at the round's start. */
@@ -131,7 +131,8 @@ export class Inbox {
     if (!arrayMaths().allFinite(difference)) return false
     sender.critic = rootMeanSquare(difference)
     const weight = round.taken.has(id) ? 0 : 1 / Math.max(round.peers, 2 + round.taken.size)
-    const factor = weight * Math.min(1, (2 * this.#mostPull('critic')) / sender.critic)
+    const nearness = this.#blocks.criticModel.criticNormaliser === undefined ? 1 : FAR_CRITIC / sender.critic
+    const factor = weight * Math.min(1, nearness * nearness, (2 * this.#mostPull('critic')) / sender.critic)
     for (const [i, index] of this.#blocks.critic.entries()) this.#step[index] = factor * difference[i]!
     if (!this.guard.admits(sender, this.#step)) return false
     round.taken.set(id, critic.normalisers)

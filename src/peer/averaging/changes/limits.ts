@@ -34,10 +34,17 @@ export const REPAIR = { usual: 0.25, most: 1 }
 export const PULL = { ofSize: 0.5, ofDistanceIfTrusted: 8, fading: 0.9 }
 
 /**
- * A block is bounded at this multiple of the median sender's. An honest peer that is first to find a reward has about three. Over several
- * messages, a guest's whole steps may be `lasting` times as long as the median sender's.
+ * The further a normalised critic's last layer lies beyond this distance, the less it pulls. A sender whose own returns have not varied yet
+ * has tiny units, in which its layer is huge. A step towards it would reach the learner in other units, and be overcorrected in every round.
  */
-export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3 }
+export const FAR_CRITIC = 1
+
+/**
+ * A block is bounded at this multiple of the median sender's. An honest peer that is first to find a reward has about three. Over several
+ * messages, a guest's whole steps may be `lasting` times as long as the median sender's. That limit is lifted while most senders are `far`
+ * steps away. Liars can drive honest replicas about ten steps apart, and must not lift it that way.
+ */
+export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
 
 /**
  * A guest is left out while its drift is `driftTimes` the median sender's, or its opposition, a cosine, exceeds that sender's by
