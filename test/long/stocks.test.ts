@@ -19,6 +19,11 @@ test('eight gossip peers keep advertising', async () => {
   assert.ok(mean(scores) > 0.65, String(scores))
 })
 
+test('eight gossip peers do not seek a fall that is reported as a truncation', async () => {
+  const run = { algo: 'ppo', env: 'Truncated', peers: 8, times: 8, steps: 40_000, episodes: 8, flags: {}, seed: 21 }
+  assert.ok((await measureWorth(run)).figures.score! > 0.5)
+})
+
 registerEnv('Trading', { make: TASKS.Trading!.make, maxEpisodeSteps: 200 })
 
 for (const flags of [{ env: 'Pendulum-v1' }, { env: 'Pendulum-v1', engine: 'tfjs' }, { env: 'Trading' }, { env: 'Spread-v0' }])
