@@ -18,7 +18,13 @@ export const study: Study<CostRun> = {
   setup: { peers: 8, steps: 4_000_000, flags: { cooperation: 'gossip' } },
   tasks: {
     Arm: { env: inCheckout('scripts/bench/tasks/arm.ts') },
-    Advertising: { env: inCheckout('scripts/bench/tasks/advertising.ts') },
+    // Four paced peers, whose return confirms the simulator's.
+    Advertising: {
+      env: inCheckout('scripts/bench/tasks/advertising.ts'),
+      peers: 4,
+      steps: 120_000,
+      flags: { 'set.maxStepsPerSecond': '600' },
+    },
   },
   defaultTasks: ['Arm'],
   sides: { separate: { isSeparate: true }, gossip: {}, one: { peers: 1 } },
