@@ -128,7 +128,7 @@ test("a running peer keeps its run's way, or averages for a reason", () => {
 test('--dry-run prints the answer and its reason', async () => {
   const line = ['start', '--env', 'LunarLander-v3', '--codec', 'f16', '--dry-run']
   const text =
-    'peers average: the run has its own averaging settings (codec); with the given codec, peers send whole snapshots instead of changes, which usually gains far less from each further peer'
+    'peers average snapshots: the run has its own averaging settings (codec); with the given codec, peers send whole snapshots instead of changes, which usually gains far less from each further peer'
   assert.deepEqual((await said(line)).out.split('\n').slice(-3), ['# cooperation: averaging (custom_averaging)', `# ${text}`, ''])
   assert.deepEqual(JSON.parse((await said([...line, '--json'])).out).cooperation, { way: 'averaging', reason: 'custom_averaging', text })
 })
