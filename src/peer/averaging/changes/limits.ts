@@ -51,7 +51,7 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
  * `opposition`. Drifts fade by `fading` with each message. Its messages beyond `countTimes` the median sender's are dropped, and that
  * count fades by `countFading` with each round.
  */
-export const LEFT_OUT = { driftTimes: 1.5, opposition: 0.12, fading: 0.97, countTimes: 3, countFading: 0.9 }
+export const LEFT_OUT = { driftTimes: 1.4, opposition: 0.12, fading: 0.97, countTimes: 3, countFading: 0.9 }
 
 /** The parameters by which a sender is judged. They give its drift to within a few percent, and take 2 KiB for each sender. */
 export const SAMPLED_VALUES = 512
