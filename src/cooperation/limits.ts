@@ -1,12 +1,13 @@
 /** Thresholds for choosing how peers cooperate. */
 
 /**
- * Thresholds of gradient averaging. A group may take `mostOfGossip` times as long as the gossip of changes would for the same return. In a run without
+ * Thresholds of gradient averaging. A group may take `mostOfGossip` times as long as the gossip of changes is expected to take for the same
+ * return. That favours the group, because it learns exactly as one learner does, whereas gossip falls short on some tasks. In a run without
  * that gossip, all-reduces may take the fraction `mostExchanging` of an iteration. `leastGain` is the smallest speed-up that a peer must
  * bring to its group. The thresholds for staying are looser than those for joining.
  */
 export const GROUP = {
-  joining: { mostOfGossip: 0.9, mostExchanging: 0.4, leastGain: 1.02 },
+  joining: { mostOfGossip: 1.1, mostExchanging: 0.4, leastGain: 1.02 },
   staying: { mostOfGossip: 1.5, mostExchanging: 0.6, leastGain: 0.95 },
 } as const
 
