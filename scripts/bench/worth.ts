@@ -4,6 +4,7 @@
  * greedy return. `--steps` is 8 S. Each peer takes a virtual minute for its steps. The robot needs a python3 with MuJoCo.
  *
  *   two-8S    two peers that make 8 S together, and likewise `thirty-two-8S`
+ *   guest     a creator and one guest, which make 4 S each; with `faulty-guest`, the guest's rewards have the wrong sign
  *   lossy     eight peers at 100 ms and 10 % loss
  *   unequal   four of eight peers are three times slower, and all together make 8 S
  *   churn     three of eight peers crash, one after the other, and come back 2 s later with nothing
@@ -48,6 +49,7 @@ const ZOO_ENTRY = {
 
 const CRASHES = [1, 2, 3].map((peer) => ({ at: `${(peer * SECONDS) / 4}s`, do: 'crash', peers: [peer], for: '2s' }))
 const PARTITION = { at: `${SECONDS / 3}s`, do: 'partition', peers: '0-3', for: `${SECONDS / 3}s` }
+const GUEST = { peers: 2, times: 8, pace: 4, flags: { guests: '1' } }
 const EIGHT = { peers: 8, times: 8 }
 
 export const study: Study<WorthRun> = {
@@ -66,6 +68,9 @@ export const study: Study<WorthRun> = {
   sides: {
     ...Object.fromEntries(TIMES.map((times) => [`${times}S`, { peers: 1, times }])),
     two: { peers: 2, times: 2 },
+    guest: GUEST,
+    'faulty-guest': { ...GUEST, hasWrongSign: true },
+    'slow-guest': { peers: 3, times: 8, pace: 4, flags: { guests: '2', slow: '1:10' } },
     eight: EIGHT,
     'two-8S': { peers: 2, times: 8, pace: 4 },
     'thirty-two-8S': { peers: 32, times: 8, pace: 0.25 },

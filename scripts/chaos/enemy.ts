@@ -141,7 +141,6 @@ export class Enemy {
           version: 1,
           steps: 1,
           returnMean: null,
-          digest: new Uint8Array(32),
           sketch: new Float32Array(SKETCH_BUCKETS),
           holding: true,
           leaving: false,

@@ -18,6 +18,7 @@ import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper, keepsReplay } from '../peer/keeper.ts'
+import { SETTLE_MS } from '../peer/limits.ts'
 import { withNames } from '../peer/membership/names.ts'
 import { Peer } from '../peer/peer.ts'
 import { attributesName, learnerSettings } from '../peer/run/run.ts'
@@ -37,6 +38,7 @@ import { loadAddresses } from '../store/addresses.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
+import { loadRunAccess } from '../store/run-access.ts'
 import { loadSteps } from '../store/steps.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { configureNative } from '../util/tensorflow-installation.ts'
@@ -54,7 +56,6 @@ import { evaluationOf } from './evaluation-choice.ts'
 import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
 import { openControl, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
-import { SETTLE_MS } from './limits.ts'
 import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
 import { Life } from './process/life.ts'
@@ -171,7 +172,10 @@ class Daemon implements PeerDaemon {
       ...(launched.length === 0 ? {} : { launched }),
       counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() },
     }
-    const whole = ofWholeRun(own, contributionsOf(own, this.#peer.swarmSteps.byPeer()))
+    const whole = ofWholeRun(
+      own,
+      contributionsOf({ ...own, steps: own.steps + this.#peer.learned().lostSteps }, this.#peer.swarmSteps.byPeer()),
+    )
     const summary = this.#summariser?.of(whole, this.#life.reason)
     return summary === undefined ? whole : { ...whole, summary }
   }
@@ -224,7 +228,7 @@ class Daemon implements PeerDaemon {
     const chosen = await evaluationOf(run, settings, network.id, await evalEnv.of(run, ports, this.#warn), this.#overrides.keepsBest)
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
-    const name = settings.peerName ?? hostname()
+    const name = (await loadRunAccess(storage, run.id)).name ?? hostname()
     const [evaluation, unevaluated] =
       typeof chosen === 'string' ? [null, chosen] : [mindingFiles(chosen, 'plateau' in settings.until, folder, this.#warn), null]
     const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
@@ -264,6 +268,7 @@ class Daemon implements PeerDaemon {
       evaluates: evaluation !== null,
       addresses: () => peer.membership.addressBook(),
       othersSteps: () => peer.swarmSteps.byPeer(),
+      learned: () => peer.learned(),
       runClock: peer.runClock,
       pathOf: (name) => join(folder, name),
       emit: this.#emit,

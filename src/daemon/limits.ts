@@ -138,6 +138,3 @@ export const SNAPSHOT_REST_MS = 100
 
 /** An event loop that lags this many milliseconds uses most of the time in which gossip expects an acknowledgement. */
 export const BUSY_LAG_MS = 100
-
-/** How long a stop waits for the running iteration, in milliseconds. A replay buffer can be saved only between two iterations. */
-export const SETTLE_MS = { usual: 100, withReplay: 3_000 }

@@ -156,6 +156,10 @@ export interface SimulationFlags extends Pick<PeerFlags, SharedFlag> {
   readonly bandwidth?: string
   /** Slow peers as COUNT:FACTOR; '2:4' makes two peers four times slower. */
   readonly slow?: string
+  /** This many peers accept no connection, as behind NAT. */
+  readonly unreachable?: number
+  /** This many peers are honest, but not trusted. */
+  readonly guests?: number
   /** Make this many peers attack, such as 1:sign-flip. */
   readonly hostile?: string
   /** The faults to inject, each with its time, like the entries of a scenario file (docs/simulator.md). */

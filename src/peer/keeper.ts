@@ -22,7 +22,7 @@ import { turns } from '../util/turns.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 import type { BestStore } from './evaluating/best.ts'
 import type { Policy } from './evaluating/referee.ts'
-import { ADDRESSES_PERIOD_MS } from './limits.ts'
+import { ADDRESSES_PERIOD_MS, SETTLE_MS } from './limits.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 
 /** The largest total size of a checkpoint's arrays. It leaves 16 MiB for the header. */
@@ -37,6 +37,7 @@ export interface KeeperOptions {
   readonly evaluates?: boolean
   readonly addresses: () => readonly string[]
   readonly othersSteps?: () => StepsByPeer
+  readonly learned?: () => CheckpointFacts['learned']
   /** The run's elapsed time, for schedules that follow the clock. Absent or null if the run has none. */
   readonly runClock?: { readonly elapsedMs: number } | null
   /** The path of a stored file, for messages. */
@@ -64,6 +65,8 @@ export class Keeper implements BestStore {
   readonly #inTurn = turns()
   /** True while a final checkpoint is due, and has been neither written nor reported as missing. */
   #owesLast = false
+  /** True once the run has ended, and a checkpoint holds all its steps. */
+  #isFinished = false
   #learnerFailed = false
   #replayFits = true
   /** Whether the last checkpoint has a replay buffer from which the learner has learned. */
@@ -87,11 +90,13 @@ export class Keeper implements BestStore {
     return this.#inTurn(() => this.#save(false))
   }
 
-  /** Saves a checkpoint now if checkpoints include a replay buffer, because `end` does not have time to copy a large one. */
-  async saveReplay(): Promise<void> {
+  /** Saves a run that has reached its end, however busy the machine is. The shutdown that follows has a deadline. */
+  async saveFinished(): Promise<void> {
+    if (this.#ending.signal.aborted) return
     const { run, settings } = this.#options
-    if (keepsReplay(run, settings) && run.learner.progress().statistics['replay/size'] && !this.#ending.signal.aborted)
-      await this.checkpoint()
+    await run.learner.settle?.(keepsReplay(run, settings) ? SETTLE_MS.finishedWithReplay : SETTLE_MS.usual)
+    await this.checkpoint()
+    this.#isFinished = this.#saved.steps === run.learner.progress().steps
   }
 
   /** The stored best policy, or null if there is none that can be read. */
@@ -130,7 +135,7 @@ export class Keeper implements BestStore {
   async end(save: boolean): Promise<void> {
     this.#ending.abort()
     if (this.#loop === null) return
-    this.#owesLast = save
+    this.#owesLast = save && !this.#isFinished
     await this.#loop
     if (save) await Promise.all([this.#inTurn(() => this.#save(true)), this.#saveAddresses()])
     this.#owesLast = false
@@ -177,13 +182,13 @@ export class Keeper implements BestStore {
 
   /** Never rejects. */
   async #save(isLast: boolean): Promise<void> {
-    const { run, ports, othersSteps, runClock, pathOf, emit } = this.#options
+    const { run, ports, othersSteps, learned, runClock, pathOf, emit } = this.#options
     try {
       const saved = await this.#state()
       // Save the current elapsed time. The learner's own value is from when its last update began, which may be minutes ago.
       const state = runClock ? { ...saved, [RUN_TIME_FIELD]: Float64Array.of(runClock.elapsedMs) } : saved
       const facts = this.#facts(
-        savedCounters(state),
+        { ...savedCounters(state), ...(learned && { learned: learned() }) },
         savedReturnMean(state, run.environment?.threshold ?? null) ?? run.learner.progress().returnMean,
         null,
       )

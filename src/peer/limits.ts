@@ -26,3 +26,6 @@ export const LOOPS_END_MS = 200
  * are at most this old.
  */
 export const ADDRESSES_PERIOD_MS = 2_000
+
+/** How long a stop waits for the running iteration, in milliseconds. A replay buffer can be saved only between two iterations. */
+export const SETTLE_MS = { usual: 100, withReplay: 3_000, finishedWithReplay: 120_000 }

@@ -47,8 +47,8 @@ export interface PeerOptions {
   readonly credential?: OwnCredential
   /** Applies the quota of senders per IP address to private and loopback addresses too. */
   readonly strictQuotas?: boolean
-  /** Judges the changes of trusted peers like those of guests. A simulation with attackers sets this, since no peer knows who they are. */
-  readonly guardsAll?: boolean
+  /** The peers that averaging treats as guests although `trust` covers them, for simulations. */
+  readonly isGuest?: (id: PeerId) => boolean
   /** If absent, there is no evaluation. */
   readonly evaluation?: EvaluationChoice | null
   /**

@@ -9,6 +9,7 @@ import type { PeerContext } from './membership/context.ts'
 import { muted } from './membership/membership.ts'
 import { TrustedPeers, trustScope } from './membership/trusted.ts'
 import type { EvaluationChoice, PeerOptions } from './options.ts'
+import { Learned } from './run/learned.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { Snapshots } from './run/snapshots.ts'
 
@@ -17,6 +18,8 @@ export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, sign
   const { incarnation, emit, trust, credential, observing = false } = options
   const authors = new Authors((author) => emit(muted(author)))
   const scope = trustScope(run.manifest, trust !== false, credential?.secret != null)
+  const trusted = new TrustedPeers(authors, scope, trust === 'loopback' ? ports.network : null)
+  const snapshots = new Snapshots(learner, ports.clock)
   const refusalEvents = new Gcra(TOLD_REFUSALS)
   let hasLearnerFailed = false
   learner.failed.catch(() => {
@@ -26,8 +29,10 @@ export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, sign
     ...ports,
     ...{ run, learner, authors, incarnation, observing, signal, emit },
     compute: ports.workers.compute,
-    snapshots: new Snapshots(learner, ports.clock),
-    trusted: new TrustedPeers(authors, scope, trust === 'loopback' ? ports.network : null),
+    snapshots,
+    learned: new Learned(run, snapshots),
+    trusted,
+    isGuest: (id) => options.isGuest?.(id) === true || !trusted.has(id),
     refuse(peer, code) {
       const nowMs = ports.clock.now()
       authors.refuse(authors.hear(peer, nowMs), code, nowMs)

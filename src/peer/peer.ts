@@ -7,7 +7,6 @@
 
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { Cooperation } from '../cooperation/types.ts'
-import type { PeerId } from '../ports/network.ts'
 import type { Snapshot } from '../ports/replica.ts'
 import { within } from '../util/deadline.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -17,6 +16,7 @@ import { untilPlateau } from './evaluating/plateau.ts'
 import type { Evaluations } from './evaluations.ts'
 import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
 import { CatchUp } from './joining/catch-up.ts'
+import { BEHIND } from './joining/limits.ts'
 import { compareLater } from './joining/source-check.ts'
 import { StateServer } from './joining/state-server.ts'
 import { LOOPS_END_MS } from './limits.ts'
@@ -75,21 +75,19 @@ export class Peer {
     this.solved = new Solved(context, options.threshold)
     this.succeeded = new Solved(context, options.successRate, 'successes')
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)
-    const isGuest = (id: PeerId): boolean => options.guardsAll === true || !context.trusted.has(id)
     // Peers in lock step cannot fall behind, and a caller that keeps deltas accounts for every move of a replica.
     const staysApart = driven || observing || options.keepDeltas || run.manifest.averaging.strategy === 'none'
     const catchUp = staysApart
       ? null
       : new CatchUp({
           ...context,
-          isGuest,
           view: () => this.averaging.view(),
           isInGroup: () => Boolean(this.way(GradientAveraging)?.otherMembers().length),
           heartbeatMs: () => this.membership.beacons.longestMs,
           whileHeld: (work) => this.training.whileHeld(work),
           onReplaced: () => this.averaging.restart(),
         })
-    if (options.adopted) catchUp?.copied(options.adopted.source.from, options.adopted.source.version)
+    if (options.adopted) catchUp?.copied(options.adopted.source.from, options.adopted.source)
     this.membership = new Membership({
       ...context,
       knownAddresses: options.knownAddresses,
@@ -111,7 +109,6 @@ export class Peer {
       stretch: options.stretch,
       strictQuotas: options.strictQuotas === true,
       keepDeltas: options.keepDeltas === true,
-      isGuest,
       catchUp,
       driven,
       view: options.view,
@@ -134,8 +131,7 @@ export class Peer {
     this.#observer = observing ? new Observer(context) : null
     this.#stateServer = new StateServer({
       ...context,
-      order: () => ({ epoch: this.averaging.epoch, sequence: this.averaging.sequence }),
-      onServed: (id, version) => catchUp?.served(id, version),
+      onServed: (id, mark) => catchUp?.copied(id, mark, true),
     })
     this.evaluations = evaluation == null ? null : evaluationsOf(context, evaluation)
     const othersSteps = () => this.swarmSteps.byPeer()
@@ -146,6 +142,7 @@ export class Peer {
     const driven = this.#options.pace === 'driven'
     for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
+    this.swarmSteps.serve()
     this.#releases = [this.membership.watch(), this.training.watch(this.solved), this.solved.watch()]
     if (this.#options.successRate !== undefined) this.#releases.push(this.succeeded.watch())
     if (this.evaluations !== null) this.#releases.push(this.evaluations.watch())
@@ -226,6 +223,13 @@ export class Peer {
   /** How this peer currently cooperates, and why. */
   cooperation(): Cooperation {
     return chooseCooperation(this.run.cooperation, Object.assign({}, ...this.ways.map((way) => way.facts?.())))
+  }
+
+  /** What a checkpoint says about the steps that the replica has learned from. */
+  learned(): NonNullable<Run['learned']> {
+    const { learned, clock } = this.#context
+    const sinceMs = clock.now() - BEHIND.silentHeartbeats * this.membership.beacons.longestMs
+    return { steps: learned.steps, lostSteps: learned.lostSteps, together: learned.standings.saved(learned.mark, sinceMs) }
   }
 
   get authors(): Authors {

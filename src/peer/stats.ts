@@ -54,11 +54,15 @@ export class Stats {
   }
 
   swarm(): SwarmTotals {
-    const { learner, authors, clock, othersSteps } = this.#options
+    const { learner, authors, clock, othersSteps, learned } = this.#options
     const { steps, totalSteps = 0 } = learner.progress()
-    const heard = swarmTotals({ steps, stepsPerSecond: this.stepsPerSecond }, othersSteps(), authors, clock.now())
-    // The learner's `totalSteps`, which it counts to end the run at a step budget, can be higher than the sum from heartbeats. That count
-    // includes steps that a peer reported but then lost in a crash.
+    const heard = swarmTotals(
+      { steps: steps + learned.lostSteps, stepsPerSecond: this.stepsPerSecond },
+      othersSteps(),
+      authors,
+      clock.now(),
+    )
+    // The learner's `totalSteps`, which it counts to end the run at a step budget, can be higher than the sum from heartbeats.
     return { ...heard, steps: Math.max(heard.steps, totalSteps) }
   }
 

@@ -27,7 +27,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     ...(names.has(author.id) ? { name: names.get(author.id)! } : {}),
     trusted: peer.trusted.has(author.id),
     state: author.state,
-    steps: author.beacon?.steps ?? null,
+    steps: author.beacon && author.steps,
     returnMean: author.beacon?.returnMean ?? null,
     stepsPerSecond: speedOf(author),
     paused: author.beacon?.holding === true,

@@ -174,4 +174,16 @@ export interface Network {
   load?(): Load | null
   /** Whether earlier gossip is still queued for most neighbours. Absent if the network has no bandwidth limits. */
   isCongested?(): boolean
+  /**
+   * Forwards the accepted messages of `topic` without delay to the `neighbours` that want their authors, and counts their bytes there. A
+   * copy is dropped if it would queue for long. The caller may keep changing the map.
+   */
+  forwardAtOnce?(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>): void
+}
+
+/** The authors whose messages a neighbour gets only through this peer, and the bytes of those messages that were due and that were sent. */
+export interface Forwarded {
+  readonly authors: ReadonlySet<PeerId>
+  wantedBytes: number
+  sentBytes: number
 }

@@ -23,6 +23,7 @@ export interface FaultRecord {
     | 'checkpoint'
     | 'resume'
     | 'pause'
+    | 'freeze'
     | 'slow'
     | 'latency'
     | 'bandwidth'
@@ -97,6 +98,15 @@ export class Faults {
         return this.#each(peers, ({ clock }) => {
           clock.hold()
           return () => clock.release()
+        })
+      case 'freeze':
+        return this.#each(peers, ({ clock, index }) => {
+          const heal = this.#cut([index], 'both', false)
+          clock.hold()
+          return () => {
+            heal()
+            clock.release(step.for)
+          }
         })
       case 'slow':
         return this.#each(peers, (node) => {

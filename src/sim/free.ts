@@ -18,7 +18,9 @@ export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
   const { nodes: count, latencyMs, bytesPerMs, loss, slow } = settings
   const wires = new FaultyWires({ clock, random: seededRandom(seed, 'wires'), nodes: count, latencyMs, bytesPerMs, loss })
   const hub = memoryNetwork(clock, { wires })
-  const partners = firstConnections(count, seed)
+  const open = count - settings.unreachable
+  hub.accepts = (slot) => slot < open
+  const partners = firstConnections(count, seed).map((slots, i) => (open < count && i > 0 ? [0] : slots))
   const addressOf = (node: SimulatedNode) => `/memory/${node.index}/p2p/${node.id}`
   const nodes = await populate(context, {
     network: ({ id, clock: own }) => hub.join(id, (act) => own.admit(act)),

@@ -56,8 +56,11 @@ export const FLOOD_NEIGHBOURS = 12
 export const FORWARD_HOLD_MS = 400
 export const MESH_DEGREE = 6
 
-/** The milliseconds of queued sending above which a link counts as congested, and above which parameters are dropped instead of queued. */
-export const QUEUE_MS = { congested: 50, most: 1_000 }
+/**
+ * The milliseconds of queued sending above which a link counts as `congested`, above which nothing is `forwarded` to a neighbour that depends
+ * on this peer, and above which all parameters are dropped. A peer with such neighbours counts as congested only at `most`.
+ */
+export const QUEUE_MS = { congested: 50, forwarded: 400, most: 1_000 }
 
 /**
  * A peer with more than FLOOD_NEIGHBOURS forwards heartbeats on a timer with this period in milliseconds, at the first tick that is at

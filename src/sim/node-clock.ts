@@ -1,7 +1,7 @@
 /**
  * The clock of one simulated peer. It follows the swarm's virtual time, but its wall clock can be skewed and it can be paused. While it is
  * paused (`hold`), like a stopped process or a sleeping machine, time passes but no timer fires. Timers that became due meanwhile fire in
- * order on `release`.
+ * order on `release`. While it is frozen, like a paused virtual machine, no time passes for the peer either.
  */
 import type { Clock } from '../ports/clock.ts'
 import { sleepOn } from '../util/abort.ts'
@@ -12,6 +12,8 @@ export class NodeClock implements Clock {
   /** Seconds by which the wall clock is ahead. */
   skewSeconds = 0
   #held = false
+  /** The time for which this clock has stood still. */
+  #frozenMs = 0
   #waiting: (() => void)[] = []
 
   constructor(clock: Clock) {
@@ -19,16 +21,21 @@ export class NodeClock implements Clock {
   }
 
   now(): number {
-    return this.#clock.now()
+    return this.#clock.now() - this.#frozenMs
   }
 
   unixSeconds(): number {
-    return this.#clock.unixSeconds() + this.skewSeconds
+    return this.#clock.unixSeconds() + this.skewSeconds - Math.round(this.#frozenMs / 1_000)
   }
 
   after(ms: number, run: () => void): () => void {
     let cancelled = false
-    const cancel = this.#clock.after(ms, () => this.admit(() => !cancelled && run()))
+    const [dueMs, frozenMs] = [this.now() + ms, this.#frozenMs]
+    const fire = (): void => {
+      if (frozenMs === this.#frozenMs) run()
+      else cancel = this.after(Math.max(0, dueMs - this.now()), run)
+    }
+    let cancel = this.#clock.after(ms, () => this.admit(() => !cancelled && fire()))
     return () => {
       cancelled = true
       cancel()
@@ -45,7 +52,9 @@ export class NodeClock implements Clock {
     this.#held = true
   }
 
-  release(): void {
+  /** `frozenMs` of the pause do not show on this clock. */
+  release(frozenMs = 0): void {
+    if (this.#held) this.#frozenMs += frozenMs
     this.#held = false
     const waiting = this.#waiting
     this.#waiting = []

@@ -34,7 +34,8 @@ export interface NodeContext {
   readonly learning: boolean
   readonly makeCore: (settings: LearnerSettings) => Promise<PacedCore>
   readonly network: (node: SimulatedNode) => Network
-  readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view' | 'keepDeltas' | 'guardsAll'>>
+  readonly peerOptions: Partial<Pick<PeerOptions, 'pace' | 'view' | 'keepDeltas' | 'isGuest'>>
+  readonly isGuest: (id: PeerId) => boolean
   /** The addresses of all running nodes, for a node that restarts. */
   readonly addresses: () => readonly string[]
   readonly emit: (node: number, event: PeerEvent) => void
@@ -218,7 +219,8 @@ export class SimulatedNode {
       knownAddresses,
       waitForPeers: 0,
       // A group is only for trusted peers, so an attacker stays out.
-      trust: this.honest || run.cooperation.way !== 'gradients',
+      trust: !this.#context.isGuest(this.id) && (this.honest || run.cooperation.way !== 'gradients'),
+      ...(this.#lost !== null && { knownSteps: {} }),
       emit: (event) => emit(this.index, event),
     })
     this.#takeUp(this.#nextCore!)
@@ -268,7 +270,11 @@ export class SimulatedNode {
   checkpoint(): void {
     if (this.#life === null || !this.#context.learning) return
     const { run, peer } = this.#life
-    this.#saved = { run, state: this.#core!.saveState({ replay: true }), addresses: peer.membership.addressBook() }
+    this.#saved = {
+      run: { ...run, learned: peer.learned() },
+      state: this.#core!.saveState({ replay: true }),
+      addresses: peer.membership.addressBook(),
+    }
   }
 
   /** Restarts the node from its last checkpoint, or without one, as a joiner. */

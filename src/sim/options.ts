@@ -4,8 +4,8 @@
  *
  * There are two modes. In lock step, the default, all peers make `period` updates and then one averaging step together, and only updates
  * take time. In free-running mode, peers run independently on a network with latency, joins, heartbeats and faults. `--latency`,
- * `--bandwidth`, `--slow`, `--scenario`, `--search` and shared replay need network time, so they select free-running mode unless
- * `--mode` is given.
+ * `--bandwidth`, `--slow`, `--unreachable`, `--scenario`, `--search` and shared replay need network time, so they select free-running mode
+ * unless `--mode` is given.
  */
 
 import { stringify } from 'yaml'
@@ -65,6 +65,10 @@ export interface SimulateSettings {
   readonly bytesPerMs: number | null
   /** The first `count` peers after the creator are slower by the factor `times`. */
   readonly slow: { readonly count: number; readonly times: number } | null
+  /** So many of the last peers accept no connection. */
+  readonly unreachable: number
+  /** So many of the last peers are guests, which trust nobody and which nobody trusts. */
+  readonly guests: number
   /** The last `count` peers are attackers of this `kind`. */
   readonly hostile: { readonly count: number; readonly kind: string } | null
   readonly scenario: readonly ScenarioStep[]
@@ -109,12 +113,14 @@ const shape = {
   latency: field(readLatency),
   bandwidth: field(readBandwidth),
   slow: field(readSlow),
+  unreachable: field((value) => wholeNumber(value, 0, MAX_NODES)),
+  guests: field((value) => wholeNumber(value, 0, MAX_NODES)),
   hostile: field(readHostile),
   scenario: field(readScenarioText),
 }
 
 /** The flags that need time to pass on the network, which rules out lock step. */
-const TIMED = ['latency', 'bandwidth', 'slow', 'scenario'] as const
+const TIMED = ['latency', 'bandwidth', 'slow', 'unreachable', 'scenario'] as const
 
 export const simulationSchema = z.strictObject(shape)
 type Given = z.output<typeof simulationSchema>
@@ -203,6 +209,8 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     latencyMs: given.latency ?? [DEFAULT_LATENCY_MS, DEFAULT_LATENCY_MS],
     bytesPerMs: given.bandwidth ?? null,
     slow: given.slow ?? null,
+    unreachable: given.unreachable ?? 0,
+    guests: given.guests ?? 0,
     hostile: given.hostile ?? null,
     scenario,
     graph: graph !== null,
@@ -253,6 +261,11 @@ function checkTogether(given: Given, ofStart: Readonly<Record<string, unknown>>,
   if (given.hostile !== undefined && given.hostile.count >= (given.nodes ?? DEFAULT_NODES)) {
     fault(`--hostile names ${given.hostile.count} peers of ${given.nodes ?? DEFAULT_NODES}; at least one must be honest.`)
   }
+  for (const name of ['unreachable', 'guests'] as const)
+    if ((given[name] ?? 0) >= (given.nodes ?? DEFAULT_NODES))
+      fault(
+        `--${name} names ${given[name]} peers of ${given.nodes ?? DEFAULT_NODES}; give fewer, because the run's creator cannot be one of them.`,
+      )
   if (given.slow !== undefined && given.slow.count >= (given.nodes ?? DEFAULT_NODES)) {
     fault(`--slow names ${given.slow.count} peers of ${given.nodes ?? DEFAULT_NODES}; at least one must keep the pace.`)
   }

@@ -36,6 +36,7 @@ function stepSchema(nodes: number) {
     z.strictObject({ do: z.literal('checkpoint'), at, peers }),
     z.strictObject({ do: z.literal('resume'), at, peers }),
     z.strictObject({ do: z.literal('pause'), ...who, for: required((value) => readDuration(value)) }),
+    z.strictObject({ do: z.literal('freeze'), ...who, for: required((value) => readDuration(value)) }),
     z.strictObject({ do: z.literal('slow'), ...who, times: required(readTimes) }),
     z.strictObject({ do: z.literal('latency'), ...whose, latency: required(readLatency) }),
     z.strictObject({ do: z.literal('bandwidth'), ...whose, rate: required(readBandwidth) }),

@@ -59,8 +59,9 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
     const blocks = () => new Blocks(nodes[index]!.core!.description)
     return { attack: made, knowledge: { index: place, attackers, honest, blocks, random: seededRandom(seed, 'attacker', index) } }
   }
+  const isGuest = (id: string): boolean => settings.guests > 0 && ids.includes(id, -settings.guests)
   // The parameter changes of exchanges are needed only for the summary's `meanDrift`, which is not reported if peers learn.
-  const peerOptions = { ...surroundings.peerOptions, keepDeltas: !settings.learning, guardsAll: attackers > 0 }
+  const peerOptions = { ...surroundings.peerOptions, keepDeltas: !settings.learning, isGuest: (id: string) => attackers > 0 || isGuest(id) }
   const shared: NodeContext = {
     clock,
     seed,
@@ -70,6 +71,7 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
     makeCore,
     emit,
     attack,
+    isGuest,
     ...surroundings,
     peerOptions,
   }

@@ -39,6 +39,7 @@ export interface Checkpoint extends CheckpointHeader {
 }
 
 const count = z.int().check(z.nonnegative())
+const mark = z.object({ version: count, learnedSteps: z.optional(count) })
 const schema = z.object({
   /** Run id, hex. */
   run: z.string().check(z.regex(/^[0-9a-f]{64}$/)),
@@ -59,6 +60,8 @@ const schema = z.object({
   joined: z.optional(z.literal(true)),
   /** Set in the last policy that a peer serves, if that peer also has an earlier one that may be better. */
   hasRival: z.optional(z.literal(true)),
+  /** The counts of peer/run/learned.ts, and how far this replica and each other peer's were when they were last together. */
+  learned: z.optional(z.object({ steps: count, lostSteps: count, together: z.record(z.string(), z.readonly(z.tuple([mark, mark]))) })),
   manifest: z.base64(),
 })
 

@@ -137,14 +137,18 @@ export async function launchedRows(storage: Storage, run: string): Promise<HostR
   ])
 }
 
-/** The checkpoint with the most updates among those fetched from launched peers. Undefined if none has more than `own`. */
+/** The checkpoint that has learned most among those fetched from launched peers. Undefined if none has learned more than `own`. */
 export async function leadingFetched(storage: Storage, own: Checkpoint['facts']): Promise<Checkpoint | undefined> {
   let leading: Checkpoint | undefined
   for (const { id } of await launchedPeers(storage, own.run)) {
     const { checkpoint } = await readCheckpoint(storage, fetchedName(own.run, id, 'newest'), own.run)
-    if (checkpoint !== null && checkpoint.facts.version > (leading?.facts ?? own).version) leading = checkpoint
+    if (checkpoint !== null && isFurther(checkpoint.facts, leading?.facts ?? own)) leading = checkpoint
   }
   return leading
+}
+
+function isFurther(a: Checkpoint['facts'], b: Checkpoint['facts']): boolean {
+  return a.learned && b.learned ? a.learned.steps > b.learned.steps : a.version > b.version
 }
 
 function folderOf(run: string): string {

@@ -11,6 +11,8 @@ const schema = z.object({
   open: z.boolean(),
   /** The peer that this one last joined through, or null for the run's creator. */
   source: z.nullable(z.string()),
+  /** The last `--peer-name` that was given. */
+  name: z.optional(z.string()),
 })
 
 export type RunAccess = z.infer<typeof schema>

@@ -10,6 +10,7 @@ import type { Log } from '../ports/log.ts'
 import type {
   Channel,
   ChannelOptions,
+  Forwarded,
   Load,
   Network,
   NetworkCounters,
@@ -212,6 +213,10 @@ class Swarm implements Network {
 
   refusals(): Readonly<Record<string, number>> {
     return this.#refusals.counts()
+  }
+
+  forwardAtOnce(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>): void {
+    this.#gossip.forwardAtOnce(topic, neighbours)
   }
 
   isCongested(): boolean {

@@ -283,6 +283,12 @@ export const FLOOD_SUBSCRIBERS = 12
  */
 export const FORWARD_HOLD_MS = 50
 
+/**
+ * The milliseconds of queued data above which a neighbour that depends on this peer gets no further `forwarded` message, and above which it
+ * counts as late for this peer's `own`. The difference keeps room for this peer's messages, however much it has to forward.
+ */
+export const DEPENDENT_QUEUE_MS = { forwarded: 400, own: 1_500 }
+
 /** The most milliseconds that a slow or distant link adds to the delay of forwarding. Gossipsub forgets an IDONTWANT after 3 s. */
 export const MOST_WAY_MS = 900
 

@@ -3,14 +3,16 @@
  * sender field, because the sender is the peer that signed the message.
  *
  * Layout, little-endian: magic GVBN, major, minor, flags, number of addresses (8 bytes in all); incarnation, sequence, epoch, version,
- * steps (8 each); mean return as float64; parameter digest (32); the sketch's scale as float32, and its 256 values as float16; then the
+ * steps (8 each); mean return as float64; the progress (32); the sketch's scale as float32, and its 256 values as float16; then the
  * suffix that all addresses share (usually /p2p/<id>), and each address without that suffix. A length byte precedes the suffix and each
  * address.
+ *
+ * The progress is: magic GVPR, steps of a round (4 each); learned steps, lost steps, clock (8 each). Peers up to version 0.6.0 write a hash
+ * there, which no version reads.
  */
 import { fromString } from 'uint8arrays/from-string'
 import { byReach } from '../util/addresses/address-reach.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { SHA256_BYTES } from '../util/sha256.ts'
 import { Reader, Writer } from './binary.ts'
 import { readHalves, writeHalves } from './floats.ts'
 import { MAX_ADDRESS_CHARACTERS, MAX_BEACON_ADDRESSES, MAX_BEACON_BYTES, SKETCH_BUCKETS } from './limits.ts'
@@ -21,14 +23,18 @@ export interface Beacon {
   readonly sequence: number
   /** The number of averaging rounds that the sender has reached. */
   readonly epoch: number
-  /** The number of updates that produced the parameters which `digest` and `sketch` describe. */
+  /** The number of updates that produced the parameters which `sketch` describes. */
   readonly version: number
   /** Environment steps of this peer. */
   readonly steps: number
   /** Mean return of the last 100 episodes; null before the first. */
   readonly returnMean: number | null
-  /** SHA-256 of the parameters. */
-  readonly digest: Uint8Array
+  /** The counts of peer/run/learned.ts. Released peers send neither these nor `clockMs`. */
+  readonly learnedSteps?: number
+  readonly roundSteps?: number
+  readonly lostSteps?: number
+  /** The sender's monotonic clock. */
+  readonly clockMs?: number
   /**
    * A count sketch [SKETCH_BUCKETS] of the parameters minus the initial ones: a random projection from which peers estimate the distances
    * between their replicas. Encoding changes each value by at most 2^-11 of itself plus 2^-25 of the largest value.
@@ -50,7 +56,9 @@ const LEAVING = 2
 const HAS_RETURN = 4
 const OBSERVING = 8
 
-const FIXED_BYTES = 8 + 5 * 8 + 8 + SHA256_BYTES + 4 + 2 * SKETCH_BUCKETS
+const PROGRESS = { magic: 0x52505647, bytes: 32 }
+
+const FIXED_BYTES = 8 + 5 * 8 + 8 + PROGRESS.bytes + 4 + 2 * SKETCH_BUCKETS
 
 /** Addresses are sorted with the most widely reachable first. Those that do not fit are left out. */
 export function encodeBeacon(beacon: Beacon): Uint8Array {
@@ -62,7 +70,7 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
   writer.u8(stems.length)
   for (const value of [beacon.incarnation, beacon.sequence, beacon.epoch, beacon.version, beacon.steps]) writer.u53(value)
   writer.f64(beacon.returnMean ?? 0)
-  writer.set(beacon.digest)
+  writeProgress(writer, beacon)
   writeSketch(writer, beacon.sketch)
   for (const part of [suffix, ...stems]) {
     writer.u8(part.length)
@@ -110,7 +118,7 @@ function read(bytes: Uint8Array): Beacon {
   const steps = reader.u53()
   const returnMean = reader.f64()
   if (!Number.isFinite(returnMean)) throw badBeacon('its mean return is not finite')
-  const digest = reader.bytes(SHA256_BYTES).slice()
+  const progress = readProgress(new Reader(reader.bytes(PROGRESS.bytes), badBeacon))
   const sketch = readSketch(reader)
   const suffix = reader.ascii(reader.u8())
   const addresses: string[] = []
@@ -127,7 +135,7 @@ function read(bytes: Uint8Array): Beacon {
     version,
     steps,
     returnMean: (flags & HAS_RETURN) === 0 ? null : returnMean,
-    digest,
+    ...progress,
     sketch,
     holding: (flags & HOLDING) !== 0,
     leaving: (flags & LEAVING) !== 0,
@@ -135,6 +143,17 @@ function read(bytes: Uint8Array): Beacon {
     // Older versions send the addresses in a different order.
     addresses: byReach(addresses),
   }
+}
+
+function writeProgress(writer: Writer, { roundSteps = 0, learnedSteps, lostSteps = 0, clockMs = 0 }: Beacon): void {
+  writer.u32(learnedSteps === undefined ? 0 : PROGRESS.magic)
+  writer.u32(roundSteps)
+  for (const value of [learnedSteps ?? 0, lostSteps, clockMs]) writer.u53(value)
+}
+
+function readProgress(reader: Reader): Partial<Beacon> {
+  if (reader.u32() !== PROGRESS.magic) return {}
+  return { roundSteps: reader.u32(), learnedSteps: reader.u53(), lostSteps: reader.u53(), clockMs: reader.u53() }
 }
 
 /** Writes the sketch as float16, divided by its largest magnitude so that the limited range of float16 does not matter. */

@@ -41,6 +41,11 @@ export function stepsProtocol(run: string): string {
   return `/grapevine/steps/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
+/** Asks a neighbour to forward the changes of some authors: see forwarding.ts. */
+export function forwardingProtocol(run: string): string {
+  return `/grapevine/forwarding/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
 /** Exchanges of parameters: see exchange.ts. */
 export const EXCHANGE_PROTOCOL = `/grapevine/exchange/${PROTOCOL_VERSION[0]}`
 

@@ -44,8 +44,8 @@ export interface Offer {
   readonly parameterDigest: Uint8Array
   readonly version: number
   readonly steps: number
-  readonly epoch: number
-  readonly sequence: number
+  /** The steps that the replica has learned from. Released peers do not send this count. */
+  readonly learnedSteps?: number
 }
 
 export type StateResponse =
@@ -145,6 +145,9 @@ function readResponse(kind: number, reader: Reader): StateResponse | null {
   return { kind: 'error', code: code ?? 'refused' }
 }
 
+/** Precedes `learnedSteps`. Peers up to version 0.6.0 write two counts of rounds in these places, which no version reads. */
+const LEARNED_MARKER = Number.MAX_SAFE_INTEGER
+
 const OFFER_BYTES = 6 * 8 + 2 * SHA256_BYTES - 4
 
 function encodeOffer(offer: Offer): Uint8Array {
@@ -153,7 +156,8 @@ function encodeOffer(offer: Offer): Uint8Array {
   writer.set(offer.body)
   writer.u53(offer.bodyBytes)
   writer.set(offer.parameterDigest)
-  for (const value of [offer.version, offer.steps, offer.epoch, offer.sequence]) writer.u53(value)
+  const learned = offer.learnedSteps === undefined ? [0, 0] : [LEARNED_MARKER, offer.learnedSteps]
+  for (const value of [offer.version, offer.steps, ...learned]) writer.u53(value)
   writer.u32(offer.chunks.length)
   for (const chunk of offer.chunks) writer.set(chunk)
   return writer.bytes
@@ -165,8 +169,7 @@ function readOffer(reader: Reader): Offer {
   const parameterDigest = reader.bytes(SHA256_BYTES).slice()
   const version = reader.u53()
   const steps = reader.u53()
-  const epoch = reader.u53()
-  const sequence = reader.u53()
+  const [marker, learnedSteps] = [reader.u53(), reader.u53()]
   const length = reader.u32()
   if (length > MAX_CHUNKS || length !== Math.ceil(bodyBytes / chunkBytes(bodyBytes))) {
     throw badMessage(`an offer has ${length} chunks for a body of ${bodyBytes} bytes`)
@@ -174,7 +177,7 @@ function readOffer(reader: Reader): Offer {
   if (length * SHA256_BYTES > reader.remaining) throw badMessage('an offer ends within its chunk digests')
   const chunks = Array.from({ length }, () => reader.bytes(SHA256_BYTES).slice())
   if (!equalBytes(bodyDigest(bodyBytes, chunks), body)) throw badMessage('the digests of an offer contradict each other')
-  return { body, bodyBytes, chunks, parameterDigest, version, steps, epoch, sequence }
+  return { body, bodyBytes, chunks, parameterDigest, version, steps, ...(marker === LEARNED_MARKER && { learnedSteps }) }
 }
 
 function badMessage(problem: string): GrapevineError {

@@ -152,7 +152,7 @@ test('until success records the rate that met the goal, although the last iterat
     stats: { tell: () => seen.push(episodes.infos.successRate) },
   }
   const stop = (reason: string) => seen.push(reason, episodes.infos.successRate)
-  watchUntil({ kind: 'success', rate: 0.9 }, null as never, peer as never, null as never, { stop } as never)
+  watchUntil({ kind: 'success', rate: 0.9 }, null as never, peer as never, { saveFinished() {} } as never, { stop } as never)
   recorded(Array(100).fill({ is_success: true }), episodes)
   listeners[0]!(learner.progress())
   await new Promise(setImmediate)

@@ -41,7 +41,7 @@ test('beacons per author: sixty at once are taken, one more is refused; then one
   const say = async () => {
     const numbers = { incarnation: 1, sequence: ++sequence, epoch: 1, version: 1, steps: 1, returnMean: null }
     const flags = { holding: true, leaving: false, observing: false, addresses: [] }
-    const bytes = encodeBeacon({ ...numbers, ...flags, digest: new Uint8Array(32), sketch: new Float32Array(SKETCH_BUCKETS) })
+    const bytes = encodeBeacon({ ...numbers, ...flags, sketch: new Float32Array(SKETCH_BUCKETS) })
     await network.publish(topic, bytes)
     await swarm.clock.run(10)
   }

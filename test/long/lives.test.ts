@@ -14,9 +14,38 @@ async function caughtUp(steps: Life['steps'], more: Partial<Life> = {}) {
   return events.flatMap((event) => (event.event === 'caught_up' ? event.node : []))
 }
 
-test("a sleeper takes the others' replica, and two parts that both learned average", async () => {
-  assert.deepEqual(await caughtUp([{ at: 2, do: 'pause', peers: 1, for: '20s' }]), [1])
-  assert.deepEqual(await caughtUp([{ at: 2, do: 'partition', peers: 1, for: '20s' }]), [])
+test("a sleeper takes the others' replica unless their changes have waited for it, and two parts that both learned average", async () => {
+  const [pause, partition] = ['pause', 'partition'].map((kind) => ({ at: 2, do: kind, peers: 1, for: '20s' }))
+  assert.deepEqual(await caughtUp([pause!, partition!]), [1])
+  assert.deepEqual(await caughtUp([pause!]), [])
+  assert.deepEqual(await caughtUp([partition!]), [])
+})
+
+test('a paused virtual machine takes the replica of the peer that trained on', async () => {
+  assert.deepEqual(await caughtUp([{ at: 4, do: 'freeze', peers: 1, for: '60s' }], { seconds: 65 }), [1])
+})
+
+test('peers that restart average with one that has trained alone, whichever part has learned more', async () => {
+  for (const peers of [[0], [0, 1]]) {
+    const steps = [
+      { at: 4, do: 'partition', peers, for: '40s' },
+      { at: 40, do: 'checkpoint', peers },
+      { at: 41, do: 'crash', peers },
+      { at: 42, do: 'resume', peers },
+    ]
+    assert.deepEqual(await caughtUp(steps, { nodes: 3, seconds: 45 }), [])
+  }
+})
+
+test("the steps that a peer loses in a crash stay in every peer's total", async () => {
+  const steps = [
+    { at: 1, do: 'checkpoint', peers: 1 },
+    { at: 40, do: 'crash', peers: 1 },
+    { at: 41, do: 'resume', peers: 1 },
+  ]
+  const { totals, made } = await checkLife({ seed: 1, way: 'gossip', nodes: 2, steps, seconds: 41 })
+  // Two heartbeats of two seconds each may be missing, where the crash has lost 39 seconds.
+  assert.ok(Math.min(...totals) >= made - 6 * 32, `${totals} of ${made}`)
 })
 
 test('an old checkpoint that resumes first gives way to the newest, and inherited statistics stay', async () => {

@@ -1,4 +1,5 @@
 /** The parts of the gossip of changes, with answers by hand. long/changes.test.ts has whole peers. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Agreement, cautiousWeightOf, pieceStart, weightOf } from '../../src/average/changes.ts'
@@ -8,10 +9,12 @@ import { plain } from '../../src/engines/wasm/kernels/plain.ts'
 import { sizesAlone, sizesInGossip } from '../../src/learn/sizes/sizes.ts'
 import { Blocks } from '../../src/peer/averaging/changes/blocks.ts'
 import { messagesMs } from '../../src/peer/averaging/changes/divider.ts'
+import { nextAllowance } from '../../src/peer/averaging/changes/forwarding.ts'
 import { Inbox } from '../../src/peer/averaging/changes/inbox.ts'
 import { Traffic } from '../../src/peer/averaging/changes/traffic.ts'
 import { openChange, withChange } from '../../src/peer/averaging/gate/change.ts'
 import { bounded, differenceOf, medianOf, withCritics } from '../../src/peer/averaging/statistics.ts'
+import { paceAfter } from '../../src/peer/membership/totals.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { decodeChange, encodeChange } from '../../src/wire/change.ts'
 
@@ -108,10 +111,10 @@ test('a rollout is divided down to its floor, as far as workers, shards and the 
   assert.equal(sizesAlone(run, { environments: 8, shards: 1 }, 0, 8).minibatch, 64)
 })
 
-test('peers form a group only if it reaches the same return sooner than gossip', () => {
+test('peers form a group unless gossip is clearly sooner', () => {
   const facts = { steps: 2_048, updates: 8, exchanges: 9, values: 10_000, ownMs: 4_000, othersMs: [4_000], overlap: 0 }
   const against = (latencyMs: number, gossips: boolean) => againstGroup({ ...facts, gossips, link: { latencyMs, msPerByte: 0 } })
-  assert.deepEqual([against(1, true), against(100, true), against(100, false)], [null, 'slow_exchange', null])
+  assert.deepEqual([against(1, true), against(50, true), against(100, true), against(100, false)], [null, null, 'slow_exchange', null])
 })
 
 test('a block has its mean magnitude as its scale, and the kernels give the bytes and sums of plain TypeScript', () => {
@@ -272,4 +275,16 @@ test('with less room a peer sends one bit, then a part of the blocks, and then m
   })
   assert.ok(leastRoundMs[9]! > 1_000)
   assert.equal(leastRoundMs[199], 25_000 / 3_000)
+})
+
+test("a forwarder's allowance falls below what its link has carried, unless only a few neighbours miss copies", () => {
+  const neighbour = (sentBytes: number) => ({ authors: new Set(['a', 'b']), wantedBytes: 40_000, sentBytes })
+  const after = (allowed: number, ...sent: number[]) => nextAllowance(allowed, sent.map(neighbour), 2_000)
+  assert.deepEqual([after(Infinity, 20_000, 20_000), after(20, 0, 40_000, 40_000), after(20)], [4, 21, Infinity])
+})
+
+test("a peer's speed follows from its own clock, however its heartbeats arrive", () => {
+  const last = { state: 'alive', pace: { atMs: 1_000, steps: 0, tookMs: 0 }, beacon: { incarnation: 1, steps: 0 } }
+  const pace = paceAfter(last as never, { incarnation: 1, steps: 400, clockMs: 3_000 } as never, 1_001)
+  assert.deepEqual(pace, { atMs: 3_000, steps: 400, tookMs: 2_000 })
 })

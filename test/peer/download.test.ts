@@ -24,8 +24,6 @@ const offer: Offer = {
   parameterDigest: new Uint8Array(32),
   version: 1,
   steps: 1,
-  epoch: 0,
-  sequence: 1,
 }
 
 test('a refusal, an offer over the size of the model, and bytes of another digest', async () => {

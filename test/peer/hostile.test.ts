@@ -109,7 +109,6 @@ describe('a hostile peer', () => {
         version: 1,
         steps: 1,
         returnMean: null,
-        digest: new Uint8Array(32),
         sketch: new Float32Array(SKETCH_BUCKETS),
         holding: true,
         leaving: true,

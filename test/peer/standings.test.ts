@@ -8,7 +8,9 @@ import { NewSamples } from '../../src/peer/averaging/new-samples.ts'
 import { Standings, standingOf } from '../../src/peer/joining/standings.ts'
 import { Authors } from '../../src/peer/membership/authors.ts'
 import { withNames } from '../../src/peer/membership/names.ts'
-import { countingSleep } from '../../src/util/sleep-time.ts'
+
+const at = (learnedSteps: number, version = learnedSteps) => ({ version, learnedSteps })
+const beat = (steps: number, clockMs: number, incarnation = 1) => ({ ...at(steps), incarnation, sequence: clockMs / 2_000, clockMs })
 
 test('a peer is behind if it hardly learned while the other did, and both see it so', () => {
   for (const [mine, theirs, from, expected] of [
@@ -19,36 +21,49 @@ test('a peer is behind if it hardly learned while the other did, and both see it
     [400, 1_000, 100, 'level'],
     [200, 1_000, 100, 'ahead'],
   ] as const) {
-    const together = from === null ? null : { mine: from, theirs: from }
-    assert.equal(standingOf({ mine, theirs }, together, 8), expected)
-    assert.equal(standingOf({ mine: theirs, theirs: mine }, together, 8), expected === 'ahead' ? 'behind' : 'level')
+    const together = from === null ? null : ([at(from), at(from)] as const)
+    assert.equal(standingOf([at(mine), at(theirs)], together, 8), expected)
+    assert.equal(standingOf([at(theirs), at(mine)], together, 8), expected === 'ahead' ? 'behind' : 'level')
   }
 })
 
-test('a slow peer is never behind while it is heard, and a sleeper is, although it first reads old messages', () => {
-  const standings = new Standings(8, () => 5_000)
-  for (let second = 0; second <= 10; second++) standings.hear('a', { mine: second, theirs: 100 * second }, 1_000 * second, false)
-  assert.equal(standings.of('a'), 'level')
-  for (let i = 1; i <= 50; i++) standings.hear('a', { mine: 10, theirs: 1_000 + 10 * i }, 60_000 + i, false)
-  assert.equal(standings.of('a'), 'ahead')
+test('learned steps decide, and versions only beside a released peer', () => {
+  assert.equal(standingOf([at(12_000, 400), at(3_000, 900)], null, 8), 'behind')
+  assert.equal(standingOf([at(12_000, 400), { version: 900 }], null, 8), 'ahead')
+})
+
+test('a slow peer is never behind while it is heard, and a sleeper is, although it first reads old heartbeats', () => {
+  const standings = new Standings(8)
+  for (let ms = 0; ms <= 10_000; ms += 2_000) standings.hear('a', at(ms / 1_000), beat(ms / 10, ms), ms, 5_000)
+  assert.equal(standings.of('a')?.standing, 'level')
+  for (let i = 1; i <= 25; i++) standings.hear('a', at(10), beat(1_000 + 10 * i, 10_000 + 2_000 * i), 60_000 + i, 5_000)
+  assert.equal(standings.of('a')?.standing, 'ahead')
+})
+
+test('a machine whose clocks stood still finds itself behind, also beside a released peer', () => {
+  for (const sent of [beat, (version: number, ms: number) => ({ version, incarnation: 1, sequence: ms / 2_000 })]) {
+    const standings = new Standings(8)
+    standings.hear('a', at(100), sent(100, 2_000), 2_000, 5_000)
+    standings.hear('a', at(110), sent(1_000, 92_000), 4_000, 5_000)
+    assert.equal(standings.of('a')?.standing, 'ahead')
+  }
+})
+
+test('the common past outlasts a restart', () => {
+  const before = new Standings(8)
+  before.hear('parted', at(100), beat(100, 0), 0, 5_000)
+  before.hear('near', at(990), beat(990, 59_000), 59_000, 5_000)
+  const after = new Standings(8, before.saved(at(1_000), 55_000))
+  for (const id of ['parted', 'near']) after.hear(id, at(1_000), beat(1_500, 90_000), 0, 5_000)
+  assert.deepEqual([after.of('parted')?.standing, after.of('near')?.standing], ['level', 'ahead'])
 })
 
 test('a joiner that has kept its own newer weights is ahead of the peer that it joined', () => {
-  const standings = new Standings(8, () => 5_000)
-  for (const id of ['kept', 'copied']) standings.serve(id, 100, 0)
-  standings.hear('kept', { mine: 101, theirs: 900 }, 500, false)
-  standings.hear('copied', { mine: 200, theirs: 100 }, 500, false)
-  assert.deepEqual([standings.of('kept'), standings.of('copied')], ['ahead', 'level'])
-})
-
-test("a sleep counts as silence, although the machine's monotonic clock stood still", () => {
-  const time = { ms: 0, seconds: 1_000 }
-  const now = countingSleep({ now: () => time.ms, unixSeconds: () => time.seconds })
-  const at = (ms: number, seconds: number) => {
-    Object.assign(time, { ms, seconds })
-    return now()
-  }
-  assert.deepEqual([at(10, 1_001), at(1_010, 1_062), at(2_010, 500)], [10, 61_010, 62_010])
+  const standings = new Standings(8)
+  for (const id of ['kept', 'copied']) standings.level(id, [at(100), at(100)], 0, true)
+  standings.hear('kept', at(101), beat(900, 0), 500, 5_000)
+  standings.hear('copied', at(200), beat(100, 0), 500, 5_000)
+  assert.deepEqual([standings.of('kept')?.standing, standings.of('copied')?.standing], ['ahead', 'level'])
 })
 
 function momentsOf(...values: number[]) {

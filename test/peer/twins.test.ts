@@ -8,7 +8,7 @@ import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 
 const beacon = (incarnation: number, sequence: number) =>
   encodeBeacon({
-    ...{ incarnation, sequence, epoch: 1, version: 1, steps: 1, returnMean: null, digest: new Uint8Array(32) },
+    ...{ incarnation, sequence, epoch: 1, version: 1, steps: 1, returnMean: null },
     ...{ sketch: new Float32Array(SKETCH_BUCKETS), holding: false, leaving: false, observing: false, addresses: [] },
   })
 

@@ -53,7 +53,9 @@ test('the printed command exports the policy from another folder', { skip }, asy
 
 test('a friend joins with the key', { skip }, async (context) => {
   const address = `127.0.0.1:${await freePort()}`
-  const [keygen, start, joining, listing] = open('friends').map((line) => line.replaceAll(/\S+:4001/g, address))
+  const [keygen, start, joining, listing] = open('friends').map((line) =>
+    line.replaceAll(/\S+:4001/g, address).replace('0.0.0.0:4002', '127.0.0.1:0'),
+  )
   await typed(keygen!)
   for (const [command, awaited] of [
     [start, 'Paste this'],

@@ -1,6 +1,10 @@
 /** Real daemons behind real NAT, a relay between them (network namespaces and iptables; skipped where there are none). */
 import assert from 'node:assert/strict'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
 import { test } from 'node:test'
+import { grapevine } from '../../scripts/bench/measures/command.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { NatNetwork } from '../support/nat.ts'
 
@@ -47,4 +51,26 @@ test('behind NAT that cannot be punched they meet through the relay, and no para
   assert.equal(code, 'relayed', message)
   assert.match(message, new RegExp(`^Peer ${peer} was met through a relay, but no direct connection to it came about within 10 s`))
   assert.equal((await other.ended).code, 3)
+})
+
+test('friends who follow the guide connect directly where their routers allow it, and all get all changes', { skip }, async (context) => {
+  const network = new NatNetwork()
+  context.after(() => network.remove())
+  const open = network.open()
+  const key = join(mkdtempSync(join(tmpdir(), 'friends-')), 'swarm.key')
+  context.after(() => rmSync(dirname(key), { recursive: true }))
+  grapevine('keygen', key)
+  const guide = readFileSync(join(import.meta.dirname, '../../docs/guides/friends.md'), 'utf8')
+  const [start, joining] = guide.match(/(?<=^grapevine )(start|join) .*/gm)!.map((line) => {
+    const words = line
+      .replaceAll(/ --(env|data-dir) \S+/g, '')
+      .replace('example.org', open.host)
+      .replace('swarm.key', key)
+    return [...words.split(' '), '--no-http', '--set', 'maxStepsPerSecond=200']
+  })
+  await TestDaemon.spawn(context, start!, open).event('listening', DEADLINE_MS)
+  const friends = (['port', 'port', 'random'] as const).map((kind) => TestDaemon.spawn(context, joining!, network.behindNat(kind)))
+  const ids = await Promise.all(friends.map(async (friend) => (await friend.event('listening', DEADLINE_MS)).peer))
+  await friends[0]!.status(DEADLINE_MS, ({ peers }) => peers.some(({ id, connected, relayed }) => id === ids[1] && connected && !relayed))
+  for (const friend of friends) await friend.status(DEADLINE_MS, ({ peers }) => peers.filter(({ mixes }) => mixes >= 10).length === 3)
 })

@@ -6,7 +6,6 @@
 import { decodeSwarmKey, encodeSwarmKey } from '../../src/store/formats/swarm-key.ts'
 import { FrameGuard } from '../../src/swarm/streams/frame-guard.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { sha256 } from '../../src/util/sha256.ts'
 import { decodeBeacon, encodeBeacon } from '../../src/wire/beacon.ts'
 import { decodeChange, encodeChange } from '../../src/wire/change.ts'
 import { decodeCredential, encodeCredential } from '../../src/wire/credential.ts'
@@ -136,7 +135,10 @@ export const DECODERS: readonly Decoder[] = [
         version: 4,
         steps: 5,
         returnMean: 6.5,
-        digest: sha256(Uint8Array.of(1)),
+        learnedSteps: 900,
+        roundSteps: 64,
+        lostSteps: 3,
+        clockMs: 12_000,
         sketch: Float32Array.from({ length: SKETCH_BUCKETS }, (_, i) => (i - 128) / 128),
         holding: false,
         leaving: false,
@@ -199,8 +201,7 @@ export const DECODERS: readonly Decoder[] = [
           parameterDigest: frozen.parameterDigest,
           version: 1,
           steps: 2,
-          epoch: 3,
-          sequence: 4,
+          learnedSteps: 4,
         },
       }),
       encodeStateResponse({ kind: 'error', code: 'busy' }),

@@ -22,6 +22,9 @@ const WAYS = {
   replay: { algo: 'apex', 'share-experience': 'all', period: '20', 'set.learningStarts': '100', 'set.batchSize': '16', 'set.gamma': '0.1' },
 }
 
+/** The least final return. Random actions return 25, and the shortest histories last half a minute. */
+const FLOOR = 75
+
 interface Step {
   readonly at: number
   readonly do: string
@@ -37,10 +40,12 @@ export interface Life {
   /** When the last fault is over. */
   readonly seconds: number
   readonly isTrained?: boolean
+  /** Further settings of the simulation. */
+  readonly flags?: Readonly<Record<string, string>>
 }
 
 export function drawLife(seed: number): Life {
-  const random = seededRandom('life', seed)
+  const random = seededRandom('history', seed)
   const way = (['gossip', 'group', 'gossip', 'pairwise', 'replay'] as const)[seed % 5]!
   const all = Array.from({ length: 2 + random.below(3) }, (_, i) => i)
   const steps: Step[] = [{ at: 0.5, do: 'checkpoint', peers: all }]
@@ -56,6 +61,7 @@ export function drawLife(seed: number): Life {
     const resume = { at: at + seconds, do: 'resume', peers }
     const events = {
       sleep: [{ at, do: 'pause', peers, for: `${seconds}s` }],
+      freeze: [{ at, do: 'freeze', peers, for: `${2 * seconds}s` }],
       partition: [{ at, do: 'partition', peers, for: `${seconds}s` }],
       join: [crash, { ...resume, do: 'restart' }],
       kill: [{ at, do: 'checkpoint', peers }, crash, resume],
@@ -68,9 +74,11 @@ export function drawLife(seed: number): Life {
       ],
     }
     steps.push(...Object.values(events)[random.below(Object.keys(events).length)]!)
-    at += seconds + 8 + random.below(8)
+    at += (steps.at(-1)!.do === 'freeze' ? 2 : 1) * seconds + 8 + random.below(8)
   }
-  return { seed, way, nodes: all.length, steps, seconds: at - 8, isTrained: way !== 'replay' && random.below(3) === 0 }
+  const some = () => String(way === 'gossip' && random.below(3) === 0 ? 1 + random.below(all.length - 1) : 0)
+  const flags = { unreachable: some(), guests: some() }
+  return { seed, way, flags, nodes: all.length, steps, seconds: at - 8, isTrained: way !== 'replay' && random.below(3) === 0 }
 }
 
 let trained: Promise<Replica> | undefined
@@ -85,11 +93,11 @@ function trainedPolicy(): Promise<Replica> {
   return trained
 }
 
-async function live({ seed, way, nodes: count, steps, seconds, isTrained }: Life) {
+async function live({ seed, way, nodes: count, steps, seconds, isTrained, flags: more }: Life) {
   const { algo, ...ofWay } = WAYS[way]
   const scenario = JSON.stringify(steps.map((step) => ({ ...step, at: `${Math.round(1_000 * step.at)}ms` })))
   const sizes = { 'set.layers': '16', 'set.environments': '4', ...(algo === 'ppo' && { 'set.rolloutLength': '8', 'set.epochs': '2' }) }
-  const flags = { mode: 'free', 'update-time': '1ms', 'set.maxStepsPerSecond': '32', ...sizes, ...ofWay, scenario }
+  const flags = { mode: 'free', 'update-time': '1ms', 'set.maxStepsPerSecond': '32', ...sizes, ...ofWay, ...more, scenario }
   const cell = {
     env: ENV,
     algo,
@@ -139,26 +147,41 @@ function stateOf(nodes: readonly SimulatedNode[]) {
     replicas: nodes.map(replicaOf),
     apart: Math.sqrt(Math.max(0, ...others.map((each) => squaredDistance(first!, each))) / sumOfSquares(first!)),
     steps: nodes.reduce((sum, { core }) => sum + core!.steps, 0),
+    made: nodes.reduce((sum, { made }) => sum + made.steps, 0),
     totals: nodes.map(({ peer }) => peer!.stats.swarm().steps),
     ways: nodes.map(({ peer }) => peer!.cooperation().way),
   }
 }
 
+/** The peers that stand still for long, while a trusted peer that they can reach trains on. A group gives them its state in its own way. */
+function sleepers({ way, steps, flags }: Life): number[] {
+  if (way === 'group' || Object.values(flags ?? {}).some(Number)) return []
+  return steps.flatMap((step) => (step.do === 'freeze' && Number.parseInt(step.for!, 10) >= 30 ? step.peers : []))
+}
+
 /** A failure names the whole life, which `checkLife` repeats. */
 export async function checkLife(life: Life) {
   const result = await live(life)
-  const { apart, events, steps, totals, returns, best, replicas, initial } = result
+  const { apart, events, steps, made, totals, returns, best, replicas, initial } = result
   const check = (holds: boolean, what: string) => assert.ok(holds, `${what}; repeat with checkLife(${JSON.stringify(life)})`)
-  const faults = events.filter((event) => event.event === 'error' || (event.event === 'warning' && /muted|failed/.test(event.code)))
+  const faults = events.filter(
+    (event) => event.event === 'error' || (event.event === 'warning' && /muted|failed|left_out/.test(event.code)),
+  )
   check(faults.length === 0, JSON.stringify(faults[0]))
   // Without any fault, four peers that average plainly are 0.06 apart between their rounds.
   check(apart < (life.way === 'pairwise' ? 0.1 : 0.05), `the replicas are ${apart} apart`)
   // A heartbeat is up to two seconds old, and then lacks an iteration.
   check(
-    totals.every((total) => total <= steps && total >= steps - 4 * 32 * (life.nodes - 1)),
-    `the totals ${totals} should be ${steps}`,
+    totals.every((total) => total <= made && total >= steps - 4 * 32 * (life.nodes - 1)),
+    `the totals ${totals} should be from ${steps} to ${made}`,
   )
   check(Math.min(...returns) > Math.max(...best) - 10, `the returns ${returns} have fallen from ${best}`)
+  check(Math.min(...returns) >= FLOOR, `the returns ${returns} are below the floor`)
+  for (const peer of sleepers(life))
+    check(
+      events.some(({ event, node }) => event === 'caught_up' && node === peer),
+      `peer ${peer} slept long, and kept its replica`,
+    )
   const samples = replicas.map(({ normalisers }) => normalisers.at(-1)!.count)
   check(Math.min(...samples) >= (initial?.normalisers.at(-1)?.count ?? 0), `the statistics have only ${samples} samples`)
   return result

@@ -147,6 +147,7 @@ export class VirtualSwarm {
       incarnation,
       addresses: () => peer.membership.addressBook(),
       othersSteps: () => peer.swarmSteps.byPeer(),
+      learned: () => peer.learned(),
       runClock: peer.runClock,
       pathOf: (name) => name,
       emit,

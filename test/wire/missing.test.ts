@@ -13,10 +13,7 @@ test('word of a missing peer survives the round trip, and is told from a beacon'
   assert.deepEqual([bytes.length, isMissing(bytes), decodeMissing(bytes)], [52, true, word])
   const numbers = { incarnation: 1, sequence: 1, epoch: 1, version: 1, steps: 1, returnMean: null }
   const flags = { holding: false, leaving: false, observing: false, addresses: [] }
-  assert.equal(
-    isMissing(encodeBeacon({ ...numbers, ...flags, digest: new Uint8Array(32), sketch: new Float32Array(SKETCH_BUCKETS) })),
-    false,
-  )
+  assert.equal(isMissing(encodeBeacon({ ...numbers, ...flags, sketch: new Float32Array(SKETCH_BUCKETS) })), false)
 })
 
 test('an id that is none is refused', () => {

@@ -30,8 +30,7 @@ function offerOf(bodyBytes: number): Offer {
     parameterDigest: sha256(Uint8Array.of(1)),
     version: 5,
     steps: 2 ** 34,
-    epoch: 6,
-    sequence: 7,
+    learnedSteps: 7,
   }
 }
 

@@ -33,6 +33,8 @@ const FLAGS: readonly [string, string][] = [
   ['--latency <t>', 'latency between peers: 20ms, or 10ms-50ms'],
   ['--bandwidth <rate>', "bandwidth of each peer's link: 10Mbit/s"],
   ['--slow <n:k>', 'make this many peers k times slower'],
+  ['--unreachable <n>', 'this many peers accept no connection, as behind NAT'],
+  ['--guests <n>', 'this many peers are honest, but not trusted'],
   ['--hostile <n:kind>', 'make this many peers attack, such as 1:sign-flip'],
   ['--scenario <file>', 'YAML file of faults and their times'],
   ['--mode <name>', 'lockstep or free (free where time matters)'],

@@ -91,7 +91,7 @@ export function watchUntil(
     if (peer.evaluations !== null && !isAtLimit) await learner.hold().catch(() => undefined)
     others.concluding?.()
     await peer.evaluations?.conclude(reason === 'solved' || reason === 'success')
-    if (isAtLimit) await keeper.saveReplay()
+    await keeper.saveFinished()
     leave(reason)
   }
   const { steps, total, minutes }: { readonly kind: string; readonly total?: number; readonly steps?: number; readonly minutes?: number } =

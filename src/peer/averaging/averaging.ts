@@ -115,11 +115,6 @@ export class Averaging {
     return this.#rounds?.count ?? 0
   }
 
-  /** The number of parameter frames that this peer has created. */
-  get sequence(): number {
-    return this.#snapshots.frames.sequence
-  }
-
   counters(): Readonly<Record<string, number>> {
     const counters: Record<string, number> = { rounds: this.count, roundsFailed: this.#rounds?.failed ?? 0, ...this.#snapshots.counters() }
     for (const [name, count] of Object.entries(this.#changes?.counts ?? {})) counters[name] = count + (counters[name] ?? 0)

@@ -25,7 +25,6 @@ export interface RuleContext extends PeerContext {
   /** True in lock step, where all peers are equally fast and rounds take no time. */
   readonly driven: boolean
   readonly samples: NewSamples
-  readonly isGuest: (id: PeerId) => boolean
   /** False if that peer has left, gone silent or been muted. */
   readonly isThere: (id: PeerId) => boolean
   /** The group with which this peer averages gradients. Null if this peer can be in none. */
@@ -65,10 +64,11 @@ export interface Mixed {
 export function tellMixed(
   { author, version, distance, bytes, receivedAtMs }: Omit<Mixed, 'normalisers' | 'moments'>,
   strategy: string,
-  { authors, clock, emit }: Pick<PeerContext, 'authors' | 'clock' | 'emit'>,
+  { authors, clock, emit, learned, isGuest }: Pick<PeerContext, 'authors' | 'clock' | 'emit' | 'learned' | 'isGuest'>,
 ): void {
   const nowMs = clock.now()
   authors.mixed(author, nowMs)
+  if (!isGuest(author.id)) learned.averagedWith(author.id)
   author.mixedBytes += bytes
   emit({
     event: 'mix',

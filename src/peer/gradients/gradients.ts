@@ -198,6 +198,7 @@ export class GradientAveraging extends Group {
     let expectedMs = this.#setDeadline(exchange)
     if (cardOf(network.id)!.digest !== tag.digest) {
       this.#counts.groupCopies++
+      this.options.learned.steps = this.options.authors.get(source)?.beacon?.learnedSteps ?? this.options.learned.steps
       // The group does not wait for the disk.
       if (isNew && !driven) keepReplaced(await this.options.snapshots.take(), this.options.run, this.options).catch(this.options.onFailure)
     }
@@ -217,6 +218,8 @@ export class GradientAveraging extends Group {
     const waiting = Math.max(0, clock.now() - this.#beganAtMs - collecting - updating)
     const spent = this.#times.paced({ collecting, updating, waiting }, ownSteps)
     this.#stateDigest = stateDigest
+    const allSteps = Math.max(ownSteps, steps - (cardOf(source)?.steps ?? steps))
+    this.options.learned.steps += allSteps - ownSteps
     this.#counts.groupIterations++
     this.#counts.groupWaitMs += spent.waiting
     this.#counts.groupAheadMs += ahead
@@ -224,7 +227,7 @@ export class GradientAveraging extends Group {
     for (const [i, ms] of allReduceMs.entries()) this.#counts[i === 0 ? 'groupFirstMs' : 'groupLaterMs'] += ms
     this.ownSquares += stateDigest.movedSquares * this.share
     if (exchange.isSteady && !driven) {
-      this.#times.together(spent, ownSteps, Math.max(ownSteps, steps - (cardOf(source)?.steps ?? steps)))
+      this.#times.together(spent, ownSteps, allSteps)
       this.#choice.judge(exchange.otherMembers)
     }
     this.report(exchange)

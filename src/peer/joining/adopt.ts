@@ -18,6 +18,7 @@ import { downloadBody, downloadManifest, freezeMs, requestOffer } from './downlo
 import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES, RESET_RETRIES } from './limits.ts'
 import type { MayGiveReplica } from './own-trust.ts'
 import { FAR_SOURCE, farSource, type SketchedSnapshot, SourceCheck } from './source-check.ts'
+import type { Mark } from './standings.ts'
 
 /** The error codes of a peer that is reachable but cannot serve a snapshot yet. */
 const NOT_YET: readonly string[] = ['busy', 'gone']
@@ -27,15 +28,17 @@ export type Warn = (code: string, message: string) => void
 export interface Adopted {
   readonly from: PeerId
   readonly version: number
+  /** The steps that the replica has learned from. For a released source peer, the position of its schedules stands in. */
+  readonly steps: number
   /** SHA-256 (hex) of the parameters that the learner now holds. */
   readonly digest: string
   /** The snapshot's sketch. `judged` is true if there were other peers' heartbeats to compare it with. */
-  readonly source: SketchedSnapshot & { readonly judged: boolean }
+  readonly source: SketchedSnapshot & Mark & { readonly judged: boolean }
   /** The latest heartbeat from each peer that was heard during the download. */
   readonly heard: ReadonlyMap<PeerId, Uint8Array>
 }
 
-export interface Downloaded extends SketchedSnapshot {
+export interface Downloaded extends SketchedSnapshot, Mark {
   readonly replica: Replica
 }
 
@@ -145,15 +148,16 @@ export async function download(
   if (!equalBytes(await ports.workers.compute.digest(parameters), offer.parameterDigest)) {
     throw new GrapevineError('bad_digest', 'peer', `Peer ${from} sent parameters that are not those it offered.`)
   }
-  return { from, version, sketch: sketcher.sketch(parameters), replica }
+  return { from, version, learnedSteps: offer.learnedSteps, sketch: sketcher.sketch(parameters), replica }
 }
 
 export async function adopt(snapshot: Downloaded, run: Run, ports: PeerPorts, check: SourceCheck): Promise<Adopted> {
-  const { from, version, sketch, replica } = snapshot
+  const { from, version, learnedSteps, sketch, replica } = snapshot
   await run.learner.adopt(replica)
   const digest = await ports.workers.compute.digest((await run.learner.snapshot()).parameters)
   const judged = check.judge(snapshot) !== 'unknown'
-  return { from, version, digest: encodeText(digest, 'base16'), source: { from, version, sketch, judged }, heard: check.heard() }
+  const source = { from, version, learnedSteps, sketch, judged }
+  return { from, version, steps: learnedSteps ?? replica.steps, digest: encodeText(digest, 'base16'), source, heard: check.heard() }
 }
 
 /** The largest valid snapshot size: parameters, target parameters and normalisers. */

@@ -3,11 +3,12 @@
  * a peer. It saves its replica and takes that of the trusted peer that is furthest ahead, and tries until that succeeds. Meanwhile it sends
  * no parameters, and the others ignore those that it has sent. A guest's replica is never taken: among guests, averaging closes the gap.
  */
+
 import { Sketcher } from '../../average/sketch.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { countingSleep } from '../../util/sleep-time.ts'
+import type { Beacon } from '../../wire/beacon.ts'
 import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
@@ -17,12 +18,11 @@ import { type Downloaded, download, maxBodyBytes } from './adopt.ts'
 import { freezeMs, requestOffer } from './download.ts'
 import { BEHIND, CATCH_UP, JOIN_TIMEOUT_MS } from './limits.ts'
 import { FAR_SOURCE, farSource, judgeSource } from './source-check.ts'
-import { Standings } from './standings.ts'
+import { type Mark, type Standings, standingOf } from './standings.ts'
 
 interface CatchUpOptions extends PeerContext {
   /** The peers that are reached without a relay. */
   readonly view: () => readonly PeerId[]
-  readonly isGuest: (id: PeerId) => boolean
   readonly isInGroup: () => boolean
   /** The longest time between two heartbeats of a live peer. */
   readonly heartbeatMs: () => number
@@ -34,19 +34,14 @@ interface CatchUpOptions extends PeerContext {
 export class CatchUp implements Way {
   readonly #options: CatchUpOptions
   readonly #standings: Standings
-  readonly #now: () => number
-  readonly #incarnations = new WeakMap<Author, number>()
   /** The trusted peers that were ahead when they were last heard. */
   readonly #ahead = new Set<Author>()
   readonly #counts = { catchUps: 0, catchUpsFailed: 0 }
-  /** The highest version among the trusted peers whose replicas are together with this one. */
-  #reached = 0
   #failuresInARow = 0
 
   constructor(options: CatchUpOptions) {
     this.#options = options
-    this.#now = countingSleep(options.clock)
-    this.#standings = new Standings(options.run.manifest.averaging.period, () => BEHIND.silentHeartbeats * options.heartbeatMs())
+    this.#standings = options.learned.standings
   }
 
   /** Whether this peer should not average for now. After several failed attempts it averages again, and so also comes back that way. */
@@ -54,36 +49,38 @@ export class CatchUp implements Way {
     return this.#failuresInARow < CATCH_UP.attemptsAlone && this.#sources().length > 0
   }
 
-  /** Call when this peer has copied the replica of `id` at this version. */
-  copied(id: PeerId, version: number): void {
-    this.#standings.level(id, { mine: version, theirs: version }, this.#now())
+  /** Call when this peer has copied the replica of `id`, or with `wasServed`, when `id` has copied this peer's. */
+  copied(id: PeerId, { version, learnedSteps }: Mark, wasServed = false): void {
+    const mark = { version, learnedSteps }
+    this.#standings.level(id, [mark, mark], this.#options.clock.now(), wasServed)
   }
 
-  /** Call when `id` has downloaded this peer's replica at this version. */
-  served(id: PeerId, version: number): void {
-    this.#standings.serve(id, version, this.#now())
+  /** Call for each heartbeat of another peer. */
+  hear(author: Author, beacon: Beacon): void {
+    const { snapshots, learned, clock, isGuest } = this.#options
+    if (snapshots.latest === null || beacon.observing) return
+    this.#standings.hear(author.id, learned.mark, beacon, clock.now(), this.#silenceMs)
+    if (this.#isAhead(author.id) && !isGuest(author.id)) this.#ahead.add(author)
   }
 
-  /** Call for each heartbeat, snapshot and change of another peer. */
-  hear(author: Author, { version, incarnation }: { readonly version: number; readonly incarnation: number }): void {
-    const { snapshots, isGuest } = this.#options
-    if (snapshots.latest === null || author.beacon?.observing) return
-    const { id } = author
-    const nowMs = this.#now()
-    const versions = { mine: Math.max(this.#reached, snapshots.version), theirs: version }
-    this.#standings.hear(id, versions, nowMs, incarnation > (this.#incarnations.get(author) ?? incarnation))
-    this.#incarnations.set(author, incarnation)
-    const standing = this.#standings.of(id)
-    const sinceMs = this.#standings.sinceMeetingMs(id, nowMs)
-    if (standing === 'ahead' && !isGuest(id)) this.#ahead.add(author)
-    else if (standing !== 'level' && sinceMs > BEHIND.ignoredMs) this.#standings.level(id, versions, nowMs)
-    else if (standing === 'level' && sinceMs >= BEHIND.meetingMs && !isGuest(id) && this.#options.view().includes(id))
-      this.#reached = Math.max(this.#reached, version)
+  /** Whether to leave out a snapshot or change of `id`. A guest that is behind can only come back by averaging, so its exchanges go on. */
+  ignores(id: PeerId, { version, incarnation }: Pick<Beacon, 'version' | 'incarnation'>, isExchange: boolean): boolean {
+    const { learned, clock, run, isGuest } = this.#options
+    const pair = this.#standings.of(id)
+    const isKnown = pair && clock.now() - pair.heardAtMs <= this.#silenceMs && incarnation <= (pair.last?.incarnation ?? incarnation)
+    // A returning peer's parameters may arrive before its heartbeat, and they carry only their version.
+    const standing = isKnown
+      ? pair.standing
+      : standingOf([learned.mark, { version }], pair?.together ?? null, run.manifest.averaging.period)
+    return this.isWaiting || (standing === 'behind' && !(isExchange && isGuest(id)))
   }
 
-  /** Whether to leave out the parameters of `id`. A guest that is behind can only come back by averaging, so its exchanges go on. */
-  ignores(id: PeerId, isExchange: boolean): boolean {
-    return this.isWaiting || (this.#standings.of(id) === 'behind' && !(isExchange && this.#options.isGuest(id)))
+  get #silenceMs(): number {
+    return BEHIND.silentHeartbeats * this.#options.heartbeatMs()
+  }
+
+  #isAhead(id: PeerId): boolean {
+    return this.#standings.of(id)?.standing === 'ahead'
   }
 
   counters(): Readonly<Record<string, number>> {
@@ -102,21 +99,22 @@ export class CatchUp implements Way {
     }
   }
 
-  /** The peers that could bring this one up to date, furthest first. */
+  /** The peers that could bring this one up to date. Neighbours come first, since other peers may accept no connection. */
   #sources(): Author[] {
-    const { authors, clock, view } = this.#options
+    const { authors, clock, view, network } = this.#options
     for (const author of this.#ahead)
-      if (this.#standings.of(author.id) !== 'ahead' || !view().includes(author.id) || authors.isMuted(author, clock.now()))
-        this.#ahead.delete(author)
+      if (!this.#isAhead(author.id) || !view().includes(author.id) || authors.isMuted(author, clock.now())) this.#ahead.delete(author)
     if (this.#ahead.size === 0) this.#failuresInARow = 0
-    return [...this.#ahead].sort((a, b) => (b.beacon?.version ?? 0) - (a.beacon?.version ?? 0))
+    const near = ({ id }: Author): number => Number(network.peers().some((peer) => peer.id === id))
+    const far = ({ beacon }: Author): number => beacon?.learnedSteps ?? beacon?.version ?? 0
+    return [...this.#ahead].sort((a, b) => near(b) - near(a) || far(b) - far(a))
   }
 
-  /** A slow or paused peer's replica is as recent as those that it averages with. Its checkpoints must say so, or it would seem behind. */
+  /** A slow or paused peer's replica is as recent as those that it averages with. Released peers see that only from its version. */
   #followVersion(): void {
-    const { snapshots, run, isInGroup, onFailure } = this.#options
-    if (this.#reached - snapshots.version > BEHIND.followedPeriods * run.manifest.averaging.period && !isInGroup())
-      snapshots.raiseVersion(this.#reached).catch(onFailure)
+    const { snapshots, learned, run, isInGroup, onFailure } = this.#options
+    if (learned.reachedVersion - snapshots.version > BEHIND.followedPeriods * run.manifest.averaging.period && !isInGroup())
+      snapshots.raiseVersion(learned.reachedVersion).catch(onFailure)
   }
 
   async #attempt(source: Author): Promise<void> {
@@ -144,23 +142,25 @@ export class CatchUp implements Way {
   }
 
   async #take(snapshot: Downloaded): Promise<void> {
-    const { run, learner, snapshots, authors, isGuest, whileHeld, onReplaced, emit } = this.#options
+    const { run, learner, learned, snapshots, authors, isGuest, whileHeld, onReplaced, emit } = this.#options
     const { from, version, replica } = snapshot
-    const witnesses = new Map([...authors.beacons()].filter(([id]) => this.#standings.of(id) === 'ahead' && !isGuest(id)))
+    const witnesses = new Map([...authors.beacons()].filter(([id]) => this.#isAhead(id) && !isGuest(id)))
     if (judgeSource(snapshot, witnesses, run.initial) === 'far') {
       emit({ event: 'warning', code: FAR_SOURCE, message: farSource(from, 'not taken') })
-      return this.copied(from, version)
+      return void this.#standings.level(from, [learned.mark, learned.mark], this.#options.clock.now())
     }
     await whileHeld(async () => {
       const own = await snapshots.take()
       // A group may have given this peer its state meanwhile.
-      if (own.version >= version) return
+      if (standingOf([learned.mark, snapshot], null, 0) !== 'ahead') return
       const kept = await keepReplaced(own, run, this.#options)
       await learner.adopt(replica)
+      learned.steps = snapshot.learnedSteps ?? Math.max(learned.steps, replica.steps)
       await onReplaced()
       this.#counts.catchUps++
       emit({ event: 'caught_up', from, version, before: own.version, kept })
     })
-    for (const { id, beacon } of this.#ahead) if (id === from || (beacon?.version ?? 0) <= version) this.copied(id, version)
+    for (const { id, beacon } of this.#ahead)
+      if (id === from || standingOf([snapshot, beacon!], null, run.manifest.averaging.period) !== 'ahead') this.copied(id, snapshot)
   }
 }

@@ -16,6 +16,7 @@ import type { EnvironmentSpec } from '../../envs/types.ts'
 import { whyTooLarge } from '../../learn/footprint.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
+import type { CheckpointFacts } from '../../store/checkpoint-file.ts'
 import { follow } from '../../util/abort.ts'
 import { isRelayed } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
@@ -23,6 +24,7 @@ import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { decodeManifest, type Manifest, type ProgramManifest, runId } from '../../wire/manifest.ts'
 import { relayedPeers } from '../membership/relayed.ts'
+import { standingBeside } from '../run/learned.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, notTrusted, requireSameRun, type Warn } from './adopt.ts'
@@ -61,7 +63,8 @@ export async function joinRun(
   const { peer: first, manifestBytes } = await findRun(addresses, wanted, ports, signal)
   const run = await buildRun(manifestBytes, settings, ports)
   const mayGive = replicaRule(run, ports, settings.trust, invitedSecret(settings.run)?.secret ?? null)
-  return { run, joined: await adoptFrom(first, addresses, run, ports, signal, warn, mayGive) }
+  const joined = await adoptFrom(first, addresses, run, ports, signal, warn, mayGive)
+  return { run: { ...run, learned: { steps: joined.steps, lostSteps: 0, together: {} } }, joined }
 }
 
 /**
@@ -89,13 +92,13 @@ export async function buildRun(
 }
 
 /**
- * Adopts the snapshot of the first peer at `addresses` that is in this run and passes `mayGive`, if that snapshot has more updates than
- * `version`. Returns null if it does not, or if no peer responds; the running peer then tries again (catch-up.ts). Throws only if
+ * Adopts the snapshot of the first peer at `addresses` that is in this run and passes `mayGive`, if that snapshot is ahead of the
+ * `stored` one. Returns null if it is not, or if no peer responds; the running peer then tries again (catch-up.ts). Throws only if
  * `signal` aborts.
  */
 export async function adoptNewer(
   addresses: readonly string[],
-  version: number,
+  stored: CheckpointFacts,
   run: Run,
   ports: PeerPorts,
   signal: AbortSignal,
@@ -113,7 +116,7 @@ export async function adoptNewer(
     })
   try {
     const { peer, offer } = await firstOf(addresses, signal, ask)
-    if (offer.version <= version) return null
+    if (standingBeside(stored, peer, offer, 0) !== 'ahead') return null
     const snapshot = await download(peer, offer, run, ports, signal, check.sketcher)
     if (check.judge(snapshot) === 'far') {
       // Weights that are far from the swarm's may be corrupt or hostile, so this peer keeps its own checkpoint.

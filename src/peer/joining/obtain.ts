@@ -19,8 +19,10 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, requireOwn, runId, taskOf } from '../../wire/manifest.ts'
 import type { Granted } from '../membership/trusted.ts'
+import { standingBeside, storedLearned } from '../run/learned.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
+import type { Adopted } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
 import { createRun, initialiseFrom } from './create.ts'
 import { awaitManifest, joinRun, type ObtainedRun } from './join.ts'
@@ -95,20 +97,21 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     ? joinOrGoOn(choice, context)
     : joinProposed(choice.join, choice.proposed, stored, context))
   if (stored !== null && stored.facts.run !== run.id) warn('run_left', await leftBehind(stored, folder, settings, ports.storage))
-  if (stored?.facts.run !== run.id || joined === null || stored.facts.version <= joined.version || settings.observe) return { run, joined }
-  if (!(await isNewer(stored, joined.version, run, context))) {
+  if (stored?.facts.run !== run.id || joined === null || settings.observe) return { run, joined }
+  if (standingBeside(stored.facts, joined.from, joined.source, 0) === 'ahead') return { run, joined }
+  if (!(await isNewer(stored, joined, run, context))) {
     await keepReplaced(savedSnapshot(stored.state, {}), run, ports)
     return { run, joined }
   }
   await run.learner.restoreState(stored.state)
   warn('kept_weights', `The data folder has newer weights of this run than peer ${joined.from}, so this peer continues from its own.`)
-  return { run: { ...run, resumedAtMs: savedRunMs(stored.state) }, joined: null }
+  return { run: { ...run, resumedAtMs: savedRunMs(stored.state), learned: storedLearned(stored) }, joined: null }
 }
 
-/** Whether the peer that was joined, whose replica has `version`, is far behind the stored replica. Only trusted peers' versions compare. */
-async function isNewer({ facts }: Checkpoint, version: number, { id, manifest }: Run, { settings, ports }: Context): Promise<boolean> {
-  // Both versions are exact, unlike those in heartbeats, so no allowance is made for the averaging period.
-  if (standingOf({ mine: facts.version, theirs: version }, null, 1) !== 'behind') return false
+/** Whether the peer that was `joined` has learned clearly less than the stored replica. Only trusted peers' counts compare. */
+async function isNewer({ facts }: Checkpoint, joined: Adopted, { id, manifest }: Run, { settings, ports }: Context): Promise<boolean> {
+  // Both counts are exact, unlike those in heartbeats, so no allowance is made for the averaging period.
+  if (standingOf([{ version: facts.version, learnedSteps: facts.learned?.steps }, joined.source], null, 1) !== 'behind') return false
   if (manifest.averaging.strategy === 'none') return false
   return (await grantedTrust(settings, id, ports.storage)) !== false || (await knownSecret(settings.run, id, ports.storage)) !== null
 }

@@ -21,10 +21,10 @@ export async function offered(
 ): Promise<Offered> {
   const parameterDigest = await compute.digest(parameters)
   const chunks = await compute.chunkDigests(body, chunkBytes(body.length))
-  return offerOf({ body, chunks, parameterDigest }, { version, steps, epoch: 0, sequence: 0 })
+  return offerOf({ body, chunks, parameterDigest }, { version, steps })
 }
 
-export function offerOf({ body, ...digests }: FrozenReplica, numbers: Pick<Offer, 'version' | 'steps' | 'epoch' | 'sequence'>): Offered {
+export function offerOf({ body, ...digests }: FrozenReplica, numbers: Pick<Offer, 'version' | 'steps' | 'learnedSteps'>): Offered {
   return { offer: { body: bodyDigest(body.length, digests.chunks), bodyBytes: body.length, ...digests, ...numbers }, body }
 }
 

@@ -23,15 +23,16 @@ export async function grantedTrust(settings: PeerSettings, run: string, storage:
 }
 
 /**
- * Records whether the run is reachable from other machines, and which peer it was joined through. Call it before the peer takes part.
- * `from` is the peer whose replica was just copied.
+ * Records whether the run is reachable from other machines, which peer it was joined through, and this peer's name. Call it before the peer
+ * takes part. `from` is the peer whose replica was just copied.
  */
 export async function rememberAccess(settings: PeerSettings, run: string, storage: Storage, from: PeerId | undefined): Promise<void> {
   const before = await loadRunAccess(storage, run)
   const given = 'join' in settings.run ? settings.run.join : []
   const open = before.open || ![...settings.listen, ...settings.announce, ...given].every(isLoopback)
   const source = (given.length > 0 ? from : null) ?? before.source
-  if (open !== before.open || source !== before.source) await saveRunAccess(storage, run, { open, source })
+  const name = settings.peerName ?? before.name
+  if (open !== before.open || source !== before.source || name !== before.name) await saveRunAccess(storage, run, { open, source, name })
 }
 
 /**

@@ -15,6 +15,7 @@ import { loadAddresses } from '../../store/addresses.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { leadingFetched } from '../../store/hosts.ts'
 import { loadRunAccess } from '../../store/run-access.ts'
+import { storedLearned } from '../run/learned.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { adoptNewer, buildRun, type ObtainedRun } from './join.ts'
 import { grantedTrust, replicaRule } from './own-trust.ts'
@@ -56,8 +57,8 @@ export async function resumeRun(
   const mayGive = (peer: PeerId, address: string, inTime: AbortSignal) => rule(peer, peer === source || given.includes(address), inTime)
   const addresses = [...new Set([...given, ...(await loadAddresses(storage, run.id))])]
   const resumedAtMs = Math.max(savedRunMs(state), savedRunMs(fetched?.state ?? {}))
-  return {
-    run: { ...run, resumedAtMs },
-    joined: await adoptNewer(addresses, (fetched?.facts ?? facts).version, run, ports, signal, warn, mayGive),
-  }
+  const joined = await adoptNewer(addresses, fetched?.facts ?? facts, run, ports, signal, warn, mayGive)
+  const stored = storedLearned(fetched ?? { facts, state })
+  const learned = { ...stored, steps: joined?.steps ?? stored.steps, lostSteps: facts.learned?.lostSteps ?? 0 }
+  return { run: { ...run, resumedAtMs, learned }, joined }
 }

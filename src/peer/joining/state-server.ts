@@ -16,9 +16,7 @@ import { FROZEN_SNAPSHOT_MS, MAX_DOWNLOADS_SERVED } from './limits.ts'
 import { answerDownload, type Offered, offerOf, refusal } from './offered.ts'
 
 interface StateServerOptions extends PeerContext {
-  /** This peer's current averaging round, and the number of snapshots that it has encoded for averaging. */
-  readonly order: () => { readonly epoch: number; readonly sequence: number }
-  readonly onServed?: (peer: PeerId, version: number) => void
+  readonly onServed?: (peer: PeerId, offer: Offer) => void
 }
 
 /** A copy that one joiner is downloading. */
@@ -90,7 +88,7 @@ export class StateServer {
   }
 
   async #freeze(peer: PeerId): Promise<StateResponse> {
-    const { snapshots, compute, clock, order, log } = this.#options
+    const { snapshots, compute, clock, learned, log } = this.#options
     // Introduce again, because more peers may have joined since the manifest request.
     this.#introduce(peer, 'snapshot')
     this.#thaw()
@@ -99,7 +97,7 @@ export class StateServer {
     this.#freezing.add(peer)
     try {
       const { offer, body } = await snapshots.lend(async (replica) =>
-        offerOf(await compute.freeze(replica), { version: replica.version, steps: replica.steps, ...order() }),
+        offerOf(await compute.freeze(replica), { version: replica.version, steps: replica.steps, learnedSteps: learned.steps }),
       )
       this.#frozen.set(peer, { offer, body, askedAtMs: clock.now() })
       log.debug('offered a snapshot', { peer, version: offer.version, digest: encodeText(offer.parameterDigest, 'base16') })
@@ -114,7 +112,7 @@ export class StateServer {
     if (frozen === undefined || !equalBytes(frozen.offer.body, body)) return refusal('gone')
     this.#frozen.delete(peer)
     this.served++
-    this.#options.onServed?.(peer, frozen.offer.version)
+    this.#options.onServed?.(peer, frozen.offer)
     this.#tellServed(peer, frozen.offer)
     return { kind: 'done' }
   }

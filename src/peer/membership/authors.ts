@@ -24,7 +24,7 @@ export interface PendingFrame {
   readonly receivedAtMs: number
 }
 
-/** A peer's speed: decaying sums of the steps and the time between its recent heartbeats. `atMs` is when the last one arrived. */
+/** A peer's speed: decaying sums of the steps and the time between its recent heartbeats. `atMs` is the time of the last one. */
 export interface Pace {
   readonly atMs: number
   readonly steps: number
@@ -44,6 +44,8 @@ export interface Author {
   /** The number of the peer's newest change. Bit k of `seen` is set if the change k before that one has arrived. */
   change: (Order & { readonly seen: number }) | null
   readonly beacon: Beacon | null
+  /** The most steps that the peer has reported, including those that it lost in crashes. */
+  steps: number
   /** Null until the peer's first heartbeat. */
   pace: Pace | null
   /** The number of the last batch of experience accepted from the peer. */
@@ -111,6 +113,7 @@ export class Authors {
         frame: null,
         change: null,
         beacon: null,
+        steps: 0,
         pace: null,
         experience: null,
         returns: null,
@@ -144,6 +147,7 @@ export class Authors {
   change(author: Author, news: Partial<Pick<Author, 'state' | 'beacon'>>): void {
     const [wasPartner, wasAlive] = [isPartner(author), author.state === 'alive']
     Object.assign(author, news)
+    if (news.beacon) author.steps = Math.max(author.steps, news.beacon.steps + (news.beacon.lostSteps ?? 0))
     // The peer may have been forgotten while its frame was being read.
     if (this.#byId.get(author.id) !== author) return
     this.#aliveCount += Number(author.state === 'alive') - Number(wasAlive)

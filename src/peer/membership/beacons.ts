@@ -62,7 +62,6 @@ export class Beacons {
   #leaving = false
   #greeting: (() => void) | null = null
   #nap = new AbortController()
-  #digest: Uint8Array = new Uint8Array(32)
   #sketch: Float32Array | null = null
   #sketchedAtMs = Number.NEGATIVE_INFINITY
 
@@ -212,7 +211,7 @@ export class Beacons {
 
   /** Encodes a heartbeat with this peer's current status. */
   async next(): Promise<Uint8Array> {
-    const { network, learner, epoch, incarnation } = this.#options
+    const { network, learner, learned, clock, epoch, incarnation } = this.#options
     await this.#refresh()
     const progress = learner.progress()
     this.#sequence++
@@ -223,7 +222,10 @@ export class Beacons {
       version: this.#options.snapshots.latest?.version ?? 0,
       steps: progress.steps,
       returnMean: progress.returnMean,
-      digest: this.#digest,
+      learnedSteps: learned.steps,
+      roundSteps: learned.roundSteps,
+      lostSteps: learned.lostSteps,
+      clockMs: Math.round(clock.now()),
       sketch: this.#sketch ?? new Float32Array(SKETCH_BUCKETS),
       holding: progress.holding,
       leaving: this.#leaving,
@@ -245,10 +247,9 @@ export class Beacons {
   }
 
   async #summarise(): Promise<void> {
-    const { clock, snapshots, compute, sketcher } = this.#options
+    const { clock, snapshots, sketcher } = this.#options
     const snapshot = await snapshots.recent(SKETCH_PERIOD_MS)
     this.#sketchedAtMs = clock.now()
-    this.#digest = await compute.digest(snapshot.parameters)
     this.#sketch = sketcher.sketch(snapshot.parameters)
   }
 

@@ -1,8 +1,10 @@
 /** The context that all parts of a peer share: its ports, its run, what it knows about other peers, and callbacks for reporting. */
+
 import type { PeerEvent } from '../../observe/events.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Compute } from '../../ports/workers.ts'
+import type { Learned } from '../run/learned.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import type { Snapshots } from '../run/snapshots.ts'
 import type { Authors } from './authors.ts'
@@ -13,8 +15,10 @@ export interface PeerContext extends PeerPorts {
   readonly run: Run
   readonly learner: Learner
   readonly snapshots: Snapshots
+  readonly learned: Learned
   readonly authors: Authors
   readonly trusted: TrustedPeers
+  readonly isGuest: (id: PeerId) => boolean
   readonly incarnation: number
   /** Whether this peer follows the run without learning. */
   readonly observing: boolean

@@ -1,11 +1,13 @@
 /**
- * The environment steps of the other trusted peers, by id, so that none counts twice. A live peer's come from its heartbeats. A peer that
- * has left keeps the highest count that this peer has heard, stored, or been given by a trusted neighbour.
+ * The environment steps of the other trusted peers, by id, so that none counts twice. Each keeps the highest count that this peer has heard,
+ * stored, or been given by a trusted neighbour. A peer that resumes after a crash learns from its neighbours how many steps it has lost.
  */
+
 import type { OthersSteps } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { decodeSteps, encodeSteps, type StepsByPeer } from '../../store/steps.ts'
 import { stepsProtocol } from '../../wire/protocol.ts'
+import type { Author } from './authors.ts'
 import type { PeerContext } from './context.ts'
 import { MAX_AUTHORS, REQUEST_TIMEOUT_MS } from './limits.ts'
 import { pollNeighbours, repeat } from './polling.ts'
@@ -15,26 +17,33 @@ const MAX_STEPS_BYTES = 80 * MAX_AUTHORS
 
 export class SwarmSteps {
   readonly #context: PeerContext
+  readonly #firstSteps: number
   readonly #byPeer = new Map<PeerId, number>()
 
   constructor(context: PeerContext, stored: StepsByPeer = {}) {
     this.#context = context
+    this.#firstSteps = context.learner.progress().steps
     for (const [id, steps] of Object.entries(stored)) this.#note(id, steps)
   }
 
   byPeer(): StepsByPeer {
-    for (const { id, steps, isAlive } of this.#heard()) if (this.#context.trusted.has(id)) this.#note(id, steps, isAlive)
+    for (const { id, steps } of this.#heard()) if (this.#context.trusted.has(id)) this.#note(id, steps)
     return Object.fromEntries(this.#byPeer)
   }
 
-  /** Exchanges the counts with trusted neighbours until the peer stops. Peers up to version 0.4.0 do not answer. */
+  serve(): void {
+    this.#context.network.serve(stepsProtocol(this.#context.run.id), 1, async () => encodeSteps(this.byPeer()))
+  }
+
+  /** Asks trusted neighbours for their counts until the peer stops. Peers up to version 0.4.0 do not answer. */
   exchange(): Promise<void> {
-    const { network, run, trusted, signal } = this.#context
+    const { network, run, trusted, signal, learner, learned } = this.#context
     const [protocol, options] = [stepsProtocol(run.id), { maxResponseBytes: MAX_STEPS_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal }]
-    network.serve(protocol, 1, async () => encodeSteps(this.byPeer()))
     const ask = async (peer: PeerId) => {
       const theirs = decodeSteps(await network.request(peer, protocol, Uint8Array.of(0), options))
       for (const [id, steps] of Object.entries(theirs)) this.#note(id, steps)
+      const credited = theirs[network.id] ?? 0
+      if (credited > learner.progress().steps + learned.lostSteps) learned.lostSteps = credited - this.#firstSteps
     }
     return pollNeighbours(this.#context, (peer) => trusted.may(peer, 'give', 'totals'), ask)
   }
@@ -47,24 +56,21 @@ export class SwarmSteps {
     })
   }
 
-  /** Only a count that `isCurrent` may be lower than the known one: its peer has lost steps in a crash. */
-  #note(id: PeerId, steps: number, isCurrent = false): void {
+  #note(id: PeerId, steps: number): void {
     const { network, authors } = this.#context
     if (id === network.id || authors.get(id)?.state === 'banned' || (!this.#byPeer.has(id) && this.#byPeer.size >= MAX_AUTHORS)) return
-    this.#byPeer.set(id, isCurrent ? steps : Math.max(steps, this.#byPeer.get(id) ?? 0))
+    this.#byPeer.set(id, Math.max(steps, this.#byPeer.get(id) ?? 0))
   }
 
   #others(): OthersSteps {
-    const { run, trusted } = this.#context
+    const { run, trusted, learned } = this.#context
     const counted = Object.values(this.byPeer())
     // A peer that cannot trust any other has to rely on untrusted peers' step counts to know how far the run is.
     const followed = trusted.scope === 'none' ? this.#heard().map(({ steps }) => steps) : counted
-    return { sum: counted.reduce((sum, steps) => sum + steps, 0), lead: run.joined ? Math.max(0, ...followed) : 0 }
+    return { sum: counted.reduce((sum, steps) => sum + steps, learned.lostSteps), lead: run.joined ? Math.max(0, ...followed) : 0 }
   }
 
-  #heard(): { readonly id: string; readonly steps: number; readonly isAlive: boolean }[] {
-    return [...this.#context.authors.values()].flatMap(({ id, state, beacon }) =>
-      beacon === null || state === 'banned' ? [] : [{ id, steps: beacon.steps, isAlive: state === 'alive' }],
-    )
+  #heard(): readonly Author[] {
+    return this.#context.authors.values().filter(({ state, beacon }) => beacon !== null && state !== 'banned')
   }
 }

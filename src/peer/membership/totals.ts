@@ -8,13 +8,16 @@ import type { Beacon } from '../../wire/beacon.ts'
 import type { Author, Authors, Pace } from './authors.ts'
 import { PACE_FADING } from './limits.ts'
 
-/** Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted or was silent. */
-export function paceAfter({ pace, state, beacon: last }: Pick<Author, 'pace' | 'state' | 'beacon'>, beacon: Beacon, atMs: number): Pace {
-  if (pace === null || state === 'silent' || last?.incarnation !== beacon.incarnation) return { atMs, steps: 0, tookMs: 0 }
+/** Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted, was silent or ends a pause. */
+export function paceAfter({ pace, state, beacon: last }: Pick<Author, 'pace' | 'state' | 'beacon'>, beacon: Beacon, nowMs: number): Pace {
+  // Heartbeats that waited for a paused peer arrive together. Their arrival counts only for released peers, which send no time.
+  const atMs = beacon.clockMs ?? nowMs
+  const resumes = last?.holding === true && !beacon.holding
+  if (pace === null || state === 'silent' || resumes || last?.incarnation !== beacon.incarnation) return { atMs, steps: 0, tookMs: 0 }
   return {
     atMs,
     steps: PACE_FADING * pace.steps + Math.max(0, beacon.steps - last.steps),
-    tookMs: PACE_FADING * pace.tookMs + atMs - pace.atMs,
+    tookMs: PACE_FADING * pace.tookMs + Math.max(0, atMs - pace.atMs),
   }
 }
 
@@ -28,7 +31,7 @@ export function swarmTotals(own: SwarmTotals, trusted: StepsByPeer, authors: Aut
   for (const author of authors.values()) {
     const { state, beacon } = author
     if (beacon === null || state === 'banned' || authors.isMuted(author, nowMs)) continue
-    if (!(author.id in trusted)) steps += beacon.steps
+    if (!(author.id in trusted)) steps += author.steps
     const speed = speedOf(author)
     if (speed !== null) stepsPerSecond = (stepsPerSecond ?? 0) + speed
   }

@@ -208,7 +208,17 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   for (const event of early) emit(event)
   if (adopted !== null) emit({ event: 'joined', run: run.id, from: adopted.from, version: adopted.version, digest: adopted.digest })
   const addresses = () => peer.membership.addressBook()
-  keeper = new Keeper({ run, ports, settings, incarnation, addresses, runClock: peer.runClock, pathOf: () => 'kept in this browser', emit })
+  keeper = new Keeper({
+    run,
+    ports,
+    settings,
+    incarnation,
+    addresses,
+    learned: () => peer.learned(),
+    runClock: peer.runClock,
+    pathOf: () => 'kept in this browser',
+    emit,
+  })
   keeper.start()
   // Loaded late so that training does not wait for it. The page asks for the policy to play only after `joined`.
   const { playInTab } = await import('./play.ts')

@@ -21,7 +21,7 @@ import { DEFAULT_STEPS, EVALUATIONS_OF_A_RUN, MAX_CELLS, MAX_EPISODES, MAX_SEEDS
 const OF_LEARNING = ['preset']
 /** The flags for how peers average, and (in CONDITIONS) for the faults that they face. Neither applies to a single peer. */
 const OF_SWARMS = ['cooperation', 'strategy', 'partner', 'codec', 'period', 'robust', 'moments', 'outer', 'share-experience']
-const CONDITIONS = ['mode', 'loss', 'latency', 'bandwidth', 'slow', 'hostile', 'scenario', 'update-time']
+const CONDITIONS = ['mode', 'loss', 'latency', 'bandwidth', 'slow', 'unreachable', 'guests', 'hostile', 'scenario', 'update-time']
 
 /** The given flags by name, as text. `set` and `vary` are lists of KEY=VALUE. */
 export type Given = Readonly<Record<string, unknown>>

@@ -10,6 +10,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type {
   Channel,
   ChannelOptions,
+  Forwarded,
   Network,
   NetworkCounters,
   NetworkErrorCode,
@@ -38,6 +39,8 @@ export interface Hub {
   readonly wires: Wires
   /** Whether the two peers reach each other only through a relay. */
   isRelayed(a: PeerId, b: PeerId): boolean
+  /** Whether the peer in this slot accepts connections. */
+  accepts(slot: number): boolean
   /** The peer in this slot, which is the number in its `/memory/` address. */
   at(slot: number): MemoryPeer | undefined
 }
@@ -83,6 +86,7 @@ export class MemoryPeer implements Network {
   #state: 'new' | 'running' | 'stopped' = 'new'
   /** The number of gossip copies, requests, responses and channel messages sent. */
   messagesOut = 0
+  #urgent: { readonly topic: string; readonly neighbours: ReadonlyMap<PeerId, Forwarded> } | null = null
   #turn = 0
   #bytesIn = 0
   #bytesOut = 0
@@ -225,7 +229,7 @@ export class MemoryPeer implements Network {
     if (target === this || expected === this.id) throw failure('self', `${address} is this very peer.`, 'local')
     const operation = this.#pending.begin<PeerId>({ timeoutMs: null, signal, peer: null })
     const refused = () => operation.fail(failure('refused', `${address} refused the connection: nobody listens there.`))
-    if (target === undefined) {
+    if (target === undefined || (!this.#hub.accepts(target.slot) && !this.#links.has(target.id))) {
       this.#hub.clock.after(0, refused)
       return operation.promise
     }
@@ -274,7 +278,11 @@ export class MemoryPeer implements Network {
   }
 
   isCongested(): boolean {
-    return this.#queuedMs > QUEUE_MS.congested
+    return this.#queuedMs > (this.#urgent?.neighbours.size ? QUEUE_MS.most : QUEUE_MS.congested)
+  }
+
+  forwardAtOnce(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>): void {
+    this.#urgent = { topic, neighbours }
   }
 
   get #queuedMs(): number {
@@ -323,7 +331,8 @@ export class MemoryPeer implements Network {
 
   /** Forwards a gossip message to the neighbours that lack it. Real neighbours say that they have it during a delay. */
   #forward(message: Message): void {
-    const lacks = (peer: MemoryPeer): boolean => !message.seenAtMs.has(peer) && this.#mayGet(peer, message)
+    const served = this.#forwardAtOnce(message)
+    const lacks = (peer: MemoryPeer): boolean => !message.seenAtMs.has(peer) && this.#mayGet(peer, message) && !served.includes(peer)
     if (!this.neighbours().some(lacks)) return
     if (this.#links.size <= FLOOD_NEIGHBOURS && !message.topic.endsWith('/changes')) {
       for (const peer of this.neighbours()) if (lacks(peer) && !message.underWay.has(peer)) this.#hand(message, peer)
@@ -334,8 +343,24 @@ export class MemoryPeer implements Network {
       const degree = this.#links.size <= FLOOD_NEIGHBOURS ? FLOOD_NEIGHBOURS : MESH_DEGREE
       // Parameters go to a mesh that is chosen blindly. For other messages, choosing those that lack it stands in for gossipsub's announcements.
       const mesh = this.#rotated(this.neighbours().filter((peer) => isOfParameters(message) || lacks(peer))).slice(0, degree)
+      if (isOfParameters(message) && this.#urgent?.neighbours.size && this.#queuedMs > QUEUE_MS.congested) return
       for (const peer of mesh.filter(lacks)) this.#hand(message, peer)
     })
+  }
+
+  /** Returns the neighbours that have asked for the message's author. */
+  #forwardAtOnce(message: Message): MemoryPeer[] {
+    if (this.#urgent?.topic !== message.topic || this.#urgent.neighbours.size === 0) return []
+    const { neighbours } = this.#urgent
+    const due = this.#rotated(this.neighbours().filter(({ id }) => neighbours.get(id)?.authors.has(message.author)))
+    for (const peer of due) {
+      const counts = neighbours.get(peer.id)!
+      counts.wantedBytes += message.bytes.length
+      if (this.#queuedMs > QUEUE_MS.forwarded) continue
+      counts.sentBytes += message.bytes.length
+      this.#hand(message, peer)
+    }
+    return due
   }
 
   /** Begins at another peer each time, so that none is always last or left out. */

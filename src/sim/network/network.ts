@@ -18,6 +18,7 @@ export function memoryNetwork(clock: Clock, options: MemoryHubOptions): MemoryHu
 export class MemoryHub implements Hub {
   readonly clock: Clock
   readonly wires: Wires
+  accepts: Hub['accepts'] = () => true
   readonly #slots = new Map<PeerId, number>()
   readonly #peers: MemoryPeer[] = []
   readonly #relayed = new Set<string>()

@@ -11,12 +11,12 @@
  *
  * Forwarding is delayed briefly, because nearly all neighbours have already received the message from its author and will say so
  * (IDONTWANT). IDONTWANT is sent immediately for a large message, and in batches for small ones (holding.ts), because one IDONTWANT costs
- * the receiver as much as a small message.
+ * the receiver as much as a small message. A neighbour that has asked for an author's messages gets them without delay (`forwardAtOnce`).
  */
 import { type GossipSub, type GossipSubComponents, gossipsub, type Message, TopicValidatorResult } from '@chainsafe/libp2p-gossipsub'
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
-import type { Load, NetworkErrorCode, PeerId, Validator, Verdict } from '../../ports/network.ts'
+import type { Forwarded, Load, NetworkErrorCode, PeerId, Validator, Verdict } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type Gossiping, gossipingOf } from '../libp2p-internals.ts'
@@ -52,6 +52,9 @@ export class Gossip {
   /** Resolves when the most recently delayed large message may be forwarded. */
   #held: Promise<void> = Promise.resolve()
   readonly #outboxes: Outboxes
+  #urgentTopic: string | null = null
+  /** For a message's data, the neighbours that have had their turn, which gossipsub's own forwarding leaves out. */
+  readonly #served = new WeakMap<Uint8Array, readonly PeerId[]>()
 
   constructor(options: {
     readonly self: PeerId
@@ -89,7 +92,7 @@ export class Gossip {
     })
     const service = create(components)
     this.#service = gossipingOf(service)
-    pace(this.#service, this.#outboxes, (name) => this.#isCrowded(name))
+    pace(this.#service, this.#outboxes, (name) => this.#isCrowded(name), this.#served)
     return service
   }
 
@@ -136,6 +139,11 @@ export class Gossip {
     })
     this.#topics.set(name, { maxBytes: Math.min(maxBytes, limits.MAX_GOSSIP_MESSAGE_BYTES), validator, holding })
     if (this.#running) this.#join(name)
+  }
+
+  forwardAtOnce(name: string, neighbours: ReadonlyMap<PeerId, Forwarded>): void {
+    this.#urgentTopic = name
+    this.#outboxes.dependents = neighbours
   }
 
   unsubscribe(name: string): void {
@@ -185,6 +193,24 @@ export class Gossip {
     return RESULTS.accept
   }
 
+  #forward(message: Extract<Message, { type: 'signed' }>, author: PeerId): void {
+    const due = [...this.#outboxes.dependents].filter(([, { authors }]) => authors.has(author))
+    if (due.length === 0) return
+    const { from, data, sequenceNumber, topic, signature } = message
+    const seqno = new Uint8Array(8)
+    new DataView(seqno.buffer).setBigUint64(0, sequenceNumber)
+    const signed = { from: from.toMultihash().bytes, data, seqno, topic, signature }
+    this.#served.set(
+      data,
+      due.map(([peer]) => peer),
+    )
+    for (const [peer, counts] of due) {
+      counts.wantedBytes += data.length
+      if (this.#outboxes.mayForward(peer) && this.#service!.sendRpc(peer, { subscriptions: [], messages: [signed] }))
+        counts.sentBytes += data.length
+    }
+  }
+
   #disclaim(name: string, messageIDs: readonly Uint8Array[]): void {
     if (this.#service === null || !this.#running) return
     const control = { ihave: [], iwant: [], graft: [], prune: [], idontwant: [{ messageIDs }] } as const
@@ -212,6 +238,7 @@ export class Gossip {
       const verdict = validator(author, message.data)
       // This is either our own message, returned after gossipsub forgot it, or a message from another process that uses our key.
       if (author === this.#self) return RESULTS.ignore
+      if (verdict === 'accept' && name === this.#urgentTopic) this.#forward(message, author)
       if (verdict === 'accept') return this.#heldBack(name, message)
       return verdict === 'excess' ? RESULTS[neighbour === author ? 'reject' : 'ignore'] : RESULTS[verdict]
     } catch (error) {

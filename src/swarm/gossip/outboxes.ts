@@ -7,10 +7,12 @@
  * - If several peers send to a neighbour with a slow link, they back off at random so that they take turns.
  * - Small messages are always sent, unless a backlog of them builds up.
  * - A busy machine also acknowledges late at times. Its link does not count as slow while most copies arrive promptly.
+ * - A neighbour that gets some authors only through this peer (a dependent) tolerates a longer queue, and a still longer one for this
+ *   peer's own messages.
  * - Browser tabs share the bandwidth TABS_BYTES_PER_MS. When a tab's turn comes, it gets the next snapshot, from whichever author.
  */
 import type { Clock } from '../../ports/clock.ts'
-import type { Load, PeerId } from '../../ports/network.ts'
+import type { Forwarded, Load, PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import * as limits from '../limits.ts'
 
@@ -62,6 +64,7 @@ export class Outboxes {
   #window: { readonly sinceMs: number; wantedBytes: number; sentBytes: number } | null = null
   /** The bytes due and the bytes sent in the last complete LOAD_WINDOW_MS that had snapshots. Null until then. */
   load: Load | null = null
+  dependents: ReadonlyMap<PeerId, Forwarded> = new Map()
 
   constructor(clock: Clock, random: Random, lineOf: (peer: PeerId) => Line | null, tabs: () => ReadonlySet<PeerId> = () => new Set()) {
     this.#clock = clock
@@ -101,6 +104,12 @@ export class Outboxes {
     return (isTaken && bytes > limits.SMALL_MESSAGE_BYTES) || this.isBehind(peer, bytes)
   }
 
+  /** Whether a dependent's link has room for a forwarded message. */
+  mayForward(peer: PeerId): boolean {
+    if (this.#lineOf(peer) === null || this.#waits(peer)) return false
+    return this.#overdue(peer, limits.DEPENDENT_QUEUE_MS.forwarded) === 0
+  }
+
   /** Whether most neighbours that respond have an overdue copy, or a backlog of small messages that is still moving. */
   get isCongested(): boolean {
     const peers = [...this.#outboxes.keys()].filter((peer) => this.#lineOf(peer) !== null && !this.#isStill(peer))
@@ -121,7 +130,7 @@ export class Outboxes {
 
   /** Records that messages totalling `bytes` were written to the link to `peer`. */
   sent(peer: PeerId, bytes: number): void {
-    if (bytes <= limits.SMALL_MESSAGE_BYTES) return
+    if (bytes <= (this.dependents.has(peer) && !this.#tabs().has(peer) ? 0 : limits.SMALL_MESSAGE_BYTES)) return
     const outbox = this.#outboxOf(peer)
     outbox.servedAtMs = this.#clock.now()
     outbox.copies = [...outbox.copies, { atMs: outbox.servedAtMs, bytes, isFirst: outbox.copies.length === 0 }]
@@ -152,7 +161,7 @@ export class Outboxes {
     while (first > 0 && left > 0) left -= outbox.copies[--first]!.bytes
     const arrived = outbox.copies.slice(0, first)
     outbox.copies = outbox.copies.slice(first)
-    for (const { atMs, isFirst } of arrived) this.#arrived(outbox, line, this.#clock.now() - atMs, isFirst)
+    for (const { atMs, isFirst } of arrived) this.#arrived(outbox, line, this.#clock.now() - atMs, isFirst && !this.dependents.has(peer))
   }
 
   #arrived(outbox: Outbox, line: Line | null, tookMs: number, isFirst: boolean): void {
@@ -185,9 +194,16 @@ export class Outboxes {
   }
 
   /** The number of copies that a connected neighbour should have acknowledged by now. */
-  #overdue(peer: PeerId): number {
-    const sinceMs = this.#clock.now() - expectedMs(this.#lineOf(peer)!)
-    return this.#outboxOf(peer).copies.filter(({ atMs }) => atMs < sinceMs).length
+  #overdue(peer: PeerId, queuedMs = this.dependents.has(peer) ? limits.DEPENDENT_QUEUE_MS.own : 0): number {
+    const line = this.#lineOf(peer)!
+    // A neighbour acknowledges only once it has more than SMALL_MESSAGE_BYTES, so the oldest small copies may have arrived long ago.
+    let bytes = 0
+    const copies = this.#outboxOf(peer).copies.filter((copy) => {
+      bytes += copy.bytes
+      return bytes > limits.SMALL_MESSAGE_BYTES
+    })
+    const sinceMs = this.#clock.now() - Math.max(expectedMs(line), line.roundTripMs + queuedMs)
+    return copies.filter(({ atMs }) => atMs < sinceMs).length
   }
 
   #isStill(peer: PeerId): boolean {

@@ -29,8 +29,16 @@ export function lineOf(stream: SendingStream | undefined): Line | null {
   return { unarrivedBytes, roundTripMs: Number.isFinite(roundTripMs) ? roundTripMs : 0 }
 }
 
-/** Installs the patches. On a topic for which `isCrowded` is true, each message is announced (IHAVE) in only one gossipsub heartbeat. */
-export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: string) => boolean): void {
+/**
+ * Installs the patches. On a topic for which `isCrowded` is true, each message is announced (IHAVE) in only one gossipsub heartbeat. A
+ * message is not forwarded to the neighbours that `served` has for its data.
+ */
+export function pace(
+  service: Sending,
+  outboxes: Outboxes,
+  isCrowded: (topic: string) => boolean,
+  served?: WeakMap<Uint8Array, readonly PeerId[]>,
+): void {
   const { sendRpc, sendRpcInBatch, selectPeersToForward, forwardMessage, doEmitGossip } = service
   /** For each watched stream, the messages of the frames that wait for room in its write buffer. */
   const watched = new WeakMap<SendingStream, Frame['messages'][]>()
@@ -82,7 +90,7 @@ export function pace(service: Sending, outboxes: Outboxes, isCrowded: (topic: st
   }
   service.forwardMessage = (id, message, from, except = new Set()) => {
     const behind = [...service.streamsOutbound.keys()].filter((peer) => outboxes.isBusy(peer, message.data?.length))
-    forwardMessage.call(service, id, message, from, new Set([...except, ...behind]))
+    forwardMessage.call(service, id, message, from, new Set([...except, ...behind, ...((message.data && served?.get(message.data)) ?? [])]))
   }
   // Always forward to subscribed browser tabs. A tab may hear other peers only through us, and there can be more tabs than mesh slots.
   service.selectPeersToForward = (topic, from, except) => {

@@ -13,16 +13,17 @@ import type { PeerId, Verdict } from '../../../ports/network.ts'
 import type { Normaliser } from '../../../ports/replica.ts'
 import { turns } from '../../../util/turns.ts'
 import { changeTopic } from '../../../wire/protocol.ts'
-import { sendsOnlySnapshots } from '../../membership/authors.ts'
+import { type Author, sendsOnlySnapshots } from '../../membership/authors.ts'
 import type { Gate } from '../gate/gate.ts'
 import { MAX_GOSSIP_FRAME_BYTES, MAX_NORMALISER_AUTHORS } from '../limits.ts'
 import { type Mixed, type Rule, type RuleContext, recentSenders, tellMixed } from '../rule.ts'
 import { bounded, lasting, withCritics } from '../statistics.ts'
 import { Blocks } from './blocks.ts'
 import { Divider } from './divider.ts'
+import { Forwarding } from './forwarding.ts'
 import type { Sender } from './guard.ts'
 import { Inbox, type OwnRound } from './inbox.ts'
-import { CROWD } from './limits.ts'
+import { CROWD, LEFT_OUT } from './limits.ts'
 import { type Company, Outbox } from './outbox.ts'
 
 /** What averaging needs to know about any validated message. */
@@ -34,8 +35,10 @@ export class Changes implements Rule {
   readonly #blocks: Blocks
   readonly #outbox: Outbox
   readonly #divider: Divider
+  readonly #forwarding: Forwarding
   readonly #recent: ReturnType<typeof recentSenders>
   readonly #inTurn = turns()
+  readonly #warnedOf = new WeakSet<Author>()
   #round: OwnRound | null = null
   #isHandOverQueued = false
 
@@ -45,6 +48,7 @@ export class Changes implements Rule {
     this.#blocks = new Blocks(learner.describe())
     this.#outbox = new Outbox(options, this.#blocks)
     this.#divider = new Divider(options, this.#outbox.traffic)
+    this.#forwarding = new Forwarding(options)
     this.#recent = recentSenders(options)
     // Nobody has been heard yet. A whole first rollout on every peer would spend much of a small budget on one update.
     if (!options.driven) this.#divider.divide(network.peers().map(({ id }) => id))
@@ -95,6 +99,7 @@ export class Changes implements Rule {
       inbox,
       start,
       updates: this.#options.learner.progress().updates,
+      steps: this.#options.learner.progress().steps,
       magnitude: rootMeanSquare(parameters),
       peers: 1 + others.length,
       critic: { parameters: this.#blocks.criticOf(parameters), normalisers: start.normalisers },
@@ -106,11 +111,14 @@ export class Changes implements Rule {
   }
 
   async #publish(parameters: Float32Array, last: OwnRound, round: OwnRound, others: readonly PeerId[]): Promise<void> {
-    const { network, run } = this.#options
+    const { network, run, learned } = this.#options
     const [outbox, inbox] = [this.#outbox, round.inbox]
-    const company = this.#companyOf(others)
+    const company = this.#companyOf(others.filter((id) => !inbox.guard.isShutOut(id)))
     const change = inbox.learned(parameters, round.magnitude, round.start.version !== last.start.version)
+    if (change !== null) learned.roundSteps = Math.max(0, round.steps - last.steps)
+    outbox.traffic.forwardedBytesPerMs = this.#forwarding.narrowest.bytesPerMs
     const plan = outbox.plan(change !== null, last, round)
+    if (outbox.traffic.isCutByForwarder) this.#forwarding.limited()
     const due = change && outbox.owe(change, round.updates - last.updates, plan, company, inbox.latest)
     const { rounded, sent } = pay(outbox.owed, this.#blocks, plan)
     if (due !== null && company.outsiders > 0) {
@@ -137,8 +145,19 @@ export class Changes implements Rule {
     if (!received.ok) return received.verdict
     const { author, change } = received
     const arrival = { ...change, author, bytes: bytes.length, receivedAtMs: this.#options.clock.now() }
-    this.take(arrival, 'broadcast', (sender, round) => round.inbox.takeChange(id, sender, change, round))
+    this.take(arrival, 'broadcast', (sender, round) => {
+      const isTaken = round.inbox.takeChange(id, sender, change, round)
+      if (isTaken && change.count > 0) this.#options.learned.steps += this.#stepsBehind(author)
+      return isTaken
+    })
     return 'accept'
+  }
+
+  /** The steps behind a change of `author`. A guest's change counts for at most as many as one of this peer's. */
+  #stepsBehind({ id, beacon }: Author): number {
+    const { learned, isGuest } = this.#options
+    const claimed = beacon?.roundSteps || learned.roundSteps
+    return isGuest(id) ? Math.min(claimed, learned.roundSteps) : claimed
   }
 
   /** Takes a message and its statistics. `add` puts it into the inbox, and returns false if the guard leaves the sender out. */
@@ -152,6 +171,7 @@ export class Changes implements Rule {
     if (!add(sender, round)) {
       author.normalisers = null
       authors.refuse(author, 'left_out', clock.now())
+      if (sender.leftOut === LEFT_OUT.warned) this.#warnOfGuest(author)
       return
     }
     const normalisers = this.#options.samples.of(author, arrival.normalisers)
@@ -159,6 +179,13 @@ export class Changes implements Rule {
     author.normalisers = lasting(learner.describe(), given)
     tellMixed({ ...arrival, distance: round.magnitude === 0 ? null : sender.piece / round.magnitude }, strategy, this.#options)
     this.#handOver()
+  }
+
+  #warnOfGuest(author: Author): void {
+    if (this.#warnedOf.has(author)) return
+    this.#warnedOf.add(author)
+    const message = `The changes of peer ${author.id}, which is not trusted, are left out, because they keep opposing this peer's or pushing one way. Check that both have the same environment and rewards. A peer that joins with the invite token is never left out.`
+    this.#options.emit({ event: 'warning', code: 'guest_left_out', message })
   }
 
   /** Gives the learner what is pending. While the learner has no room for a step, further messages add to that one step. */

@@ -73,9 +73,10 @@ export class Divider {
   /** Reads the counters. Returns this peer's steps per millisecond, or 0 until they are known. */
   #speed(): number {
     const { clock, learner } = this.#options
-    const { steps, queuedMs = 0 } = learner.progress()
+    const { steps, queuedMs = 0, holding } = learner.progress()
     const [now, recent] = [{ ms: clock.now(), steps, queuedMs, cpuMs: clock.cpuMs?.() ?? 0, messages: this.#messages }, this.#recent]
-    this.#read ??= now
+    // A pause, such as the wait for other peers before the first step, says nothing about the speed.
+    if (this.#read === null || holding) this.#read = now
     if (now.ms - this.#read.ms >= DIVISION.sampleMs) {
       for (const name of Object.keys(now) as (keyof Counters)[])
         recent[name] = PACE_FADING * recent[name] + Math.max(0, now[name] - this.#read[name])

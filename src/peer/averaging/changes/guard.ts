@@ -1,22 +1,26 @@
 /**
  * Limits what one sender can do to a replica, by comparing it with the median sender. Every sender's change and piece are bounded. A guest is
- * also left out while it keeps pushing one way, keeps opposing this peer's own changes, or sends far more often than the others.
+ * also left out while it keeps pushing one way, keeps opposing this peer's own changes, or sends far more often than the others. This peer
+ * counts among the senders. An only guest has no majority against it, so it is left out only on the stronger evidence of `conflictOf`.
  */
+
 import { clamped } from '../../../average/changes.ts'
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
 import { BLOCK_VALUES, blockBytes, codeOf, scaleOf } from '../../../engines/wasm/kernels/bits.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import type { Random } from '../../../ports/random.ts'
 import { setLatest } from '../../../util/latest.ts'
+import { pow } from '../../../util/maths.ts'
 import type { Rounded } from '../../../wire/change.ts'
 import { MAX_AUTHORS } from '../../membership/limits.ts'
 import { middleOf } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
-import { CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
+import { CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, ONLY_GUEST, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
 
 /** A fading sum of vectors. Its `ratio` is about 1 for independent noise of any size, and larger the more the vectors point one way. */
 export class Drift {
   ratio = 0
+  count = 0
   #sum: Float32Array | null = null
   #length = 0
   #squares = 0
@@ -26,15 +30,25 @@ export class Drift {
     return (this.#sum && other.#sum && arrayMaths().dot(this.#sum, other.#sum) / (this.#length * other.#length)) || 0
   }
 
-  add(vector: Float32Array): void {
-    const maths = arrayMaths()
+  /** The earlier vectors fade as they would in so many `rounds`. */
+  add(vector: Float32Array, rounds = 1): void {
+    const [maths, fading] = [arrayMaths(), rounds > 1 ? pow(LEFT_OUT.fading, rounds) : LEFT_OUT.fading]
+    this.count++
     this.#sum ??= new Float32Array(vector.length)
-    maths.scale(this.#sum, LEFT_OUT.fading)
+    maths.scale(this.#sum, fading)
     maths.axpy(this.#sum, 1, vector)
-    this.#squares = LEFT_OUT.fading * LEFT_OUT.fading * this.#squares + maths.sumOfSquares(vector)
+    this.#squares = fading * fading * this.#squares + maths.sumOfSquares(vector)
     this.#length = Math.sqrt(maths.sumOfSquares(this.#sum))
     this.ratio = this.#length / Math.sqrt(this.#squares) || 0
   }
+}
+
+/**
+ * How steadily two peers pull in opposite directions. Honest peers undo each other's noise, so their sums oppose too, but neither sum grows.
+ */
+export function conflictOf(a: Drift, b: Drift): number {
+  const steadiness = Math.min(a.ratio, b.ratio)
+  return -a.cosine(b) * steadiness * steadiness
 }
 
 export class Sender {
@@ -49,11 +63,17 @@ export class Sender {
   /** The running mean length of its sampled steps. */
   length = 0
   readonly drift = new Drift()
+  /** This peer's rounds since the sender's last message. A slow sender's drift would otherwise span far more of the run than the others'. */
+  silentRounds = 0
+  /** The number of its last messages that were left out in a row. */
+  leftOut = 0
   /** How far the sender's drift points against this peer's and the replica's. Against this peer's alone, an honest sender's often does. */
   opposition = 0
 
   record(sample: Float32Array): void {
-    this.drift.add(sample)
+    this.messages++
+    this.drift.add(sample, this.silentRounds / LEFT_OUT.roundsApart)
+    this.silentRounds = 0
     this.length += (this.length === 0 ? 1 : SIZE_WEIGHT) * (Math.sqrt(arrayMaths().sumOfSquares(sample)) - this.length)
   }
 }
@@ -88,13 +108,20 @@ export class Guard {
     return sender
   }
 
+  /** Whether a guest has been left out for so long that this peer should learn as if without it. */
+  isShutOut(id: PeerId): boolean {
+    return (this.#senders.get(id)?.leftOut ?? 0) >= LEFT_OUT.lasting
+  }
+
   /** Ends a round in which this peer sent `change` [n], if it sent one. `present` are the peers that it averages with. */
   next(change: Float32Array | null, present: readonly PeerId[]): void {
     if (change !== null) this.own.record(this.#sample(change))
     this.#swarm.add(this.#taken)
     this.#taken.fill(0)
     this.#crowd = new Set(present.flatMap((id) => this.#senders.get(id) ?? []).slice(0, CROWD))
+    this.own.messages *= LEFT_OUT.countFading
     for (const sender of this.#senders.values()) {
+      sender.silentRounds++
       sender.messages *= LEFT_OUT.countFading
       if (!this.#crowd.has(sender)) sender.sizes = null
     }
@@ -143,12 +170,13 @@ export class Guard {
 
   /** Records the bounded `step` [n] that a message asks for, and returns whether to take it. The step may be shortened in place. */
   admits(sender: Sender, step: Float32Array): boolean {
-    if (sender.isGuest && sender.messages > LEFT_OUT.countTimes * (1 + this.#median(({ messages }) => messages))) return false
-    sender.messages++
+    if (sender.isGuest && this.#crowd.size > 1 && sender.messages > LEFT_OUT.countTimes * (1 + this.#withOwn(({ messages }) => messages)))
+      return false
     const sample = this.#sample(step)
     sender.record(sample)
     sender.opposition = Math.max(0, -(sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2)
-    if (sender.isGuest && this.#isSuspect(sender)) return false
+    sender.leftOut = sender.isGuest && this.#isSuspect(sender) ? sender.leftOut + 1 : 0
+    if (sender.leftOut > 0) return false
     const factor = sender.isGuest ? this.#shortening(sender) : 1
     if (factor < 1) arrayMaths().scale(step, factor)
     arrayMaths().axpy(this.#taken, factor, sample)
@@ -168,13 +196,26 @@ export class Guard {
   }
 
   #isSuspect(sender: Sender): boolean {
-    const usual = this.#median(({ drift }) => drift.ratio)
+    if (this.#crowd.size === 1) return this.#isSuspectAlone(sender)
+    const usual = this.#withOwn(({ drift }) => drift.ratio)
     const pushes = sender.drift.ratio > LEFT_OUT.driftTimes * Math.max(1, usual)
     return pushes || sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition)
   }
 
+  #isSuspectAlone({ drift, leftOut, piece }: Sender): boolean {
+    // Once an only guest is left out, its replica moves away, and its changes no longer compare.
+    const isFar = piece * Math.sqrt(SAMPLED_VALUES) > ONLY_GUEST.farChanges * this.own.length
+    if (leftOut > 0 && (isFar || leftOut < ONLY_GUEST.leastLeftOut)) return true
+    return conflictOf(drift, this.own.drift) > Math.min(ONLY_GUEST.most, ONLY_GUEST.first + ONLY_GUEST.rise * drift.count)
+  }
+
   #most({ isGuest }: Sender, block: number): number {
     return SIZE_TIMES[isGuest ? 'guest' : 'trusted'] * this.#usual[block]!
+  }
+
+  /** The median over the crowd and this peer. Of two middle values it is the higher one. */
+  #withOwn(of: (sender: Sender) => number): number {
+    return [this.own, ...this.#crowd].map(of).sort((a, b) => a - b)[(this.#crowd.size + 1) >> 1]!
   }
 
   /** The lower median over the crowd. */

@@ -27,8 +27,9 @@ export interface Round {
 export interface OwnRound extends Round {
   readonly inbox: Inbox
   readonly start: Omit<TakenSnapshot, 'parameters'>
-  /** This peer's own updates at the round's start. The version also rises with those of faster peers. */
+  /** This peer's own updates and steps at the round's start. The version also rises with those of faster peers. */
   readonly updates: number
+  readonly steps: number
   /** The senders of this round, also those that were left out. */
   readonly heard: Set<PeerId>
   /** The root mean square of the parameters. */

@@ -20,6 +20,16 @@ export const MESSAGE = { cpuShare: 0.1, usualMs: 2, valuesPerMs: 200_000, believ
  */
 export const RATE = { least: 4, first: 250, most: 3_000, firstRise: 1.5, rise: 1.03, fall: 0.7 }
 
+/**
+ * A peer with at most `mostNeighbours` repeats its requests for forwarding every `askedMs`, and a forwarder drops a request after
+ * `forgottenMs`. Every `judgedMs`, by which time the authors have heard their last allowance, the forwarder changes it by the factor `rise`
+ * or `fall`. A peer warns when a forwarder has cut `warnedRounds` of its changes short.
+ */
+export const FORWARDING = {
+  ...{ mostNeighbours: 12, askedMs: 1_000, forgottenMs: 10_000, judgedMs: 2_000 },
+  ...{ rise: 1.05, fall: 0.8, leastBytesPerMs: 0.2, warnedRounds: 50 },
+}
+
 /** A message has at least this share of the blocks. Below it, the statistics and the header would be most of a small model's message. */
 export const LEAST_BLOCK_SHARE = 0.25
 
@@ -49,9 +59,20 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
 /**
  * A guest is left out while its drift is `driftTimes` the median sender's, or its opposition, a cosine, exceeds that sender's by
  * `opposition`. Drifts fade by `fading` with each message. Its messages beyond `countTimes` the median sender's are dropped, and that
- * count fades by `countFading` with each round.
+ * count fades by `countFading` with each round. A slow sender's drift fades as if it sent every `roundsApart` rounds.
+ * After `lasting` messages in a row, a guest no longer gets a part of the rollout, and after `warned` it is named.
  */
-export const LEFT_OUT = { driftTimes: 1.4, opposition: 0.12, fading: 0.97, countTimes: 3, countFading: 0.9 }
+export const LEFT_OUT = {
+  ...{ driftTimes: 1.4, opposition: 0.12, fading: 0.97, countTimes: 3, countFading: 0.9 },
+  ...{ roundsApart: 2, lasting: 5, warned: 20 },
+}
+
+/**
+ * The conflict above which an only guest is left out. A guest with the opposite reward passes 1 within
+ * about 20 messages, and goes on to 10. Honest peers reach 3 once they have nothing left to learn, so the limit has a `rise` for each message.
+ * The guest stays out for `leastLeftOut` messages, and while its replica is more than `farChanges` of this peer's changes away.
+ */
+export const ONLY_GUEST = { first: 1, rise: 0.012, most: 4, leastLeftOut: 100, farChanges: 3 }
 
 /** The parameters by which a sender is judged. They give its drift to within a few percent, and take 2 KiB for each sender. */
 export const SAMPLED_VALUES = 512

@@ -1,5 +1,5 @@
 /**
- * Fits a peer's messages to its link. The allowed rate rises while it is used up, and falls when the network reports a queue. With less room,
+ * Fits a peer's messages to its link, and to those of its forwarders. The allowed rate rises while it is used up, and falls when the network reports a queue. With less room,
  * a peer first sends one bit instead of two, then only a part of the blocks, and then makes longer rounds.
  */
 import { type Bits, blockBytes } from '../../../engines/wasm/kernels/bits.ts'
@@ -17,6 +17,10 @@ export interface Contents {
 export class Traffic {
   /** The time in which the link carries the smallest message to all receivers. */
   leastRoundMs = 0
+  /** The bytes per millisecond that the narrowest forwarder can carry for this peer. */
+  forwardedBytesPerMs = Number.POSITIVE_INFINITY
+  /** Whether that limit cut the last message short. */
+  isCutByForwarder = false
   #bytesPerMs: number = RATE.first
   #rise: number = RATE.firstRise
   /** The rate that the last message used, or null once that message has been blamed for a queue. */
@@ -33,12 +37,14 @@ export class Traffic {
   plan({ blocks, pieceValues, otherBytes }: Contents, receivers: number, ms: number): { readonly bits: Bits; readonly share: number } {
     const whole = (bits: Bits): number => blocks * blockBytes(bits) + valueBytes(blocks) * pieceValues
     const least = LEAST_BLOCK_SHARE * whole(1)
-    const room = Math.min(MAX_GOSSIP_FRAME_BYTES - otherBytes, Math.max(least, (this.#bytesPerMs * ms) / receivers - otherBytes))
+    const eachRate = (): number => Math.min(this.#bytesPerMs / receivers, this.forwardedBytesPerMs)
+    const room = Math.min(MAX_GOSSIP_FRAME_BYTES - otherBytes, Math.max(least, eachRate() * ms - otherBytes))
     const bits = whole(2) <= room ? 2 : 1
     const share = Math.min(1, room / whole(1))
     this.#used = ((otherBytes + share * whole(bits)) * receivers) / ms
     if (this.#used > RATE.fall * this.#bytesPerMs || bits === 1) this.#bytesPerMs = Math.min(RATE.most, this.#rise * this.#bytesPerMs)
-    this.leastRoundMs = ((otherBytes + least) * receivers) / this.#bytesPerMs
+    this.leastRoundMs = (otherBytes + least) / eachRate()
+    this.isCutByForwarder = otherBytes + whole(1) > this.forwardedBytesPerMs * ms
     return { bits, share }
   }
 }

@@ -63,7 +63,7 @@ export interface VerifyOptions {
 export interface GateOptions extends FrameContext {
   /** The norm of this peer's parameters. */
   readonly ownNorm: () => number
-  /** Applies the quota of senders per IP address to private and loopback addresses too. */
+  /** Applies the quota of senders per IP address to trusted peers, and to private and loopback addresses too. */
   readonly strictQuotas: boolean
   /** True if a caller drives the rounds in lock step. They then take no time, so byte rates are not limited. */
   readonly driven: boolean
@@ -75,8 +75,7 @@ export interface GateOptions extends FrameContext {
 /** What averaging needs of joining/catch-up.ts, so that a peer that is far behind pulls nobody back. */
 export interface CatchingUp {
   readonly isWaiting: boolean
-  hear(author: Author, message: { readonly version: number; readonly incarnation: number }): void
-  ignores(id: PeerId, isExchange: boolean): boolean
+  ignores(id: PeerId, message: Pick<Change, 'version' | 'incarnation'>, isExchange: boolean): boolean
 }
 
 export class Gate {
@@ -147,9 +146,10 @@ export class Gate {
     return received
   }
 
-  /** Whether the quota per IP address allows data from this sender. If so, the sender now occupies one of its address's slots. */
+  /** Whether the quota per IP address allows data from this sender. If so, a guest now occupies one of its address's slots. */
   admits(id: PeerId): boolean {
-    return this.#quota.admit(id, this.#options.clock.now())
+    const { isGuest, strictQuotas, clock } = this.#options
+    return !(strictQuotas || isGuest(id)) || this.#quota.admit(id, clock.now())
   }
 
   #judged(author: Author, result: GateResult, draw?: number, distance = 0): ReceivedFrame {
@@ -169,9 +169,7 @@ export class Gate {
 
   /** Leaves out a sound message while its sender or this peer is far behind the other, which is no offence. */
   #ifBehind(author: Author, message: Pick<Change, 'version' | 'incarnation'>, isExchange: boolean): Refused | null {
-    const { catchUp } = this.#options
-    catchUp?.hear(author, message)
-    return catchUp?.ignores(author.id, isExchange) ? this.#late() : null
+    return this.#options.catchUp?.ignores(author.id, message, isExchange) ? this.#late() : null
   }
 
   #context(author: Author): GateContext {

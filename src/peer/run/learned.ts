@@ -1,0 +1,62 @@
+/**
+ * Counts the steps that this peer's replica has learned from: its own, and those behind the changes and gradients that it has added.
+ * Averaging with a trusted replica brings the count up to where that replica was. A heartbeat or the passing of time never raises the count.
+ */
+import { savedScheduleSteps } from '../../learn/state.ts'
+import type { PeerId } from '../../ports/network.ts'
+import type { Checkpoint } from '../../store/checkpoint-file.ts'
+import { type Mark, type Standing, Standings, standingOf } from '../joining/standings.ts'
+import type { Run } from './run.ts'
+import type { Snapshots } from './snapshots.ts'
+
+export class Learned {
+  readonly standings: Standings
+  /** The steps behind this peer's last change. */
+  roundSteps = 0
+  /** The steps that this peer made and then lost in crashes. The swarm has learned from them, so they stay in its total. */
+  lostSteps: number
+  /** The highest version among the trusted replicas that this one has averaged with. */
+  reachedVersion = 0
+  #othersSteps = 0
+  readonly #run: Run
+  readonly #snapshots: Snapshots
+
+  constructor(run: Run, snapshots: Snapshots) {
+    this.#run = run
+    this.#snapshots = snapshots
+    this.standings = new Standings(run.manifest.averaging.period, run.learned?.together)
+    this.lostSteps = run.learned?.lostSteps ?? 0
+    if (run.learned) this.steps = run.learned.steps
+  }
+
+  get steps(): number {
+    return Math.max(0, this.#othersSteps + this.#run.learner.progress().steps)
+  }
+
+  set steps(steps: number) {
+    this.#othersSteps = Math.round(steps) - this.#run.learner.progress().steps
+  }
+
+  get mark(): Mark {
+    return { version: Math.max(this.reachedVersion, this.#snapshots.version), learnedSteps: this.steps }
+  }
+
+  /** Call when parameters of the trusted peer `id` have been averaged in. */
+  averagedWith(id: PeerId): void {
+    const pair = this.standings.of(id)
+    if (!pair?.last || pair.apartMs > 0) return
+    const { version, learnedSteps = 0 } = pair.last
+    this.steps = Math.max(this.steps, learnedSteps)
+    this.reachedVersion = Math.max(this.reachedVersion, version)
+  }
+}
+
+/** The counts in a checkpoint. In one of a released version, the position of its schedules stands in. */
+export function storedLearned({ facts, state }: Pick<Checkpoint, 'facts' | 'state'>): NonNullable<Run['learned']> {
+  return facts.learned ?? { steps: Math.round(savedScheduleSteps(state)), lostSteps: 0, together: {} }
+}
+
+/** Where the replica of the peer `id` is, seen from a checkpoint. `period` is as in `standingOf`. */
+export function standingBeside({ version, learned }: Checkpoint['facts'], id: PeerId, theirs: Mark, period: number): Standing {
+  return standingOf([{ version, learnedSteps: learned?.steps }, theirs], learned?.together[id] ?? null, period)
+}

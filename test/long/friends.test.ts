@@ -1,0 +1,101 @@
+/** The swarms that friends have: one open port, home connections, and one or two guests. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { TASKS } from '../../scripts/bench/small/tasks.ts'
+import { flipWhileLearning, signed } from '../../scripts/bench/worth/measure.ts'
+import { planHere } from '../../src/cli/compare/task.ts'
+import { registerEnv } from '../../src/envs/registry.ts'
+import { evaluatorFor, replicaOf } from '../../src/sim/compare/cell.ts'
+import type { SimulatedNode } from '../../src/sim/node.ts'
+import { runSimulation } from '../../src/sim/simulate.ts'
+import { encodeForwarding } from '../../src/wire/forwarding.ts'
+import { forwardingProtocol } from '../../src/wire/protocol.ts'
+
+const rewards = { sign: 1 }
+registerEnv('Lamps', { make: () => signed(TASKS.Lamps!.make(), rewards), maxEpisodeSteps: TASKS.Lamps!.maxEpisodeSteps ?? 2_000 })
+
+type Prepare = (nodes: readonly SimulatedNode[]) => void
+
+/** The peers after so many virtual `seconds`, in each of which a peer makes `rate` steps. */
+async function swarm(nodes: number, rate: number, seconds: number, more: Record<string, string>, prepare?: Prepare) {
+  const flags = { mode: 'free', cooperation: 'gossip', 'set.maxStepsPerSecond': String(rate), ...more }
+  const cell = { algo: 'ppo', env: 'Lamps', nodes, seed: 11, episodes: 8, greedy: true, whole: true, threshold: null, flags } as const
+  const plan = await planHere({ ...cell, steps: 1e6, evalEvery: 1e6 })
+  const evaluate = await evaluatorFor(plan, { ...cell, steps: 1e6, evalEvery: 1e6, seed: 0 })
+  const over = new AbortController()
+  const warnings: { node: number; code: string; message: string }[] = []
+  const describe = (node: SimulatedNode) => ({
+    id: node.id,
+    greedy: evaluate(replicaOf(node), 0),
+    published: node.peer!.counters().published!,
+    bytes: node.bytesOut,
+    heard: node.peer!.authors.values().map(({ mixes, refusals }) => ({ taken: mixes, leftOut: refusals.get('left_out') ?? 0 })),
+  })
+  let peers: ReturnType<typeof describe>[] = []
+  await runSimulation(plan.settings, {
+    signal: over.signal,
+    onEvent: (event) => event.event === 'warning' && warnings.push(event),
+    onSwarm(all) {
+      prepare?.(all)
+      all[0]!.clock.after(1_000 * seconds, () => {
+        peers = all.map(describe)
+        over.abort()
+      })
+    },
+  })
+  return { peers, warnings }
+}
+
+test('in a star, the creator keeps publishing, all peers learn, and one warning names the creator', async () => {
+  const { peers, warnings } = await swarm(8, 250, 20, { unreachable: '7', bandwidth: '5Mbit/s', latency: '20ms', 'set.minPeriodMs': '200' })
+  const most = Math.max(...peers.map(({ published }) => published))
+  // One peer alone returns about -150.
+  for (const { greedy, published } of peers) assert.ok(greedy > -70 && published > 0.7 * most, `${greedy}, ${published} of ${most}`)
+  const ofFriend = warnings.filter(({ node }) => node === 3)
+  assert.deepEqual(
+    ofFriend.map(({ code, message }) => [code, message.includes(peers[0]!.id)]),
+    [['slow_forwarder', true]],
+  )
+})
+
+test('a second open port shares the forwarding', async () => {
+  const mostBytes = async (unreachable: string) => Math.max(...(await swarm(8, 25, 30, { unreachable })).peers.map(({ bytes }) => bytes))
+  const [one, two] = [await mostBytes('7'), await mostBytes('6')]
+  assert.ok(two < 0.7 * one, `${two} for ${one}`)
+})
+
+test("a forwarder's claim of a slow link slows only the peers that trust it", async () => {
+  const claim: Prepare = (all) => {
+    const answer = encodeForwarding({ peers: all.map(({ id }) => id), bytesPerMs: 0.2 })
+    all[0]!.network!.serve(forwardingProtocol(all[0]!.run!.id), 1_000, async () => answer)
+  }
+  const [, trusting, guest] = (await swarm(3, 100, 30, { unreachable: '2', guests: '1' }, claim)).peers
+  assert.ok(guest!.published > 3 * trusting!.published, `${guest!.published} and ${trusting!.published}`)
+})
+
+test('an only guest whose rewards have the wrong sign is left out and named, and an honest one is not', async () => {
+  const faulty = await swarm(2, 50, 90, { guests: '1' }, (all) => flipWhileLearning(all[1]!, rewards))
+  // Without the guard, the creator returns about -290.
+  assert.ok(faulty.peers[0]!.greedy > -200, String(faulty.peers[0]!.greedy))
+  assert.ok(
+    faulty.warnings.some(({ node, code, message }) => node === 0 && code === 'guest_left_out' && message.includes(faulty.peers[1]!.id)),
+  )
+  assert.equal((await swarm(2, 50, 90, { guests: '1' })).peers[0]!.heard[0]!.leftOut, 0)
+})
+
+for (const times of [10, 30])
+  test(`beside a guest that is ${times} times slower, honest guests keep their changes`, async () => {
+    const { heard } = (await swarm(3, 100, 60, { guests: '2', slow: `1:${times}` })).peers[0]!
+    for (const { taken, leftOut } of heard) assert.ok(taken > 0 && leftOut <= 0.05 * (taken + leftOut), JSON.stringify(heard))
+  })
+
+test('the quota of an address holds for guests, and not for trusted peers', async () => {
+  const oneNetwork: Prepare = ([first]) => {
+    const peers = first!.network!.peers.bind(first!.network)
+    // These addresses are only labels, from the range for documentation.
+    first!.network!.peers = () => peers().map((peer, i) => ({ ...peer, observed: `/ip6/2001:db8::${i + 1}/tcp/4001` }))
+  }
+  const senders = async (guests: string) =>
+    (await swarm(6, 50, 10, { guests }, oneNetwork)).peers[0]!.heard.filter(({ taken }) => taken > 5).length
+  assert.deepEqual([await senders('0'), await senders('5')], [5, 4])
+})
