@@ -287,7 +287,7 @@ class Daemon implements PeerDaemon {
       await Promise.all([keeper.end(isWell), policies.stop(), peer.stop()])
     })
     await this.#beginRecord(peer, storage, incarnation)
-    const end: Running['end'] = (reason, all) => void concludeBriefly(peer, systemClock).then(() => this.#end(reason, all))
+    const end: Running['end'] = (reason, all) => void concludeBriefly(peer, keeper, systemClock).then(() => this.#end(reason, all))
     const running: Running = { ...common, end, peer, network, bans, ports, keeper, dataDir: folder, status: () => this.status() }
     this.#invite = () => invitation(running, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
     await openControl(running, { swarmKey, secret }, policies, () => this.dashboard)

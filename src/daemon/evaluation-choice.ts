@@ -12,7 +12,7 @@ import { flag } from '../util/advice.ts'
 import { usageError } from '../util/errors.ts'
 import { evaluatorSettings } from './eval-env/evaluator-settings.ts'
 import type { LoadedEnvironment } from './eval-env/load.ts'
-import { mayBeRealSystem, REAL_SYSTEM } from './real-system.ts'
+import { areInstancesScarce, mayBeRealSystem, REAL_SYSTEM } from './real-system.ts'
 
 /**
  * The evaluations of this peer, or why it has none. Throws `usage` if `--until plateau` needs evaluations of an environment that may be a
@@ -43,5 +43,6 @@ export async function evaluationOf(
     throw usageError(message)
   }
   const playsBaselines = (!mayBeReal || endsAtPlateau) && manifest.search === undefined
-  return { everySteps, settings: { ...learner, ...(machine && !mayBeReal && { machine }) }, allowance, playsBaselines }
+  const waitsForEnd = everySteps === null && allowance === ALLOWANCES.usual && areInstancesScarce(learner)
+  return { everySteps, settings: { ...learner, ...(machine && !mayBeReal && { machine }) }, allowance, playsBaselines, waitsForEnd }
 }

@@ -1,6 +1,7 @@
 /** Reads the policy that `--init-from` names, and adapts a new run to its network and wrappers before that run is planned. */
 
 import { ENGINES } from '../engines/capabilities.ts'
+import { INTEGER_FORMS } from '../envs/fit/integers.ts'
 import { PART_ORDER } from '../envs/fit/order.ts'
 import { inOrderOf } from '../envs/fit/spaces.ts'
 import { takesTurns } from '../envs/registry.ts'
@@ -10,8 +11,9 @@ import type { InitialWeights } from '../ports/tensors.ts'
 import { forGoalPolicy, forPolicy } from '../settings/alternatives.ts'
 import type { NewRun } from '../settings/new-run.ts'
 import type { PeerSettings } from '../settings/settings.ts'
+import { sortedJson } from '../util/sorted-json.ts'
 import type { RunRequest } from './results/run-policy.ts'
-import { withSurvey } from './surveyed.ts'
+import { withinBudget, withSurvey } from './surveyed.ts'
 
 /** Of a data folder, these are the weights of the whole run's best policy. Fails with `init_from`. */
 export async function bestInitialWeights(settings: PeerSettings, request: RunRequest): Promise<InitialWeights> {
@@ -31,7 +33,10 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
   // An unreadable file is reported later, when the run is created. A run that is continued does not need the file.
   const { architecture: source, environment } = (await readInitialWeights(initFrom).catch(() => null)) ?? {}
   if (source === undefined) return settings
-  const newRun = await inOrder(forGoalPolicy(forPolicy(run.newRun, source.network), source), environment?.spaces, settings)
+  const newRun = withinBudget(
+    await inOrder(forGoalPolicy(forPolicy(run.newRun, source.network), source), environment?.spaces, settings),
+    settings.plannedPeers,
+  )
   const { memory = source.network.memory, cooperation } = newRun
   const canRecur =
     newRun.network === undefined &&
@@ -46,8 +51,11 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
 
 /** The run with its parts in the order of `trained`. A survey lists its findings by part, so it is repeated if the order changes. */
 async function inOrder(newRun: NewRun, trained: StatedSpaces | undefined, settings: PeerSettings): Promise<NewRun> {
-  const environmentOptions = inOrderOf(trained, newRun.environment, newRun.environmentOptions)
-  if (!(PART_ORDER in environmentOptions)) return newRun
+  // Integers with an output for each value get the environment's own bounds, and the weights are moved instead.
+  const integers = trained?.integers?.filter(({ firstOutput }) => firstOutput === undefined) ?? []
+  const environmentOptions = inOrderOf(trained && { ...trained, integers }, newRun.environment, newRun.environmentOptions)
+  const isSame = sortedJson(environmentOptions[INTEGER_FORMS]) === sortedJson(newRun.environmentOptions[INTEGER_FORMS])
+  if (!(PART_ORDER in environmentOptions) && isSame) return newRun
   const { survey: _, ...ordered } = { ...newRun, environmentOptions }
   const { run } = await withSurvey({ ...settings, run: { newRun: ordered as NewRun } })
   return { ...ordered, survey: run.newRun.survey ?? null }

@@ -5,6 +5,7 @@
 
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { count, mean } from '../observe/format.ts'
+import { unfinishedText } from '../observe/summary-text.ts'
 import { LEAST_JUDGED_STEPS, SURE_EPISODES } from '../peer/evaluating/limits.ts'
 import { beats } from '../peer/evaluating/verdict.ts'
 import type { Peer } from '../peer/peer.ts'
@@ -24,6 +25,8 @@ export interface Situation {
   /** True if the run trains one policy from scratch, and not in a game. Otherwise equal returns may be those of a good policy. */
   readonly fromScratch: boolean
   readonly hasTimeLimit: boolean
+  /** The environments among which this peer divides its steps. */
+  readonly environments?: number
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
 }
 
@@ -66,12 +69,12 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   return { code: 'entropy_collapsed', text, set: { learningRate, ...moreExploration(hyperparameters) } }
 }
 
-function withoutEpisodes(steps: number, spent: number, { hasTimeLimit }: Situation): LearningWarning | null {
+function withoutEpisodes(steps: number, spent: number, { hasTimeLimit, environments = 1 }: Situation): LearningWarning | null {
   if (spent < 1 && (hasTimeLimit || steps < ENDLESS_STEPS)) return null
   const restarts = spent < 1 ? '' : ' Continuing a run restarts the episodes of an environment that cannot save its state.'
-  const what = `No episode has ended in ${count(steps)} steps over all environments, so no return is known yet.${restarts}`
+  const what = `No episode has ended in ${count(steps)} steps over all environments, so no return is known yet.${unfinishedText(steps, environments)}${restarts}`
   if (hasTimeLimit) return { code: 'no_episodes', text: `${what} The run is too short to reach their time limit: train for longer.` }
-  const text = `${what} If episodes are long, ${spent < 1 ? 'nothing is wrong' : 'train for longer at a time'}; if they never end, give them a time limit`
+  const text = `${what} If episodes are long, ${spent < 1 ? 'make sure that the budget reaches their end' : 'train for longer at a time'}; if they never end, give them a time limit`
   return { code: 'no_episodes', text, set: { 'env.maxEpisodeSteps': NOT_LEARNING.timeLimit } }
 }
 
@@ -103,6 +106,7 @@ export function watchLearning(
       manifest.search === undefined &&
       manifest.environment.players === undefined,
     hasTimeLimit: maxEpisodeSteps !== null,
+    environments: learner.describe().machine?.environments ?? Number(manifest.algorithm.hyperparameters.environments),
     hyperparameters: resolveHyperparameters(manifest.algorithm.id, manifest.algorithm.hyperparameters),
   }
   const unlearned = () => {

@@ -1,5 +1,8 @@
 /** Recognises environments of which no further instance may be stepped unless the user allows it. */
+
 import { hasIndex } from '../envs/indexed.ts'
+import { sourceOf } from '../envs/source.ts'
+import { COMMON } from '../learn/algorithms/rules.ts'
 import { trainedInstances } from '../learn/collect/instances.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 
@@ -9,5 +12,13 @@ export function mayBeRealSystem(
   { id, options }: Pick<LearnerSettings['environment'], 'id' | 'options'>,
   algorithm: LearnerSettings['algorithm'],
 ): boolean {
-  return trainedInstances(id, algorithm).instances === 1 || hasIndex(options)
+  return (trainedInstances(id, algorithm).instances === 1 && !algorithm.freeInstances) || hasIndex(options)
+}
+
+/** Whether the user has asked for fewer instances of a custom environment than usual, as licences or memory may demand. */
+export function areInstancesScarce({ environment, algorithm, chosen }: LearnerSettings): boolean {
+  const isGiven = (algorithm.sizing?.given ?? chosen)?.includes('environments') === true
+  return (
+    isGiven && sourceOf(environment.id).kind !== 'builtin' && Number(algorithm.hyperparameters.environments) < COMMON.environments.initial
+  )
 }

@@ -2,7 +2,7 @@
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { Curves } from '../observe/dashboard/history.ts'
 import type { PeerStatus } from '../observe/events.ts'
-import { endOf, type ResultNotes, resultLine, type SummaryFigures, withLines } from '../observe/summary-text.ts'
+import { endOf, type ResultNotes, resultLine, type SummaryFigures, unfinishedText, withLines } from '../observe/summary-text.ts'
 import { stepsOfRun, summaryOfHosts } from '../observe/whole-run.ts'
 import { FLAT, RISING, TREND } from '../peer/evaluating/limits.ts'
 import { isImproving, type Measured, wasFlat } from '../peer/evaluating/trend.ts'
@@ -18,8 +18,8 @@ import { Examiner } from './findings.ts'
 const TRAINING_POINTS = 32
 
 /**
- * An evaluation is reported as the result only if it was made after at least this share of the steps trained so far. An older one says
- * little about the present policy.
+ * While the run continues, an evaluation is reported if it was made after at least this share of the steps so far. The summary of a run that
+ * has ended describes only the last policy, which is the one that the user gets.
  */
 const RECENT = 0.5
 
@@ -66,7 +66,7 @@ export class Summariser {
     if (observing) return summaryOfHosts(launched, steps, launched.every(hasEnded), this.#taking)
     if (progress.steps === 0 || run.manifest.program) return undefined
     const { history = [], latest = null, earlierBest = null } = evaluations ?? {}
-    const judged = latest !== null && latest.steps >= RECENT * progress.steps ? latest : null
+    const judged = latest !== null && latest.steps >= (reason === null ? RECENT : 1) * progress.steps ? latest : null
     const ofRun = {
       improving: this.#isImproving(judged, history, reason),
       findings: this.examiner.findings(judged?.learned ?? null),
@@ -89,7 +89,7 @@ export class Summariser {
       const unknown = { randomMean: null, constantMean: null, learned: null }
       return summary(
         { source: 'training', mean, trainingMean: mean, std, episodes, ...unknown, ...ofRun },
-        { unevaluated: this.#unevaluated ?? why },
+        { unevaluated: this.#unevaluated ?? why, noReturn: this.#whyNoReturn(progress), outdated: history.at(-1) },
       )
     }
     const best = earlierBest && figuresOf(earlierBest, this.#trainingMeanAt(earlierBest.steps, progress))
@@ -98,6 +98,13 @@ export class Summariser {
       { ...notesOf(judged, progress.steps), bestMean: best?.mean ?? undefined },
     )
     return best === null ? last : summary({ ...best, ...ofRun, last }, notesOf(earlierBest!, progress.steps))
+  }
+
+  #whyNoReturn({ steps, episodes }: Progress): string {
+    if (episodes > 0) return 'No episode of the present policy has ended, so its return is unknown.'
+    const { learner, manifest } = this.#peer.run
+    const environments = learner.describe().machine?.environments ?? Number(manifest.algorithm?.hyperparameters.environments ?? 1)
+    return `No episode has ended, so the return is unknown.${unfinishedText(steps, environments)}`
   }
 
   /** Null for a policy from before this peer's start, unless the peer has made no step since. */

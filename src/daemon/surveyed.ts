@@ -4,10 +4,12 @@
  * each other, and unseeded randomness. For a Sequence it also chooses `maxRows`.
  */
 
+import { usualForms } from '../envs/fit/integers.ts'
+import { probeSpaces } from '../envs/fit/spaces.ts'
 import { hasIndex } from '../envs/indexed.ts'
 import { defaultMaxRows, hasSequence, isTooManyRows, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import type { Survey } from '../envs/module/survey.ts'
-import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
+import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { MOST_TOGETHER } from '../envs/step-cost.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
@@ -18,6 +20,7 @@ import { measuredModule, surveyOf } from '../platform/node/threads/preflight.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { StepCost } from '../ports/machine.ts'
 import { ENVIRONMENT_PREFIX } from '../settings/assignments.ts'
+import { horizonAtEnd } from '../settings/horizon.ts'
 import type { NewRun } from '../settings/new-run.ts'
 import { GrapevineError } from '../util/errors.ts'
 
@@ -26,6 +29,8 @@ interface Settings {
   readonly modules: readonly OwnModule[]
   readonly deterministic: boolean
   readonly continues: boolean
+  readonly initFrom?: string | null
+  readonly plannedPeers?: number | undefined
 }
 
 /**
@@ -33,6 +38,9 @@ interface Settings {
  * PettingZoo's games take a tenth of that, and one that calls a chess engine far more.
  */
 const COSTLY_STEP_MS = 5
+
+/** A budget of so many episodes limits no plan, because no peer gets that many environments for so short a run. */
+const MANY_EPISODES = 128
 
 /** Instances that wait side by side are doubled while each one's share of the wait is above this many milliseconds. */
 const WAIT_MS_EACH = 0.25
@@ -42,8 +50,9 @@ const WAIT_MS_EACH = 0.25
  * time. Any other failure is left to the learner, which recovers from more faults.
  */
 export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
-  const { newRun } = settings.run as { readonly newRun?: NewRun }
-  if (newRun === undefined || newRun.survey !== undefined) return settings
+  const { newRun: proposed } = settings.run as { readonly newRun?: NewRun }
+  if (proposed === undefined || proposed.survey !== undefined) return settings
+  const newRun = settings.initFrom ? proposed : withRoundedIntegers(proposed)
   const { environment: id, environmentOptions: options, algorithm } = newRun
   const [module] = settings.modules
   const { kind, bundled } = sourceOf(id)
@@ -70,7 +79,29 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   const environments = cost && mostlyWaits(cost) ? instancesFor(newRun, cost) : instances
   if (survey !== null && environments > instances) survey = { ...survey, environments }
   const surveyed = { ...withMaxRows(isFree ? withFewerInstances(newRun) : newRun, maxRows), survey }
-  return { ...settings, run: { newRun: surveyed } }
+  return { ...settings, run: { newRun: withinBudget(surveyed, settings.plannedPeers) } }
+}
+
+/** The run with no more environments than can finish an episode on each of the expected `peers`, unless the user has chosen their number. */
+export function withinBudget(newRun: NewRun, peers = newRun.expect ?? 1): NewRun {
+  const { environment: id, environmentOptions: options, hyperparameters, survey, given, asked } = newRun
+  const { horizonSteps: budget, horizonCounts } = horizonAtEnd(asked.given.until, {}) ?? {}
+  if (!survey || survey.endsSoon || budget === undefined || given?.includes('environments') || hasIndex(options)) return newRun
+  const { maxEpisodeSteps, wrapperLimit, vector } = findEnvironment(id, options)
+  const episodeSteps = Number(options.maxEpisodeSteps ?? maxEpisodeSteps ?? wrapperLimit)
+  const episodes = Math.floor(budget / episodeSteps / (horizonCounts === 'total' ? peers : 1))
+  // A limit beyond the whole budget is more likely a safety net than the length of an episode.
+  if (vector !== undefined || budget < episodeSteps || !(episodes < MANY_EPISODES)) return newRun
+  const environments = Math.min(Math.max(1, episodes), survey.environments ?? Number(hyperparameters.environments))
+  const fewer = { ...hyperparameters, environments: Math.min(environments, Number(hyperparameters.environments)) }
+  return { ...newRun, hyperparameters: fewer, survey: { ...survey, environments, episodeSteps } }
+}
+
+/** Only PPO's general defaults change the form of an action. A preset or a given network was made for the form that the bridge gives. */
+function withRoundedIntegers(newRun: NewRun): NewRun {
+  const { environment: id, environmentOptions: options, adapts, network } = newRun
+  if (!adapts || network !== undefined || !sourceOf(id).inPython || takesTurns(id, options)) return newRun
+  return { ...newRun, environmentOptions: { ...options, ...usualForms(probeSpaces(id, options).spaces) } }
 }
 
 /** The number of instances if they wait side by side. It grows only where the rollout's sizes follow it, and the user gave none of them. */

@@ -383,6 +383,8 @@ export interface EnvironmentSpec {
   readonly threshold: number | null
   /** The steps after which an episode is truncated. `makeEnv` and `makeVectorEnv` apply this limit. */
   readonly maxEpisodeSteps: number | null
+  /** The steps after which a Python environment's own TimeLimit wrapper truncates an episode. */
+  readonly wrapperLimit?: number | null
   /** The number of agents that share one environment, each with its own row in the vector form. Default 1. */
   readonly agents?: number
   /**

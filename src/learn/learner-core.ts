@@ -79,6 +79,7 @@ export class LearnerCore {
     this.#position = new RunPosition(settings, this)
     // In a search, each candidate has its own position in the schedules.
     if (settings.search === undefined) algorithm.update.countedSteps = () => this.#position.scheduleAt
+    algorithm.update.cameTrained = () => settings.algorithm.pretrained === true || this.#counts.adoptedVersion > 0
     sizer.position = () => [this.scheduleSteps, this.#position.scheduleAt, this.steps]
     this.#sizer = sizer
     const environments = { own: Number(settings.algorithm.hyperparameters.environments), stated: sizer.run.environments }

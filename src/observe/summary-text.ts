@@ -1,6 +1,6 @@
 /** A run's summary in sentences. */
 import type { RunSummary } from '../ports/summary.ts'
-import { byCaller } from '../util/advice.ts'
+import { assignment, byCaller } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 import { count, mean, plural } from './format.ts'
 import { findingsText, nextStep } from './next-step.ts'
@@ -11,6 +11,10 @@ export type SummaryFigures = Omit<RunSummary, 'lines'>
 export interface ResultNotes {
   /** Continues "The policy was not evaluated, because ...". */
   readonly unevaluated?: string
+  /** Takes the place of the return if no episode counts towards it. */
+  readonly noReturn?: string
+  /** The last evaluation, if it was of an earlier policy. */
+  readonly outdated?: { readonly steps: number; readonly mean: number } | undefined
   /** The sentence that says how to get a verdict, if there is none. */
   readonly judging?: string | undefined
   /** True if the evaluation's episodes were not drawn from its seeds. */
@@ -67,7 +71,7 @@ function sharesText(peerSteps: readonly number[], wasStopped: boolean): string {
 
 export function resultLine(figures: SummaryFigures, notes: ResultNotes): string {
   const { cutEpisodes = 0, episodes, last } = figures
-  const { sampling, earlierSteps, bestMean } = notes
+  const { sampling, earlierSteps, bestMean, outdated } = notes
   const beaten = last === undefined ? '' : `, which has beaten the last one${last.mean === null ? '' : ` (${mean(last.mean)})`}`
   const keeping = byCaller({ shell: '--of best', python: 'keep="best"', typescript: 'keep: "best"' })
   const sentences = [
@@ -76,6 +80,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
     cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(cutEpisodes + episodes, 'episode')} short, and did not score them.`,
     sampling !== undefined && samplingText(sampling),
     earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
+    outdated && `The policy from step ${count(outdated.steps)} returned ${mean(outdated.mean)} with greedy actions.`,
     bestMean !== undefined && `An earlier policy returns ${mean(bestMean)}; ${keeping} gives that one.`,
     notes.ignoresSeed && 'The environment ignores its seed, so these episodes may not be typical.',
     figures.learned === null && notes.judging,
@@ -83,9 +88,9 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   return sentences.filter(Boolean).join(' ')
 }
 
-function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresSeed }: ResultNotes): string {
+function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresSeed, noReturn }: ResultNotes): string {
   const { source, std, episodes, randomMean, constantMean, learned, sampled } = figures
-  if (figures.mean === null && randomMean === null) return 'No episode has ended, so the return is unknown.'
+  if (figures.mean === null && randomMean === null) return noReturn ?? 'No episode has ended, so the return is unknown.'
   const error = episodes > 1 && std !== null && !ignoresSeed ? ` ± ${mean(std / Math.sqrt(episodes))} (standard error)` : ''
   const result = `${mean(figures.mean)}${error} over ${plural(episodes, 'episode')}`
   if (source === 'training') return `The training return is ${result}. The policy was not evaluated, because ${unevaluated}.`
@@ -95,6 +100,13 @@ function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresS
   const verdict = learned ? 'The policy has learned' : 'The policy does not beat the baselines beyond noise'
   const open = 'Too few episodes have ended to know whether the policy has learned'
   return `${learned === null ? open : verdict}: ${own}, random actions return ${mean(randomMean)}, and ${constant} ${mean(constantMean)}.`
+}
+
+/** Says how far each of several `environments` has come, while none has finished an episode. Begins with a space, or is empty. */
+export function unfinishedText(steps: number, environments: number): string {
+  if (environments <= 1) return ''
+  const each = `Each of the ${environments} environments has made about ${plural(Math.round(steps / environments), 'step')}`
+  return ` ${each}, and the policy has seen nothing that comes later; with ${assignment('n_envs', 1)}, all steps go to one episode.`
 }
 
 function sideBySide({ mean: evaluated, trainingMean = null }: SummaryFigures): string {

@@ -40,6 +40,7 @@ interface EvaluationsOptions extends PeerContext {
   /** Says why evaluations must end, or null while they may run. */
   readonly obstacle?: (() => string | null) | undefined
   readonly budget?: EvaluationBudget
+  readonly waitsForEnd?: boolean
   /** Whether the baselines (random and constant actions) may be played in the environment. */
   readonly playsBaselines?: boolean | undefined
   /** Whether the evaluator plays another environment than training, whose episodes may be far longer or slower. */
@@ -127,10 +128,23 @@ export class Evaluations {
     while (this.#running !== null) await this.#running
   }
 
-  /** Evaluates the final policy and compares it with the baselines and the best one, as far as the time allows. The learner must be paused. */
-  conclude(reachedGoal = false): Promise<void> {
-    this.#concluded ??= this.#conclude(reachedGoal)
+  /**
+   * Evaluates the final policy and compares it with the baselines and the best one, as far as the time allows. The learner must be paused.
+   * `makeRoom` closes training's instances. That happens if the user has limited their number, or if no further one could start.
+   */
+  conclude(reachedGoal = false, makeRoom = async (): Promise<void> => {}): Promise<void> {
+    this.#concluded ??= this.#concludeWithRoom(reachedGoal, makeRoom)
     return this.#concluded
+  }
+
+  async #concludeWithRoom(reachedGoal: boolean, makeRoom: () => Promise<void>): Promise<void> {
+    const lacksRoom = (): boolean => this.#failures > 0 && this.history.length === 0 && this.#running === null
+    const isLimited = this.#options.waitsForEnd && (reachedGoal || this.obstacle === null)
+    if (!(isLimited || lacksRoom())) await this.#conclude(reachedGoal)
+    if (!(isLimited || lacksRoom())) return
+    await makeRoom()
+    this.#failures = 0
+    await this.#conclude(reachedGoal)
   }
 
   async #conclude(reachedGoal: boolean): Promise<void> {
@@ -172,6 +186,7 @@ export class Evaluations {
       this.#isPrepared = true
       this.#options.evaluator.prepare?.()
     }
+    if (this.#options.waitsForEnd) return
     if (this.#waiting.length === 0 && this.#isComparisonDue()) this.#start(() => this.#compare(budget!.leftMs))
     else {
       const plan = everySteps === null ? budget!.due() : ASKED
@@ -318,7 +333,7 @@ export class Evaluations {
   #failed(error: unknown): void {
     if (this.#stopped || this.#options.obstacle?.()) return
     const isLast = ++this.#failures === MOST_FAILURES && this.#options.everySteps === null
-    const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on without evaluations.` : ''}`
+    const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on, and tries again at the end.` : ''}`
     this.#options.emit({ event: 'warning', code: 'evaluation_failed', message: this.#worded(message) })
   }
 

@@ -69,11 +69,12 @@ export class Keeper implements BestStore {
   #isFinished = false
   #learnerFailed = false
   #replayFits = true
-  /** Whether the last checkpoint has a replay buffer from which the learner has learned. */
-  #hasReplay = false
+  /** Whether the last checkpoint has a replay buffer that holds steps. */
+  #hasReplay: boolean
 
   constructor(options: KeeperOptions) {
     this.#options = options
+    this.#hasReplay = options.settings.checkpointReplay !== false && Boolean(options.run.learner.progress().statistics['replay/size'])
     this.#writer = new CheckpointWriter(options.ports.storage, options.run.id, options.evaluates)
     options.run.learner.failed.catch(() => {
       this.#learnerFailed = true
@@ -199,7 +200,7 @@ export class Keeper implements BestStore {
       const isSame = steps === this.#saved.steps && version === this.#saved.version && !isLater
       // The state that a failed learner left behind may be older than the last checkpoint.
       if (steps < this.#saved.steps || isSame) return
-      const hasReplay = 'algorithm/replay/counters' in state && facts.updates > 0
+      const hasReplay = 'algorithm/replay/counters' in state && steps > 0
       if (this.#hasReplay && this.#replayFits && !hasReplay)
         return this.#saveFailed('The environment did not finish its step, so a new checkpoint would lack the replay buffer.', isLast)
       // Read the returns before `sealTensors`, which transfers the state's buffers to another thread.
@@ -218,7 +219,7 @@ export class Keeper implements BestStore {
   /** A replay buffer that has outgrown a checkpoint is left out, so that the policy is still saved. */
   async #state(): Promise<LearnerState> {
     const { run, settings } = this.#options
-    const replay = (settings.checkpointReplay || keepsReplay(run, settings)) && this.#replayFits
+    const replay = (settings.checkpointReplay || this.#hasReplay || keepsReplay(run, settings)) && this.#replayFits
     const state = await run.learner.saveState({ replay }, this.#ending.signal)
     if (!replay || Object.values(state).reduce((sum, { byteLength }) => sum + byteLength, 0) <= MAX_STATE_BYTES) return state
     this.#replayFits = false

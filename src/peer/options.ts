@@ -18,6 +18,8 @@ export interface EvaluationChoice {
   readonly playsBaselines?: boolean
   /** Says why evaluations must end, or null while they may run. */
   readonly obstacle?: () => string | null
+  /** If true, no instance is created beside training's, and the only evaluation comes after those have closed. */
+  readonly waitsForEnd?: boolean
 }
 
 export interface PeerOptions {

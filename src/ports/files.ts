@@ -28,6 +28,18 @@ export interface StatedSpaces {
   readonly actionBounds?: readonly (readonly [number, number] | null)[]
   /** Set if the environment lists its parts in another order, because the run began with a policy that has this one. */
   readonly reordered?: true
+  /** The integer Boxes among the actions of a Python environment. */
+  readonly integers?: readonly IntegerPart[]
+  /** Set if one of them is rounded although versions up to 0.6.0 would give each of its values an output. */
+  readonly rounded?: true
+}
+
+export interface IntegerPart {
+  readonly name: string
+  readonly low: readonly number[]
+  readonly high: readonly number[]
+  /** The place of its first value among the network's discrete outputs. Absent if the part is a continuous action that is rounded. */
+  readonly firstOutput?: number
 }
 
 /** The description of an environment in a manifest or a policy file. */

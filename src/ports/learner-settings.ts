@@ -48,7 +48,8 @@ export interface LearnerSettings {
     readonly id: string
     readonly hyperparameters: Readonly<Record<string, HyperValue>>
     readonly sizing?: Sizing
-  } & Horizon
+  } & Horizon &
+    Circumstances
   readonly network: NetworkSpec
   /** The module that builds the custom model `network.own`. Null or absent if none was given on this machine. */
   readonly networkModule?: OwnModule | null
@@ -125,6 +126,18 @@ export interface Sizing {
   readonly minibatches: number
   /** The sizes that the user gave, which hold as the hyperparameters state them. */
   readonly given: readonly ('environments' | 'batchSize')[]
+}
+
+/** What the creator of a run has found or chosen beside its hyperparameters. Peers up to version 0.6.0 skip these fields, and still take part. */
+export interface Circumstances {
+  /** With PPO's general defaults, 1 means that large budgets start with small rollouts, and that exploration cannot unsettle the policy. */
+  readonly revision?: number
+  /** Set if the run began with a trained policy, so that an algorithm with a replay buffer has no random start. */
+  readonly pretrained?: true
+  /** Set if the run has a single environment although the user did not ask for that, so that further instances may be created. */
+  readonly freeInstances?: true
+  /** The time limit of episodes that are not known to end sooner. */
+  readonly episodeSteps?: number
 }
 
 /** Whose steps the schedules count: one peer's (`peer`), or those of all trusted peers together (`total`). */

@@ -212,6 +212,8 @@ export interface Learner extends LearnerCalls {
    * given up, and its steps do not count.
    */
   settle?(waitMs: number): Promise<void>
+  /** Closes the environments of a learner that has settled. Its replica can still be read and saved, but no longer changes. */
+  closeEnvironments?(): Promise<void>
   progress(): Progress
   /**
    * Calls `listener` at most every 100 ms, and immediately when `solved` is first set, the learner pauses, or it fails. The returned

@@ -168,6 +168,8 @@ export type StoredSpace =
       readonly shape: readonly number[]
       readonly image?: boolean
       readonly dtype?: string
+      /** Set if the policy treats these integers as continuous actions, however few values they have. */
+      readonly rounded?: true
       readonly low?: readonly string[]
       readonly high?: readonly string[]
     }

@@ -1,6 +1,6 @@
 /** What a run has achieved, as the terminal, `status`, the dashboard, the report and Python's `policy.summary` show it. Plain JSON. */
 
-/** Once the run has reached its end, it describes the best policy. Until then it describes the latest one that was evaluated. */
+/** Once the run has reached its end, it describes the best policy. While it continues, it describes the latest evaluated one. */
 export interface RunSummary {
   /** Where `mean` comes from: an evaluation, or the last training episodes, which include exploration. */
   readonly source: 'evaluation' | 'training'

@@ -1,9 +1,9 @@
 /**
- * The run that a command creates also depends on things outside the command: an initial policy can switch it to SAC or rule out hindsight
+ * The run that a command creates also depends on things outside the command: an initial policy can switch its algorithm or rule out hindsight
  * replay, and earlier releases had other defaults. This file derives those alternative runs.
  */
 
-import { algorithmNamed, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { algorithmNamed, DEFAULT_ALGORITHM, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET, MODERN_PRESET, preset } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
 import type { NetworkSpec } from '../ports/model.ts'
@@ -16,13 +16,16 @@ import type { GivenSettings } from './flags.ts'
 import { givenHindsight, obstacleText, wrapperObstacle } from './hindsight-choice.ts'
 import { type NewRun, proposeRun } from './new-run.ts'
 
-/**
- * Switches the run to SAC if its initial policy was trained by SAC and the settings allow it. The user may never have asked for SAC
- * explicitly.
- */
+/** The algorithms whose networks have an output that PPO's lack, by the name of that output. */
+const ALGORITHM_OF_HEAD: Readonly<Record<string, string>> = { logStd: FEWEST_STEPS_ALGORITHM, advantage: 'apex' }
+
+/** Switches the run to the algorithm that trained its initial policy, if the user has named none and the settings allow it. */
 export function forPolicy(newRun: NewRun, { own, heads }: NetworkSpec): NewRun {
-  const isOfSac = own === undefined && heads.some(({ name }) => name === 'logStd')
-  return (isOfSac && withSac(newRun, 'policy')) || newRun
+  const [algorithm] = heads.flatMap(({ name }) => ALGORITHM_OF_HEAD[name] ?? [])
+  if (own !== undefined || newRun.reason === 'goals') return newRun
+  const isOffPolicy = Object.values(ALGORITHM_OF_HEAD).includes(newRun.algorithm)
+  const wanted = algorithm ?? (isOffPolicy ? DEFAULT_ALGORITHM : newRun.algorithm)
+  return (wanted !== newRun.algorithm && withAlgorithm(newRun, wanted, 'policy')) || newRun
 }
 
 /** Turns hindsight replay off if the run's initial policy rules it out. Throws `hindsight` if the user asked for it. */
@@ -50,14 +53,14 @@ function withAssigned(newRun: NewRun, assigned: Assigned): NewRun | null {
   return proposedWith({ ...newRun, asked: { ...newRun.asked, sets: [...newRun.asked.sets, assigned] } }, {})
 }
 
-function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
+function withAlgorithm(newRun: NewRun, algo: string, reason: NewRun['reason']): NewRun | null {
   const given = withoutDefaults(newRun.asked.given)
-  if (newRun.reason !== 'general' || (given.algo ?? given.preset) !== undefined) return null
-  // SAC would accept the user's network, wrappers or rollout length, but they were written for PPO's network and rollouts.
+  if ((given.algo ?? given.preset) !== undefined) return null
+  // The algorithm would accept the user's network, wrappers or rollout length, but they were written for PPO's network and rollouts.
   if (newRun.network !== undefined || newRun.wrappers !== undefined) return null
-  const { rolloutLength } = algorithmNamed(FEWEST_STEPS_ALGORITHM).hyperparameters
+  const { rolloutLength } = algorithmNamed(algo).hyperparameters
   if (newRun.given?.includes('rolloutLength') && newRun.hyperparameters.rolloutLength !== rolloutLength?.initial) return null
-  const other = proposedWith(newRun, { algo: FEWEST_STEPS_ALGORITHM })
+  const other = proposedWith(newRun, { algo })
   return other && { ...other, reason }
 }
 
@@ -68,8 +71,9 @@ function withSac(newRun: NewRun, reason: NewRun['reason']): NewRun | null {
 export function fewestDifferences(newRun: NewRun, algorithm: string, differences: (described: NewRun) => string[]): string[] {
   const found = differences(newRun)
   if (found.length === 0) return found
-  // Versions 0.3.0 to 0.5.0 chose SAC where a step took 20 ms.
-  const slow = withSac(newRun, 'general')
+  // Versions 0.3.0 to 0.5.0 chose SAC where a step took 20 ms, and an initial policy may have chosen its algorithm.
+  const isChosen = newRun.reason === 'general' && Object.values(ALGORITHM_OF_HEAD).includes(algorithm)
+  const slow = isChosen ? withAlgorithm(newRun, algorithm, 'general') : null
   const firstRecipe = newRun.adapts && !newRun.given?.includes('recipeVersion') ? withAssigned(newRun, { recipeVersion: 1 }) : null
   const isUnnamed = withoutDefaults(newRun.asked.given).preset === undefined
   const classic = isUnnamed ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null

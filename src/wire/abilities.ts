@@ -10,6 +10,7 @@
  */
 
 import type { StatedEnvironment } from '../ports/files.ts'
+import type { Circumstances } from '../ports/learner-settings.ts'
 import type { LayerSpec, NetworkSpec } from '../ports/model.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 import { type ChangeMarkers, needsNewField } from './rule.ts'
@@ -24,7 +25,11 @@ const GROWING_MINOR = 2
 interface Plan {
   readonly protocol: readonly [number, number]
   readonly environment?: Partial<StatedEnvironment>
-  readonly algorithm?: { readonly id: string; readonly hyperparameters?: Readonly<Record<string, unknown>>; readonly sizing?: unknown }
+  readonly algorithm?: {
+    readonly id: string
+    readonly hyperparameters?: Readonly<Record<string, unknown>>
+    readonly sizing?: unknown
+  } & Circumstances
   readonly wrappers?: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly network?: NetworkSpec
   readonly averaging?: ChangeMarkers & { readonly strategy: string }
@@ -40,6 +45,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'atari-lives': ({ environment: { options = {} } = {} }) => 'episodicLife' in options || 'fireReset' in options,
   'environment-files': ({ environment }) => environment?.files !== undefined,
   'part-order': ({ environment }) => environment?.spaces?.reordered === true,
+  'rounded-integers': ({ environment }) => environment?.spaces?.rounded === true,
   games: ({ environment }) => environment?.players !== undefined,
   'unconventional-games': ({ environment }) => environment?.unconventional === true,
   'environment-data': ({ environment }) => environment?.coversData === 'more',
@@ -93,7 +99,9 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
   if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
   // Older peers can safely skip these fields, so they need protocol 1.2 but no ability.
-  if (plan.environment?.coversData || plan.environment?.spaces || plan.algorithm?.sizing !== undefined || needsNewField(plan.averaging))
+  const { sizing, revision, pretrained, freeInstances, episodeSteps } = plan.algorithm ?? {}
+  const isStated = (sizing ?? revision ?? pretrained ?? freeInstances ?? episodeSteps) !== undefined
+  if (plan.environment?.coversData || plan.environment?.spaces || isStated || needsNewField(plan.averaging))
     return { ...plan, protocol: [major, GROWING_MINOR] }
   return { ...plan, protocol: PROTOCOL_VERSION }
 }

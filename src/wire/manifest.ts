@@ -10,7 +10,7 @@ import { decode, encode } from 'cborg'
 import * as z from 'zod/mini'
 import english from 'zod/v4/locales/en.js'
 import type { StatedEnvironment } from '../ports/files.ts'
-import type { Horizon, HyperValue, Sizing } from '../ports/learner-settings.ts'
+import type { Circumstances, Horizon, HyperValue, Sizing } from '../ports/learner-settings.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { MomentsPolicy } from '../ports/replica.ts'
@@ -88,7 +88,8 @@ export interface Manifest extends Agreed {
     readonly id: string
     readonly hyperparameters: Readonly<Record<string, HyperValue>>
     readonly sizing?: Sizing
-  } & Horizon
+  } & Horizon &
+    Circumstances
   readonly network: NetworkSpec
   /**
    * Experience sharing; if absent, none is shared. `share` is the fraction of a learner's data that may come from other peers, and 1 means
@@ -254,6 +255,17 @@ export const spacesSchema = z.strictObject({
   actionRange: z.exactOptional(text),
   actionBounds: z.exactOptional(z.array(z.nullable(z.tuple([z.number(), z.number()])))),
   reordered: z.exactOptional(z.literal(true)),
+  integers: z.exactOptional(
+    z.array(
+      z.strictObject({
+        name: text,
+        low: z.array(z.number()),
+        high: z.array(z.number()),
+        firstOutput: z.exactOptional(z.int().check(z.nonnegative())),
+      }),
+    ),
+  ),
+  rounded: z.exactOptional(z.literal(true)),
 })
 
 const searchRange = z.strictObject({
@@ -283,6 +295,10 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     horizonCounts: z.exactOptional(z.enum(HORIZON_COUNTS)),
     horizonSeconds: z.exactOptional(z.int().check(z.positive(), z.lte(MAX_HORIZON_SECONDS))),
     horizonOpen: z.exactOptional(z.literal(true)),
+    revision: z.exactOptional(count),
+    pretrained: z.exactOptional(z.literal(true)),
+    freeInstances: z.exactOptional(z.literal(true)),
+    episodeSteps: z.exactOptional(count),
     sizing: z.exactOptional(
       z.strictObject({
         rule: z.literal('root'),

@@ -57,6 +57,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/custom-algorithm',
     'envs/bridge/gymnasium',
     'python/train-in-process',
+    'python/algorithms',
     'python/records',
     'python/loops',
     'python/policy',

@@ -27,11 +27,18 @@ const CLOCK_LOOK_MS = 1_000
 const STOP_VERDICT_MS = 3_000
 
 /** Pauses training for the final evaluation, and waits a short time for it. A learner that fails reports that itself. */
-export async function concludeBriefly({ evaluations, run }: Peer, clock: Clock): Promise<void> {
+export async function concludeBriefly(peer: Peer, keeper: Keeper, clock: Clock): Promise<void> {
+  const { evaluations, run } = peer
   if (evaluations?.obstacle !== null) return
   const held = run.learner.hold().catch(() => undefined)
-  const concluded = held.then(() => evaluations.conclude())
+  const concluded = held.then(() => evaluations.conclude(false, () => closeTraining(peer, keeper)))
   await within(clock, STOP_VERDICT_MS, concluded)
+}
+
+/** Frees training's instances for the final evaluation. The run is saved first, because its replay buffer ends with them. */
+async function closeTraining({ run }: Peer, keeper: Keeper): Promise<void> {
+  await keeper.saveFinished()
+  await run.learner.closeEnvironments?.().catch(() => undefined)
 }
 
 export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineError {
@@ -90,7 +97,7 @@ export function watchUntil(
     // here, because a learner that fails reports that itself.
     if (peer.evaluations !== null && !isAtLimit) await learner.hold().catch(() => undefined)
     others.concluding?.()
-    await peer.evaluations?.conclude(reason === 'solved' || reason === 'success')
+    await peer.evaluations?.conclude(reason === 'solved' || reason === 'success', () => closeTraining(peer, keeper))
     await keeper.saveFinished()
     leave(reason)
   }

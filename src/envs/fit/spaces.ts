@@ -1,4 +1,5 @@
 /** Describes the spaces of an environment or of a policy file, in the form that `differencesOf` compares and a manifest stores. */
+
 import type { SpacePart, StatedEnvironment, StatedSpaces } from '../../ports/files.ts'
 import type { DeclaredSpaces, PolicyFacts, StoredSpace } from '../../ports/policy.ts'
 import { sha256Hex } from '../../util/sha256.ts'
@@ -11,6 +12,7 @@ import { withoutTrials } from '../trials/option.ts'
 import type { Space } from '../types.ts'
 import { actionBounds } from '../wrappers/actions.ts'
 import { statedBounds } from './bounds.ts'
+import { formsOf, INTEGER_FORMS, integerParts } from './integers.ts'
 import { PART_ORDER } from './order.ts'
 
 /** Bounds beyond this count as infinite, because Gymnasium's versions write either infinity or the largest float. */
@@ -48,29 +50,35 @@ export function probeSpaces(id: string, options: Options): Pick<StatedEnvironmen
 /** The environment that a policy was trained in. If its run stated no spaces, they are those in the policy's file. */
 export function trainedEnvironment(facts: Pick<PolicyFacts, 'environment' | 'spaces' | 'declaredSpaces' | 'masked'>): StatedEnvironment {
   const { environment, spaces = facts.declaredSpaces, masked = false } = facts
-  return spaces === undefined ? environment : { spaces: { ...partsOfRoles(spaces), masked }, ...environment }
+  return spaces === undefined ? environment : { ...environment, spaces: { ...partsOfRoles(spaces), masked, ...environment.spaces } }
 }
 
-/** The options with which `id` has its parts in the order of `trained`. Masked actions keep theirs, since a flat mask has no names. */
-export function inOrderOf(trained: StatedSpaces | undefined, id: string, { [PART_ORDER]: _, ...options }: Options): Options {
-  if (trained === undefined || !hasParts(trained) || sourceOf(id).kind === 'program') return options
+/**
+ * The options with which `id` has its parts in the order of `trained`, and its integer actions in the units of `trained`. Masked actions keep
+ * their order, since a flat mask has no names.
+ */
+export function inOrderOf(trained: StatedSpaces | undefined, id: string, given: Options): Options {
+  const { [PART_ORDER]: _, [INTEGER_FORMS]: __, ...options } = given
+  if (trained === undefined || !(hasParts(trained) || trained.integers) || sourceOf(id).kind === 'program') return options
   const here = probeSpaces(id, options).spaces
   const order = (['observation', 'action'] as const).flatMap((side) => {
     const [wanted, found] = [trained[side].map(([name]) => name), here[side].map(([name]) => name)]
     const isShuffled = String(wanted) !== String(found) && String(wanted.toSorted()) === String(found.toSorted())
     return isShuffled && !(side === 'action' && here.masked) ? wanted.map((name) => name.replace(/ of role \d+$/, '')) : []
   })
-  return order.length === 0 ? options : { ...options, [PART_ORDER]: order }
+  return { ...options, ...formsOf(trained.integers ?? [], here), ...(order.length > 0 && { [PART_ORDER]: order }) }
 }
 
 export function hasParts({ observation, action }: StatedSpaces): boolean {
   return observation.length > 1 || action.length > 1
 }
 
-function partsOfRoles(roles: readonly DeclaredSpaces[]): Pick<StatedSpaces, 'observation' | 'action'> {
+function partsOfRoles(roles: readonly DeclaredSpaces[]): Pick<StatedSpaces, 'observation' | 'action' | 'integers'> {
   const of = (side: 'observation' | 'action') =>
     roles.flatMap((role, i) => partsOf(role[side], side).map(([name, space]): SpacePart => [i > 0 ? `${name} of role ${i}` : name, space]))
-  return { observation: of('observation'), action: of('action') }
+  const integers = roles.length === 1 && roles[0]!.action ? integerParts(roles[0]!.action) : []
+  const isListed = integers.length > 0 && integers.flatMap(({ low }) => low).length <= LISTED_ACTIONS
+  return { observation: of('observation'), action: of('action'), ...(isListed && { integers }) }
 }
 
 function partsOf(space: StoredSpace | null, name: string): SpacePart[] {

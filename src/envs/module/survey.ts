@@ -37,7 +37,11 @@ export interface Survey {
   readonly reach?: Reach
   /** Milliseconds of one step. */
   readonly stepMs: number
-  /** The default number of instances, if they wait side by side for so long that more than the usual number pay. */
+  /** Set if an episode ended during these few steps. */
+  readonly endsSoon?: true
+  /** The episodes' time limit, if the run's budget holds so few of them that it limits the number of instances. */
+  readonly episodeSteps?: number
+  /** The default number of instances, if more than usual pay because they wait side by side, or only fewer can finish an episode. */
   readonly environments?: number
 }
 
@@ -96,6 +100,7 @@ export function surveyRecorded(id: string, options: Options, { instances, depth,
     contents: alone.contents,
     stepMs: alone.stepMs,
     identical: false,
+    ...(alone.sample.lengths.length > 0 && { endsSoon: true as const }),
     ...(alone.reach && { reach: alone.reach }),
   }
   const repeats = (count: number, more: Options = {}, begun?: Recorder['begun']) => {

@@ -64,6 +64,9 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get threshold() {
       return facts().threshold
     },
+    get wrapperLimit() {
+      return facts().wrapperLimit ?? null
+    },
     get maxEpisodeSteps() {
       return facts().maxEpisodeSteps
     },

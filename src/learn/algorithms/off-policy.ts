@@ -86,6 +86,9 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
 
   abstract iterate(steps: number, rateFactor: number): Iteration
 
+  /** Whether the actions before the first update are random. */
+  protected abstract startsRandomly(): boolean
+
   get actors(): ExperienceSource['faults'] {
     return this.#source.faults
   }
@@ -120,6 +123,8 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
     if (this.#hadBadReward()) update.skip('reward')
     if (this.#due < 1) return false
     this.#due--
+    // The episodes of the random start say nothing about the policy.
+    if (this.updates === 0 && this.startsRandomly()) episodes.restart(0)
     if (overlap.isParallel && overlap.needsMore()) source.keepUp?.()
     return true
   }

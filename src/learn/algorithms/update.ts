@@ -47,6 +47,8 @@ export class UpdateStep {
    * peers' steps. If null, the position is the `steps` given to `begin`.
    */
   countedSteps: (() => number) | null = null
+  /** Whether the weights came trained, from an initial policy or from another peer. The learner replaces this function. */
+  cameTrained = (): boolean => false
   /**
    * The schedules' position that a group of peers has agreed on for an iteration in which they average their gradients. Null outside such
    * an iteration.

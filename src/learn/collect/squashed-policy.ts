@@ -9,8 +9,11 @@ import { SquashedHead } from '../networks/heads/squashed.ts'
 import { requireBounds } from '../networks/networks.ts'
 import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
-/** `isTrained` is true if the policy is already trained, and so is followed from the first step. */
-export function squashedPolicy({ environment: all, network, random, noise }: CollectorOptions, isTrained = false): RolloutPolicy {
+/** Unless `startsRandomly` says so, the policy is followed from the first step. */
+export function squashedPolicy(
+  { environment: all, network, random, noise }: CollectorOptions,
+  startsRandomly = (): boolean => true,
+): RolloutPolicy {
   const { actionSpace, count, observationSpace, scaling } = all
   const { low, high } = requireBounds(actionSpace)
   const head = new SquashedHead(network, low, high)
@@ -19,7 +22,7 @@ export function squashedPolicy({ environment: all, network, random, noise }: Col
   return {
     act({ observations, actions }, { environment, into, parameters, first }) {
       if (environment.taken !== undefined) environment.taken(actions)
-      else if (into.version === 0 && !isTrained) for (let i = 0; i < actions.length; i++) actions[i] = 2 * random.uniform() - 1
+      else if (into.version === 0 && startsRandomly()) for (let i = 0; i < actions.length; i++) actions[i] = 2 * random.uniform() - 1
       else {
         const scaled = prefix(room, observations.length)
         scaled.set(observations)

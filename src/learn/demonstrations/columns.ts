@@ -1,4 +1,5 @@
 /** Pure functions that say which arrays of a demonstration file hold the observations and actions, and how each maps to our flat rows. */
+import { CHOICES_MAX } from '../../envs/fit/integers.ts'
 import { sizeOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import { product } from '../../util/shapes.ts'
@@ -25,12 +26,10 @@ interface Stored {
   readonly n?: unknown
   readonly start?: unknown
   readonly dtype?: string
+  readonly rounded?: true
   readonly low?: readonly string[]
   readonly high?: readonly string[]
 }
-
-/** An integer Box with more values per element than this is treated as continuous. Must match the Python bridge's actions.py. */
-const CHOICES_MAX = 1_024
 
 /** Whether a file's rows of shape `found` hold the column. A row may also be flat, or have further axes of length 1. */
 export function fitsColumn(column: Column, found: readonly number[]): boolean {
@@ -70,7 +69,7 @@ export function actionColumns(space: Space, stored: unknown): Column[] {
   if (stored === undefined) return [{ path: '', shape: space.kind === 'discrete' ? [] : [sizeOf(space)] }]
   const all = leavesOf(stored as Stored).map(([path, leaf]): Column => {
     const column = columnOf(path, leaf)
-    if (column.choices !== undefined || leaf.dtype?.startsWith('float')) return column
+    if (column.choices !== undefined || leaf.rounded || leaf.dtype?.startsWith('float')) return column
     const starts = leaf.low?.map(Number) ?? new Array<number>(product(column.shape)).fill(0)
     const counts = starts.map((low, i) => Number(leaf.high?.[i] ?? 1) - low + 1)
     return counts.every((count) => count <= CHOICES_MAX) ? { ...column, choices: { counts, starts } } : column

@@ -6,7 +6,7 @@
 import { MOST_TOGETHER } from '../../envs/step-cost.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
 import { pow } from '../../util/maths.ts'
-import { baseSizes, fragmentFloor, mostEnvironments } from '../sizes/sizes.ts'
+import { baseSizes, fragmentFloor, grownSteps, mostEnvironments } from '../sizes/sizes.ts'
 import {
   type Arrangement,
   type Costs,
@@ -61,6 +61,10 @@ const TIMED_PASSES = 6
 export interface Workload extends Costs {
   /** The most steps of all members together, and the most seconds. Both are absent without a budget. Only a rule uses the seconds. */
   readonly budget: { readonly steps?: number | undefined; readonly seconds?: number | undefined }
+  /** The length of an episode, if the budget holds only a few. */
+  readonly episodeSteps?: number | undefined
+  /** Whether the sizes begin as those of a short run, and grow into the budget's. */
+  readonly startsSmall?: boolean
   /** The peers that are expected to train as one group, each on a machine like this one. */
   readonly members: number
   /** The bytes and the file descriptors that shards, workers and the rollout may take together. */
@@ -185,9 +189,10 @@ function* arrangements(workload: Workload, steps: number, least: Arrangement): G
 }
 
 /** Whether the run lets a peer step this many environments. */
-function mayStep({ run, updates, members, keepsEnvironments }: Workload, environments: number, steps: number): boolean {
+function mayStep({ run, updates, members, keepsEnvironments, episodeSteps = 0 }: Workload, environments: number, steps: number): boolean {
   const times = environments / run.environments
   if (times <= 1 || keepsEnvironments) return times === 1
+  if (environments * members * episodeSteps > steps) return false
   if (run.rule !== null) return environments * members <= mostEnvironments(run, steps)
   if (!Number.isInteger(times)) return false
   if ('perStep' in updates) return times <= REPLAY.times || environments * members * REPLAY.steps <= steps
@@ -210,7 +215,7 @@ function fits(workload: Workload, arrangement: Arrangement, lengths: readonly nu
   if (bytes + rolloutBytes + instanceBytes(workload, { ...arrangement, environments: instances }) > memoryBytes) return false
   if (run.rule === null) return true
   // Only more hardware gets a larger rollout. A shard always steps all its environments, so they must suit the shortest run too.
-  const shortest = baseSizes(run, lengths[0]!)
+  const shortest = baseSizes(run, workload.startsSmall ? grownSteps(lengths[0]!, 0) : lengths[0]!)
   return (environments / workers) * fragmentFloor(run, shortest) <= run.environments * shortest.fragment
 }
 

@@ -19,13 +19,17 @@ interface Schedule {
   readonly learningStarts: number
 }
 
-/** Epsilon at `steps`. As in Stable-Baselines3, it is 1 before `learningStarts`. Null if no exploration schedule is set. */
-export function scheduledEpsilon(schedule: Schedule, steps: number, horizonSteps: number): number | null {
+/**
+ * Epsilon at `steps`, or null if no exploration schedule is set. As in Stable-Baselines3, it is 1 before `learningStarts`. A `pretrained` policy
+ * has no such start, and begins at the final epsilon unless the initial one is given.
+ */
+export function scheduledEpsilon(schedule: Schedule, steps: number, horizonSteps: number, pretrained = false): number | null {
   const { explorationFraction: fraction, explorationInitialEps: initial, explorationFinalEps: final } = schedule
   if ((fraction ?? initial ?? final) === null) return null
-  if (steps < schedule.learningStarts) return 1
+  if (steps < schedule.learningStarts && !pretrained) return 1
   const fallingSteps = (fraction ?? DQN_EXPLORATION.fraction) * horizonSteps
-  return linearSchedule(initial ?? DQN_EXPLORATION.initial, final ?? DQN_EXPLORATION.final, fallingSteps, steps)
+  const last = final ?? DQN_EXPLORATION.final
+  return linearSchedule(initial ?? (pretrained ? last : DQN_EXPLORATION.initial), last, fallingSteps, steps)
 }
 
 interface LadderShape {

@@ -100,7 +100,7 @@ export function requireBounds(space: Space): BoxSpace {
   const problem =
     space.kind === 'box'
       ? 'continuous actions of this environment have no bounds; give its action space finite ones, or use ppo'
-      : 'actions of this environment are discrete; use ppo or apex (Ape-X)'
+      : 'actions of this environment are discrete; use ppo or apex (Ape-X), or declare an amount as a Box of floats and round it in the environment'
   throw new GrapevineError('action_space', 'local', `sac needs bounded continuous actions, and ${problem}.`)
 }
 

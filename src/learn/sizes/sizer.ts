@@ -4,13 +4,14 @@ import { sourceOf } from '../../envs/source.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import type { Growing } from '../../ports/group.ts'
 import type { Division } from '../../ports/learner.ts'
-import type { Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
+import type { Circumstances, Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
 import { numberField, type StateFields } from '../state.ts'
 import {
   batchRoom,
   type Demand,
   expectedSteps,
   growingOf,
+  grownSteps,
   type IterationSizes,
   type Layout,
   type RunSizes,
@@ -40,7 +41,7 @@ export class Sizer {
   readonly #keepsAll: boolean
   /** Whether the instances have `{index}` in their arguments. Each may then have other data, so a group's member steps them all too. */
   readonly #isNumbered: boolean
-  readonly #horizon: Horizon
+  readonly #horizon: Horizon & Circumstances
   readonly #runFor: (agents: number) => RunSizes
 
   /** `runFor` gives the run's sizes if one environment has this many agents. */
@@ -75,7 +76,7 @@ export class Sizer {
 
   get growing(): Growing | undefined {
     const [steps, scheduleAt] = this.position()
-    return growingOf(this.run, this.layout, expectedSteps(this.#horizon, steps, scheduleAt), this.leastEach)
+    return growingOf(this.run, this.layout, this.#grown(expectedSteps(this.#horizon, steps, scheduleAt)), this.leastEach)
   }
 
   alone(): IterationSizes {
@@ -84,16 +85,17 @@ export class Sizer {
     // A joiner has the steps of the replica that it adopted, but may not know how much of the budget they took.
     const runSteps = Math.min(expected(steps), steps + expected(ownSteps))
     const { run, layout, division } = this
-    if (division === null) return sizesAlone(run, layout, runSteps, this.shrink)
+    if (division === null) return sizesAlone(run, layout, this.#grown(runSteps), this.shrink)
     const { horizonCounts, horizonSteps, horizonSeconds } = this.#horizon
     const ofSwarm = horizonCounts === 'peer' && horizonSeconds === undefined ? division.peers * horizonSteps : 0
-    const sizes = sizesInGossip(run, layout, Math.max(runSteps, ofSwarm), division, this.#keepsAll ? layout.environments : this.leastEach)
+    const sized = this.#grown(Math.max(runSteps, ofSwarm), ofSwarm > 0 ? division.peers * ownSteps : 0)
+    const sizes = sizesInGossip(run, layout, sized, division, this.#keepsAll ? layout.environments : this.leastEach)
     return { ...sizes, peers: division.peers, ...(this.#keepsAll && { shortFragment: 0 }) }
   }
 
   /** `scheduleAt` is the schedules' position that the members have agreed on. */
   inGroup(share: number, scheduleAt = this.position()[1], growth = 1): IterationSizes {
-    const steps = expectedSteps(this.#horizon, this.position()[0], scheduleAt)
+    const steps = this.#grown(expectedSteps(this.#horizon, this.position()[0], scheduleAt))
     return sizesInGroup(this.run, this.layout, steps, {
       share,
       growth,
@@ -101,6 +103,11 @@ export class Sizer {
       leastEach: this.leastEach,
       keepsAll: this.#isNumbered,
     })
+  }
+
+  /** `swarmSteps` stands in for the steps of gossip peers, where the replica's own count leaves them out. */
+  #grown(expected: number, swarmSteps = 0): number {
+    return this.#horizon.revision === undefined ? expected : grownSteps(expected, Math.max(swarmSteps, this.position()[0]))
   }
 
   state(fields: StateFields): void {

@@ -52,6 +52,12 @@ export const SERIAL_ITERATIONS = 30
  */
 const PRESET_MINIBATCHES = 4
 
+/**
+ * A long run begins with the sizes of a run of `steps` steps, because it may be stopped early. It then has those of `times` the steps that it
+ * has made, and so the sizes of its budget from a quarter of that budget on.
+ */
+const SMALL_START = { steps: 100_000, times: 4 }
+
 /** The run's time reaches the learner up to this many seconds late. */
 const CLOCK_DELAY_SECONDS = 1
 
@@ -155,6 +161,11 @@ export function expectedSteps(horizon: Horizon, steps: number, scheduleAt: numbe
   if (horizonSeconds === undefined) return members * horizonSteps
   const inTime = steps / Math.min(1, scheduleAt / horizonSteps + CLOCK_DELAY_SECONDS / horizonSeconds)
   return horizonCounts === 'total' ? Math.min(inTime, horizonSteps) : inTime
+}
+
+/** The length of run whose sizes hold after `steps` of the `expected` steps. */
+export function grownSteps(expected: number, steps: number): number {
+  return Math.min(expected, Math.max(SMALL_START.steps, SMALL_START.times * steps))
 }
 
 /** The environments of the first `shards` shards. */

@@ -56,8 +56,9 @@ export class GradientAveraging extends Group {
 
   constructor(options: WayContext) {
     const { engine, group } = options.learner.describe()
-    // Released peers do not follow a rule for the sizes. Under another name, their groups and ours stay apart, and average parameters.
-    super(options, `${engine.split(' ')[0]}${options.run.manifest.algorithm?.sizing ? '-sized' : ''}`)
+    const { sizing, revision = '' } = options.run.manifest.algorithm ?? {}
+    // Released peers skip these fields. Under another name, their groups and ours stay apart, and average parameters.
+    super(options, `${engine.split(' ')[0]}${sizing ? '-sized' : ''}${revision}`)
     this.#times = new Times(group!)
     this.#choice = new GroupChoice(options, this.presence, this.#times)
     if (options.driven) this.#times.iterationMs = 1

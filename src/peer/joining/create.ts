@@ -10,6 +10,7 @@ import { listFiles } from '../../envs/files/listing.ts'
 import { dataCovered } from '../../envs/files/pickled.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
 import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
+import { INTEGER_FORMS } from '../../envs/fit/integers.ts'
 import { PART_ORDER } from '../../envs/fit/order.ts'
 import { hasParts, probeSpaces } from '../../envs/fit/spaces.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
@@ -22,7 +23,7 @@ import { momentsOf } from '../../learn/hyperparameters.ts'
 import { takeOver } from '../../learn/networks/initial-slices.ts'
 import { planTask } from '../../learn/task-plan.ts'
 import type { Learner } from '../../ports/learner.ts'
-import type { OwnModule } from '../../ports/learner-settings.ts'
+import type { Circumstances, OwnModule } from '../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -86,6 +87,7 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
       ...(newRun.horizonSeconds && { horizonSeconds: newRun.horizonSeconds }),
       ...(newRun.horizonOpen && { horizonOpen: true }),
       ...(sizing && { sizing }),
+      ...circumstancesOf(newRun, hyperparameters, network),
     },
     network,
     ...(cooperation.experience && { experience: cooperation.experience }),
@@ -96,13 +98,29 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
   return { plan: asRead(asWritten(withProtocol(withSpaces(plan, newRun)))), cooperation }
 }
 
+function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameters'], { heads }: NetworkSpec): Circumstances {
+  const { environment, source, given, survey } = newRun
+  const hasSameOutputs = source?.network.heads.every(({ name }) => heads.some((head) => head.name === name))
+  const isFree = hyperparameters.environments === 1 && !given?.includes('environments') && sourceOf(environment).kind !== 'builtin'
+  return {
+    ...(Number(hyperparameters.recipeVersion) > 1 && { revision: 1 }),
+    ...(hasSameOutputs && 'learningStarts' in hyperparameters && { pretrained: true }),
+    ...(isFree && { freeInstances: true }),
+    ...(survey?.episodeSteps && { episodeSteps: survey.episodeSteps }),
+  }
+}
+
 /** A checkpoint knows its spaces only from the manifest. Protocol 1.0 cannot state them, and is given up only where parts could be confused. */
 function withSpaces(plan: RunPlan, { environment: id, environmentOptions: options }: NewRun): RunPlan {
   if (sourceOf(id).kind === 'builtin') return plan
-  const spaces = { ...probeSpaces(id, options).spaces, ...(PART_ORDER in options && { reordered: true as const }) }
-  const isWanted = hasParts(spaces) || canGrow(withProtocol(plan).protocol[1])
+  const spaces = {
+    ...probeSpaces(id, options).spaces,
+    ...(PART_ORDER in options && { reordered: true as const }),
+    ...(INTEGER_FORMS in options && { rounded: true as const }),
+  }
+  const isWanted = hasParts(spaces) || spaces.integers || canGrow(withProtocol(plan).protocol[1])
   const isStorable = JSON.stringify(spaces).length <= MAX_MANIFEST_SPACES && spacesSchema.safeParse(spaces).success
-  return spaces.reordered || (isWanted && isStorable) ? { ...plan, environment: { ...plan.environment, spaces } } : plan
+  return spaces.reordered || spaces.rounded || (isWanted && isStorable) ? { ...plan, environment: { ...plan.environment, spaces } } : plan
 }
 
 /** The samples times epochs of `Facts.periodWork`. */

@@ -1,6 +1,7 @@
 /** Obtains a daemon's run by creating, joining or resuming one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do. */
 
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
+import { inIntegersOf } from '../../learn/defaults/inherited-integers.ts'
 import { inUnitsOf, withoutConstantInputs } from '../../learn/defaults/inherited-units.ts'
 import { savedRunMs, savedSnapshot } from '../../learn/state.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
@@ -87,7 +88,8 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     const run = await createRun(settings, newRun, ports)
     if (weights !== null) {
       const manifest = requireOwn(run.manifest)
-      const converted = inUnitsOf(withoutConstantInputs(weights), manifest, manifest.environment.spaces)
+      const { spaces } = manifest.environment
+      const converted = inUnitsOf(inIntegersOf(withoutConstantInputs(weights), spaces?.integers), manifest, spaces)
       await initialiseFrom(run, inheritedWeights(converted, manifest.wrappers, newRun.logStdInit), settings.initFrom ?? '', warn)
     }
     return created(run)

@@ -232,3 +232,6 @@ export const BUSY_FILE_POLL_MS = 50
  * unreachable.
  */
 export const SYSTEM_PROGRAM_MS = 5_000
+
+/** The milliseconds that training's environments have to close before the final evaluation. A simulator may take seconds to return a licence. */
+export const CLOSING_MS = 10_000

@@ -2,14 +2,12 @@
  * Turns the spaces in a policy file back into declared spaces, which flatten observations and build actions as training did. For a Python
  * environment, the rules are those of grapevine_bridge/observations.py, actions.py and mask_sources.py.
  */
+import { CHOICES_MAX } from '../../envs/fit/integers.ts'
 import type { DeclaredSpace } from '../../envs/module/declared.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
 import { product } from '../../util/shapes.ts'
 
 type StoredBox = Extract<StoredSpace, { kind: 'Box' }>
-
-/** An integer Box of actions with at most this many values per element is discrete. As CHOICES_MAX in actions.py. */
-const CHOICES_MAX = 1_024
 
 const PYTHON_MASK_KEY = 'action_mask'
 
@@ -24,11 +22,11 @@ export function restoredObservations(space: StoredSpace, inputShape: readonly nu
 /** `isInteger` has a flag for each continuous action, which is true if the environment takes it rounded. */
 export function restoredActions(space: StoredSpace): { readonly declared: DeclaredSpace; readonly isInteger: readonly boolean[] } {
   const flags: boolean[][] = []
-  const declared = restored(space, ({ shape, dtype = 'float32', low = [], high = [] }) => {
+  const declared = restored(space, ({ shape, dtype = 'float32', low = [], high = [], rounded }) => {
     const isInteger = !dtype.startsWith('float')
     const start = low.map(Number)
     const n = high.map((bound, i) => Number(bound) - start[i]! + 1)
-    if (isInteger && n.every((count) => count <= CHOICES_MAX))
+    if (isInteger && !rounded && n.every((count) => count <= CHOICES_MAX))
       return shape.length === 0 ? { kind: 'discrete', n: n[0]!, start: start[0]! } : { kind: 'multiDiscrete', n, start }
     flags.push(Array(product(shape)).fill(isInteger))
     return box(shape, false)

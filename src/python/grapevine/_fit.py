@@ -41,7 +41,8 @@ def fitted(both: tuple[Any, Any], trained: Mapping[str, Any], masked: bool) -> t
         raise ValueError(f"This policy does not fit the environment: {'; '.join(misfits)}; use the environment that it was trained with.")
     if others:
         logging.getLogger("grapevine").warning("Grapevine: The environment differs from training: %s.", "; ".join(others))
-    ordered: tuple[Any, Any] = bridge("order").spaces_in_order(both, order)
+    forms = bridge("integers").forms_of(trained["action"], bridge("actions").CHOICES_MAX) if trained.get("action") and not masked else {}
+    ordered: tuple[Any, Any] = bridge("order").spaces_in_order((both[0], bridge("integers").in_forms(both[1], forms)), order)
     return ordered
 
 

@@ -59,10 +59,9 @@ await train(Stuck, { steps: 100 }).catch((error) => console.log(open, error.mess
   test('an asynchronous file trains on two hosts, which end with the call', async (context) => {
     const hosts = new FakeHosts(context)
     for (const name of ['a', 'b']) hosts.add(name)
-    // The run stops whenever both hosts have joined, and the entropy bonus may have unsettled the solved policy just then.
     const code = `let peers = 0
 const callback = (now) => (peers = Math.max(peers, now.peers)) < 2 || now.returnMean < 0.95
-const policy = await train('./coins.mts', { hosts: ['a', 'b'], callback, explorationSteps: 0, envKwargs: { prize: 1 } })
+const policy = await train('./coins.mts', { hosts: ['a', 'b'], callback, envKwargs: { prize: 1 } })
 console.log(peers, ...[0, 1].map((side) => policy.act({ side }, { deterministic: true })))`
     const { ended, last, stderr } = await program(context, code, { env: { GRAPEVINE_SSH: hosts.ssh } })
     assert.deepEqual([ended, last], [[0, null], '2 5 6'], stderr)

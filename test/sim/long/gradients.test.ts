@@ -1,6 +1,8 @@
 /** Whole simulated peers that average gradients: faults at seeded moments, guests, and the choice by the link. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { median } from '../../../scripts/bench/runner/statistics.ts'
 import type { PeerStatus } from '../../../src/observe/events.ts'
 import { peerStatus } from '../../../src/peer/status.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
@@ -52,14 +54,16 @@ for (const [name, fault, meanwhile] of [
 }
 
 test('a member that is three times slower makes a third of the steps, and nobody waits for it', async () => {
-  // About one seed in twelve stays at episodes of 230 steps.
-  const { end, seconds } = await simulated({ ...LEARNING, slow: '1:3', seed: 2 })
+  const runs = []
+  for (const seed of [1, 2, 3]) runs.push(await simulated({ ...LEARNING, slow: '1:3', seed }))
+  const { end } = runs[0]!
   assert.deepEqual(
     end.map(({ group }) => group!.share.toFixed(1)),
     ['0.3', '0.1', '0.3', '0.3'],
   )
   assert.ok(end.every(({ group }) => group!.times!.waiting < 0.15))
-  assert.ok(meanLength(seconds[144]![0]!, end[0]!) > 350)
+  // About one seed in twelve stays at episodes of 230 steps, so the median counts.
+  assert.ok(median(runs.map((run) => meanLength(run.seconds[144]![0]!, run.end[0]!))) > 350)
   assert.match(end[0]!.forecast!, /^a fifth machine: about 1\.[23] times sooner$/)
 })
 

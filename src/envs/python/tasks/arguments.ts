@@ -11,6 +11,7 @@ import { statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
 import { EARLIER_FORMS } from '../../files/limits.ts'
 import { argumentDigest, isOutput } from '../../files/listing.ts'
+import { INTEGER_FORMS } from '../../fit/integers.ts'
 import { PART_ORDER } from '../../fit/order.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { MAX_ROWS_OPTION } from '../../max-rows.ts'
@@ -42,7 +43,7 @@ export function readArguments(options: Options, inPython = true): Options {
 }
 
 /** The options as a run's manifest stores them: without machine-specific options, and with digests in place of file paths. */
-export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, ...options }: Options): Options {
+export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, [INTEGER_FORMS]: ___, ...options }: Options): Options {
   if (!sourceOf(id).inPython) return options
   return Object.fromEntries(Object.entries(shared(options)).map(([name, value]) => [name, shown(value as Argument)]))
 }

@@ -65,6 +65,7 @@ export function isTeam({ agents, lives }: Form): boolean {
 export interface Description extends Form {
   readonly threshold: number | null
   readonly maxEpisodeSteps: number | null
+  readonly wrapperLimit?: number | null
   /** The id under which the environment is registered in Python, or null if it is not registered. */
   readonly id: string | null
   /** A text that identifies the current version of a custom environment's module. */

@@ -40,6 +40,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
   readonly #epsilons: Float64Array
   readonly #ladder: () => Float64Array
   readonly #horizonSteps: number
+  readonly #isPretrained: boolean
   readonly #batch: ReplayBatch
   readonly #q: Float32Array
   readonly #nextQ: Float32Array
@@ -88,6 +89,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
     this.#scaling = scaling
     this.#units = units
     this.#ladder = fixedEpsilons
+    this.#isPretrained = settings.algorithm.pretrained === true
     this.#horizonSteps = horizonSteps
     this.#epsilons = epsilons
     this.#followSchedule(0)
@@ -111,6 +113,10 @@ export class ApeX extends OffPolicy<Hyperparameters> {
     return iteration
   }
 
+  protected startsRandomly(): boolean {
+    return scheduledEpsilon(this.settings, 0, this.#horizonSteps, this.#isPretrained) === 1
+  }
+
   tune(hyperparameters: object): void {
     this.#units.gamma = Object.assign(this.settings, hyperparameters).gamma
     this.#epsilons.set(this.#ladder())
@@ -129,7 +135,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
 
   /** Sets all epsilons from the schedule, if the run has one. */
   #followSchedule(steps: number): void {
-    const epsilon = scheduledEpsilon(this.settings, steps, this.#horizonSteps)
+    const epsilon = scheduledEpsilon(this.settings, steps, this.#horizonSteps, this.#isPretrained)
     if (epsilon !== null) this.#epsilons.fill(epsilon)
   }
 

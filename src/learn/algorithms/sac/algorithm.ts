@@ -66,7 +66,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
     const random = seededRandom(settings.actorSeed, 'actions')
     const noise = CorrelatedNoise.of(own, environment)
     const collector = new Collector({ environment, network, random, noise, seed: settings.actorSeed }, (options) =>
-      squashedPolicy(options, own.criticWarmupSteps > 0),
+      squashedPolicy(options, () => this.startsRandomly()),
     )
     const source = new InlineActors(collector, experienceShape(environment, own.rolloutLength))
     const both = critics.inputs.subarray(0, 2 * rows * observationSize)
@@ -98,6 +98,10 @@ export class SAC extends OffPolicy<Hyperparameters> {
     const { criticWarmupSteps, learningStarts } = this.settings
     if (this.collect()) this.#descend(criticWarmupSteps > 0 && steps < learningStarts + criticWarmupSteps)
     return iteration
+  }
+
+  protected startsRandomly(): boolean {
+    return this.settings.criticWarmupSteps === 0 && !this.update.cameTrained()
   }
 
   tune(hyperparameters: object): void {

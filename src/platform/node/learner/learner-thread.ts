@@ -22,7 +22,7 @@ import { checking } from '../../../util/advice.ts'
 import { within } from '../../../util/deadline.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { systemClock } from '../clock.ts'
-import { LEARNER_HANG_MS, LEARNER_STOP_MS, WAITING_MIXES } from '../limits.ts'
+import { CLOSING_MS, LEARNER_HANG_MS, LEARNER_STOP_MS, WAITING_MIXES } from '../limits.ts'
 import { ShardThreads } from '../shards/shard-threads.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { restoredError } from '../threads/thread-errors.ts'
@@ -75,6 +75,8 @@ class ThreadLearner extends CalledByName implements Learner {
   #isSettling = false
   /** The last state and its progress, once `settle` has given up an iteration. */
   #settled: { readonly state: LearnerState; readonly progress: Progress } | null = null
+  /** The last snapshot, once the threads have ended to close their environments. */
+  #closed: ReturnType<Learner['snapshot']> | null = null
   /** The last call of each kind that sets something which no saved state holds. */
   readonly #settingCalls = new Map<string, ThreadCall>()
   #allReduce: AllReduce | undefined
@@ -102,7 +104,7 @@ class ThreadLearner extends CalledByName implements Learner {
   }
 
   override readonly snapshot: Learner['snapshot'] = () =>
-    this.#state.snapshot(this.#ready.description, this.#isTraining && this.#thread.leader.read(CURRENT) === 1)
+    this.#closed ?? this.#state.snapshot(this.#ready.description, this.#isTraining && this.#thread.leader.read(CURRENT) === 1)
   override readonly mix: Learner['mix'] = async (delta, moments) => {
     const room = Math.min(WAITING_MIXES.count, WAITING_MIXES.bytes / delta.byteLength)
     if (!this.#isTraining || moments !== undefined || this.#calls.mixes().length >= room) return this.call('mix', [delta, moments])
@@ -125,11 +127,13 @@ class ThreadLearner extends CalledByName implements Learner {
 
   async reach(updates: number, signal?: AbortSignal): Promise<Progress> {
     signal?.throwIfAborted()
+    if (this.#closed) return this.#progress
     if (this.#isTraining && this.#progress.updates >= updates) return this.#progress
     return this.#calls.make('reach', [updates], signal)
   }
 
   async inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
+    if (this.#closed) return null
     this.#allReduce = allReduce
     const answer = this.#calls.make('inGroup', [call])
     if (call.kind === 'stand') this.#thread.setLate(true)
@@ -163,6 +167,16 @@ class ThreadLearner extends CalledByName implements Learner {
     if (state !== null) this.#settled = { state, progress: { ...this.#progress, steps: savedCounters(state).steps } }
   }
 
+  async closeEnvironments(): Promise<void> {
+    if (this.#closed !== null || this.#isTraining) return
+    const [snapshot, state] = [this.snapshot(), this.saveState({ replay: false })]
+    this.#closed = snapshot
+    await snapshot
+    this.#settled = { state: await state, progress: this.#progress }
+    this.#thread.post({ kind: 'stop' })
+    await this.#thread.leave(CLOSING_MS)
+  }
+
   progress(): Progress {
     return this.#settled?.progress ?? this.#progress
   }
@@ -178,6 +192,7 @@ class ThreadLearner extends CalledByName implements Learner {
   }
 
   protected override async call<Name extends CallName>(name: Name, args: CallArguments<Name>): Promise<CallAnswer<Name>> {
+    if (this.#closed) return null as CallAnswer<Name>
     if (name === 'run' && this.#isSettling) return undefined as CallAnswer<Name>
     const answer = await this.#calls.make(name, args)
     this.#remember({ name, args } as ThreadCall)

@@ -24,7 +24,8 @@ ROUNDING = 2**-21
 class Choices:
     """Whole numbers from `start` on, one for each of `counts`."""
 
-    def __init__(self, counts, start, shape, dtype, is_box=False):
+    def __init__(self, counts, start, shape, dtype, is_box=False, clipped_to=None):
+        self.clipped_to = clipped_to
         self.counts = [int(count) for count in numpy.asarray(counts).reshape(-1)]
         self.ordered = [is_box and count >= AMOUNTS_MIN for count in self.counts]
         self.start = numpy.asarray(start).reshape(-1)
@@ -34,6 +35,8 @@ class Choices:
     def read(self, choices, numbers):
         """`choices` [rows, k] and `numbers` [rows, m]: takes its columns, and returns the actions [rows, ...] and what is left."""
         own = choices[:, : len(self.counts)] + self.start
+        if self.clipped_to is not None:
+            own = numpy.clip(own, *self.clipped_to)
         return own.astype(self.dtype).reshape((len(own), *self.shape)), choices[:, len(self.counts) :], numbers
 
 
@@ -76,10 +79,10 @@ def leaf_of(space):
         return Choices(numpy.full(space.shape, 2), numpy.zeros(space.shape, int), space.shape, space.dtype)
     if not isinstance(space, spaces.Box) or space.dtype.kind not in "buif":
         raise refuse("action", space)
-    if space.dtype.kind != "f":
+    if space.dtype.kind != "f" and not getattr(space, "rounded", False):
         counts = space.high.astype(numpy.float64) - space.low + 1
         if (counts <= CHOICES_MAX).all():
-            return Choices(counts, space.low, space.shape, space.dtype, is_box=True)
+            return Choices(counts, space.low, space.shape, space.dtype, is_box=True, clipped_to=getattr(space, "clipped_to", None))
     return Numbers(space)
 
 

@@ -17,7 +17,7 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from . import pickled
+from . import caller, pickled
 from .records.guard import guards
 
 # Opened files that are reported one by one; beyond this their folders are, so that the description stays within its size limit.
@@ -57,6 +57,8 @@ class FileWatch:
         modules = self._imported(folder)
         opened = {path for path, state in read.items() if state and path not in self._written and state == state_of(path)}
         opened = {path for path in opened if is_below(path, folder) and not INSTALLED.search(path[len(folder) :])}
+        # The caller's notes are in a temporary folder, which may lie below the environment's.
+        opened = {path for path in opened if not (caller.VARIABLE in os.environ and is_below(path, os.environ[caller.VARIABLE]))}
         sources = [named, *modules]
         for source in sources:
             nodes = list(runtime_nodes(parse(source)))

@@ -19,6 +19,7 @@ from .agents.roles import roles_of
 from .agents.turns import TurnTrial
 from .caller import note_spaces
 from .goals import check_goals
+from .integers import INTEGER_FORMS, in_forms
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
 from .observations import require_numbers
 from .order import PART_ORDER, spaces_in_order
@@ -42,6 +43,7 @@ def make_world(task, arguments, limit, in_turns=False):
     arguments.pop(ONE_AGENT, None)
     max_rows = arguments.pop(MAX_ROWS, None)
     order = arguments.pop(PART_ORDER, ())
+    forms = arguments.pop(INTEGER_FORMS, {})
     if arguments.pop(ATARI, False):
         from . import atari
 
@@ -76,8 +78,19 @@ def make_world(task, arguments, limit, in_turns=False):
     except AttributeError as error:
         raise Refusal("make", reason=reason_of(error)) from None
     world.lives, world.max_rows = episodic, max_rows
-    world.spaces = [spaces_in_order(both, order) for both in world.spaces]
+    world.spaces = [spaces_in_order((seen, in_forms(done, forms)), order) for seen, done in world.spaces]
     return world
+
+
+def wrapper_limit(env):
+    """The steps of a TimeLimit wrapper, or None. Around an environment without a spec, nothing else shows them."""
+    import gymnasium
+
+    while isinstance(env, gymnasium.Wrapper):
+        if isinstance(env, gymnasium.wrappers.TimeLimit):
+            return int(env._max_episode_steps)
+        env = env.env
+    return None
 
 
 def misfit(error, arguments):
@@ -241,6 +254,7 @@ def describe(task, arguments, stopwatch):
     return {
         **form.described(),
         "threshold": task.threshold,
+        "wrapperLimit": wrapper_limit(world.env),
         "maxEpisodeSteps": None if limit is None else int(limit),
         "id": task.id,
         "release": release_of(task.module) if task.module else None,

@@ -8,6 +8,7 @@ from typing import Any
 import numpy
 from gymnasium import spaces
 
+from .integers import in_forms
 from .observations import picture_axes, says_nothing
 
 
@@ -43,7 +44,9 @@ def stored(space: Any, bounded: bool) -> dict[str, Any]:
         return {"kind": "MultiBinary", "shape": list(space.shape)}
     if not isinstance(space, spaces.Box):
         raise TypeError(f"{space} is of no known kind")
-    box = {"kind": "Box", "shape": list(space.shape), "dtype": str(space.dtype)}
+    box: dict[str, Any] = {"kind": "Box", "shape": list(space.shape), "dtype": str(space.dtype)}
+    if getattr(space, "rounded", False):
+        box["rounded"] = True
     return {**box, "low": _texts(space.low), "high": _texts(space.high)} if bounded else {**box, "image": picture_axes(space) is not None}
 
 
@@ -71,7 +74,7 @@ def restored(said: Mapping[str, Any]) -> Any:
         return spaces.Box(0, 255 if said["image"] else 1, said["shape"], dtype)
     number = float if issubclass(dtype, numpy.floating) else int
     low, high = (numpy.array([number(text) for text in said[side]], dtype).reshape(said["shape"]) for side in ("low", "high"))
-    return spaces.Box(low, high, dtype=dtype)
+    return in_forms(spaces.Box(low, high, dtype=dtype), {"action": "rounded"} if said.get("rounded") else {})
 
 
 def _texts(bounds: Any) -> list[str]:
