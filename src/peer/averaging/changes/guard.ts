@@ -20,7 +20,6 @@ import { CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, ONLY_GUEST, SAMPLED_VALUES, SIZE_TI
 /** A fading sum of vectors. Its `ratio` is about 1 for independent noise of any size, and larger the more the vectors point one way. */
 export class Drift {
   ratio = 0
-  count = 0
   #sum: Float32Array | null = null
   #length = 0
   #squares = 0
@@ -33,7 +32,6 @@ export class Drift {
   /** The earlier vectors fade as they would in so many `rounds`. */
   add(vector: Float32Array, rounds = 1): void {
     const [maths, fading] = [arrayMaths(), rounds > 1 ? pow(LEFT_OUT.fading, rounds) : LEFT_OUT.fading]
-    this.count++
     this.#sum ??= new Float32Array(vector.length)
     maths.scale(this.#sum, fading)
     maths.axpy(this.#sum, 1, vector)
@@ -65,6 +63,8 @@ export class Sender {
   readonly drift = new Drift()
   /** This peer's rounds since the sender's last message. A slow sender's drift would otherwise span far more of the run than the others'. */
   silentRounds = 0
+  /** For an only guest: its messages that showed no conflict. */
+  agreed = 0
   /** The number of its last messages that were left out in a row. */
   leftOut = 0
   /** How far the sender's drift points against this peer's and the replica's. Against this peer's alone, an honest sender's often does. */
@@ -202,11 +202,14 @@ export class Guard {
     return pushes || sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition)
   }
 
-  #isSuspectAlone({ drift, leftOut, piece }: Sender): boolean {
+  #isSuspectAlone(sender: Sender): boolean {
+    const { drift, leftOut, piece } = sender
     // Once an only guest is left out, its replica moves away, and its changes no longer compare.
     const isFar = piece * Math.sqrt(SAMPLED_VALUES) > ONLY_GUEST.farChanges * this.own.length
     if (leftOut > 0 && (isFar || leftOut < ONLY_GUEST.leastLeftOut)) return true
-    return conflictOf(drift, this.own.drift) > Math.min(ONLY_GUEST.most, ONLY_GUEST.first + ONLY_GUEST.rise * drift.count)
+    const conflict = conflictOf(drift, this.own.drift)
+    if (conflict < 0) sender.agreed++
+    return conflict > Math.min(ONLY_GUEST.most, ONLY_GUEST.first + ONLY_GUEST.rise * sender.agreed)
   }
 
   #most({ isGuest }: Sender, block: number): number {

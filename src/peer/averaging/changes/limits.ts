@@ -69,10 +69,10 @@ export const LEFT_OUT = {
 
 /**
  * The conflict above which an only guest is left out. A guest with the opposite reward passes 1 within
- * about 20 messages, and goes on to 10. Honest peers reach 3 once they have nothing left to learn, so the limit has a `rise` for each message.
+ * about 20 messages, and goes on to 10. Honest peers reach 3 once they have nothing left to learn, so each agreeing message adds `rise`.
  * The guest stays out for `leastLeftOut` messages, and while its replica is more than `farChanges` of this peer's changes away.
  */
-export const ONLY_GUEST = { first: 1, rise: 0.012, most: 4, leastLeftOut: 100, farChanges: 3 }
+export const ONLY_GUEST = { first: 1, rise: 0.03, most: 4, leastLeftOut: 100, farChanges: 3 }
 
 /** The parameters by which a sender is judged. They give its drift to within a few percent, and take 2 KiB for each sender. */
 export const SAMPLED_VALUES = 512
