@@ -3,7 +3,7 @@
  * replay, and earlier releases had other defaults. This file derives those alternative runs.
  */
 
-import { algorithmNamed, DEFAULT_ALGORITHM, FEWEST_STEPS_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { ALGORITHM_OF_HEAD, algorithmNamed, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET, MODERN_PRESET, preset } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
 import type { NetworkSpec } from '../ports/model.ts'
@@ -15,9 +15,6 @@ import { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'
 import { givenHindsight, obstacleText, wrapperObstacle } from './hindsight-choice.ts'
 import { type NewRun, proposeRun } from './new-run.ts'
-
-/** The algorithms whose networks have an output that PPO's lack, by the name of that output. */
-const ALGORITHM_OF_HEAD: Readonly<Record<string, string>> = { logStd: FEWEST_STEPS_ALGORITHM, advantage: 'apex' }
 
 /** Switches the run to the algorithm that trained its initial policy, if the user has named none and the settings allow it. */
 export function forPolicy(newRun: NewRun, { own, heads }: NetworkSpec): NewRun {

@@ -225,7 +225,8 @@ test('tasks with choices, and numbers without bounds, are refused in a sentence 
   const task = { algorithm: 'sac', environmentOptions: {}, hyperparameters: {} }
   assert.throws(() => planOverPreset({ ...task, environment: 'CartPole-v1' }), {
     code: 'action_space',
-    message: 'sac needs bounded continuous actions, and actions of this environment are discrete; use ppo or apex (Ape-X).',
+    message:
+      'sac needs bounded continuous actions, and actions of this environment are discrete; use ppo or apex (Ape-X), or declare an amount as a Box of floats and round it in the environment.',
   })
   const open: Space = box([0, Number.NEGATIVE_INFINITY], [1, 1])
   assert.throws(() => softActorCriticNetwork({ torso: [], head: [] }, OBSERVED, open), {

@@ -17,12 +17,13 @@ async function iterationAt(steps: number, seconds: number, ...run: Parameters<ty
   return [learner.steps - steps, learner.updates]
 }
 
-test('the rollout follows the steps that the run will make', async () => {
+test('the rollout grows into the steps that the run will make', async () => {
   assert.deepEqual(await iterationAt(0, 0), [128, 2])
   assert.deepEqual(await iterationAt(100_000, 0), [512, 2])
-  assert.deepEqual(await iterationAt(0, 0, 'total=1M'), [2_048, 2])
+  assert.deepEqual(await iterationAt(0, 0, 'total=1M'), [512, 2])
+  assert.deepEqual(await iterationAt(250_000, 0, 'total=1M'), [2_048, 2])
   // 14,000 steps a second make 400M in eight hours.
-  assert.deepEqual(await iterationAt(140_000, 9, 'minutes=480'), [32_768, 2])
+  assert.deepEqual(await iterationAt(140e6, 9_999, 'minutes=480'), [32_768, 2])
   assert.equal(expectedSteps({ horizonSteps: 10e6, horizonCounts: 'peer' }, 8_000, 1_000), 80e6)
 })
 

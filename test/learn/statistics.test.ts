@@ -24,7 +24,7 @@ const SOFT = softActorCriticNetwork(
 /** Names of all that a learner with these settings reports after a few updates. */
 async function reported(settings: LearnerSettings): Promise<readonly string[]> {
   const learner = await createLearner(settings, undefined, actorThreads(settings.actors))
-  while (learner.updates < 5 || learner.progress(false, null).episodes === 0) learner.update()
+  while (learner.updates < 5 || learner.progress(false, null).returnMean === null) learner.update()
   const names = Object.keys(learner.progress(false, null).statistics)
   learner.dispose()
   return names

@@ -106,7 +106,7 @@ test('in a game a later checkpoint is the best unless it is clearly below the hi
     })
     const run = { id: 'a'.repeat(64), manifest: { environment: { options: {}, ...environment } }, manifestBytes: new Uint8Array(0) }
     const keeper = new Keeper({
-      run: { ...run, learner: { saveState, failed: new Promise(() => undefined) } },
+      run: { ...run, learner: { saveState, progress: () => ({ statistics: {} }), failed: new Promise(() => undefined) } },
       ports: { clock: new VirtualClock(), storage, network: {}, workers: { compute: { sealTensors: async () => Uint8Array.of(at) } } },
       ...{ settings: {}, pathOf: String, emit: () => undefined },
     } as unknown as KeeperOptions)

@@ -459,7 +459,10 @@ test('sharing experience is a choice of the founder, for algorithms that can, wi
 test('an algorithm that cannot act in a task, or run on an engine, is refused before anything is written', () => {
   const given = (flags: Record<string, unknown>) => ({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 }) as const
   for (const [flags, line] of [
-    [{ algo: 'sac' }, 'sac needs bounded continuous actions, and actions of this environment are discrete; use ppo or apex (Ape-X).'],
+    [
+      { algo: 'sac' },
+      'sac needs bounded continuous actions, and actions of this environment are discrete; use ppo or apex (Ape-X), or declare an amount as a Box of floats and round it in the environment.',
+    ],
     [
       { algo: 'apex', env: 'Pendulum-v1' },
       'apex chooses among a number of actions, and those of this environment are continuous; use an actor-critic algorithm such as a2c.',

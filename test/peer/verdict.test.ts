@@ -143,7 +143,8 @@ test('a slow environment gets up to a minute for its verdict, with an episode fo
 
 test('evaluations that fail or hang cost only themselves', async () => {
   const failing = await scheduled(600, () => Promise.reject(new Error('No port is free.')))
-  assert.deepEqual([failing.events.map(({ code }) => code), failing.evaluations.latest], [Array(3).fill('evaluation_failed'), null])
+  // Three fail beside training, and a fourth after training has closed its instances.
+  assert.deepEqual([failing.events.map(({ code }) => code), failing.evaluations.latest], [Array(4).fill('evaluation_failed'), null])
   const hanging = await scheduled(60, () => new Promise(() => {}))
   assert.match(hanging.events.map(({ message }) => message).join(), /^The final evaluation took too long/)
 })

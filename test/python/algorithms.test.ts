@@ -5,9 +5,4 @@ import { runPython } from './support.ts'
 
 const skip = withoutGymnasium()
 
-for (const algorithm of ['PPO', 'SAC', 'DQN'])
-  test(`${algorithm}: stop, kill, continue, init_from, changed bounds and the summary`, { skip }, () =>
-    runPython(`test_algorithms.${algorithm}`),
-  )
-
-test('long episodes, slow resets, licences and wide integers waste no steps', { skip }, () => runPython('test_algorithms.Expensive'))
+test('PPO, SAC and DQN: stop, kill, continue, init_from, changed bounds and the summary', { skip }, () => runPython('test_algorithms'))

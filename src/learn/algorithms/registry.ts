@@ -29,6 +29,9 @@ export const DEFAULT_ALGORITHM = ppo.id
 /** The algorithm that needs the fewest steps, for slow environments with continuous actions. */
 export const FEWEST_STEPS_ALGORITHM = sac.id
 
+/** The algorithms whose networks have an output that PPO's lack, by the name of that output. */
+export const ALGORITHM_OF_HEAD: Readonly<Record<string, string>> = { logStd: sac.id, advantage: apex.id }
+
 /**
  * The default algorithm of the first release (commit 3afa0c7). It is chosen if the user's settings fit it and not the usual algorithm, so
  * that command lines written for that release still work.

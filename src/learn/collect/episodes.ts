@@ -245,6 +245,8 @@ export class Episodes {
     fields.array('elapsed', lengths)
     if (fields.restoring) missed.fill(0)
     if (fields.restoring ? fields.has('missed') : missed.some((steps) => steps > 0)) fields.array('missed', missed)
+    if (fields.restoring ? fields.has('sinceRestart') : lengths.some((length) => !this.#isFresh(length)))
+      this.#freshFrom = this.#ownSteps - numberField(fields, 'sinceRestart', this.#ownSteps - this.#freshFrom)
   }
 
   /** Adds an episode that was played elsewhere to the window. */
