@@ -49,13 +49,20 @@ export class Faults {
   readonly #around: FaultSurroundings
   readonly #everybody: readonly number[]
   readonly #startMs: number
+  readonly #lastMs: number
 
   /** Schedules all steps, with their times counted from now. */
   constructor(steps: readonly ScenarioStep[], around: FaultSurroundings) {
     this.#around = around
     this.#everybody = around.nodes.map(({ index }) => index)
     this.#startMs = around.clock.now()
+    this.#lastMs = this.#startMs + (steps.at(-1)?.at ?? 0)
     for (const step of steps) around.clock.after(step.at, () => this.#happen(step))
+  }
+
+  /** Whether all steps have begun. */
+  get isOver(): boolean {
+    return this.#around.clock.now() > this.#lastMs
   }
 
   #happen(step: ScenarioStep): void {

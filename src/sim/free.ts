@@ -51,6 +51,8 @@ export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
     async round() {
       for (let left = averaging.period; left > 0; ) {
         const updates = Math.min(left, Math.max(1, context.between?.updates() ?? left))
+        // An outage of all peers uses up no rounds, as long as the scenario may still end it.
+        while (maxStepsPerSecond !== null && !faults.isOver && nodes.every(({ learner }) => learner === null)) await clock.run(START_GAP_MS)
         const first = maxStepsPerSecond === null ? undefined : nodes.find(({ learner }) => learner !== null)
         if (first === undefined) await clock.run(updates * settings.updateMs)
         else await clock.during(first.learner!.reach(first.core!.updates + updates), Number.MAX_VALUE)

@@ -1,4 +1,5 @@
 /** The swarms that friends have: one open port, home connections, and one or two guests. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TASKS } from '../../scripts/bench/small/tasks.ts'
@@ -7,6 +8,7 @@ import { planHere } from '../../src/cli/compare/task.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { evaluatorFor, replicaOf } from '../../src/sim/compare/cell.ts'
 import type { SimulatedNode } from '../../src/sim/node.ts'
+import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
 import { encodeForwarding } from '../../src/wire/forwarding.ts'
 import { forwardingProtocol } from '../../src/wire/protocol.ts'
@@ -98,4 +100,19 @@ test('the quota of an address holds for guests, and not for trusted peers', asyn
   const senders = async (guests: string) =>
     (await swarm(6, 50, 10, { guests }, oneNetwork)).peers[0]!.heard.filter(({ taken }) => taken > 5).length
   assert.deepEqual([await senders('0'), await senders('5')], [5, 4])
+})
+
+test('a simulation outlasts a power cut of all its peers', async () => {
+  const scenario = ['checkpoint', 'crash', 'resume'].map((kind, i) => ({ at: `${i + 1}s`, do: kind, peers: '0-1' }))
+  const flags = { env: 'Lamps', nodes: 2, rounds: 20, cooperation: 'gossip', set: ['maxStepsPerSecond=200'], scenario }
+  let last = 0
+  await runSimulation(resolveSimulation(flags), {
+    between: {
+      updates: () => 8,
+      look([first]) {
+        last = first!.clock.now()
+      },
+    },
+  })
+  assert.ok(last > 10_000, String(last))
 })
