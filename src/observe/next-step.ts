@@ -25,7 +25,7 @@ export function nextStep(figures: Figures, taking: string, wasSolved = false): s
   const { mean, learned, improving, reason, randomMean, findings = {} } = figures
   if (reason === 'failed') return 'follow the advice of the error, or fix its cause and resume the run.'
   if (wasSolved && learned === null) return taking
-  if (mean === null) return 'train for longer or with fewer environments. If the episodes never end, give them a time limit.'
+  if (mean === null) return 'train for longer. If the episodes never end, give them a time limit.'
   if ((reason === 'solved' || reason === 'success') && learned !== false) return taking
   const memory = `a new run with a recurrent layer (${assignment('memory', MEMORY_UNITS)})`
   if (findings.hiddenState) return `try ${memory}${improving || !learned ? ', or train for longer' : ''}.`

@@ -14,7 +14,7 @@ import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials, TRIAL_EPISODES } from '../envs/trials/option.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
-import { algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { ALGORITHM_OF_HEAD, algorithmNamed, algorithmsWith, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import type { AlgorithmReason } from '../learn/defaults/algorithm.ts'
 import { entryPreset } from '../learn/defaults/entry.ts'
 import { startingInTime } from '../learn/defaults/first-update.ts'
@@ -113,7 +113,8 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
   const environment = given.env ?? DEFAULT_ENVIRONMENT
   const options = newRunOptions(environment, environmentOptions(Object.assign({}, ...sets), sourceOf(environment).inPython))
   const propose = (into: Faults, forGoals?: string) => proposeFor(asked, { given, environment, options, randomSeed, forGoals }, into)
-  const newRun = withHindsight({ given, sets }, faults, propose, environment, options)
+  const ofPolicy = faults.count === 0 ? forSettingsOfPolicy(asked, { given, environment, options, randomSeed }) : undefined
+  const newRun = ofPolicy ?? withHindsight({ given, sets }, faults, propose, environment, options)
   const isTie = environment === DEFAULT_ENVIRONMENT && (newRun.reason === 'best_result' || given.algo === DEFAULT_ALGORITHM)
   if (!isTie || asked.isSimulated || faults.count > 0) return { newRun }
   if (given.algo !== undefined) return { newRun: { ...newRun, reason: 'best_result' } }
@@ -122,6 +123,24 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
   const rival = proposeFor(asked, { given: { ...given, algo: DEFAULT_ALGORITHM }, environment, options, randomSeed }, refused)
   const wins = refused.count === 0 && againstChanges(rival.cooperation, rival.strategy, rival.partner ?? 'all').length === 0
   return { newRun: wins ? { ...rival, reason: 'best_result' } : newRun }
+}
+
+/**
+ * An initial policy selects its algorithm, but is read only after the settings. So if those suit only another algorithm than the default,
+ * this returns a run of that algorithm.
+ */
+function forSettingsOfPolicy(asked: Asked, proposal: Proposal): NewRun | undefined {
+  const { given, environment, options } = proposal
+  if (given['init-from'] === undefined || given.algo !== undefined) return undefined
+  const accepted = (flags: GivenSettings): NewRun | undefined => {
+    const refused = new Faults([])
+    const propose = (into: Faults, forGoals?: string): NewRun => proposeFor(asked, { ...proposal, given: flags, forGoals }, into)
+    const run = withHindsight({ given: flags, sets: asked.sets }, refused, propose, environment, options)
+    return refused.count === 0 ? run : undefined
+  }
+  if (accepted(given)) return undefined
+  const [run] = Object.values(ALGORITHM_OF_HEAD).flatMap((algo) => accepted({ ...given, algo }) ?? [])
+  return run?.reason === 'goals' ? run : run && { ...run, reason: 'policy' }
 }
 
 interface Proposal {

@@ -65,7 +65,7 @@ class Table:
 
     def test_an_initial_policy_selects_its_algorithm_and_acts_from_the_first_step(self):
         shifted = {"kind": self.kind, "low": 18, "high": 40}
-        tuned = self.train(steps=200, init_from=self.policy.data_dir, env_kwargs=shifted, learning_rate=1e-7, eval_every=0)
+        tuned = self.train(steps=200, init_from=self.policy.data_dir, env_kwargs=shifted, learning_rate=1e-7, eval_every=0, **self.tuning)
         self.assertEqual(tuned.facts["algorithm"], self.policy.facts["algorithm"])
         # Random actions return about -8.5 within these bounds.
         self.assertGreater(tuned.summary.mean, -3)
@@ -91,14 +91,17 @@ class Table:
 
 class PPO(Table, Base):
     kind, steps, own = "int64", 5_000, {}
+    tuning = {}
 
 
 class SAC(Table, Base):
     kind, steps, own = "float32", 2_000, {"algo": "sac", "learning_starts": 500, "batch_size": 32, "learning_rate": 3e-3}
+    tuning = {}
 
 
 class DQN(Table, Base):
     kind, steps, own = "int64", 3_000, {"algo": "dqn", "learning_starts": 500}
+    tuning = {"exploration_fraction": 0.5}
 
 
 class SlowReset(Setpoint):

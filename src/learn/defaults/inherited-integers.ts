@@ -3,15 +3,15 @@ import { countsOf } from '../../envs/fit/integers.ts'
 import type { IntegerPart } from '../../ports/files.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 
-/** A new value starts with the output of the nearest trained value, less this. So it is tried at times, and is never the greedy one. */
-const NEW_VALUE_HANDICAP = 4
+/** A new value starts with the output of the nearest trained value, less `each` for every unit between them. So only near ones are tried. */
+const HANDICAP = { each: 2, most: 10 }
 
 /** Moves each value's weights in the last layer to where that value is among the parts `here`. */
 export function inIntegersOf(weights: InitialWeights, here: readonly IntegerPart[] = []): InitialWeights {
   const head = 'logits/bias' in weights.tensors ? 'logits' : 'advantage'
   const { [`${head}/kernel`]: kernel, [`${head}/bias`]: bias } = weights.tensors
   if (!kernel || !bias) return weights
-  const outputs = Array.from(bias.data, (_, from) => ({ from, isNew: false }))
+  const outputs = Array.from(bias.data, (_, from) => ({ from, beyond: 0 }))
   for (const trained of weights.environment?.spaces?.integers?.toReversed() ?? []) {
     const now = here.find(({ name }) => name === trained.name)
     if (trained.firstOutput === undefined || now?.firstOutput === undefined || now.low.length !== trained.low.length) continue
@@ -20,14 +20,14 @@ export function inIntegersOf(weights: InitialWeights, here: readonly IntegerPart
       first += count
       return Array.from({ length: countsOf(now)[i]! }, (_, k) => {
         const index = now.low[i]! + k - trained.low[i]!
-        return { from: first - count + Math.min(count - 1, Math.max(0, index)), isNew: index < 0 || index >= count }
+        return { from: first - count + Math.min(count - 1, Math.max(0, index)), beyond: Math.max(0, -index, index - count + 1) }
       })
     })
     outputs.splice(trained.firstOutput, first - trained.firstOutput, ...moved)
   }
   const [inputs, width] = [kernel.shape[0]!, outputs.length]
   const weightAt = (at: number): number => kernel.data[Math.floor(at / width) * bias.data.length + outputs[at % width]!.from]!
-  const biases = Float32Array.from(outputs, ({ from, isNew }) => bias.data[from]! - Number(isNew) * NEW_VALUE_HANDICAP)
+  const biases = Float32Array.from(outputs, ({ from, beyond }) => bias.data[from]! - Math.min(HANDICAP.most, beyond * HANDICAP.each))
   const converted = {
     [`${head}/kernel`]: { shape: [inputs, width], data: Float32Array.from({ length: inputs * width }, (_, at) => weightAt(at)) },
     [`${head}/bias`]: { shape: [width], data: biases },

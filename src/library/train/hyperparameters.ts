@@ -67,7 +67,7 @@ export interface Hyperparameters {
   readonly explorationFinalEps?: number | null
   /** Share of horizonSteps over which one epsilon for all environments falls linearly, as in DQN; null: 0.1 if one of the next two is set, else no schedule. */
   readonly explorationFraction?: number | null
-  /** Epsilon at the start of that schedule; null: 1. Before learningStarts all actions are random. */
+  /** Epsilon at the start of that schedule; null: 1. Before learningStarts all actions are random. An initial policy starts at the final epsilon. */
   readonly explorationInitialEps?: number | null
   /** Steps over which logBarrier, or without it a floor under the entropy, falls away. */
   readonly explorationSteps?: number
@@ -218,7 +218,7 @@ export interface Hyperparameters {
   readonly sdeSampleFreq?: Value
   readonly shrink?: Value
   readonly squashOutput?: Value
-  /** Epsilon at the start of that schedule; null: 1. Before learningStarts all actions are random. */
+  /** Epsilon at the start of that schedule; null: 1. Before learningStarts all actions are random. An initial policy starts at the final epsilon. */
   readonly startE?: number | null
   /** Entropy in nats that the entropy coefficient is tuned for; null: entropyPerAction times the action dimension. */
   readonly targetEntropy?: number | null

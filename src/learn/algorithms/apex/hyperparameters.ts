@@ -54,7 +54,7 @@ export const HYPERPARAMETERS = {
     ...OF_SCHEDULE,
     sb3: 'exploration_initial_eps',
     cleanRl: 'start_e',
-    about: `epsilon at the start of that schedule; null: ${DQN_EXPLORATION.initial}. Before learningStarts all actions are random`,
+    about: `epsilon at the start of that schedule; null: ${DQN_EXPLORATION.initial}. Before learningStarts all actions are random. An initial policy starts at the final epsilon`,
   },
   explorationFinalEps: {
     ...OF_SCHEDULE,
