@@ -9,6 +9,7 @@ import tempfile
 import time
 import unittest
 from pathlib import Path
+from typing import ClassVar
 
 import grapevine
 import gymnasium as gym
@@ -91,17 +92,17 @@ class Table:
 
 class PPO(Table, Base):
     kind, steps, own = "int64", 5_000, {}
-    tuning = {}
+    tuning: ClassVar = {}
 
 
 class SAC(Table, Base):
     kind, steps, own = "float32", 2_000, {"algo": "sac", "learning_starts": 500, "batch_size": 32, "learning_rate": 3e-3}
-    tuning = {}
+    tuning: ClassVar = {}
 
 
 class DQN(Table, Base):
     kind, steps, own = "int64", 3_000, {"algo": "dqn", "learning_starts": 500}
-    tuning = {"exploration_fraction": 0.5}
+    tuning: ClassVar = {"exploration_fraction": 0.5}
 
 
 class SlowReset(Setpoint):
@@ -121,7 +122,8 @@ class Licensed(Setpoint):
         for name in "ab":
             self.licence = os.open(Path(os.environ["LICENCES"], name), os.O_RDONLY)
             with contextlib.suppress(OSError):
-                return fcntl.flock(self.licence, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                fcntl.flock(self.licence, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                return
             os.close(self.licence)
         raise RuntimeError("no licence is free")
 

@@ -11,8 +11,8 @@ import { type NodeEvent, runSimulation } from '../../src/sim/simulate.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const ENV = `${import.meta.dirname}/sorter.ts`
-/** Virtual seconds without faults at the end. */
-const CALM_SECONDS = 25
+/** Virtual seconds without faults at the end. Ape-X needs longer to reach the floor, with or without faults. */
+const calmSeconds = (way: Life['way']) => (way === 'replay' ? 35 : 25)
 
 const GOSSIP = { algo: 'ppo', cooperation: 'gossip' }
 const WAYS = {
@@ -123,7 +123,7 @@ async function live({ seed, way, nodes: count, steps, seconds, isTrained, flags:
     const now = nodes[0]!.clock.now() / 1_000
     if (now >= 5 * best.length && nodes.every(({ peer }) => peer))
       while (now >= 5 * best.length) best.push(Math.max(...nodes.map((node) => evaluate(replicaOf(node), 0))))
-    if (now < seconds + CALM_SECONDS || over.signal.aborted) return
+    if (now < seconds + calmSeconds(way) || over.signal.aborted) return
     end = stateOf(nodes)
     over.abort()
   }

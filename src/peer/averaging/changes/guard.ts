@@ -44,7 +44,7 @@ export class Drift {
 /**
  * How steadily two peers pull in opposite directions. Honest peers undo each other's noise, so their sums oppose too, but neither sum grows.
  */
-export function conflictOf(a: Drift, b: Drift): number {
+function conflictOf(a: Drift, b: Drift): number {
   const steadiness = Math.min(a.ratio, b.ratio)
   return -a.cosine(b) * steadiness * steadiness
 }
@@ -198,7 +198,8 @@ export class Guard {
   #isSuspect(sender: Sender): boolean {
     if (this.#crowd.size === 1) return this.#isSuspectAlone(sender)
     const usual = this.#withOwn(({ drift }) => drift.ratio)
-    const pushes = sender.drift.ratio > LEFT_OUT.driftTimes * Math.max(1, usual)
+    const times = this.#crowd.size === 2 ? LEFT_OUT.driftTimesOfThree : LEFT_OUT.driftTimes
+    const pushes = sender.drift.ratio > times * Math.max(1, usual)
     return pushes || sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition)
   }
 

@@ -60,11 +60,12 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
  * A guest is left out while its drift is `driftTimes` the median sender's, or its opposition, a cosine, exceeds that sender's by
  * `opposition`. Drifts fade by `fading` with each message. Its messages beyond `countTimes` the median sender's are dropped, and that
  * count fades by `countFading` with each round. A slow sender's drift fades as if it sent every `roundsApart` rounds.
- * After `lasting` messages in a row, a guest no longer gets a part of the rollout, and after `warned` it is named.
+ * After `lasting` messages in a row, a guest no longer gets a part of the rollout, and after `warned` it is named. The median of
+ * only three peers is uncertain, so they allow `driftTimesOfThree`. A guest that always pushes one way reaches a drift of 8.
  */
 export const LEFT_OUT = {
   ...{ driftTimes: 1.4, opposition: 0.12, fading: 0.97, countTimes: 3, countFading: 0.9 },
-  ...{ roundsApart: 2, lasting: 5, warned: 20 },
+  ...{ driftTimesOfThree: 2, roundsApart: 2, lasting: 5, warned: 20 },
 }
 
 /**
