@@ -1,6 +1,7 @@
 /** `grapevine compare`: swarms that differ in their settings, simulated side by side, with a table and curves. */
 
 import { Option } from 'commander'
+import { FINAL_EPISODES } from '../../sim/compare/limits.ts'
 import { commandAsTyped, type Flags } from '../../util/shell/command.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { addHelpAll, collected } from '../peer-options.ts'
@@ -75,7 +76,7 @@ export const addCompare: AddCommand = (program, { io }, finish) => {
     const { cell, ...given } = givenFlags(command)
     if (typeof cell === 'string') {
       const { runHere } = await import('../compare/task.ts')
-      io.out.write(`${JSON.stringify(await runHere(JSON.parse(cell)))}\n`)
+      io.out.write(`${JSON.stringify(await runHere(JSON.parse(cell), FINAL_EPISODES))}\n`)
       return
     }
     const { compare } = await import('../compare/run.ts')

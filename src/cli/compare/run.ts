@@ -23,7 +23,7 @@ import { panelsOf } from '../../sim/compare/curves.ts'
 import { type Given, gridOf } from '../../sim/compare/grid.ts'
 import { commonTitle, goalOf, heldAt } from '../../sim/compare/groups.ts'
 import { drawPicture } from '../../sim/compare/picture.ts'
-import { comparisonCsv, comparisonTable } from '../../sim/compare/table.ts'
+import { comparisonCsv, comparisonTable, conclusions } from '../../sim/compare/table.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { Kept } from './kept.ts'
@@ -86,13 +86,20 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
     `\n${title}\nThousand environment steps per peer to reach and sustain a mean ${measureOf(results)} of ${mean(held)}${held === solved ? '' : REACHED}: medians\n`,
   )
   say(comparisonTable(results.map((result) => heldAt(result, held))))
-  say(`\n${command}`)
+  say(`\n${conclusions(results).join('\n')}\n\n${command}`)
   if (given.csv !== undefined) await writeFile(String(given.csv), comparisonCsv(results))
   if (given.svg !== undefined)
     await writeFile(
       String(given.svg),
-      drawPicture({ title, panels: panelsOf(results), threshold: solved, measure: measureOf(results), command }),
+      drawPicture({
+        title,
+        panels: panelsOf(results),
+        threshold: Number.isFinite(held) ? held : solved,
+        measure: measureOf(results),
+        command,
+      }),
     )
+  say(`The results are in ${[file, given.csv, given.svg].filter(Boolean).join(' and ')}.`)
   return code
 }
 

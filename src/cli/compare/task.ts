@@ -11,9 +11,9 @@ export async function planHere(cell: Cell): Promise<CellPlan> {
   return awaitingIfNeeded(() => planCell(cell, id))
 }
 
-export async function runHere(cell: Cell): Promise<CellResult> {
+export async function runHere(cell: Cell, finalEpisodes = 0): Promise<CellResult> {
   const id = await environmentOf(cell)
-  return awaitingIfNeeded(() => runCell(cell, id))
+  return awaitingIfNeeded(() => runCell(cell, id, finalEpisodes))
 }
 
 async function environmentOf({ env, flags }: Cell): Promise<string> {

@@ -11,6 +11,7 @@ import { playedVector } from '../../learn/evaluate/match.ts'
 import { planTask } from '../../learn/task-plan.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
+import { meanOf } from '../../util/numbers.ts'
 import type { SimulatedNode } from '../node.ts'
 import { resolveSimulation, type SimulateSettings } from '../options.ts'
 import { SEARCH_STEPS_PER_SECOND } from '../search-pace.ts'
@@ -55,6 +56,8 @@ export interface CellResult {
   readonly bytes: number
   /** Mean of the last eight evaluations. */
   readonly finalReturn: number
+  /** The final policy's mean on episodes that all runs with this seed play. Absent in older result files, and unless it was asked for. */
+  readonly finalPolicy?: number
   /** [environment steps per peer, mean return] of every evaluation. Steps are rounded to integers, and returns to two decimals. */
   readonly curve: readonly (readonly [number, number])[]
   readonly rounds: number
@@ -141,8 +144,11 @@ export async function evaluatorFor(
   }
 }
 
-/** Runs a cell in this process. `environment` is as for `planCell`. In a search, the candidate with the best score is evaluated. */
-export async function runCell(cell: Cell, environment: string, atEnd?: (peers: readonly SimulatedNode[]) => void): Promise<CellResult> {
+/**
+ * Runs a cell in this process. `environment` is as for `planCell`. In a search, the candidate with the best score is evaluated. The final
+ * policy plays at least `finalEpisodes`.
+ */
+export async function runCell(cell: Cell, environment: string, finalEpisodes = 0): Promise<CellResult> {
   const { nodes, steps, evalEvery } = cell
   const planned = planCell(cell, environment)
   const meanReturn = await evaluatorFor(planned, cell)
@@ -150,9 +156,11 @@ export async function runCell(cell: Cell, environment: string, atEnd?: (peers: r
   const over = new AbortController()
   let sustained: number | null = null
   let sustainedAt: Pick<CellResult, 'sustainedSeconds'> = {}
+  const finalMeans: number[] = []
+  const judged = (peers: readonly SimulatedNode[], index: number) =>
+    asksForSearch(cell.flags.search) ? membersOf(peers)[0]! : replicaOf(peers[index % nodes]!)
   const evaluate = (own: number, peers: readonly SimulatedNode[], index: number) => {
-    const replica = asksForSearch(cell.flags.search) ? membersOf(peers)[0]! : replicaOf(peers[index % nodes]!)
-    if (!returns.add(own, meanReturn(replica, index)) || sustained !== null) return
+    if (!returns.add(own, meanReturn(judged(peers, index), index)) || sustained !== null) return
     sustained = own
     sustainedAt = { sustainedSeconds: seconds }
   }
@@ -168,7 +176,7 @@ export async function runCell(cell: Cell, environment: string, atEnd?: (peers: r
     const stepsToGo = (returns.evaluations.length + 1) * evalEvery - own
     updatesToGo = Math.ceil((stepsToGo * updates) / Math.max(1, own))
     if ((sustained === null || cell.whole === true) && own < steps) return
-    atEnd?.(peers)
+    for (let i = 0; i * (cell.episodes ?? SUSTAINED_EPISODES) < finalEpisodes; i++) finalMeans.push(meanReturn(judged(peers, i), i))
     over.abort()
     updatesToGo = Number.POSITIVE_INFINITY
   }
@@ -186,6 +194,7 @@ export async function runCell(cell: Cell, environment: string, atEnd?: (peers: r
     steps: made,
     bytes: summary.bytes,
     finalReturn: last.reduce((sum, value) => sum + value, 0) / last.length,
+    ...(finalMeans.length > 0 && { finalPolicy: meanOf(finalMeans) }),
     curve: returns.evaluations.map(([own, value]) => [Math.round(own), Math.round(100 * value) / 100]),
     rounds: summary.rounds,
     seconds,

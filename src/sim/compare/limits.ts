@@ -9,6 +9,9 @@ export const DEFAULT_STEPS = 100_000
  */
 export const EVALUATIONS_OF_A_RUN = 48
 
+/** The least episodes of a final policy. They give its mean to a tenth of the returns' standard deviation. */
+export const FINAL_EPISODES = 100
+
 /** The most episodes per evaluation. A number that far above the usual one is probably a typo. */
 export const MAX_EPISODES = 10_000
 

@@ -11,7 +11,7 @@ type Labels = Readonly<Record<'x' | 'y' | 'band', string>>
 export interface Picture {
   readonly title: string
   readonly panels: readonly Panel[]
-  /** The return at which the task counts as solved, drawn as a dashed line. Null for no line. */
+  /** The return at which the runs are compared, drawn as a dashed line. Null for no line. */
   readonly threshold: number | null
   /** The quantity whose mean the curves show. The default is "return". */
   readonly measure?: string
@@ -112,7 +112,7 @@ function drawPanel(
       ? []
       : [
           `<line class="solved" x1="${left}" x2="${right}" y1="${y(threshold)}" y2="${y(threshold)}"/>`,
-          `<text class="muted halo" x="${right}" y="${Number(y(threshold)) + 15}" text-anchor="end" font-size="12">solved at ${threshold}</text>`,
+          `<text class="muted halo" x="${right}" y="${Number(y(threshold)) + 15}" text-anchor="end" font-size="12">threshold ${Number(threshold.toPrecision(4))}</text>`,
         ]
   return [
     `<text class="text" x="${left}" y="18" font-weight="600">${escaped(title)}</text>`,

@@ -1,9 +1,12 @@
 /** A comparison as a table, in Markdown that also reads well on a terminal, and as CSV with every evaluation. */
 
 import { median } from '../../average/sketch.ts'
+import { plural } from '../../observe/format.ts'
 import { csvLine } from '../../util/csv.ts'
 import { type CellResult, measureOf } from './cell.ts'
+import { type Estimate, estimateOf, leadOf } from './final.ts'
 import { type Group, groupsOf, quantile, timesFewer } from './groups.ts'
+import { FINAL_EPISODES } from './limits.ts'
 
 interface Column {
   readonly name: string
@@ -16,7 +19,7 @@ export const MIN_INTERVAL_SEEDS = 3
 
 const INTERVAL = ' [95 %]'
 
-const columnsOf = (measure: string): readonly Column[] => [
+const columnsOf = (measure: string, hasFinalPolicies: boolean): readonly Column[] => [
   { name: 'swarm', of: ({ label, nodes }) => (label === '' ? (nodes === 1 ? 'alone' : 'together') : label) },
   { name: 'peers', of: ({ nodes }) => String(nodes) },
   {
@@ -33,10 +36,9 @@ const columnsOf = (measure: string): readonly Column[] => [
       return `${short(best)} [${short(quantile(ratios, 0.025))}, ${short(quantile(ratios, 0.975))}]`
     },
   },
-  {
-    name: `last ${measure}`,
-    of: ({ results }) => short(median(results.map(({ finalReturn }) => finalReturn))),
-  },
+  hasFinalPolicies
+    ? { name: `final ${measure}`, of: ({ results }) => withError(estimateOf(results.map(({ finalPolicy }) => finalPolicy!))) }
+    : { name: `last ${measure}`, of: ({ results }) => short(median(results.map(({ finalReturn }) => finalReturn))) },
   {
     name: 'MB sent by each',
     of: ({ results, nodes }) => short(median(results.map(({ bytes }) => bytes / nodes / 1e6))),
@@ -46,16 +48,46 @@ const columnsOf = (measure: string): readonly Column[] => [
 /** A row for each group: medians over its seeds, and how many times fewer steps it needed than one peer alone. */
 export function comparisonTable(results: readonly CellResult[]): string {
   const groups = groupsOf(results)
-  const columns = columnsOf(measureOf(results))
-  const rows = groups.map((group) => {
-    const alone = group.nodes === 1 ? undefined : groups.find(({ study, nodes }) => study === group.study && nodes === 1)
-    return columns.map(({ of }) => of(group, alone))
-  })
+  const columns = columnsOf(measureOf(results), haveFinalPolicies(results))
+  const rows = groups.map((group) => columns.map(({ of }) => of(group, baselineOf(group, groups))))
   const heading = ({ name }: Column, i: number) => (rows.some((row) => row[i]!.includes('[')) ? name : name.replace(INTERVAL, ''))
   const lines = [columns.map(heading), ...rows]
   const widths = columns.map((_, i) => Math.max(...lines.map((cells) => cells[i]!.length)))
   const line = (cells: readonly string[]) => `| ${cells.map((cell, i) => cell.padEnd(widths[i]!)).join(' | ')} |`
   return [line(lines[0]!), `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`, ...rows.map(line)].join('\n')
+}
+
+/** The sentences below the table, which say for each swarm whether it ends above or below one peer. */
+export function conclusions(results: readonly CellResult[]): string[] {
+  if (!haveFinalPolicies(results))
+    return ['Some stored runs have no evaluation of their final policy. To compare final policies, name a new file with --results.']
+  const method = `The final ${measureOf(results)} is the mean over seeds ± its standard error. Runs that share a seed play the same ${FINAL_EPISODES} or more episodes.`
+  // Runs that stop at a threshold all end near that threshold.
+  const groups = groupsOf(results.filter(({ cell }) => cell.whole))
+  const verdicts = groups.flatMap((group) => {
+    const alone = baselineOf(group, groups)
+    const lead = alone && leadOf(group, alone)
+    if (!lead) return []
+    const swarm = `${group.nodes} peers${group.label && ` (${group.label})`}`
+    if (lead.mean === 0 && lead.error === 0) return `${swarm} end level with one peer on every seed.`
+    const gap = `${swarm} end ${withError({ ...lead, mean: Math.abs(lead.mean) })} ${lead.mean < 0 ? 'below' : 'above'} one peer`
+    return lead.isClear
+      ? `${gap}, which is a clear difference at 95 % confidence.`
+      : `${gap}, but ${plural(lead.seeds, 'seed')} cannot tell the two apart. Give more --seeds.`
+  })
+  return [method, ...verdicts]
+}
+
+function haveFinalPolicies(results: readonly CellResult[]): boolean {
+  return results.every(({ finalPolicy }) => finalPolicy !== undefined)
+}
+
+function baselineOf(group: Group, groups: readonly Group[]): Group | undefined {
+  return group.nodes === 1 ? undefined : groups.find(({ study, nodes }) => study === group.study && nodes === 1)
+}
+
+function withError({ mean, error }: Estimate): string {
+  return Number.isNaN(error) ? short(mean) : `${short(mean)} ± ${Number(error.toPrecision(2))}`
 }
 
 function thousands(steps: readonly number[], share: number): string {

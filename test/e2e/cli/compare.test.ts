@@ -24,6 +24,8 @@ test('runs are kept as they come, and the same command makes only those that are
   assert.match(first.out, /^2 runs, 0 of them in .*kept\.jsonl already\n1 of 2: 1 peer, seed 1: /)
   assert.match(first.out, /\n\| together +\| 2 +\|/)
   assert.match(first.out, /\ngrapevine compare --peers 1,2 .*--until steps=400/)
+  assert.match(first.out, /\n2 peers end .* but 1 seed cannot tell the two apart/)
+  assert.ok(first.out.endsWith(`kept.jsonl and ${csv} and ${svg}.\n`))
   assert.match(readFileSync(csv, 'utf8'), /^env,algo,peers,seed,steps,return\nCartPole-v1,a2c,1,1,\d+,/)
   assert.match(readFileSync(svg, 'utf8'), /^<svg [\s\S]*<\/svg>\n$/)
   // A crash may have cut the last line short.

@@ -4,7 +4,7 @@ import type { CellResult } from '../../../src/sim/compare/cell.ts'
 import { panelsOf } from '../../../src/sim/compare/curves.ts'
 import { goalOf, heldAt } from '../../../src/sim/compare/groups.ts'
 import { drawPicture } from '../../../src/sim/compare/picture.ts'
-import { comparisonCsv, comparisonTable } from '../../../src/sim/compare/table.ts'
+import { comparisonCsv, comparisonTable, conclusions } from '../../../src/sim/compare/table.ts'
 
 function results(nodes: number, sustained: readonly (number | null)[], flags: Record<string, string> = {}): CellResult[] {
   return sustained.map((steps, seed) => ({
@@ -103,10 +103,25 @@ test('curves: the median over the seeds between its quartiles, a panel for each 
     'a &lt; b',
     'mean return',
     'environment steps of each peer',
-    'solved at 20',
+    'threshold 20',
     '--peers 1,2,4',
     'prefers-color-scheme:dark',
   ])
     assert.ok(svg.includes(words), words)
   assert.doesNotMatch(svg, /NaN|Infinity/)
+})
+
+test('final policies are compared seed by seed, with a paired t-test', () => {
+  const ending = (nodes: number, finals: number[]) =>
+    results(nodes, finals).map((run, i) => ({ ...run, cell: { ...run.cell, whole: true as const }, finalPolicy: finals[i]! }))
+  const alone = ending(1, [100, 200, 300])
+  const verdict = (...finals: number[]) => conclusions([...alone, ...ending(4, finals)])[1]
+  assert.equal(rowsOf(comparisonTable(alone))[0]![5], '200 ± 58')
+  // Differences that are 10 apart have a standard error of 5.77, and t is 4.303, so a lead needs 24.8.
+  assert.equal(verdict(115, 225, 335), '4 peers end 25 ± 5.8 above one peer, which is a clear difference at 95 % confidence.')
+  assert.equal(verdict(114, 224, 334), '4 peers end 24 ± 5.8 above one peer, but 3 seeds cannot tell the two apart. Give more --seeds.')
+  assert.match(verdict(85, 175, 265)!, /25 ± 5.8 below one peer, which is a clear/)
+  assert.match(verdict(900)!, /800 above one peer, but 1 seed cannot/)
+  assert.match(verdict(100, 200, 300)!, /level with one peer/)
+  assert.match(conclusions([...alone, ...results(4, [1])]).join(), /^Some stored runs have no evaluation/)
 })
