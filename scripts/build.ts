@@ -76,12 +76,14 @@ function readJson(path: string): Record<string, unknown> {
 }
 
 function writePackage(): void {
-  const { name, version, description, license, type, peerDependencies, peerDependenciesMeta } = readJson(join(root, 'package.json'))
+  const { name, version, description, keywords, license, type, peerDependencies, peerDependenciesMeta } = readJson(
+    join(root, 'package.json'),
+  )
   const exports = Object.fromEntries(
     ENTRIES.map(([path, module]) => [path, { types: `./lib/${module}.d.ts`, default: `./lib/${module}.js` }]),
   )
   const bin = { grapevine: 'lib/cli/grapevine.cjs' }
   const engines = { node: NODE_RANGE }
-  const manifest = { name, version, description, license, type, bin, exports, engines, peerDependencies, peerDependenciesMeta }
+  const manifest = { name, version, description, keywords, license, type, bin, exports, engines, peerDependencies, peerDependenciesMeta }
   writeFileSync(join(out, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
 }

@@ -21,3 +21,13 @@ jobs:
         with:
           node-version: 20
       - run: bash .ci/run
+
+  audit:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      # The package bundles its libraries, so they are all devDependencies.
+      - run: npm audit --include=dev --audit-level=high

@@ -178,7 +178,8 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
   assert.deepEqual(manifest.engines, { node: '>=22' })
   assert.equal(manifest.dependencies, undefined)
   assert.deepEqual([manifest.scripts, manifest.devDependencies], [undefined, undefined])
-  assert.equal(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines, undefined)
+  // A clone installs its own Node 22.
+  assert.deepEqual(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines, { node: '>=20' })
 })
 
 test('the installed command tells its version', () => {
