@@ -139,7 +139,8 @@ function showGain(rows, ownShare) {
   const isSwarm = speeds.length > 1
   const others = ownShare === 0 ? 'This machine has not trained.' : `The other peers made ${percent(1 - ownShare)} of the run's steps.`
   write(byId('peers-gain'), isSwarm ? `${speeds.length} peers make ${times.toFixed(1)} times the steps of the fastest one` : '')
-  write(byId('peers-about'), isSwarm ? `This counts steps per second; learning usually gains less. ${others}` : others)
+  write(byId('peers-about'), others)
+  byId('headline').hidden = !isSwarm
 }
 
 /** @param {LinkedStatus} status */
