@@ -55,14 +55,16 @@ export const addReport: AddCommand = (program, { io, version }) => {
     const { hostFetcher, lackOf, tellProblems } = await import('../hosts/whole-run.ts')
     const hosts = (await Promise.all([first, ...others].map(hostFetcher(io)))).flatMap((fetched) => fetched.hosts)
     tellProblems(hosts, io)
-    const lack = lackOf(hosts)
-    const lacking = lack.text === '' ? [] : [lack.text.trimEnd()]
+    const missingHosts = lackOf(hosts)
+    const hostNotes = missingHosts.text === '' ? [] : [missingHosts.text.trimEnd()]
     const made =
-      others.length === 0 ? await ofOne(first, flags, version, lacking, io.err) : await ofSeveral([first, ...others], version, lacking)
+      others.length === 0 ? await ofOne(first, flags, version, hostNotes, io.err) : await ofSeveral([first, ...others], version, hostNotes)
     const page = Buffer.from(made.html)
     await writePage(out, '--out', page)
-    const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes, ...lacking]
-    io.out.write(`${json ? JSON.stringify({ out, bytes: page.length, ...made.facts, ...lack.json }) : lines.map(harmless).join('\n')}\n`)
+    const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes, ...hostNotes]
+    io.out.write(
+      `${json ? JSON.stringify({ out, bytes: page.length, ...made.facts, ...missingHosts.json }) : lines.map(harmless).join('\n')}\n`,
+    )
   })
 }
 
@@ -70,7 +72,7 @@ async function ofOne(
   at: RunAt,
   { env, set, network }: Flags,
   version: string,
-  lacking: readonly string[],
+  hostNotes: readonly string[],
   err: Pick<Output, 'write'>,
 ): Promise<Made> {
   const [{ gatherReport }, { gatherPlaying }, { reportPage }] = await Promise.all([
@@ -83,14 +85,14 @@ async function ofOne(
   const playing = await gatherPlaying({ path: at.path, run: report.replica.run }, await environmentChoice(env, set, err), network ?? null)
   const facts = factsOf(report)
   return {
-    html: reportPage({ ...report, missing: [...report.missing, ...lacking] }, playing, await pageParts()),
+    html: reportPage({ ...report, missing: [...report.missing, ...hostNotes] }, playing, await pageParts()),
     about: `${report.title}, ${plural(facts.points, 'point')} of curves`,
     notes: [...report.missing, ...(playing.advice === null ? [] : [playing.advice])],
     facts: { ...facts, animations: playing.films.length },
   }
 }
 
-async function ofSeveral(runs: readonly RunAt[], version: string, lacking: readonly string[]): Promise<Made> {
+async function ofSeveral(runs: readonly RunAt[], version: string, hostNotes: readonly string[]): Promise<Made> {
   const [{ gatherReport }, { comparisonPage }, { bySetting, labelled }] = await Promise.all([
     import('../pages/gather-report.ts'),
     import('../../observe/reports/comparison-page.ts'),
@@ -106,7 +108,7 @@ async function ofSeveral(runs: readonly RunAt[], version: string, lacking: reado
   }
   const missing = named.flatMap(({ label, missing: sentences }) => sentences.map((sentence) => `${label}: ${sentence}`))
   return {
-    html: comparisonPage(named, [...missing, ...lacking], await pageParts()),
+    html: comparisonPage(named, [...missing, ...hostNotes], await pageParts()),
     about: `${plural(named.length, 'run')} (${named.map(({ label }) => label).join(', ')})`,
     notes: missing,
     facts: { runs: named.map((report) => ({ label: report.label, ...factsOf(report) })), missing },

@@ -28,7 +28,10 @@ export class EvalEnv {
     return new EvalEnv(settings, await loadEvalEnv(settings))
   }
 
-  /** Workers that compare the spaces before they build a learner. Afterwards, a real system would have no instance to spare for that. */
+  /**
+   * Wraps `workers` so that the spaces of the training and evaluation environments are compared before a learner is built. The comparison
+   * needs an instance of the environment, and the learner may hold the only one, as with a real robot.
+   */
   checking(workers: Workers): Workers {
     if (!hasEvalEnv(this.#settings)) return workers
     return {

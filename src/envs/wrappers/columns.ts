@@ -6,7 +6,10 @@ import type { Rows, Span } from './spans.ts'
 
 /** Sums of squares are this exact, as a share of the squared mean. A smaller variance is rounding error. */
 const ROUNDING = 1e-13
-/** The same for an input outside a table, whose variance is not taken from such sums. Two neighbouring float32 values have more. */
+/**
+ * The rounding error for an input outside a table, whose variance is computed more exactly. An input that alternates between two
+ * neighbouring float32 values exceeds this limit, and so does not count as constant.
+ */
 const PLAIN_ROUNDING = 5e-16
 
 /** Whether an input has had only one value. A column's variance is never below ROUNDING, and is rounded again in a saved policy. */

@@ -20,7 +20,7 @@ export interface NetworkPlan {
   readonly torso: readonly LayerSpec[]
   /** Layers that each head has of its own. */
   readonly head: readonly LayerSpec[]
-  /** The critic's layers in place of `head` or, where that is empty, of the torso's dense ones. */
+  /** Layers that the critic uses instead of `head`. If `head` is empty, the critic uses them instead of the torso's dense layers. */
   readonly critic?: readonly LayerSpec[]
   /** The layers that each image passes through before the torso. By default they are chosen for its size. */
   readonly pictures?: readonly LayerSpec[]
