@@ -89,7 +89,7 @@ function buildSite(): void {
     docs_dir: pages,
     site_dir: join(root, 'dist-site'),
     theme: { name: 'material', font: false, palette: { primary: 'deep purple' }, features: ['content.code.copy'] },
-    nav: ['README.md', ...navigationOf(readFileSync(join(root, 'README.md'), 'utf8')), { 'API reference': references }],
+    nav: ['README.md', ...navigationOf(readFileSync(join(root, 'docs/README.md'), 'utf8')), { 'API reference': references }],
     validation: { omitted_files: 'ignore', anchors: 'warn' },
     markdown_extensions: [{ 'pymdownx.highlight': { pygments_lang_class: true } }, 'pymdownx.superfences', { toc: { permalink: true } }],
     extra_css: ['wrap.css'],

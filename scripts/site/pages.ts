@@ -33,8 +33,10 @@ function sourcePage(root: string, path: string): string {
   return ['---', 'search: { exclude: true }', '---', `# ${path}`, '', `~~~~${extname(path).slice(1)}`, contents, '~~~~', ''].join('\n')
 }
 
-/** MkDocs's `nav`, with a section for each row of the README's table of pages. */
-export function navigationOf(readme: string): Record<string, string[]>[] {
-  const rows = readme.split('## Documentation')[1]!.matchAll(/^\| (\w)(.*?) \| (\[.*)/gm)
-  return [...rows].map(([, first = '', rest, links = '']) => ({ [first.toUpperCase() + rest]: links.match(LINK)!.map(pageOf) }))
+/** MkDocs's `nav`, with a section for each row of the table in the manual's index. */
+export function navigationOf(index: string): Record<string, string[]>[] {
+  const rows = index.matchAll(/^\| (\w)(.*?) \| (\[.*)/gm)
+  return [...rows].map(([, first = '', rest, links = '']) => ({
+    [first.toUpperCase() + rest]: links.match(LINK)!.map((link) => pageOf(join('docs', link))),
+  }))
 }

@@ -1,7 +1,7 @@
 /** The README and docs/: their links lead somewhere, they list every warning, stay short, and use the words of Gymnasium and Stable-Baselines3. */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { test } from 'node:test'
 
 const root = join(import.meta.dirname, '../..')
@@ -88,10 +88,10 @@ test('every link leads to a file, and to a heading in it', () => {
   assert.deepEqual(inPages(PAGES, brokenLinks), [])
 })
 
-test('the README links every page', () => {
+test('the index links every page', () => {
   assert.deepEqual(
-    pagesUnder('docs').filter((page) => !read('README.md').includes(`](${page})`)),
-    [],
+    pagesUnder('docs').filter((page) => !read('docs/README.md').includes(`](${relative('docs', page)})`)),
+    ['docs/README.md'],
   )
 })
 
