@@ -27,25 +27,28 @@ const OF_PPO = 'learning/collapse training/delayed training/invariance python/de
 
 /** The algorithm, the environment, the steps, the digest, and the learning tests that stand behind that digest. */
 const RUNS = [
-  ['ppo', 'Small/Lottery', 20_000, '2efef7bf1dab', OF_PPO],
-  ['ppo', 'Small/Dispatch', 4_000, '23861299362f', OF_PPO],
-  ['ppo', 'Small/Acrobot', 4_000, '5a6f3b221cd4', OF_PPO],
-  ['ppo', 'Small/Arm', 4_000, '5a35f9341a90', OF_PPO],
-  ['ppo', 'Small/WideDials', 4_000, 'f58ae59898d3', OF_PPO],
-  ['ppo', 'Small/Portfolio', 2_000, 'a58ce6cf121a', 'learning/'],
+  ['ppo', 'Small/Lottery', 20_000, '000ccbeed783', OF_PPO],
+  ['ppo', 'Small/Dispatch', 4_000, '2848c330f438', OF_PPO],
+  ['ppo', 'Small/Acrobot', 4_000, '08d0bbb22474', OF_PPO],
+  ['ppo', 'Small/Arm', 4_000, '59007e0b0eca', OF_PPO],
+  ['ppo', 'Small/WideDials', 4_000, 'c9b348190d45', OF_PPO],
+  ['ppo', 'Small/Portfolio', 2_000, 'ccc17e42bf24', 'learning/'],
   ['ppo', 'CartPole-v1', 2_000, 'd43d483df769', 'learning/'],
   ['ppo', 'MinAtar/Breakout-v0', 1_000, 'a89c78db40e8', 'learning/ e2e/environments'],
   ['a2c', 'CartPole-v1', 4_000, '96845125b16b', 'learning/ training/algorithms'],
   ['a3c', 'CartPole-v1', 4_000, 'bcb37295f8e8', 'learning/ training/algorithms'],
   ['impala', 'CartPole-v1', 4_000, 'f487ae193a4d', 'learning/ training/algorithms'],
-  ['apex', 'Small/Dispatch', 1_600, 'db6bb3898d3f', 'training/apex training/invariance'],
-  ['sac', 'Small/Arm', 1_200, '2af22d874196', 'learning/sac training/invariance'],
+  ['apex', 'Small/Dispatch', 1_600, '00eab5086c37', 'training/apex training/invariance'],
+  ['sac', 'Small/Arm', 1_200, '475151f5239f', 'learning/sac training/invariance'],
 ] as const
 
-async function digestOf(algo: string, env: string, steps: number, set: string[] = []) {
+async function digestOf(algo: string, env: string, steps: number, isStored = false) {
+  const set = isStored ? ['recipeVersion=1'] : []
   const flags = { env, algo, set, seed: 1, cores: 1, actors: 0, deterministic: true, until: `steps=${steps}` }
   const peer = await withSurvey(resolveSettings({ command: 'start', addresses: [], file: null, modules: [], randomSeed: 0, flags }))
   const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(1), 'digests')
+  // No release has stored the length of an episode.
+  if (isStored) Reflect.deleteProperty(plan.algorithm!, 'episodeSteps')
   const learner = await createLearner(learnerSettings(plan, peer, 'digests', false))
   while (learner.steps < steps) learner.update()
   assert.ok(learner.updates > 0, 'the run is too short to learn')
@@ -71,7 +74,7 @@ for (const [env, steps, expected] of [
   ['Small/Arm', 4_000, '5093ba26f1a2'],
 ] as const)
   test(`the recipe of stored runs never changes on ${env}`, async () => {
-    assert.equal(await digestOf('ppo', env, steps, ['recipeVersion=1']), expected)
+    assert.equal(await digestOf('ppo', env, steps, true), expected)
   })
 
 test('the learning tests that a failure names exist', () => {

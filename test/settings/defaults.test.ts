@@ -108,6 +108,11 @@ async function check(base: Values, singly: boolean, program: ProgramOffer | null
 
 /** Under a rule, a size has no one default value. So the manifest names each size that was given, and a given fragment ends the rule. */
 function withGivenSizes(manifest: Awaited<ReturnType<typeof planned>>['manifest'], set: Values) {
+  if (manifest.algorithm?.freeInstances && 'environments' in set) {
+    // The user's own single instance marks a real system.
+    const { freeInstances: _, ...algorithm } = manifest.algorithm
+    return { ...manifest, algorithm }
+  }
   if (manifest.algorithm?.sizing === undefined) return manifest
   const { sizing, ...fixed } = manifest.algorithm
   const given = ['environments', 'batchSize'].filter((name) => name in set)

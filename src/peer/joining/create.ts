@@ -101,7 +101,8 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
 function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameters'], { heads }: NetworkSpec): Circumstances {
   const { environment, source, given, survey } = newRun
   const hasSameOutputs = source?.network.heads.every(({ name }) => heads.some((head) => head.name === name))
-  const isFree = hyperparameters.environments === 1 && !given?.includes('environments') && sourceOf(environment).kind !== 'builtin'
+  const { kind } = sourceOf(environment)
+  const isFree = hyperparameters.environments === 1 && !given?.includes('environments') && kind !== 'builtin' && kind !== 'program'
   return {
     ...(Number(hyperparameters.recipeVersion) > 1 && { revision: 1 }),
     ...(hasSameOutputs && 'learningStarts' in hyperparameters && { pretrained: true }),
