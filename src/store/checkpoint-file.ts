@@ -60,7 +60,7 @@ const schema = z.object({
   joined: z.optional(z.literal(true)),
   /** Set in the last policy that a peer serves, if that peer also has an earlier one that may be better. */
   hasRival: z.optional(z.literal(true)),
-  /** The counts of peer/run/learned.ts, and how far this replica and each other peer's were when they were last together. */
+  /** The counts of peer/membership/learned.ts, and how far this replica and each other peer's were when they were last together. */
   learned: z.optional(z.object({ steps: count, lostSteps: count, together: z.record(z.string(), z.readonly(z.tuple([mark, mark]))) })),
   manifest: z.base64(),
 })

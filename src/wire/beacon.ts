@@ -29,7 +29,7 @@ export interface Beacon {
   readonly steps: number
   /** Mean return of the last 100 episodes; null before the first. */
   readonly returnMean: number | null
-  /** The counts of peer/run/learned.ts. Released peers send neither these nor `clockMs`. */
+  /** The counts of peer/membership/learned.ts. Released peers send neither these nor `clockMs`. */
   readonly learnedSteps?: number
   readonly roundSteps?: number
   readonly lostSteps?: number

@@ -5,9 +5,9 @@ import { RunningMoments, without } from '../../src/envs/wrappers/moments.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { exchangesOf } from '../../src/peer/averaging/exchange-graph.ts'
 import { NewSamples } from '../../src/peer/averaging/new-samples.ts'
-import { Standings, standingOf } from '../../src/peer/joining/standings.ts'
 import { Authors } from '../../src/peer/membership/authors.ts'
 import { withNames } from '../../src/peer/membership/names.ts'
+import { Standings, standingOf } from '../../src/peer/membership/standings.ts'
 
 const at = (learnedSteps: number, version = learnedSteps) => ({ version, learnedSteps })
 const beat = (steps: number, clockMs: number, incarnation = 1) => ({ ...at(steps), incarnation, sequence: clockMs / 2_000, clockMs })

@@ -13,12 +13,12 @@ import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeReplica } from '../../wire/replica.ts'
 import type { Offer } from '../../wire/state.ts'
+import type { Mark } from '../membership/standings.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { downloadBody, downloadManifest, freezeMs, requestOffer } from './download.ts'
 import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES, RESET_RETRIES } from './limits.ts'
 import type { MayGiveReplica } from './own-trust.ts'
 import { FAR_SOURCE, farSource, type SketchedSnapshot, SourceCheck } from './source-check.ts'
-import type { Mark } from './standings.ts'
 
 /** The error codes of a peer that is reachable but cannot serve a snapshot yet. */
 const NOT_YET: readonly string[] = ['busy', 'gone']

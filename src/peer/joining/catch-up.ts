@@ -11,14 +11,15 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { Beacon } from '../../wire/beacon.ts'
 import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
+import { BEHIND } from '../membership/limits.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
+import { type Mark, type Standings, standingOf } from '../membership/standings.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import type { Way } from '../way.ts'
 import { type Downloaded, download, maxBodyBytes } from './adopt.ts'
 import { freezeMs, requestOffer } from './download.ts'
-import { BEHIND, CATCH_UP, JOIN_TIMEOUT_MS } from './limits.ts'
+import { CATCH_UP, JOIN_TIMEOUT_MS } from './limits.ts'
 import { FAR_SOURCE, farSource, judgeSource } from './source-check.ts'
-import { type Mark, type Standings, standingOf } from './standings.ts'
 
 interface CatchUpOptions extends PeerContext {
   /** The peers that are reached without a relay. */

@@ -4,10 +4,10 @@ import type { PeerEvent } from '../../observe/events.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Compute } from '../../ports/workers.ts'
-import type { Learned } from '../run/learned.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import type { Snapshots } from '../run/snapshots.ts'
 import type { Authors } from './authors.ts'
+import type { Learned } from './learned.ts'
 import type { TrustedPeers } from './trusted.ts'
 
 export interface PeerContext extends PeerPorts {

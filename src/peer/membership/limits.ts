@@ -197,3 +197,22 @@ export const MAX_WRONG_SECRETS_TOLD = 3
  * arrive a rollout at a time.
  */
 export const PACE_FADING = 0.8
+
+/** When a replica is far behind another (standings.ts). A period stands for what a replica learns in `--period` updates. */
+export const BEHIND = {
+  /** Averaging closes a smaller gap as fast as a download would. */
+  leastPeriods: 4,
+  /** Without a common past, the gap must also exceed this share of the higher count or `mostPeriods`, because heartbeats are seconds old. */
+  share: 0.1,
+  mostPeriods: 500,
+  /** Unless one side has learned from this many times the other's steps while they were apart, both count as having learned, and average. */
+  gainTimes: 4,
+  /** One lost heartbeat is no silence. */
+  silentHeartbeats: 2.5,
+  /** A peer that is behind is ignored for at most so many heartbeats, because guests and early releases never take another's replica. */
+  ignoredHeartbeats: 15,
+  /** A checkpoint remembers its common past with so many peers, in about 150 bytes for each. */
+  savedPeers: 32,
+  /** The lag at which a slow peer raises its version. It is below `leastPeriods`. */
+  followedPeriods: 2,
+}

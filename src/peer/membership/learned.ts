@@ -5,9 +5,9 @@
 import { savedScheduleSteps } from '../../learn/state.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
-import { type Mark, type Standing, Standings, standingOf } from '../joining/standings.ts'
-import type { Run } from './run.ts'
-import type { Snapshots } from './snapshots.ts'
+import type { Run } from '../run/run.ts'
+import type { Snapshots } from '../run/snapshots.ts'
+import { type Mark, type Standing, Standings, standingOf } from './standings.ts'
 
 export class Learned {
   readonly standings: Standings

@@ -1,5 +1,5 @@
 /**
- * Decides which of two replicas is far behind the other, from the steps that each has learned from (run/learned.ts). Released peers do not
+ * Decides which of two replicas is far behind the other, from the steps that each has learned from (learned.ts). Released peers do not
  * report that count, so their versions (update counts) are compared instead.
  *
  * Peers that hear each other all the time are never behind, however slow, because averaging keeps their replicas together. So two peers are
@@ -8,8 +8,7 @@
 import type { PeerId } from '../../ports/network.ts'
 import { setLatest } from '../../util/latest.ts'
 import type { Beacon } from '../../wire/beacon.ts'
-import { BEACON_PERIOD_MS, MAX_AUTHORS } from '../membership/limits.ts'
-import { BEHIND } from './limits.ts'
+import { BEACON_PERIOD_MS, BEHIND, MAX_AUTHORS } from './limits.ts'
 
 /** Where another peer's replica is, seen from this peer's. */
 export type Standing = 'ahead' | 'level' | 'behind'
