@@ -47,7 +47,7 @@ test('a folder with a run says so when another one is founded in it, with the co
     return <K extends PeerEvent['event']>(name: K) =>
       events.find((event): event is Extract<PeerEvent, { event: K }> => event.event === name)
   }
-  const first = await once('--until', 'steps=3000')
+  const first = await once('--algo', 'a2c', '--until', 'steps=3000')
   const { run } = first('listening')!
   const second = await once('--env', 'Acrobot-v1', '--until', 'steps=1000')
   const digits = run.slice(0, 16)

@@ -70,10 +70,7 @@ test('three lives in one process leave no handle', async () => {
     await each.daemon.stop()
     // A checkpoint at the start and one at the end. Evaluations add more, and may last until the next report.
     const names = each.events.map(({ event }) => event).filter((name) => name !== 'solved' && name !== 'evaluation')
-    assert.match(
-      names.join(' '),
-      /^listening checkpoint (checkpoint |stats )*stats summary (checkpoint |stats )*checkpoint (stats )?stopped$/,
-    )
+    assert.match(names.join(' '), /^listening checkpoint (checkpoint |stats )*checkpoint (stats )+summary (stats )*stopped$/)
     await assertNothingLeft(before, each)
   }
 })

@@ -26,9 +26,6 @@ export const PREFERRED_ALGORITHMS: readonly string[] = [a2c.id, ppo.id, apex.id]
 /** PPO is the default because it learns most environments without tuning. */
 export const DEFAULT_ALGORITHM = ppo.id
 
-/** The algorithm that needs the fewest steps, for slow environments with continuous actions. */
-export const FEWEST_STEPS_ALGORITHM = sac.id
-
 /** The algorithms whose networks have an output that PPO's lack, by the name of that output. */
 export const ALGORITHM_OF_HEAD: Readonly<Record<string, string>> = { logStd: sac.id, advantage: apex.id }
 
