@@ -365,7 +365,7 @@ test("the README's programs check strictly and run in a project beside a clone",
   for (const { name, text } of files) writeFileSync(join(fromFolder, name), text)
   assert.deepEqual(
     files.map(({ name }) => name),
-    ['corridor.ts', 'train.ts', 'sim.ts'],
+    ['sim.ts', 'corridor.ts', 'train.ts'],
   )
   assert.equal(checked(fromFolder, 'nodenext', ['corridor.ts', 'train.ts', 'sim.ts']), '')
   const env = { ...process.env, HOME: fromFolder, FORCE_COLOR: '0' }
