@@ -65,6 +65,15 @@ const schema = z.object({
   manifest: z.base64(),
 })
 
+type StoredMark = { readonly version: number; readonly learnedSteps?: number | undefined }
+
+/** The header's `learned`. The type is written out, because the package's public types reach it and must not need zod. */
+export interface LearnedCounts {
+  readonly steps: number
+  readonly lostSteps: number
+  readonly together: Record<string, readonly [StoredMark, StoredMark]>
+}
+
 /** The checkpoint's tensors and metadata, ready for `sealTensors`. */
 export function checkpointFile({ facts, manifestBytes, state }: Checkpoint): TensorFile {
   const header = JSON.stringify({ ...facts, manifest: encodeText(manifestBytes, 'base64pad') })

@@ -22,7 +22,7 @@ import type { Workers } from '../../ports/workers.ts'
 import type { ChoiceText } from '../../settings/choice-text.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { hasGoal } from '../../settings/until.ts'
-import type { CheckpointFacts } from '../../store/checkpoint-file.ts'
+import type { LearnedCounts } from '../../store/checkpoint-file.ts'
 import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
 import { type Manifest, type ProgramManifest, type RunManifest, requireOwn, runId } from '../../wire/manifest.ts'
@@ -65,7 +65,7 @@ export interface Run {
   /** The run's elapsed time according to the checkpoints that this peer resumed from. Absent if the peer did not resume. */
   readonly resumedAtMs?: number
   /** What the replica had learned when this peer resumed or joined. Absent in a new run. */
-  readonly learned?: CheckpointFacts['learned']
+  readonly learned?: LearnedCounts | undefined
   readonly parameterCount: number
   /** The number of values in each normaliser of the run's wrappers, innermost first. */
   readonly normaliserSizes: readonly number[]
