@@ -20,7 +20,7 @@ export interface AveragingRule {
 }
 
 export const CHANGE_MARKERS = { divides: z.exactOptional(z.literal(true)), boost: z.exactOptional(z.literal(true)) }
-export type ChangeMarkers = { readonly [Name in keyof typeof CHANGE_MARKERS]?: true | undefined }
+export type ChangeMarkers = { readonly [Name in 'divides' | 'boost']?: true | undefined }
 
 interface Marked {
   readonly program?: unknown
