@@ -5,7 +5,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { Command, CommanderError, Help } from 'commander'
-import { harmless } from '../observe/format.ts'
+import { terminalSafe } from '../observe/format.ts'
 import { BAD_USAGE, DONE, exitCodeOf } from '../session/exit.ts'
 import type { Context } from '../session/io.ts'
 import { type Io, processIo } from '../session/io.ts'
@@ -166,7 +166,7 @@ function report(error: unknown, argv: readonly string[], io: Io): number {
   const known = error instanceof GrapevineError
   const message = messageOf(error)
   if (argv.includes('--json')) io.out.write(`${JSON.stringify({ event: 'error', code: known ? error.code : 'failed', message })}\n`)
-  for (const line of message.split('\n')) io.err.write(`grapevine: ${harmless(withProgram(line, programOf(io)))}\n`)
+  for (const line of message.split('\n')) io.err.write(`grapevine: ${terminalSafe(withProgram(line, programOf(io)))}\n`)
   // An unexpected error is a bug in Grapevine, and the stack is needed to fix it.
   if (!known && error instanceof Error && error.stack !== undefined) io.err.write(`${error.stack}\n`)
   return exitCodeOf(error)

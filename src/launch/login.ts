@@ -5,7 +5,7 @@
  * marked line, which sets it apart from the output of login scripts.
  */
 
-import { harmless } from '../observe/format.ts'
+import { terminalSafe } from '../observe/format.ts'
 import type { Host } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
 import { LOGIN_MS, OLDEST_NODE } from './limits.ts'
@@ -153,7 +153,7 @@ function lackOf({ stages, stderr }: FailedLogin, { python = '', node }: Pick<Hos
     return `${flag('requirements')} needs Python, and it has no python3; install Python there, or name one with python= in a hosts file`
   if (stages.includes('uninstalled')) {
     const printed = valuesOf(stages, 'printed')
-    const lines = (printed.length > 0 ? printed : [lastLine(stderr)]).map((line) => `\n  ${harmless(line)}`)
+    const lines = (printed.length > 0 ? printed : [lastLine(stderr)]).map((line) => `\n  ${terminalSafe(line)}`)
     return `installing the requirements failed; correct what it printed, and start again:${lines.join('')}`
   }
   const [[old], [unnamed]] = [valuesOf(stages, 'old'), valuesOf(stages, 'unnamed')]

@@ -7,7 +7,7 @@ import type { PeerDaemon } from '../daemon/contract.ts'
 import { Listeners } from '../daemon/listeners.ts'
 import type { DeclaredSpace } from '../envs/module/declared.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import { harmlessLines } from '../observe/format.ts'
+import { terminalSafeLines } from '../observe/format.ts'
 import { type AgentSpaces, type AgentTask, declareAgent, isTaskOf } from '../platform/node/agents/task.ts'
 import { askDaemon, type ControlCommand } from '../platform/node/control.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -198,7 +198,7 @@ export class ProgramPeer implements Peer {
     this.#begun = true
     daemon.on((event) => {
       if (event.event === 'warning' && this.#hearingWarnings.size === 0)
-        process.stderr.write(`Grapevine: ${harmlessLines(event.message)}\n`)
+        process.stderr.write(`Grapevine: ${terminalSafeLines(event.message)}\n`)
       if (event.event === 'stopped') this.#listeners.tellLast(event)
       else this.#listeners.tell(event)
     })

@@ -59,7 +59,7 @@ export function shortId(id: string): string {
 
 /** A peer by its name, or by the end of its id where it has none. */
 export function peerLabel({ id, name }: { readonly id: string; readonly name?: string | undefined }): string {
-  return name === undefined ? shortId(id) : harmless(name)
+  return name === undefined ? shortId(id) : terminalSafe(name)
 }
 
 export function plural(amount: number, word: string): string {
@@ -69,11 +69,11 @@ export function plural(amount: number, word: string): string {
 /**
  * Replaces each run of control characters with one space. Text from other peers could otherwise move the terminal's cursor or forge lines.
  */
-export function harmless(text: string): string {
+export function terminalSafe(text: string): string {
   return text.replace(/\p{C}+/gu, ' ')
 }
 
-/** Like `harmless`, for a log or a traceback. Line breaks and tabs are kept, and colour codes are removed entirely. */
-export function harmlessLines(text: string): string {
-  return text.replace(/[^\P{Cc}\n\t\r]\[[\d;?]*[a-z]|\r$/gimu, '').replace(/[^\n\t]+/g, harmless)
+/** Like `terminalSafe`, for a log or a traceback. Line breaks and tabs are kept, and colour codes are removed entirely. */
+export function terminalSafeLines(text: string): string {
+  return text.replace(/[^\P{Cc}\n\t\r]\[[\d;?]*[a-z]|\r$/gimu, '').replace(/[^\n\t]+/g, terminalSafe)
 }

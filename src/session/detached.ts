@@ -1,6 +1,6 @@
 /** The text that `start --detach` prints before it exits and leaves the training to the peers that it launched on `--hosts`. */
 import type { PeerStatus } from '../observe/events.ts'
-import { harmless, plural } from '../observe/format.ts'
+import { plural, terminalSafe } from '../observe/format.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import { choosingFlags } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
@@ -33,5 +33,5 @@ export function detachedText(
     ...Object.entries(commands).map(([what, command]) => withProgram(`  ${what}: ${command}`, program)),
     `detached: ${plural(namesOf('running').length, 'peer')} training${ended.join('')}`,
   ]
-  return `${lines.map(harmless).join('\n')}\n`
+  return `${lines.map(terminalSafe).join('\n')}\n`
 }

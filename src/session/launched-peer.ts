@@ -4,7 +4,7 @@
  * to ask for.
  */
 import type { PeerEvent } from '../observe/events.ts'
-import { date, harmlessLines } from '../observe/format.ts'
+import { date, terminalSafeLines } from '../observe/format.ts'
 import { eventLine, plainLine } from '../observe/terminal/terminal.ts'
 import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, tracebackFor, writeOutcome } from '../platform/node/notes.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -31,7 +31,7 @@ export function launchedLog(dataDir: string | null, io: Io, clock: Clock): (even
     const kind = kindOf(traceback ?? message)
     if ((traceback === null && code !== 'actor_restarted') || kinds.has(kind)) return
     kinds.set(kind, { message, traceback })
-    if (traceback !== null) io.out.write(`${harmlessLines(traceback)}\n`)
+    if (traceback !== null) io.out.write(`${terminalSafeLines(traceback)}\n`)
     save()
   }
   return (event) => {

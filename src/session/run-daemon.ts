@@ -9,7 +9,7 @@ import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import type { Launcher } from '../launch/launcher.ts'
 import { HOSTS_STOP_MS } from '../launch/limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import { harmless } from '../observe/format.ts'
+import { terminalSafe } from '../observe/format.ts'
 import { statusOf } from '../observe/status.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -152,7 +152,7 @@ async function endSearch(
   const advice = `the best policy and its settings: ${exportCommand(settings, folder, status)}`
   if (isAtGoal && options.command === 'start')
     await (await import('./results/search-end.ts')).showResult(folder, settings, advice, options, io)
-  else if (!options.json && !options.quiet) io.out.write(`${harmless(withProgram(advice, options.program))}\n`)
+  else if (!options.json && !options.quiet) io.out.write(`${terminalSafe(withProgram(advice, options.program))}\n`)
 }
 
 async function live(daemon: ReturnType<CreateDaemon>, until: Until, leaving: AbortSignal, detach = false): Promise<number> {

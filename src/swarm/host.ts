@@ -119,10 +119,10 @@ class Swarm implements Network {
       dial: (address, signal) => this.dial(address, signal),
     })
     this.#traversal = new Traversal({ ...options, dial: (address, signal) => this.dial(address, signal) })
-    this.#answer(DIAL_BACK_PROTOCOL, MAX_DIAL_BACK_BYTES, (peer, body) => this.#traversal.dialBack(peer, body))
-    this.#answer(INTRODUCTION_PROTOCOL, MAX_INTRODUCTION_BYTES, (peer, body) => this.#introductions.answer(this.#context(), peer, body))
+    this.#register(DIAL_BACK_PROTOCOL, MAX_DIAL_BACK_BYTES, (peer, body) => this.#traversal.dialBack(peer, body))
+    this.#register(INTRODUCTION_PROTOCOL, MAX_INTRODUCTION_BYTES, (peer, body) => this.#introductions.answer(this.#context(), peer, body))
     this.#meetings = new Meetings(options.lines ?? null)
-    this.#answer(MEETING_PROTOCOL, MAX_MEETING_BYTES, (peer, body) => this.#meetings.answer(this.#context(), peer, body))
+    this.#register(MEETING_PROTOCOL, MAX_MEETING_BYTES, (peer, body) => this.#meetings.answer(this.#context(), peer, body))
     setMaxListeners(Number.POSITIVE_INFINITY, this.#stopping.signal)
   }
 
@@ -177,11 +177,11 @@ class Swarm implements Network {
   }
 
   serve(protocol: string, maxRequestBytes: number, handler: RequestHandler, options: ServeOptions = {}): void {
-    const heard: RequestHandler = (peer, body) => {
+    const recordingHandler: RequestHandler = (peer, body) => {
       this.#room.spoke(peer, this.#options.clock.now())
       return handler(peer, body)
     }
-    this.#answer(protocol, maxRequestBytes, heard, options)
+    this.#register(protocol, maxRequestBytes, recordingHandler, options)
   }
 
   async dial(address: string, signal: AbortSignal): Promise<PeerId> {
@@ -307,7 +307,7 @@ class Swarm implements Network {
     await stopNode(running.node)
   }
 
-  #answer(protocol: string, maxRequestBytes: number, handler: RequestHandler, options: ServeOptions = {}): void {
+  #register(protocol: string, maxRequestBytes: number, handler: RequestHandler, options: ServeOptions = {}): void {
     const served = { ...options, protocol, maxRequestBytes, handler }
     this.#handlers.set(protocol, served)
     if (this.#running === null) return

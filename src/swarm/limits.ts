@@ -1,6 +1,8 @@
 /**
- * Limits of the libp2p network. Every bound that matters is set here, and not left to a
- * library's default.
+ * Limits and timeouts of the libp2p network. Every bound that matters is set here, and not left to a library's default.
+ *
+ * A neighbour is a directly connected peer. A snapshot is a large gossip message with a peer's model parameters, and a copy is one snapshot
+ * sent to one neighbour. A peer's heartbeat is its periodic status message; a gossipsub heartbeat is that library's maintenance tick.
  */
 
 // Connections
@@ -149,8 +151,8 @@ export const ENCRYPTION_GARBAGE_BYTES = 16_777_216
 export const REQUEST_PIECE_BYTES = 2 * 65_519 - 12
 
 /**
- * Milliseconds to wait for the first byte of a request or response. After that, it must keep making progress. Lodestar, an Ethereum client
- * built on libp2p, also allows 5 s.
+ * Milliseconds to wait for the first byte of a request or response. After that, the transfer must keep making progress. Lodestar, an
+ * Ethereum client built on libp2p, also allows 5 s.
  */
 export const FIRST_BYTE_TIMEOUT_MS = 5_000
 
@@ -176,8 +178,8 @@ export const MAX_GOSSIP_FRAME_BYTES = 4_194_304
 export const GOSSIP_FRAME_DATA_BYTES = MAX_GOSSIP_FRAME_BYTES / 2
 
 /**
- * A neighbour for which this many frames of earlier replies are waiting asks faster than it reads. Further frames go straight to its
- * stream, which closes at MAX_GOSSIP_BACKLOG_BYTES.
+ * The most reply frames that may wait for one neighbour. A longer queue means that the neighbour requests messages faster than it reads
+ * them. Further frames are then written directly to its stream, which closes at MAX_GOSSIP_BACKLOG_BYTES.
  */
 export const MAX_WAITING_GOSSIP_FRAMES = 32
 
@@ -234,7 +236,10 @@ export const OUTBOX_MOST_SHARERS = 4
  */
 export const TABS_BYTES_PER_MS = 4_000
 
-/** Milliseconds over which the bytes sent are compared with the bytes that were due. */
+/**
+ * The window for measuring network load, in milliseconds. The load compares the snapshot bytes that this peer sent with the bytes that it
+ * would have sent without congestion.
+ */
 export const LOAD_WINDOW_MS = 60_000
 
 /**
@@ -284,8 +289,9 @@ export const FLOOD_SUBSCRIBERS = 12
 export const FORWARD_HOLD_MS = 50
 
 /**
- * The milliseconds of queued data above which a neighbour that depends on this peer gets no further `forwarded` message, and above which it
- * counts as late for this peer's `own`. The difference keeps room for this peer's messages, however much it has to forward.
+ * Limits on the queueing delay, in milliseconds, for a neighbour that receives some peers' messages only through this peer. Above
+ * `forwarded`, no more messages are forwarded to that neighbour. Above `own`, the link also counts as congested for this peer's own
+ * messages. The gap reserves bandwidth for those, however much there is to forward.
  */
 export const DEPENDENT_QUEUE_MS = { forwarded: 400, own: 1_500 }
 
@@ -293,10 +299,10 @@ export const DEPENDENT_QUEUE_MS = { forwarded: 400, own: 1_500 }
 export const MOST_WAY_MS = 900
 
 /**
- * For messages up to FLOOD_MESSAGE_BYTES, IDONTWANT is sent in batches every DISCLAIM_MS. Forwarding is delayed by at least that long, plus
- * DISCLAIM_WAY_MS for the neighbours' batches to arrive. The delay affects only peers without a direct connection to the author.
- * With 8 connected peers learning CartPole, each receives 65 gossipsub frames a second. Using the mesh, with one IDONTWANT per snapshot and
- * neighbour, it would receive 190.
+ * For messages up to FLOOD_MESSAGE_BYTES, IDONTWANT (gossipsub's "I already have this message") is sent in batches every DISCLAIM_MS.
+ * Forwarding is delayed by at least that long, plus DISCLAIM_WAY_MS for the neighbours' batches to arrive. The delay affects only peers
+ * without a direct connection to the author. With 8 connected peers learning CartPole, each receives 65 gossipsub frames a second. Using
+ * the mesh, with one IDONTWANT per snapshot and neighbour, it would receive 190.
  */
 export const DISCLAIM_MS = 200
 export const DISCLAIM_WAY_MS = 100
@@ -333,8 +339,8 @@ export const MAX_FRAME_PEERS = 0
 /**
  * Gossipsub peer scores. Nothing raises a score. A message that has a bad signature, or that its topic's validator rejects, lowers the
  * score of the neighbour that sent it. n such messages cost REJECT_WEIGHT * n^2, and n is multiplied by REJECT_DECAY every second (a
- * half-life of 34 s). One removes the neighbour from the mesh, two stop our publications and announcements to it, and after three we ignore
- * it.
+ * half-life of 34 s). One invalid message removes the neighbour from the mesh, two stop our publications and announcements to it, and after
+ * three we ignore it.
  */
 export const REJECT_WEIGHT = -10
 export const REJECT_DECAY = 0.98

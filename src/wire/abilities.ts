@@ -2,8 +2,8 @@
  * Chooses the protocol version that a manifest (a run's shared settings) declares. The minor versions mean:
  *
  *   1.0  A reader rejects a manifest with a field that it does not know.
- *   1.1  As 1.0, but the version number itself stands for `experience: { share: 1, auto: true }` in a PPO run. Only stored runs
- *        have this version.
+ *   1.1  As 1.0, but the version number itself stands for `experience: { share: 1, auto: true }` in a PPO run. Only runs that an earlier
+ *        release created have this version.
  *   1.2  From here on, unknown fields are skipped, and `needs` lists the abilities (features) that a joining peer must have.
  *
  * From 1.2 on, the version number implies no setting. A new run declares the lowest version that can describe it.
@@ -19,7 +19,7 @@ import { type ChangeMarkers, needsNewField } from './rule.ts'
 const SHARING_MINOR = 1
 
 /** The first minor version in which readers skip unknown manifest fields. */
-const GROWING_MINOR = 2
+const EXTENSIBLE_MINOR = 2
 
 /** The manifest fields that this module reads. The manifest of a custom training loop has no environment and no algorithm. */
 interface Plan {
@@ -93,22 +93,22 @@ function layersIn(network: NetworkSpec | undefined): LayerSpec[] {
   return [...torso, ...[...parts, ...heads].flatMap(({ layers }) => layers)]
 }
 
-/** Adds `protocol` to the plan of a new run, and `needs` if the run uses any abilities. */
+/** Adds `protocol` to the draft manifest of a new run, and `needs` if the run uses any abilities. */
 export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   const [major] = PROTOCOL_VERSION
   const needs = Object.keys(ABILITIES).filter((name) => ABILITIES[name]!(plan))
-  if (needs.length > 0) return { ...plan, protocol: [major, GROWING_MINOR], needs: needs.sort() }
+  if (needs.length > 0) return { ...plan, protocol: [major, EXTENSIBLE_MINOR], needs: needs.sort() }
   // Older peers can safely skip these fields, so they need protocol 1.2 but no ability.
   const { sizing, revision, pretrained, freeInstances, episodeSteps } = plan.algorithm ?? {}
-  const isStated = (sizing ?? revision ?? pretrained ?? freeInstances ?? episodeSteps) !== undefined
-  if (plan.environment?.coversData || plan.environment?.spaces || isStated || needsNewField(plan.averaging))
-    return { ...plan, protocol: [major, GROWING_MINOR] }
+  const hasNewerField = (sizing ?? revision ?? pretrained ?? freeInstances ?? episodeSteps) !== undefined
+  if (plan.environment?.coversData || plan.environment?.spaces || hasNewerField || needsNewField(plan.averaging))
+    return { ...plan, protocol: [major, EXTENSIBLE_MINOR] }
   return { ...plan, protocol: PROTOCOL_VERSION }
 }
 
 /** Whether readers skip unknown fields in a manifest of this minor version. */
 export function canGrow(minor: number): boolean {
-  return minor >= GROWING_MINOR
+  return minor >= EXTENSIBLE_MINOR
 }
 
 /** The abilities in `needs` that this version does not support. */
@@ -116,7 +116,7 @@ export function lackedAbilities(needs: readonly string[]): string[] {
   return needs.filter((name) => !Object.hasOwn(ABILITIES, name))
 }
 
-/** For decoding: adds the value that protocol 1.1 implies, unless the manifest has its own `experience` field. */
+/** For decoding: adds the `experience` value that protocol 1.1 implies, unless the manifest has its own `experience` field. */
 export function withImplied<Manifest extends Plan>(manifest: Manifest): Manifest {
   return impliesSharing(manifest) ? { ...manifest, experience: manifest.experience ?? { share: 1, auto: true } } : manifest
 }
@@ -124,13 +124,13 @@ export function withImplied<Manifest extends Plan>(manifest: Manifest): Manifest
 /** For encoding: removes the `experience` field if protocol 1.1 already implies its value. */
 export function withoutImplied(manifest: Plan): Plan {
   const { experience: _, ...written } = manifest
-  return impliesSharing(manifest) && sharesWhilePaying(manifest) ? written : manifest
+  return impliesSharing(manifest) && hasImpliedExperience(manifest) ? written : manifest
 }
 
 function impliesSharing(plan: Plan): boolean {
   return plan.algorithm?.id === 'ppo' && plan.protocol[1] === SHARING_MINOR
 }
 
-function sharesWhilePaying(plan: Plan): boolean {
+function hasImpliedExperience(plan: Plan): boolean {
   return plan.experience?.share === 1 && plan.experience.auto === true
 }

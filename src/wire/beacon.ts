@@ -3,12 +3,12 @@
  * sender field, because the sender is the peer that signed the message.
  *
  * Layout, little-endian: magic GVBN, major, minor, flags, number of addresses (8 bytes in all); incarnation, sequence, epoch, version,
- * steps (8 each); mean return as float64; the progress (32); the sketch's scale as float32, and its 256 values as float16; then the
+ * steps (8 each); mean return as float64; the progress section (32); the sketch's scale as float32, and its 256 values as float16; then the
  * suffix that all addresses share (usually /p2p/<id>), and each address without that suffix. A length byte precedes the suffix and each
  * address.
  *
- * The progress is: magic GVPR, steps of a round (4 each); learned steps, lost steps, clock (8 each). Peers up to version 0.6.0 write a hash
- * there, which no version reads.
+ * The progress section is: magic GVPR, `roundSteps` (4 bytes each); `learnedSteps`, `lostSteps`, `clockMs` (8 each). Peers up to version
+ * 0.6.0 write a hash there, which no version reads.
  */
 import { fromString } from 'uint8arrays/from-string'
 import { byReach } from '../util/addresses/address-reach.ts'
@@ -19,19 +19,26 @@ import { MAX_ADDRESS_CHARACTERS, MAX_BEACON_ADDRESSES, MAX_BEACON_BYTES, SKETCH_
 import { PROTOCOL_VERSION } from './protocol.ts'
 
 export interface Beacon {
+  /** A number that rises each time the sender restarts. */
   readonly incarnation: number
+  /** Orders the heartbeats that the sender has sent since it last started. */
   readonly sequence: number
   /** The number of averaging rounds that the sender has reached. */
   readonly epoch: number
   /** The number of updates that produced the parameters which `sketch` describes. */
   readonly version: number
-  /** Environment steps of this peer. */
+  /** The environment steps that the sender has taken itself. */
   readonly steps: number
   /** Mean return of the last 100 episodes; null before the first. */
   readonly returnMean: number | null
-  /** The counts of peer/membership/learned.ts. Released peers send neither these nor `clockMs`. */
+  /**
+   * The environment steps that the sender's model has learned from, including other peers' (peer/membership/learned.ts). Peers up to
+   * version 0.6.0 omit this field, `roundSteps`, `lostSteps` and `clockMs`.
+   */
   readonly learnedSteps?: number
+  /** The environment steps that produced the sender's latest parameter change. */
   readonly roundSteps?: number
+  /** The environment steps that the sender took and then lost in crashes. They still count towards the swarm's total. */
   readonly lostSteps?: number
   /** The sender's monotonic clock. */
   readonly clockMs?: number
@@ -40,6 +47,7 @@ export interface Beacon {
    * between their replicas. Encoding changes each value by at most 2^-11 of itself plus 2^-25 of the largest value.
    */
   readonly sketch: Float32Array
+  /** True while the sender has paused learning. */
   readonly holding: boolean
   readonly leaving: boolean
   /**
@@ -85,7 +93,7 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
  */
 const decoded = new WeakMap<Uint8Array, Beacon>()
 
-/** Throws `protocol_version` or `bad_beacon` (fault peer). `bytes` must not change afterwards. */
+/** Throws `protocol_version` or `bad_beacon` (the sender's fault). `bytes` must not change afterwards. */
 export function decodeBeacon(bytes: Uint8Array): Beacon {
   const known = decoded.get(bytes)
   if (known !== undefined) return known

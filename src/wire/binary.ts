@@ -135,7 +135,7 @@ export class Writer {
 
 /**
  * Decodes a whole message of a request-response protocol, which is a byte for its kind and then the fields that `read` reads. `read`
- * returns null for an unknown kind. In a request, that throws `unknown_request`, because it may come from a later version.
+ * returns null for an unknown kind. A request of an unknown kind throws `unknown_request`, because it may come from a later version.
  */
 export function decodeWhole<T>(
   bytes: Uint8Array,

@@ -1,9 +1,12 @@
 /**
- * The message of a gossip peer's round: its rounded change, a piece of its replica, and its statistics. The sender is the message's signer.
+ * Encodes the message that a peer gossips after each round of training. It carries the change in the peer's parameters, quantised to 1 or 2
+ * bits per value; a slice of the parameters themselves (`piece`); and the normalisers' running statistics. The sender is the peer that
+ * signed the message.
  *
- * Layout, little-endian: magic GVCH (4 bytes); incarnation, sequence, version (8 each); bits (1); first block, number of blocks (4 each); the
- * blocks (engines/wasm/kernels/bits.ts); the piece and the critic, each as a count (4) and its values; the normalisers (normaliser.ts).
- * Those values are float16. In a message without blocks they are float32, so that replicas that have stopped learning become equal.
+ * Layout, little-endian: magic GVCH (4 bytes); incarnation, sequence, version (8 each); bits (1); first block, number of blocks (4 each);
+ * the quantised blocks (engines/wasm/kernels/bits.ts); `piece` and `critic`, each as a count (4) and its values; the normalisers
+ * (normaliser.ts). `piece` and `critic` are float16. In a message without blocks they are float32, so that the parameters of peers that
+ * have stopped learning become equal.
  */
 import type { Normaliser } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -11,7 +14,10 @@ import { Reader, Writer } from './binary.ts'
 import { readFloats, readHalves, writeFloats, writeHalves } from './floats.ts'
 import { normaliserBytes, readNormalisers, writeNormalisers } from './normaliser.ts'
 
-/** Consecutive blocks of a change, which continue at block 0 after the model's last one. */
+/**
+ * A quantised parameter change: `count` consecutive blocks of 64 values, starting at block `first`. The range wraps around to block 0 after
+ * the model's last block.
+ */
 export interface Rounded {
   readonly bits: 1 | 2
   readonly first: number
@@ -20,13 +26,17 @@ export interface Rounded {
 }
 
 export interface Change extends Rounded {
+  /** A number that rises each time the sender restarts. */
   readonly incarnation: number
   readonly sequence: number
-  /** The number of updates that produced the sender's replica. */
+  /** The number of updates that produced the sender's parameters. */
   readonly version: number
-  /** Consecutive parameters of the sender's replica, from the place that `pieceStart` gives. */
+  /** A contiguous slice of the sender's parameters. Its offset is not sent: `pieceStart` derives it from the sender and `sequence`. */
   readonly piece: Float32Array
-  /** The critic's last layer, in the units that `normalisers` give. Empty unless PopArt rescales that layer. */
+  /**
+   * The weights of the critic's last layer, scaled for the statistics in `normalisers`. Empty unless PopArt (value normalisation) rescales
+   * that layer.
+   */
   readonly critic: Float32Array
   readonly normalisers: readonly Normaliser[]
 }
@@ -34,7 +44,7 @@ export interface Change extends Rounded {
 const MAGIC = 0x48435647
 const FIXED_BYTES = 45
 
-/** The bytes of one value of the piece, in a message with so many blocks. */
+/** The bytes per value of `piece` and `critic`: 2 if the message has any quantised blocks, and 4 otherwise. */
 export function valueBytes(blocks: number): 2 | 4 {
   return blocks > 0 ? 2 : 4
 }
@@ -60,7 +70,7 @@ export function encodeChange({ blocks, piece, critic, normalisers, ...header }: 
   return writer.bytes
 }
 
-/** Throws `bad_change` (fault peer). Nothing is allocated for a length that the message does not hold. */
+/** Throws `bad_change` (the sender's fault). Every length is checked against the message's size before memory is allocated. */
 export function decodeChange(bytes: Uint8Array): Change {
   const reader = new Reader(bytes, badChange)
   if (reader.u32() !== MAGIC) throw badChange('it does not begin like one')

@@ -1,8 +1,10 @@
 /**
- * The names of codecs in manifests, and their numbers in frame headers. The codecs are implemented in average/codecs.ts.
+ * A codec compresses model parameters for sending. This file has the codecs' names, as used in a run's shared settings (the manifest), and
+ * their numbers, as used in the headers of parameter messages (frames). The codecs are implemented in average/codecs.ts.
  *
- * A name says which coordinates are sent, and in which number format. `f32`, `f16` and `int8` send all coordinates. `subset:0.1:int8` sends
- * a different random tenth in each round. `fragment:8:f16` sends one contiguous eighth after another. The format defaults to f32.
+ * A name says which coordinates of the parameter vector are sent, and in which number format. `f32`, `f16` and `int8` send all coordinates.
+ * `subset:0.1:int8` sends a different random tenth in each round. `fragment:8:f16` sends one contiguous eighth after another. The format
+ * defaults to f32.
  */
 import { MAX_FRAGMENTS, MIN_SUBSET_FRACTION } from './limits.ts'
 

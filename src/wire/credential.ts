@@ -19,6 +19,7 @@ import { Reader, Writer } from './binary.ts'
 import { MAX_PEER_NAME_LENGTH, PEER_NAME_BYTES } from './limits.ts'
 
 export interface Credential {
+  /** A number that rises each time the author restarts. */
   readonly incarnation: number
   /** True if the author trusts every peer, with or without a proof. */
   readonly trustsAll: boolean
@@ -55,7 +56,7 @@ export function encodeCredential({ incarnation, trustsAll, name }: Credential, s
   return joined([head.bytes, proof, trustsAll ? padded : crypt(secret, proof, padded)])
 }
 
-/** Throws `bad_credential` (fault peer). */
+/** Throws `bad_credential` (the sender's fault). */
 export function decodeCredential(bytes: Uint8Array, scope: CredentialScope): Credential & { readonly proof: Proof } {
   const reader = new Reader(bytes, (problem) => new GrapevineError('bad_credential', 'peer', `A credential was refused: ${problem}.`))
   const flags = reader.u8()

@@ -1,7 +1,8 @@
 /**
- * Messages of /grapevine/exchange/1, by which two peers swap parameter frames. Each then moves its parameters by half the difference.
- * Either both do so or neither does, unless the initiator never learns the result. Each request gets one response. A message carries at
- * most RANGE_BYTES of a frame at first; the receiver of a larger frame fetches the rest in ranges of up to EXCHANGE_RANGE_BYTES.
+ * Messages of /grapevine/exchange/1, by which two peers swap their model parameters, encoded as frames (frame.ts). Each then moves its
+ * parameters by half the difference. Either both do so or neither does, unless the initiator never learns the result. Each request gets one
+ * response. A message carries at most RANGE_BYTES of a frame at first; the receiver of a larger frame fetches the rest in ranges of up to
+ * EXCHANGE_RANGE_BYTES.
  *
  * 1. `open` offers the initiator's frame and carries its first range. `accept` does the same for the responder's frame.
  * 2. Each side fetches the rest of the other's frame with `range`.
@@ -9,8 +10,8 @@
  *    applies its half, and replies `done` with the factor that both must use.
  *
  * If `done` is lost, `outcome` asks for the result, and cancels the exchange if it was never committed. `settled` lets the responder forget
- * results. `abort` cancels an uncommitted exchange. `push` carries one push-sum message, which `done` acknowledges. `wait` tells the
- * requester to repeat its request. Any request may be answered by `error`.
+ * results. `abort` cancels an uncommitted exchange. `push` carries one message of push-sum (one-way weighted averaging), which `done`
+ * acknowledges. `wait` tells the requester to repeat its request. Any request may be answered by `error`.
  *
  * An exchange is identified by the initiator's incarnation (a number that rises with each restart) and a number that is unique within that
  * incarnation. The connection identifies the initiator. A message is one byte for its kind, followed by its fields in little-endian order.
@@ -37,9 +38,12 @@ export type ExchangeRequest =
   | {
       readonly kind: 'open'
       readonly id: ExchangeId
-      /** Selects the coordinates in both frames, if the codec sends only some. */
+      /** A round number. If the codec sends only some of the parameters, this number selects which ones, in both frames. */
       readonly draw: number
-      /** True if the partner rule pairs the two peers in round `draw`. The responder then holds the request until it reaches that round. */
+      /**
+       * True if the run's rule for choosing partners pairs the two peers in round `draw`. The responder then holds the request until it
+       * reaches that round.
+       */
       readonly patient: boolean
       readonly frameBytes: number
       /** The frame's first range. */
@@ -96,7 +100,7 @@ const ID_BYTES = 16
 export function encodeExchangeRequest(request: ExchangeRequest): Uint8Array {
   switch (request.kind) {
     case 'open': {
-      const writer = started(OPEN, 2 * ID_BYTES + 2 + ID_BYTES * request.settled.length + request.head.length)
+      const writer = writerFor(OPEN, 2 * ID_BYTES + 2 + ID_BYTES * request.settled.length + request.head.length)
       writeId(writer, request.id)
       writer.u53(request.draw)
       writer.u53(request.frameBytes)
@@ -107,26 +111,26 @@ export function encodeExchangeRequest(request: ExchangeRequest): Uint8Array {
       return writer.bytes
     }
     case 'range': {
-      const writer = started(RANGE, ID_BYTES + 12)
+      const writer = writerFor(RANGE, ID_BYTES + 12)
       writeId(writer, request.id)
       writer.u53(request.offset)
       writer.u32(request.length)
       return writer.bytes
     }
     case 'commit': {
-      const writer = started(COMMIT, ID_BYTES + 8)
+      const writer = writerFor(COMMIT, ID_BYTES + 8)
       writeId(writer, request.id)
       writer.f64(request.factor)
       return writer.bytes
     }
     case 'settled': {
-      const writer = started(SETTLED, 4 + ID_BYTES * request.settled.length)
+      const writer = writerFor(SETTLED, 4 + ID_BYTES * request.settled.length)
       writer.u32(request.settled.length)
       for (const id of request.settled) writeId(writer, id)
       return writer.bytes
     }
     case 'push': {
-      const writer = started(PUSH, ID_BYTES + 16 + request.head.length)
+      const writer = writerFor(PUSH, ID_BYTES + 16 + request.head.length)
       writeId(writer, request.id)
       writer.f64(request.weight)
       writer.u53(request.frameBytes)
@@ -135,7 +139,7 @@ export function encodeExchangeRequest(request: ExchangeRequest): Uint8Array {
     }
     case 'outcome':
     case 'abort': {
-      const writer = started(request.kind === 'outcome' ? OUTCOME : ABORT, ID_BYTES)
+      const writer = writerFor(request.kind === 'outcome' ? OUTCOME : ABORT, ID_BYTES)
       writeId(writer, request.id)
       return writer.bytes
     }
@@ -143,8 +147,8 @@ export function encodeExchangeRequest(request: ExchangeRequest): Uint8Array {
 }
 
 /**
- * Throws `unknown_request` for a request kind from a later version, and `bad_message` (fault peer) for anything malformed. `head` must be
- * the first RANGE_BYTES of the frame, or the whole frame if that is shorter.
+ * Throws `unknown_request` for a request kind from a later version, and `bad_message` (the sender's fault) for anything malformed. `head`
+ * must be the first RANGE_BYTES of the frame, or the whole frame if that is shorter.
  */
 export function decodeExchangeRequest(bytes: Uint8Array): ExchangeRequest {
   return decodeWhole(bytes, 'a request', MAX_RESPONSE_BYTES, badMessage, readRequest)
@@ -192,7 +196,7 @@ function readRequest(kind: number, reader: Reader): ExchangeRequest | null {
 export function encodeExchangeResponse(response: ExchangeResponse): Uint8Array {
   switch (response.kind) {
     case 'accept': {
-      const writer = started(OPEN, 8 + response.head.length)
+      const writer = writerFor(OPEN, 8 + response.head.length)
       writer.u53(response.frameBytes)
       writer.set(response.head)
       return writer.bytes
@@ -200,16 +204,16 @@ export function encodeExchangeResponse(response: ExchangeResponse): Uint8Array {
     case 'range':
       return joined(exchangeResponseParts(response))
     case 'done': {
-      const writer = started(COMMIT, 8)
+      const writer = writerFor(COMMIT, 8)
       writer.f64(response.factor)
       return writer.bytes
     }
     case 'ok':
-      return started(SETTLED, 0).bytes
+      return writerFor(SETTLED, 0).bytes
     case 'wait':
-      return started(WAIT, 0).bytes
+      return writerFor(WAIT, 0).bytes
     case 'error': {
-      const writer = started(ERROR, 9)
+      const writer = writerFor(ERROR, 9)
       writer.u8(REFUSALS.indexOf(response.code))
       writer.u53(response.incarnation)
       return writer.bytes
@@ -225,7 +229,7 @@ export function exchangeResponseParts(response: ExchangeResponse): readonly Uint
 /** The number of bytes that precede the data in a `range` response. */
 export const RANGE_HEAD_BYTES = 1
 
-/** Throws `bad_message` (fault peer). Byte arrays in the result are views of `bytes`, not copies. */
+/** Throws `bad_message` (the sender's fault). Byte arrays in the result are views of `bytes`, not copies. */
 export function decodeExchangeResponse(bytes: Uint8Array): ExchangeResponse {
   return decodeWhole(bytes, 'an answer', MAX_EXCHANGE_RESPONSE_BYTES, badMessage, readResponse)
 }
@@ -254,7 +258,7 @@ function readResponse(kind: number, reader: Reader): ExchangeResponse | null {
   }
 }
 
-function started(kind: number, bytes: number): Writer {
+function writerFor(kind: number, bytes: number): Writer {
   const writer = new Writer(1 + bytes)
   writer.u8(kind)
   return writer

@@ -27,7 +27,10 @@ import { readFloats, writeFloats } from './floats.ts'
 import { RUN_PREFIX_BYTES } from './frame.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_EXPERIENCE_VALUE, MAX_REQUEST_BYTES } from './limits.ts'
 
-/** Identifies one batch that a peer offers. A peer never uses the same pair of numbers twice. */
+/**
+ * Identifies one batch that a peer offers. `incarnation` rises each time the peer restarts, so a peer never uses the same pair of numbers
+ * twice.
+ */
 export interface OfferNumber {
   readonly incarnation: number
   readonly sequence: number
@@ -90,11 +93,11 @@ function rolloutBytes(format: RolloutFormat, finals: number): number {
 
 /** The size of one action mask in bytes, or 0 if the format has no masks. */
 function maskBytes(format: ExperienceFormat): number {
-  return format.masked === true ? choicesOf(format).reduce((sum, n) => sum + n, 0) : 0
+  return format.masked === true ? discreteSizesOf(format).reduce((sum, n) => sum + n, 0) : 0
 }
 
 /** The number of options in each discrete component of an action. It is empty for purely continuous actions. */
-function choicesOf(format: ExperienceFormat): readonly number[] {
+function discreteSizesOf(format: ExperienceFormat): readonly number[] {
   if (format.actions !== null) return [format.actions]
   return (format.kind === 'rollout' ? format.choices : undefined) ?? []
 }
@@ -107,7 +110,7 @@ export function encodeExperienceRequest({ after, all }: ExperienceRequest): Uint
   return writer.bytes
 }
 
-/** Throws `unknown_request` for a request kind from a later version, and `bad_message` (fault peer) for anything malformed. */
+/** Throws `unknown_request` for a request kind from a later version, and `bad_message` (the sender's fault) for anything malformed. */
 export function decodeExperienceRequest(bytes: Uint8Array): ExperienceRequest {
   return decodeWhole(bytes, 'a request', MAX_REQUEST_BYTES, badMessage, (kind, reader) => {
     if (kind !== PULL && kind !== PULL_ALL) return null
@@ -131,8 +134,8 @@ export function joinAnswers(answers: readonly Uint8Array[]): { readonly bytes: U
 }
 
 /**
- * Splits a combined response into views of its responses. Throws `bad_message` (fault peer) if the lengths are inconsistent or there are
- * more than `most`.
+ * Splits a combined response into views of its responses. Throws `bad_message` (the sender's fault) if the lengths are inconsistent or
+ * there are more than `most`.
  */
 export function splitAnswers(bytes: Uint8Array, most: number): Uint8Array[] {
   const reader = new Reader(bytes, badMessage)
@@ -144,7 +147,7 @@ export function splitAnswers(bytes: Uint8Array, most: number): Uint8Array[] {
   return answers
 }
 
-/** Throws `bad_value` (fault local) if the response would exceed MAX_EXPERIENCE_BYTES. */
+/** Throws `bad_value` (a local fault) if the response would exceed MAX_EXPERIENCE_BYTES. */
 export function encodeExperienceResponse(response: ExperienceResponse, format: ExperienceFormat): Uint8Array {
   if (response.kind === 'nothing') return Uint8Array.of(NOTHING)
   if (response.kind === 'error') return Uint8Array.of(ERROR, REFUSALS.indexOf(response.code))
@@ -197,7 +200,7 @@ function writeActions(writer: Writer, actions: Int32Array): void {
   for (const action of actions) writer.u32(action)
 }
 
-/** Throws `bad_message` (fault peer) unless `bytes` is one complete, valid response in this format. */
+/** Throws `bad_message` (the sender's fault) unless `bytes` is one complete, valid response in this format. */
 export function decodeExperienceResponse(bytes: Uint8Array, format: ExperienceFormat): ExperienceResponse {
   return decodeWhole(bytes, 'an answer', MAX_EXPERIENCE_BYTES, badMessage, (kind, reader) =>
     readResponse(kind, reader, bytes.length, format),
@@ -244,7 +247,7 @@ function readRollout(reader: Reader, format: RolloutFormat, finals: number): Sha
     observations: readObservations(reader, rows * observationSize),
     lastObservations: readObservations(reader, environments * observationSize),
     finalObservations: readObservations(reader, finals * observationSize),
-    actions: choices === null ? readVector(reader, rows * actionWidth, 'an action', isOrdinary) : readActions(reader, rows, choices),
+    actions: choices === null ? readVector(reader, rows * actionWidth, 'an action', isWithinLimit) : readActions(reader, rows, choices),
     // The probability density of a continuous action can exceed 1, so its logarithm can be positive.
     logProbs: readVector(reader, rows, 'a log-probability', (value) => Number.isFinite(value) && (choices === null || value <= 0)),
     rewards: readVector(reader, rows, 'a reward', Number.isFinite),
@@ -252,7 +255,7 @@ function readRollout(reader: Reader, format: RolloutFormat, finals: number): Sha
     truncated: readFlags(reader, rows),
     ...(masked ? { masks: readMasks(reader, rows, format) } : {}),
   }
-  requireChoices(experience, format)
+  checkDiscreteActions(experience, format)
   let truncated = 0
   for (const flag of experience.truncated) truncated += flag
   if (truncated !== finals) throw badMessage(`${truncated} of its steps are truncated and it brings ${finals} final observations`)
@@ -263,8 +266,8 @@ function readRollout(reader: Reader, format: RolloutFormat, finals: number): Sha
  * Checks that each discrete component of every action is in range and allowed by its mask. In a composite action, the discrete components
  * come first.
  */
-function requireChoices({ actions, masks }: SharedRollout, format: RolloutFormat): void {
-  const choices = choicesOf(format)
+function checkDiscreteActions({ actions, masks }: SharedRollout, format: RolloutFormat): void {
+  const choices = discreteSizesOf(format)
   const flags = maskBytes(format)
   for (let row = 0; row * format.actionWidth < actions.length; row++) {
     let first = row * flags
@@ -277,12 +280,12 @@ function requireChoices({ actions, masks }: SharedRollout, format: RolloutFormat
   }
 }
 
-function isOrdinary(value: number): boolean {
+function isWithinLimit(value: number): boolean {
   return value >= -MAX_EXPERIENCE_VALUE && value <= MAX_EXPERIENCE_VALUE
 }
 
 function readObservations(reader: Reader, length: number): Float32Array {
-  return readVector(reader, length, 'an observation', isOrdinary)
+  return readVector(reader, length, 'an observation', isWithinLimit)
 }
 
 function readVector(reader: Reader, length: number, what: string, fits: (value: number) => boolean): Float32Array {
@@ -320,7 +323,7 @@ function readFlags(reader: Reader, length: number, largest = 1): Uint8Array {
 function readMasks(reader: Reader, rows: number, format: ExperienceFormat): Uint8Array {
   const masks = readFlags(reader, rows * maskBytes(format))
   for (let first = 0; first < masks.length; ) {
-    for (const n of choicesOf(format)) {
+    for (const n of discreteSizesOf(format)) {
       const allowed = masks.indexOf(1, first)
       if (allowed === -1 || allowed >= first + n) throw badMessage('a mask forbids every action')
       first += n

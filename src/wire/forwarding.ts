@@ -1,13 +1,16 @@
 /**
- * The request and the answer of the forwarding protocol, as JSON. A request lists the authors whose changes its sender wants. An answer lists
- * the peers whose changes its sender gets directly, and the `bytesPerMs` that its link can forward for each author, if that is limited.
+ * JSON messages by which a peer asks a neighbour to forward the parameter changes (change.ts) of peers that it is not connected to.
+ *
+ * In a request, `peers` lists the peers whose changes the requester wants. In a response, `peers` lists those whose changes the responder
+ * receives directly, and `bytesPerMs` is the rate at which it can forward each one's changes. `bytesPerMs` is absent if there is no limit.
  */
 import * as z from 'zod/mini'
 import { GrapevineError } from '../util/errors.ts'
 import { parsedJson } from '../util/json.ts'
 
-/** The most peers in a message, which is as many as a peer has connections. An id with its punctuation takes less than 72 bytes. */
+/** The most peer ids in a message, which equals the limit on a peer's connections. */
 export const MAX_FORWARDED = 64
+/** The largest message, in bytes. A peer id with its JSON punctuation takes less than 72 bytes. */
 export const MAX_FORWARDING_BYTES = 72 * MAX_FORWARDED
 
 const schema = z.object({
@@ -21,7 +24,7 @@ export function encodeForwarding(message: ForwardingMessage): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(message))
 }
 
-/** Throws `bad_message` (fault peer). */
+/** Throws `bad_message` (the sender's fault). */
 export function decodeForwarding(bytes: Uint8Array): ForwardingMessage {
   const { data } = schema.safeParse(parsedJson(bytes))
   if (data === undefined) throw new GrapevineError('bad_message', 'peer', 'A message about forwarding was malformed.')

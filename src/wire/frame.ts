@@ -1,6 +1,6 @@
 /**
- * The parameter frame: a message with one replica's encoded parameters and normalisers, its sender (`author`), and the sender's progress
- * counters.
+ * The parameter frame: a message with one peer's encoded model parameters and normalisers (running statistics), its sender (`author`), and
+ * the sender's progress counters.
  *
  * Layout, little-endian: magic GVPF, major, minor, codec, zero (8 bytes in all); element count, payload length (4 each); run id prefix
  * (16); author (38); zero (2); incarnation, sequence, version, epoch (8 each); SHA-256 of the payload (32); then the payload and the
@@ -26,11 +26,12 @@ export const RUN_PREFIX_BYTES = 16
 export interface FrameHeader {
   readonly runPrefix: Uint8Array
   readonly author: PeerId
+  /** A number that rises each time the sender restarts. */
   readonly incarnation: number
   readonly sequence: number
   /** The number of updates that produced the parameters. */
   readonly version: number
-  /** The sender's round number. It also selects the coordinates if the codec sends only some. */
+  /** The number of the sender's averaging round. If the codec sends only some of the parameters, this number selects which ones. */
   readonly epoch: number
   readonly codec: CodecName
   /** The number of parameters in the model. */
@@ -66,7 +67,7 @@ export function encodedFrameBytes(payloadBytes: number, normaliserSizes: readonl
 }
 
 /**
- * Encodes a frame, and computes its payload length and digest. Throws `bad_author` (fault local) if the author is not an Ed25519 peer id.
+ * Encodes a frame, and computes its payload length and digest. Throws `bad_author` (a local fault) if the author is not an Ed25519 peer id.
  */
 export function encodeFrame({ payload, ...frame }: Omit<Frame, 'payloadBytes' | 'digest'>): Uint8Array {
   return encodeFrameWith(frame, payload.length, (into) => into.set(payload))
@@ -102,7 +103,10 @@ export function encodeFrameWith(
   return writer.bytes
 }
 
-/** Decodes only the header, without checking that `bytes` contains the payload that it announces. Throws a FrameErrorCode (fault peer). */
+/**
+ * Decodes only the header, without checking that `bytes` contains the payload that it announces. Throws a FrameErrorCode (the sender's
+ * fault).
+ */
 export function decodeFrameHeader(bytes: Uint8Array): FrameHeader {
   const reader = new Reader(bytes, (problem, truncated) => badFrame(truncated ? 'truncated' : 'bad_header', problem))
   for (const byte of MAGIC) if (reader.u8() !== byte) throw badFrame('bad_magic', 'it does not begin like one')
@@ -130,7 +134,7 @@ export function decodeFrameHeader(bytes: Uint8Array): FrameHeader {
   return { runPrefix, author, incarnation, sequence, version, epoch, codec, count, payloadBytes, digest }
 }
 
-/** Decodes and validates a frame, except for the payload's digest. Throws a FrameErrorCode (fault peer). */
+/** Decodes and validates a frame, except for the payload's digest. Throws a FrameErrorCode (the sender's fault). */
 export function decodeFrame(bytes: Uint8Array): Frame {
   const header = decodeFrameHeader(bytes)
   if (header.payloadBytes > bytes.length - HEADER_BYTES) {

@@ -1,4 +1,7 @@
-/** Serialises a replica for download by a joining peer, with a digest for each chunk. This takes several passes over the parameters. */
+/**
+ * Serialises a replica (a peer's copy of the model) for download by a joining peer, with a digest for each chunk. This takes several passes
+ * over the parameters.
+ */
 import type { Replica } from '../ports/replica.ts'
 import type { FrozenReplica } from '../ports/workers.ts'
 import { parameterDigest, sha256 } from '../util/sha256.ts'

@@ -48,8 +48,8 @@ const TEXT = 2
 
 /** Whether `text` seems intended as an invite token, even if it is incomplete. */
 export function looksLikeInvitation(text: string): boolean {
-  const word = text.replace(/\s/g, '')
-  return /^grapevine:/i.test(word) || /^([a-z]{0,9}:)?[A-Za-z0-9_-]{64,}$/.test(word)
+  const token = text.replace(/\s/g, '')
+  return /^grapevine:/i.test(token) || /^([a-z]{0,9}:)?[A-Za-z0-9_-]{64,}$/.test(token)
 }
 
 /** Redacts invite tokens, which may contain secrets, from user input that a message quotes. */
@@ -57,7 +57,7 @@ export function withoutTokens(text: string): string {
   return text.replace(/grapevine:[\w-]{16,}/gi, `${PREFIX}...`)
 }
 
-/** Addresses beyond MAX_INVITATION_ADDRESSES are left out. Throws `bad_address` (fault local) for one that cannot be dialled. */
+/** Addresses beyond MAX_INVITATION_ADDRESSES are left out. Throws `bad_address` (a local fault) for one that cannot be dialled. */
 export function encodeInvitation({ run, addresses, swarmKey, secret }: Invitation): string {
   const kept = addresses.slice(0, MAX_INVITATION_ADDRESSES).map(parts)
   const peers = [...new Set(kept.flatMap(({ peer }) => (peer === null ? [] : [peer])))]
@@ -77,13 +77,13 @@ export function encodeInvitation({ run, addresses, swarmKey, secret }: Invitatio
   return PREFIX + asText(joined([content, check]), 'base64url')
 }
 
-/** Throws `bad_invitation` (fault local), with advice for the user. White space is ignored. */
+/** Throws `bad_invitation` (a local fault), with advice for the user. White space is ignored. */
 export function decodeInvitation(text: string): Invitation {
-  const word = text.replace(/\s/g, '')
-  if (word.length > MAX_INVITATION_CHARACTERS)
-    throw mangled(`it has ${word.length} characters, and the longest has ${MAX_INVITATION_CHARACTERS}`)
-  if (!word.toLowerCase().startsWith(PREFIX)) throw mangled(`its beginning, "${PREFIX}", is missing`)
-  const bytes = decodeBase64(word.slice(PREFIX.length))
+  const token = text.replace(/\s/g, '')
+  if (token.length > MAX_INVITATION_CHARACTERS)
+    throw mangled(`it has ${token.length} characters, and the longest has ${MAX_INVITATION_CHARACTERS}`)
+  if (!token.toLowerCase().startsWith(PREFIX)) throw mangled(`its beginning, "${PREFIX}", is missing`)
+  const bytes = decodeBase64(token.slice(PREFIX.length))
   if (bytes.length <= INVITATION_CHECK_BYTES) throw mangled('nothing follows its beginning')
   if (bytes[0]! > SECRET_VERSION) throw new GrapevineError('bad_invitation', 'local', NEWER)
   const content = bytes.subarray(0, -INVITATION_CHECK_BYTES)
@@ -99,7 +99,7 @@ export function decodeInvitation(text: string): Invitation {
   const swarmKey = (flags & HAS_KEY) === 0 ? null : reader.bytes(SWARM_KEY_BYTES).slice()
   const secret = version === SECRET_VERSION ? { secret: reader.bytes(RUN_SECRET_BYTES).slice() } : {}
   const peers = readList(reader, () => readPeer(reader))
-  const addresses = readList(reader, () => readOne(reader, peers))
+  const addresses = readList(reader, () => readListedAddress(reader, peers))
   reader.end()
   if (addresses.length === 0) throw mangled('it names no address')
   return { run, addresses, swarmKey, ...secret }
@@ -119,7 +119,7 @@ function encodeTarget(target: string): Uint8Array {
   return Uint8Array.of(TEXT, target.length, ...fromString(target, 'ascii'))
 }
 
-function readOne(reader: Reader, peers: readonly string[]): string {
+function readListedAddress(reader: Reader, peers: readonly string[]): string {
   const index = reader.u8()
   const peer = index === 0 ? null : peers[index - 1]
   if (peer === undefined) throw mangled('an address is of a peer that it does not name')

@@ -1,4 +1,8 @@
-/** Limits of the wire formats. */
+/**
+ * Size limits of the messages and files that peers exchange. A manifest holds the settings that all peers of a run share. A replica is one
+ * peer's copy of the model; a frame is a message with its parameters, and a snapshot is the copy that a joining peer downloads. A heartbeat
+ * (beacon) is a peer's periodic status message.
+ */
 
 /** The largest manifest, in bytes. A manifest holds only settings: a preset encodes to about 1 KiB. */
 export const MAX_MANIFEST_BYTES = 65_536
@@ -14,7 +18,10 @@ export const MAX_MANIFEST_DEPTH = 8
 /** The longest name or id in a manifest, in characters. Each is printed on one terminal line. */
 export const MAX_MANIFEST_TEXT = 200
 
-/** The most characters of JSON for the spaces in a manifest: some 400 parts, which leaves room for the files and the network. */
+/**
+ * The longest description of the observation and action spaces in a manifest, in characters of JSON. That is enough for about 400
+ * subspaces, and leaves room for the manifest's list of files and its network architecture.
+ */
 export const MAX_MANIFEST_SPACES = 16_384
 
 /**
@@ -23,7 +30,7 @@ export const MAX_MANIFEST_SPACES = 16_384
  */
 export const MAX_MANIFEST_ABILITIES = 64
 
-/** The longest partner graph as text, in characters. It is half of the manifest's limit. */
+/** The longest edge list of the graph that says which peers average with each other, in characters. It is half of the manifest's limit. */
 export const MAX_MANIFEST_EDGES = 32_768
 
 /**
@@ -37,8 +44,8 @@ export const MAX_BEACON_ADDRESSES = 16
 export const MAX_ADDRESS_CHARACTERS = 255
 
 /**
- * The number of values in a heartbeat's sketch, a random projection of the parameters. 256 estimate the distance between two replicas with
- * a standard error of about 4 %.
+ * The number of values in a heartbeat's sketch, a random projection of the parameters. 256 values estimate the distance between two
+ * replicas with a standard error of about 4 %.
  */
 export const SKETCH_BUCKETS = 256
 
@@ -121,7 +128,10 @@ export const MAX_PAYLOAD_BYTES_EACH = 5 + 2 * 4 + 8
 /** The largest parameter frame, in bytes: payload, normalisers and header. */
 export const MAX_FRAME_BYTES = MAX_PAYLOAD_BYTES_EACH * MAX_PARAMETERS + MAX_NORMALISERS * (16 * MAX_NORMALISER_VALUES + 16) + 1_024
 
-/** The most exchange ids in a `settled` message, and in an `open` message, which has less room because it also carries a frame. */
+/**
+ * The most ids of finished pairwise exchanges (exchange.ts) in a `settled` message, and in an `open` message, which has less room because
+ * it also carries a frame.
+ */
 export const MAX_SETTLED = 256
 export const MAX_SETTLED_WITH_OPEN = 16
 

@@ -1,6 +1,6 @@
 /**
  * The manifest holds the settings that every peer of a run must agree on. It is deterministic CBOR of at most 64 KiB (512 KiB for a custom
- * training loop) and 8 levels. Its SHA-256 is the run id.
+ * training loop) and 8 levels of nesting. Its SHA-256 is the run id.
  *
  * A manifest contains ids, digests and names to compare, never code or a path to load. The schema uses zod/mini, which is a fifth of the
  * size of zod, because browser tabs load it.
@@ -42,10 +42,10 @@ export interface RateRule {
 }
 
 /** The fields that every kind of manifest has. */
-interface Agreed {
+interface CommonFields {
   /** [major, minor]. A peer can join only a run with its own major version. */
   readonly protocol: readonly [number, number]
-  /** The abilities that a joining peer must have (abilities.ts). If absent, none are required. */
+  /** The features that a joining peer's version must support (abilities.ts). If absent, none are required. */
   readonly needs?: readonly string[] | undefined
   readonly name: string
   readonly averaging: ChangeMarkers & {
@@ -58,13 +58,15 @@ interface Agreed {
      */
     readonly periodTarget?: number | undefined
     readonly codec: string
+    /** The rule for choosing the peers to average with. */
     readonly partner: string
+    /** The rule that limits the influence of faulty or malicious peers, such as `clip`. */
     readonly robust: string
-    /** How the learning rate rises with the number of peers. If absent, it does not depend on them. */
+    /** How the learning rate rises with the number of peers. If absent, the number of peers does not affect the learning rate. */
     readonly rate?: RateRule | undefined
     /** The largest factor by which rollouts and batches shrink as the swarm grows. If absent, they keep their size. */
     readonly shrink?: number | undefined
-    /** In a swarm of more peers than this, the period grows in proportion to their number. If absent, it does not. */
+    /** In a swarm of more peers than this, `period` grows in proportion to their number. If absent, there is no such growth. */
     readonly stretch?: number | undefined
     /** What an averaging step does to the optimiser's moments. If absent, they are left unchanged. */
     readonly moments?: MomentsPolicy | undefined
@@ -80,7 +82,7 @@ interface Agreed {
 }
 
 /** The manifest of a run that uses Grapevine's own learners. */
-export interface Manifest extends Agreed {
+export interface Manifest extends CommonFields {
   readonly program?: never
   readonly environment: StatedEnvironment
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
@@ -93,7 +95,8 @@ export interface Manifest extends Agreed {
   readonly network: NetworkSpec
   /**
    * Experience sharing; if absent, none is shared. `share` is the fraction of a learner's data that may come from other peers, and 1 means
-   * shared replay. With an on-policy algorithm, which only stored runs combine with it, 1 stands for a group.
+   * shared replay. Only runs from earlier releases have this field with an on-policy algorithm. There, 1 means that the peers train
+   * synchronously as a group.
    */
   readonly experience?:
     | {
@@ -114,7 +117,9 @@ export interface Manifest extends Agreed {
  * The manifest of a run that custom training loops train. The fields that only `Manifest` has are typed as undefined here, so code can test
  * directly for the field that it needs.
  */
-export interface ProgramManifest extends Agreed, Readonly<Partial<Record<Exclude<keyof Manifest, keyof Agreed | 'program'>, never>>> {
+export interface ProgramManifest
+  extends CommonFields,
+    Readonly<Partial<Record<Exclude<keyof Manifest, keyof CommonFields | 'program'>, never>>> {
   readonly program: ProgramSpec
 }
 
@@ -142,7 +147,7 @@ z.config(english())
 /** Text that is safe to print on a terminal: no control or direction-changing characters, and no unpaired surrogates. */
 const text = z.string().check(z.maxLength(MAX_MANIFEST_TEXT), z.regex(/^[^\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]*$/u, 'has control characters'))
 const id = text.check(z.minLength(1))
-/** A partner rule that is a graph, written as a list of edges. */
+/** A graph that says which peers average with each other, written as a list of edges. */
 const edges = z.string().check(z.maxLength(MAX_MANIFEST_EDGES), z.regex(/^graph:[\d -]+$/))
 const hex = (bytes: number) => z.string().check(z.regex(new RegExp(`^[0-9a-f]{${2 * bytes}}$`), `is not ${bytes} bytes in lower-case hex`))
 const count = z.int().check(z.positive())
@@ -212,7 +217,7 @@ export const networkSchema = z.strictObject({
 
 const needs = z.array(id).check(z.maxLength(MAX_MANIFEST_ABILITIES))
 
-const agreed = {
+const commonFields = {
   protocol: z.tuple([whole, whole]),
   needs: z.exactOptional(needs),
   name: text,
@@ -276,7 +281,7 @@ const searchRange = z.strictObject({
 })
 
 const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
-  ...agreed,
+  ...commonFields,
   environment: z.strictObject({
     ...configured,
     version: id,
@@ -332,9 +337,9 @@ export const programSchema: z.ZodMiniType<ProgramSpec> = z.strictObject({
   normalisers: z.array(count).check(z.maxLength(MAX_NORMALISERS)),
 })
 
-const programRunSchema: z.ZodMiniType<ProgramManifest> = z.strictObject({ ...agreed, program: programSchema })
+const programRunSchema: z.ZodMiniType<ProgramManifest> = z.strictObject({ ...commonFields, program: programSchema })
 
-/** Deterministic CBOR of `manifest`: shortest numbers, keys sorted. Throws `bad_manifest` (fault local) when a field is not usable. */
+/** Deterministic CBOR of `manifest`: shortest numbers, keys sorted. Throws `bad_manifest` (a local fault) when a field is not usable. */
 export function encodeManifest(manifest: RunManifest): Uint8Array {
   const bytes = encode(withoutImplied(asWritten(checked(manifest, 'local'))))
   const fault = faultOfLength(bytes, manifest) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
@@ -344,9 +349,9 @@ export function encodeManifest(manifest: RunManifest): Uint8Array {
 
 /**
  * Decodes a manifest from another peer. Throws `protocol_version` if its major version differs from ours or the run needs an ability that
- * we lack. For any other problem it throws `bad_manifest` (fault peer), naming the field. Unknown fields are rejected before protocol 1.2
- * and skipped from then on; they stay in `bytes`, and so affect the run id. Only the deterministic encoding is accepted, so that a manifest
- * has exactly one run id.
+ * we lack. For any other problem it throws `bad_manifest` (the sender's fault), naming the field. Unknown fields are rejected before
+ * protocol 1.2 and skipped from then on; they stay in `bytes`, and so affect the run id. Only the deterministic encoding is accepted, so
+ * that a manifest has exactly one run id.
  */
 export function decodeManifest(bytes: Uint8Array): RunManifest {
   const fault = overLimit(bytes, MAX_PROGRAM_MANIFEST_BYTES) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
@@ -354,9 +359,9 @@ export function decodeManifest(bytes: Uint8Array): RunManifest {
   const value = decodeStrictly(bytes)
   const long = faultOfLength(bytes, value)
   if (long !== null) throw badManifest('peer', '', long)
-  const grows = canGrow(supportedMinor(value))
-  const manifest = checked(grows ? withoutUnknown(value) : value, 'peer')
-  if (!equalBytes(encode(grows ? value : withoutImplied(asWritten(manifest))), bytes))
+  const skipsUnknown = canGrow(supportedMinor(value))
+  const manifest = checked(skipsUnknown ? withoutUnknown(value) : value, 'peer')
+  if (!equalBytes(encode(skipsUnknown ? value : withoutImplied(asWritten(manifest))), bytes))
     throw badManifest('peer', '', 'is not in canonical form')
   return withImplied(asRead(manifest))
 }

@@ -1,6 +1,7 @@
 /**
- * A notice that a peer is not responding. It is gossiped on the heartbeat topic of runs with the partner rule `groups`, which large swarms
- * use, and in which heartbeats alone would reveal a lost peer only after minutes. The notice's sender is the peer that signed the message.
+ * A notice that a peer is not responding. It is gossiped on the heartbeat topic of runs that choose averaging partners by the rule
+ * `groups`. Large swarms use that rule, and their heartbeats (periodic status messages) alone would reveal a lost peer only after minutes.
+ * The notice's sender is the peer that signed the message.
  *
  * Layout, little-endian: magic GVMI, major, minor (6 bytes in all); the missing peer's last known incarnation, a number that rises with
  * each restart (8); its id (38).
@@ -33,7 +34,7 @@ export function encodeMissing({ id, incarnation }: Missing): Uint8Array {
   return writer.bytes
 }
 
-/** Throws `bad_beacon` (fault peer). */
+/** Throws `bad_beacon` (the sender's fault). */
 export function decodeMissing(bytes: Uint8Array): Missing {
   const reader = new Reader(bytes, refused)
   reader.bytes(MAGIC.length + PROTOCOL_VERSION.length)

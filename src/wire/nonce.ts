@@ -1,8 +1,9 @@
 /**
- * Stores in a manifest the fields that say when a run's schedules end: `horizonCounts` (whose steps count), `horizonSeconds` (after a time)
- * and `horizonOpen` (never). From protocol 1.2 on they are ordinary fields, which older peers skip. In earlier protocols, peers reject
- * unknown fields, so the values are encoded at the start of the manifest's random nonce instead. Older peers can then still join, and
- * compute their schedules from `horizonSteps` alone. rule.ts uses the nonce's end likewise.
+ * Keeps a manifest (a run's shared settings) readable for older peers. Three of its fields say when schedules such as the learning rate's
+ * end: `horizonCounts` (whose steps count), `horizonSeconds` (after a time) and `horizonOpen` (never). From protocol 1.2 on they are
+ * ordinary fields, which older peers skip. In earlier protocols, peers reject unknown fields, so the values are encoded at the start of the
+ * manifest's random nonce instead. Older peers can then still join, and compute their schedules from `horizonSteps` alone. rule.ts stores
+ * another setting at the end of the nonce, for the same reason.
  */
 import type { Horizon, HorizonCounts } from '../ports/learner-settings.ts'
 import { canGrow } from './abilities.ts'
@@ -12,15 +13,15 @@ export const HORIZON_COUNTS = ['peer', 'total'] as const satisfies readonly Hori
 
 /** Hex digits of `horizonSeconds` in a nonce. */
 const SECONDS_DIGITS = 8
-/** The most that fits into those digits: 136 years. */
+/** The largest `horizonSeconds` that fits into SECONDS_DIGITS hex digits: 136 years. */
 export const MAX_HORIZON_SECONDS = 0xffff_ffff
 
 /**
- * The nonce prefixes that encode the fields. They must not change, because stored runs contain them. A random nonce starts with one of them
- * once in 2^61 runs. A mark that `isTimed` is followed by `horizonSeconds`.
+ * The nonce prefixes that encode the horizon fields. They must not change, because stored runs contain them. A random nonce starts with one
+ * of them once in 2^61 runs. A prefix with `isTimed` is followed by `horizonSeconds`.
  */
 const MARKS: readonly { readonly hex: string; readonly fields: Partial<Horizon>; readonly isTimed?: true }[] = [
-  // "hz:peer ", "hz:total" and "hz:open ".
+  // ASCII for "hz:peer ", "hz:total" and "hz:open ".
   { hex: '687a3a7065657220', fields: { horizonCounts: 'peer' } },
   { hex: '687a3a746f74616c', fields: { horizonCounts: 'total' } },
   { hex: '687a3a6f70656e20', fields: { horizonOpen: true } },
@@ -32,10 +33,12 @@ const MARKS: readonly { readonly hex: string; readonly fields: Partial<Horizon>;
 
 type Marked = WithNonce & { readonly protocol: readonly [number, number]; readonly algorithm?: Partial<Horizon> }
 
+/** For encoding: moves the fields that older peers would reject into the nonce, if the manifest's protocol is older than 1.2. */
 export function asWritten<Manifest extends Marked>(manifest: Manifest): Manifest {
   return canGrow(manifest.protocol[1]) ? manifest : horizonAsWritten(ruleIntoNonce(manifest))
 }
 
+/** For decoding: restores the fields that `asWritten` moved into the nonce. */
 export function asRead<Manifest extends Marked>(manifest: Manifest): Manifest {
   return canGrow(manifest.protocol[1]) ? manifest : horizonAsRead(ruleFromNonce(manifest))
 }

@@ -11,12 +11,12 @@ export const PROTOCOL_VERSION: readonly [number, number] = [1, 0]
  */
 export const AGENT_VERSION = `grapevine/${PROTOCOL_VERSION[0]}.${PROTOCOL_VERSION[1]}`
 
-/** Manifest and snapshots: see state.ts. */
+/** Downloads a run's shared settings (its manifest) and a peer's model: see state.ts. */
 export const STATE_PROTOCOL = `/grapevine/state/${PROTOCOL_VERSION[0]}`
 
 /**
- * The request is the requester's credential, or one byte if it has not joined the run yet. The response is the responder's credential
- * (credential.ts).
+ * Swaps credentials, which prove that a peer has the run's secret. The request is the requester's credential, or one byte if it has not
+ * joined the run yet. The response is the responder's credential (credential.ts).
  */
 export const CREDENTIAL_PROTOCOL = `/grapevine/credential/${PROTOCOL_VERSION[0]}`
 
@@ -36,25 +36,28 @@ export function plateauProtocol(run: string): string {
   return `/grapevine/plateau/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** Asks for the steps of the other trusted peers, also those that have left. The request is one byte; the response is JSON, by peer id. */
+/**
+ * Asks a peer for the environment step counts of the other trusted peers, including those that have left. The request is one byte; the
+ * response is JSON, keyed by peer id.
+ */
 export function stepsProtocol(run: string): string {
   return `/grapevine/steps/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** Asks a neighbour to forward the changes of some authors: see forwarding.ts. */
+/** Asks a neighbour to forward the parameter changes of certain peers: see forwarding.ts. */
 export function forwardingProtocol(run: string): string {
   return `/grapevine/forwarding/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** Exchanges of parameters: see exchange.ts. */
+/** Averages parameters between two peers: see exchange.ts. */
 export const EXCHANGE_PROTOCOL = `/grapevine/exchange/${PROTOCOL_VERSION[0]}`
 
-/** Experience: see experience.ts. */
+/** Shares transitions or rollouts: see experience.ts. */
 export const EXPERIENCE_PROTOCOL = `/grapevine/experience/${PROTOCOL_VERSION[0]}`
 
 /**
- * Experience with action masks. It has its own protocol name, so that 1.0 peers, which know no masks, never reply in the wrong format and
- * get penalised for it.
+ * Shares experience that has action masks. This protocol has its own name, so that 1.0 peers, which know no masks, never reply in the wrong
+ * format and get penalised for it.
  */
 export const MASKED_EXPERIENCE_PROTOCOL = `${EXPERIENCE_PROTOCOL}/masked`
 
@@ -66,7 +69,7 @@ export function relayedBeaconProtocol(run: string): string {
   return `/grapevine/beacon/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** Gossip topic of a run's beacons; `run` is the run id in hex. */
+/** Gossip topic of a run's beacons, the peers' periodic status messages; `run` is the run id in hex. */
 export function beaconTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/beacon`
 }
@@ -86,14 +89,15 @@ export function parameterTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/params`
 }
 
-/** Gossip topic of a run's changes: see change.ts. */
+/** Gossip topic of a run's quantised parameter changes: see change.ts. */
 export function changeTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/changes`
 }
 
 /**
- * The version of the group messages, which is part of their topic and protocol names. Grapevine 0.2.0 and 0.3.0 use other names and
- * messages, so their peers never form a group with newer ones, and only average parameters with them.
+ * The version of the messages within a group (peers that train synchronously by all-reduce). The version is part of their topic and
+ * protocol names. Grapevine 0.2.0 and 0.3.0 use other names and messages, so their peers never form a group with newer ones, and only
+ * average parameters with them.
  */
 const GROUP_VERSION = 3
 

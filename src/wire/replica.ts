@@ -1,5 +1,6 @@
 /**
- * The serialised replica that a joining peer downloads: everything that it needs to continue from its source peer's state.
+ * Serialises a replica (one peer's copy of the model) for download. The result has everything that a joining peer needs to continue from
+ * the sender's state.
  *
  * Layout, little-endian: magic GVRS, major, minor, 1 if target parameters follow, zero (8 bytes in all); number of parameters (4), zero
  * (4); version, steps (8 each); parameters and target parameters as float32, in the order of the network's tensors; the normaliser section
@@ -32,7 +33,7 @@ export function encodeReplica(replica: Replica): Uint8Array {
 }
 
 /**
- * Throws `bad_replica` (fault peer) unless `bytes` holds exactly `parameterCount` finite parameters, and the same number of target
+ * Throws `bad_replica` (the sender's fault) unless `bytes` holds exactly `parameterCount` finite parameters, and the same number of target
  * parameters if it has any.
  */
 export function decodeReplica(bytes: Uint8Array, parameterCount: number): Replica {

@@ -1,21 +1,29 @@
 /**
- * Reads a run's averaging rule from its manifest, and writes it there. The rule is stored in markers that every earlier release accepts,
- * and no other module interprets them. Stored runs contain the markers, so they must not change.
+ * Reads and writes the averaging rule in a manifest (a run's shared settings). The rule says whether peers send each other their parameters
+ * (`snapshots`) or quantised parameter changes (`changes`), and whether they may train synchronously as a group.
  *
- * - `boost`: the gossip of changes, with PPO's general defaults.
- * - `divides`: the gossip of changes in other PPO runs. Before protocol 1.2, which skips unknown fields, it is the nonce's ending.
- * - an `outer` step that does nothing: trusted peers may form a group, or a training loop has the default averaging settings.
+ * So that every earlier release accepts the manifest, the rule is encoded indirectly, in these fields of `averaging` (the markers):
+ * - `boost`: peers send changes, and the run uses PPO's general defaults.
+ * - `divides`: peers send changes, in any other PPO run. Readers reject unknown fields before protocol 1.2, so there this marker is stored
+ *   as a suffix of the manifest's random nonce.
+ * - `outer` with learning rate 1 and momentum 0, an outer optimiser that has no effect: trusted peers may form a group. For a custom
+ *   training loop, this marker means that the averaging settings are the defaults.
+ *
+ * No other module interprets the markers. They must not change, because saved runs contain them.
  */
 import * as z from 'zod/mini'
 
 export interface AveragingRule {
-  /** With `changes`, the manifest's strategy, period, codec and rate serve only peers of version 0.5.0 and earlier. */
+  /**
+   * What peers send each other. With `changes`, only peers of version 0.5.0 and earlier use the manifest's strategy, period, codec and
+   * rate.
+   */
   readonly kind: 'changes' | 'snapshots'
   /** Whether trusted peers may form a group, if their algorithm can average gradients. */
   readonly groups: boolean
-  /** Whether the manifest's rollout is that of the whole swarm, as a preset's is, so that peers may shorten its fragments. */
+  /** True if the manifest's rollout size is a total for all peers, as in a tuned preset. Each peer may then lower its `n_steps`. */
   readonly shortens: boolean
-  /** Whether a training loop switches from snapshots to changes once it has shown that it learns from whole rollouts. */
+  /** Whether a custom training loop switches from sending parameters to sending changes, once it is seen to learn from whole rollouts. */
   readonly loopSwitches?: boolean
 }
 
@@ -34,13 +42,14 @@ export function ruleOf({ averaging, program }: Marked): AveragingRule {
   const { boost, divides, outer, strategy, partner, codec, robust, shrink } = averaging
   const rule = { groups: outer?.learningRate === 1 && outer.momentum === 0, shortens: divides === true }
   if (!program) return { ...rule, kind: boost || divides ? 'changes' : 'snapshots' }
-  // `--outer rounds` gives a training loop the marker also beside settings that rule the gossip of changes out.
+  // `--outer rounds` sets the `outer` marker even if a custom training loop's other settings do not allow sending changes, so those
+  // settings are checked too.
   const reachesAll = ['broadcast all', 'pairwise random', 'pairwise groups'].includes(`${strategy} ${partner}`)
   const isDefault = reachesAll && codec === 'f32' && robust === 'clip' && shrink !== undefined
   return { ...rule, kind: 'snapshots', loopSwitches: rule.groups && isDefault }
 }
 
-/** The fields of a manifest's `averaging` that state `rule`. */
+/** The fields of a manifest's `averaging` that encode `rule`. */
 export function markersOf({ kind, groups, shortens }: AveragingRule): ChangeMarkers & Pick<Marked['averaging'], 'outer'> {
   return {
     ...(kind === 'changes' && (shortens ? { divides: true } : { boost: true })),
@@ -53,16 +62,20 @@ export function needsNewField(averaging: ChangeMarkers | undefined): boolean {
   return averaging?.boost === true
 }
 
-/** The ending is short, because a horizon in seconds (nonce.ts) leaves only eight digits of the nonce. */
+/**
+ * The nonce suffix that stands for `divides`. The suffix is short, because `horizonSeconds` (nonce.ts) leaves only eight hex digits free.
+ */
 const DIVIDES = 'd171d'
 
 export type WithNonce = Marked & { readonly nonce: string; readonly algorithm?: { readonly id: string } }
 
+/** For encoding before protocol 1.2: replaces the `divides` field with a suffix of the nonce. */
 export function ruleIntoNonce<Manifest extends WithNonce>(manifest: Manifest): Manifest {
   const { divides, ...averaging } = manifest.averaging
   return divides ? { ...manifest, averaging, nonce: manifest.nonce.slice(0, -DIVIDES.length) + DIVIDES } : manifest
 }
 
+/** For decoding before protocol 1.2: restores the `divides` field from the suffix of the nonce. */
 export function ruleFromNonce<Manifest extends WithNonce>(manifest: Manifest): Manifest {
   const divides = manifest.nonce.endsWith(DIVIDES) && manifest.algorithm?.id === 'ppo'
   return divides ? { ...manifest, averaging: { ...manifest.averaging, divides } } : manifest

@@ -1,9 +1,9 @@
 /**
- * Messages of /grapevine/state/1, by which a joining peer downloads the manifest and a frozen snapshot from one source peer. Each request
- * gets one response of at most MAX_RESPONSE_BYTES, so the joiner fetches the data in ranges.
+ * Messages of /grapevine/state/1, by which a joining peer downloads the run's shared settings (the manifest) and a snapshot of the model
+ * from one source peer. Each request gets one response of at most MAX_RESPONSE_BYTES, so the joiner fetches the data in ranges.
  *
  * 1. `manifest` is repeated until the ranges add up to `totalBytes`.
- * 2. `snapshot` makes the source peer freeze a serialised copy of its replica (the body), and reply with an offer that lists the chunks'
+ * 2. `snapshot` makes the source peer freeze a serialised copy of its model (the body), and reply with an offer that lists the chunks'
  *    digests.
  * 3. `range` is repeated until the body is complete. Each chunk is checked against its digest as soon as it has arrived.
  * 4. `done` lets the source peer discard the copy.
@@ -34,6 +34,7 @@ export type StateRequest =
  */
 export type StateRefusal = 'busy' | 'gone' | 'refused' | 'unknown_request'
 
+/** Describes a serialised model (the body) that a source peer holds ready for download. */
 export interface Offer {
   /** The body's id: the `bodyDigest` of `bodyBytes` and `chunks`. */
   readonly body: Uint8Array
@@ -42,9 +43,10 @@ export interface Offer {
   readonly chunks: readonly Uint8Array[]
   /** SHA-256 of the parameters in the body. */
   readonly parameterDigest: Uint8Array
+  /** The number of updates that produced the parameters. */
   readonly version: number
   readonly steps: number
-  /** The steps that the replica has learned from. Released peers do not send this count. */
+  /** The environment steps that the model has learned from, including other peers'. Peers up to version 0.6.0 do not send this count. */
   readonly learnedSteps?: number
 }
 
@@ -93,8 +95,8 @@ export function encodeStateRequest(request: StateRequest): Uint8Array {
 }
 
 /**
- * Throws `unknown_request` for a request kind from a later version, and `bad_message` (fault peer) for anything malformed. A requested
- * length must be in [1, RANGE_BYTES].
+ * Throws `unknown_request` for a request kind from a later version, and `bad_message` (the sender's fault) for anything malformed. A
+ * requested length must be in [1, RANGE_BYTES].
  */
 export function decodeStateRequest(bytes: Uint8Array): StateRequest {
   const request = decodeWhole(bytes, 'a request', MAX_REQUEST_BYTES, badMessage, readRequest)
@@ -124,7 +126,7 @@ export function encodeStateResponse(response: StateResponse): Uint8Array {
   return writer.bytes
 }
 
-/** Throws `bad_message` (fault peer) for a malformed response, including an offer whose chunk digests do not match its body id. */
+/** Throws `bad_message` (the sender's fault) for a malformed response, including an offer whose chunk digests do not match its body id. */
 export function decodeStateResponse(bytes: Uint8Array): StateResponse {
   return decodeWhole(bytes, 'an answer', MAX_RESPONSE_BYTES, badMessage, readResponse)
 }
@@ -145,7 +147,10 @@ function readResponse(kind: number, reader: Reader): StateResponse | null {
   return { kind: 'error', code: code ?? 'refused' }
 }
 
-/** Precedes `learnedSteps`. Peers up to version 0.6.0 write two counts of rounds in these places, which no version reads. */
+/**
+ * In an encoded offer, this value says that the next field is `learnedSteps`. Peers up to version 0.6.0 fill both fields with round counts,
+ * which no version reads.
+ */
 const LEARNED_MARKER = Number.MAX_SAFE_INTEGER
 
 const OFFER_BYTES = 6 * 8 + 2 * SHA256_BYTES - 4

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { compact, count, distance, duration, harmless, mean, plural, shortId } from '../../src/observe/format.ts'
+import { compact, count, distance, duration, mean, plural, shortId, terminalSafe } from '../../src/observe/format.ts'
 
 test('counts', () => {
   assert.deepEqual([0, 999, 143_000, 1_234_567.6, null].map(count), ['0', '999', '143,000', '1,234,568', '-'])
@@ -45,5 +45,5 @@ test('means, distances, durations', () => {
 
 test('names', () => {
   assert.equal(shortId('12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'), '..eQAJU5SA')
-  assert.equal(harmless('swarm\r\n\u001b[2Jname'), 'swarm [2Jname')
+  assert.equal(terminalSafe('swarm\r\n\u001b[2Jname'), 'swarm [2Jname')
 })

@@ -6,7 +6,7 @@ import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
 import { endTemplate, startTemplate } from '../../envs/python/life/template.ts'
 import { namedSource } from '../../envs/source.ts'
-import { harmless, mean as shownMean } from '../../observe/format.ts'
+import { mean as shownMean, terminalSafe } from '../../observe/format.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import type { Importance } from '../../ports/play.ts'
@@ -66,7 +66,7 @@ export const addEval: AddCommand = (program, { io }) => {
       rankKernels()
     }
     const choice = await environmentChoice(env, set, io.err)
-    const { hostFetcher, lackOf } = await import('../hosts/whole-run.ts')
+    const { hostFetcher, missingHostsNote } = await import('../hosts/whole-run.ts')
     const request = { ...at, choice, network, fetchHosts: hostFetcher(io), warn: warningsTo(io.err) }
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
       const usual = { episodes: wanted, nEnvs: copies, deterministic, seed }
@@ -100,7 +100,7 @@ export const addEval: AddCommand = (program, { io }) => {
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'greedy'
     const how = { episodes, deterministic, actions, seed, nEnvs }
-    const lack = lackOf((swarm ?? chosen)?.hosts)
+    const hostsNote = missingHostsNote((swarm ?? chosen)?.hosts)
     const report = {
       environment: environment.id,
       algorithm,
@@ -114,16 +114,18 @@ export const addEval: AddCommand = (program, { io }) => {
       ...(differences.length === 0 ? {} : { differences }),
       ...(warnings.length === 0 ? {} : { warnings }),
       ...(swarm === null ? {} : { peers: swarm.peers }),
-      ...lack.json,
+      ...hostsNote.json,
     }
     const { trialEpisodes } = environment.options
     const unit = trialEpisodes === undefined ? 'episodes' : `trials of ${trialEpisodes} episodes`
-    const played = games === undefined ? unit : `games against ${harmless(games.opponent)}`
-    const result = `${harmless(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} ${played} with ${sampled ? 'sampled actions' : 'greedy actions'}`
+    const played = games === undefined ? unit : `games against ${terminalSafe(games.opponent)}`
+    const result = `${terminalSafe(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} ${played} with ${sampled ? 'sampled actions' : 'greedy actions'}`
     const seats = games === undefined ? [] : seatLines(games, mean)
     const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
-    io.out.write(json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}${lack.text}`)
+    io.out.write(
+      json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}${hostsNote.text}`,
+    )
   }
   command.action((path, flags) => evaluate(path, flags).finally(endTemplate))
 }
@@ -139,7 +141,9 @@ async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pic
 
 function ranking(parts: readonly Importance[]): string {
   const width = Math.max(...parts.map(({ part }) => part.length))
-  const lines = parts.map(({ part, mean, lost }) => `  ${harmless(part).padEnd(width)}  ${shownMean(lost)} (${shownMean(mean)} is left)`)
+  const lines = parts.map(
+    ({ part, mean, lost }) => `  ${terminalSafe(part).padEnd(width)}  ${shownMean(lost)} (${shownMean(mean)} is left)`,
+  )
   return `Return lost when a part of the observation is shuffled:\n${lines.join('\n')}\n`
 }
 

@@ -2,7 +2,7 @@
 
 import { Option } from 'commander'
 import { PART_ORDER } from '../../envs/fit/order.ts'
-import { harmless, mean } from '../../observe/format.ts'
+import { mean, terminalSafe } from '../../observe/format.ts'
 import { programOf } from '../../session/program-words.ts'
 import { reportedPlay, warningsTo } from '../../session/results/hints.ts'
 import { withProgress } from '../../session/results/progress.ts'
@@ -55,7 +55,7 @@ export const addExport: AddCommand = (program, { io }) => {
     const of = asked ?? usual
     const episodes = episodesOf(flags.episodes, of)
     const choice = await environmentChoice(env, set, io.err)
-    const { hostFetcher, lackOf } = await import('../hosts/whole-run.ts')
+    const { hostFetcher, missingHostsNote } = await import('../hosts/whole-run.ts')
     const notes: string[] = []
     const warn = (message: string): void => {
       notes.push(message)
@@ -66,7 +66,7 @@ export const addExport: AddCommand = (program, { io }) => {
     const swarm =
       of === 'swarm' ? await (await import('../../session/results/swarm-best.ts')).bestOfSwarm(request, { how, episodes }, io.err) : null
     const replica = swarm === null ? await chosenReplica(of, request, io.err) : null
-    const lack = lackOf((swarm ?? replica)?.hosts)
+    const hostsNote = missingHostsNote((swarm ?? replica)?.hosts)
     const policy =
       swarm?.policy ??
       (await savedPolicy(replica, request).catch(async (error: unknown) => {
@@ -82,12 +82,12 @@ export const addExport: AddCommand = (program, { io }) => {
           version: rest.version,
           returnMean: rest.returnMean,
           evaluation: null,
-          ...lack.json,
+          ...hostsNote.json,
         }
         io.out.write(
           json
             ? `${JSON.stringify(told)}\n`
-            : `wrote ${harmless(out)}: the parameters of ${harmless(task)}, version ${rest.version}, from ${rest.from}\n${lack.text}`,
+            : `wrote ${terminalSafe(out)}: the parameters of ${terminalSafe(task)}, version ${rest.version}, from ${rest.from}\n${hostsNote.text}`,
         )
         return null
       }))
@@ -128,16 +128,16 @@ export const addExport: AddCommand = (program, { io }) => {
       ...(replica && { chosen: { isLast: replica.isLast, host: replica.host ?? null, score: replica.score ?? null } }),
       ...(flags.summary && { summary: summaryOfPolicy(facts, replica, JSON.parse(flags.summary)) }),
       ...(notes.length === 0 ? {} : { notes }),
-      ...lack.json,
+      ...hostsNote.json,
       ...found,
     }
     const tested = evaluation === null ? '' : `; mean return ${mean(evaluation.mean)} over ${evaluation.episodes} episodes`
     io.out.write(
       json
         ? `${JSON.stringify(report)}\n`
-        : `${swarm?.table ?? ''}wrote ${harmless(out)}: ${harmless(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
+        : `${swarm?.table ?? ''}wrote ${terminalSafe(out)}: ${terminalSafe(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
     )
     if (found !== undefined && json !== true) io.out.write(search!.settingsLines(found, programOf(io)))
-    if (json !== true) io.out.write(lack.text)
+    if (json !== true) io.out.write(hostsNote.text)
   })
 }

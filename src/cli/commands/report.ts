@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs'
 import { resolve } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { harmless, plural } from '../../observe/format.ts'
+import { plural, terminalSafe } from '../../observe/format.ts'
 import type { RunReport } from '../../observe/reports/run-report.ts'
 import type { RunAt } from '../../ports/hosts.ts'
 import type { Output } from '../../session/io.ts'
@@ -52,10 +52,10 @@ export const addReport: AddCommand = (program, { io, version }) => {
     await requireReplaceable(out, REPORT_GENERATOR)
     if (others.length > 0 && (flags.env ?? flags.set ?? flags.network) !== undefined)
       io.err.write('grapevine: A report of several runs plays no policy, so --env, --set and --network have no effect.\n')
-    const { hostFetcher, lackOf, tellProblems } = await import('../hosts/whole-run.ts')
+    const { hostFetcher, missingHostsNote, tellProblems } = await import('../hosts/whole-run.ts')
     const hosts = (await Promise.all([first, ...others].map(hostFetcher(io)))).flatMap((fetched) => fetched.hosts)
     tellProblems(hosts, io)
-    const missingHosts = lackOf(hosts)
+    const missingHosts = missingHostsNote(hosts)
     const hostNotes = missingHosts.text === '' ? [] : [missingHosts.text.trimEnd()]
     const made =
       others.length === 0 ? await ofOne(first, flags, version, hostNotes, io.err) : await ofSeveral([first, ...others], version, hostNotes)
@@ -63,7 +63,7 @@ export const addReport: AddCommand = (program, { io, version }) => {
     await writePage(out, '--out', page)
     const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes, ...hostNotes]
     io.out.write(
-      `${json ? JSON.stringify({ out, bytes: page.length, ...made.facts, ...missingHosts.json }) : lines.map(harmless).join('\n')}\n`,
+      `${json ? JSON.stringify({ out, bytes: page.length, ...made.facts, ...missingHosts.json }) : lines.map(terminalSafe).join('\n')}\n`,
     )
   })
 }

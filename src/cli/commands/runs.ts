@@ -14,14 +14,17 @@ export const addRuns: AddCommand = (program, { io }, finish) => {
   command.action(async (folders: readonly string[], { dataDir, json }: { dataDir?: string; json?: boolean }) => {
     const [{ listRuns }, { problemLine, runTable }] = await Promise.all([import('../runs/listing.ts'), import('../runs/texts.ts')])
     const paths = dataDir === undefined ? folders : [...folders, dataDir]
-    const [{ withHosts }, { lackOf, tellProblems }] = await Promise.all([import('../hosts/runs.ts'), import('../hosts/whole-run.ts')])
+    const [{ withHosts }, { missingHostsNote, tellProblems }] = await Promise.all([
+      import('../hosts/runs.ts'),
+      import('../hosts/whole-run.ts'),
+    ])
     const { runs: here, problems } = await listRuns(paths)
     const runs = await Promise.all(here.map((run) => withHosts(run, io)))
     const hosts = runs.flatMap((run) => run.hosts ?? [])
-    const lack = lackOf(hosts)
+    const hostsNote = missingHostsNote(hosts)
     tellProblems(hosts, io)
-    if (json === true) io.out.write(`${JSON.stringify({ runs, problems, ...lack.json })}\n`)
-    else if (runs.length > 0) io.out.write(`${runTable(runs).join('\n')}\n${lack.text}`)
+    if (json === true) io.out.write(`${JSON.stringify({ runs, problems, ...hostsNote.json })}\n`)
+    else if (runs.length > 0) io.out.write(`${runTable(runs).join('\n')}\n${hostsNote.text}`)
     else if (problems.length === 0)
       io.out.write('The default folders hold no run, and neither does this one; name a data folder, or train with grapevine start.\n')
     for (const problem of problems) io.err.write(`grapevine: ${problemLine(problem)}\n`)

@@ -1,7 +1,7 @@
 /** `grapevine status`: shows the status of a data folder's daemon. With --watch, it refreshes every second until Ctrl-C. */
 
 import type { PeerStatus } from '../../observe/events.ts'
-import { harmless } from '../../observe/format.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import { statusText } from '../../observe/terminal/status-text.ts'
 import { liveStatus, plainLine } from '../../observe/terminal/terminal.ts'
 import { Watch } from '../../observe/terminal/watch-text.ts'
@@ -49,7 +49,7 @@ export const addStatus: AddCommand = (program, { io }) => {
 async function showLastSummary(folder: string, io: Io): Promise<void> {
   const { recordedRun } = await import('../pages/recorded-run.ts')
   const summary = (await recordedRun(folderStorage(folder)))?.record.lastStatus?.status.summary
-  if (summary?.reason) io.out.write(`${withProgram(summary.lines.map(harmless).join('\n'), programOf(io))}\n`)
+  if (summary?.reason) io.out.write(`${withProgram(summary.lines.map(terminalSafe).join('\n'), programOf(io))}\n`)
 }
 
 /** Moves the cursor to the top left and clears from there, so that the screen does not flicker. */

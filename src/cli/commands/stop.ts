@@ -4,7 +4,7 @@
  */
 import { Option } from 'commander'
 import type { HostEvent } from '../../observe/events.ts'
-import { harmless } from '../../observe/format.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import { stopDaemon } from '../../platform/node/control.ts'
 import { type Io, sshOptions } from '../../session/io.ts'
 import { programOf, withProgram } from '../../session/program-words.ts'
@@ -42,33 +42,33 @@ async function stopHere(dataDir: string | null, json: boolean, io: Io): Promise<
   })
   io.out.write(json ? `${JSON.stringify({ stopped: folder })}\n` : `stopped the daemon in ${folder}\n`)
   const running = await stillRunning()
-  if (running !== null) io.err.write(`grapevine: ${withProgram(harmless(running), programOf(io))}\n`)
+  if (running !== null) io.err.write(`grapevine: ${withProgram(terminalSafe(running), programOf(io))}\n`)
 }
 
 async function stopEverywhere(dataDir: string | null, json: boolean, io: Io): Promise<void> {
   const { stopAll } = await import('../../launch/stop-all.ts')
   const tellFailure = ({ host, state, message }: HostEvent) => {
-    if (state === 'failed') io.err.write(`host ${harmless(host)}: ${harmless(message)}\n`)
+    if (state === 'failed') io.err.write(`host ${terminalSafe(host)}: ${terminalSafe(message)}\n`)
   }
   const { folder, daemon, hosts, running, results } = await stopAll(dataDir, sshOptions(io), tellFailure)
   const stopped = [...(daemon ? [`the daemon in ${folder}`] : []), ...(running.length > 0 ? [`the peers on ${running.join(', ')}`] : [])]
   const text = stopped.length === 0 ? `nothing that ${folder} launched is running` : `stopped ${stopped.join(' and ')}`
-  const { lackOf, tellProblems } = await import('../hosts/whole-run.ts')
-  const lack = lackOf(results)
+  const { missingHostsNote, tellProblems } = await import('../hosts/whole-run.ts')
+  const hostsNote = missingHostsNote(results)
   tellProblems(results, io)
-  io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...lack.json })}\n` : `${harmless(text)}\n${lack.text}`)
+  io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...hostsNote.json })}\n` : `${terminalSafe(text)}\n${hostsNote.text}`)
 }
 
 async function giveBack(name: string, dataDir: string | null, json: boolean, io: Io): Promise<void> {
-  const [{ stopHosts }, { lackOf, runFolder, tellProblems }] = await Promise.all([
+  const [{ stopHosts }, { missingHostsNote, runFolder, tellProblems }] = await Promise.all([
     import('../../launch/stop-all.ts'),
     import('../hosts/whole-run.ts'),
   ])
   const { folder, hosts, running, results } = await stopHosts(await runFolder(dataDir, io), name, sshOptions(io))
-  const lack = lackOf(results)
+  const hostsNote = missingHostsNote(results)
   const names = hosts.length === 1 ? name : running.join(', ')
-  const fetched = lack.text === '' ? `; ${hosts.length === 1 ? 'its' : 'their'} results are here` : ''
+  const fetched = hostsNote.text === '' ? `; ${hosts.length === 1 ? 'its' : 'their'} results are here` : ''
   const text = `${running.length > 0 ? `stopped the peers on ${names}` : `no peer was running on ${name}`}${fetched}`
   tellProblems(results, io)
-  io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...lack.json })}\n` : `${harmless(text)}\n${lack.text}`)
+  io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...hostsNote.json })}\n` : `${terminalSafe(text)}\n${hostsNote.text}`)
 }

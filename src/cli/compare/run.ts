@@ -6,7 +6,7 @@
 import { appendFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { requireFits } from '../../learn/footprint.ts'
-import { compact, duration, harmless, mean, plural } from '../../observe/format.ts'
+import { compact, duration, mean, plural, terminalSafe } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/create.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { defaultMemoryLimit } from '../../platform/node/memory-watchdog.ts'
@@ -68,7 +68,7 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   }
   const failed = ({ message }: GrapevineError) => {
     failures++
-    io.err.write(`grapevine: ${harmless(message)}\n`)
+    io.err.write(`grapevine: ${terminalSafe(message)}\n`)
   }
   try {
     await runInProcesses(missing, jobs.value, { done: take, failed }, leaving.signal)

@@ -7,14 +7,14 @@ import type { AskedHost } from '../../launch/asking/asked-host.ts'
 import { ASK_PERIOD_MS, LOG_TAIL_BYTES } from '../../launch/asking/limits.ts'
 import { PeerLog } from '../../launch/asking/logs.ts'
 import type { Link } from '../../launch/ssh.ts'
-import { harmless } from '../../observe/format.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import type { RunAt } from '../../ports/hosts.ts'
 import { type HostPeer, hasEnded } from '../../ports/hosts.ts'
 import { DONE, FAILURE } from '../../session/exit.ts'
 import type { Io } from '../../session/io.ts'
 import { usageError } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
-import { hostsOf, lackOf, tellProblems } from './whole-run.ts'
+import { hostsOf, missingHostsNote, tellProblems } from './whole-run.ts'
 
 export interface LogsRequest {
   /** A peer's name or id, or a host's name. Undefined means all peers. */
@@ -39,18 +39,18 @@ export async function showLogs(at: RunAt, request: LogsRequest, io: Io, signal: 
   }
   const isOne = wanted !== undefined && hosts.flatMap((host) => peersOf(host, wanted)).length <= 1
   const show = (peer: string, line: string) =>
-    io.out.write(`${json ? JSON.stringify({ peer, line }) : isOne ? line : `${harmless(peer)} | ${line}`}\n`)
+    io.out.write(`${json ? JSON.stringify({ peer, line }) : isOne ? line : `${terminalSafe(peer)} | ${line}`}\n`)
   const read = async (asked: AskedHost) => {
     const { host, failure, isFinal, peers } = asked.known
-    if (failure !== null) for (const line of `failed to start: ${failure}`.split('\n')) show(host.name, harmless(line))
+    if (failure !== null) for (const line of `failed to start: ${failure}`.split('\n')) show(host.name, terminalSafe(line))
     if (isFinal && peers.length === 0) return
     await run.visit([asked], (_, link) => readHost(asked, link, request, show, signal))
     if (!signal.aborted) tellProblems([asked.hostStatus()], io)
   }
   await Promise.all(hosts.map(read))
-  const lack = lackOf(hosts.map((host) => host.hostStatus()))
-  if (signal.aborted || lack.text === '') return DONE
-  io.out.write(json ? `${JSON.stringify(lack.json)}\n` : lack.text)
+  const hostsNote = missingHostsNote(hosts.map((host) => host.hostStatus()))
+  if (signal.aborted || hostsNote.text === '') return DONE
+  io.out.write(json ? `${JSON.stringify(hostsNote.json)}\n` : hostsNote.text)
   return FAILURE
 }
 

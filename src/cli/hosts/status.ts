@@ -7,7 +7,7 @@ import type { RunHosts } from '../../launch/asking/run-hosts.ts'
 import { HostRecord } from '../../launch/record.ts'
 import { loadRestartAdvice } from '../../launch/restart-advice.ts'
 import type { PeerStatus } from '../../observe/events.ts'
-import { count, harmless, plural } from '../../observe/format.ts'
+import { count, plural, terminalSafe } from '../../observe/format.ts'
 import { hostStatusText, missingOf, troubleLines } from '../../observe/terminal/host-status.ts'
 import { statusText, summaryRows } from '../../observe/terminal/status-text.ts'
 import { hasRunFailed, isFarAhead, summaryOfHosts } from '../../observe/whole-run.ts'
@@ -21,7 +21,7 @@ import { commandLine } from '../../util/shell/command.ts'
 import { exportAdvice, recordedRun } from '../pages/recorded-run.ts'
 import { type ListedRun, listRuns } from '../runs/listing.ts'
 import { shortRun } from '../runs/texts.ts'
-import { lackOf, tellProblems } from './whole-run.ts'
+import { missingHostsNote, tellProblems } from './whole-run.ts'
 
 interface Flags {
   /** The data folder as the user typed it. */
@@ -63,7 +63,7 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
     ]
     show(
       hosts,
-      json ? facts : [...head.map(harmless), '', ...hostStatusText(hosts), ...(await restartLines(run, folder, own?.run, io))],
+      json ? facts : [...head.map(terminalSafe), '', ...hostStatusText(hosts), ...(await restartLines(run, folder, own?.run, io))],
       io,
     )
     isWatching = watch === true && facts.state !== 'stopped' && facts.state !== 'failed'
@@ -115,12 +115,14 @@ async function restartLines({ hosts }: RunHosts, folder: string, run: string | u
   if (run === undefined || !hosts.some(({ known }, i) => !isGivenBack[i] && known.peers.some(({ state }) => state === 'failed'))) return []
   const givenBack = hosts.filter((_, i) => isGivenBack[i]).map(({ known }) => known.host.name)
   const advice = await loadRestartAdvice(folderStorage(folder), run, givenBack)
-  return [withProgram(harmless(`To restart the failed peers, ${advice}`), programOf(io))]
+  return [withProgram(terminalSafe(`To restart the failed peers, ${advice}`), programOf(io))]
 }
 
 /** `answer` is either lines of text, or the fields of a JSON object. */
 function show(hosts: readonly HostStatus[], answer: string[] | object, io: Io): void {
-  const lack = lackOf(hosts)
+  const hostsNote = missingHostsNote(hosts)
   tellProblems(hosts, io)
-  io.out.write(Array.isArray(answer) ? `${answer.join('\n')}\n${lack.text}` : `${JSON.stringify({ ...answer, hosts, ...lack.json })}\n`)
+  io.out.write(
+    Array.isArray(answer) ? `${answer.join('\n')}\n${hostsNote.text}` : `${JSON.stringify({ ...answer, hosts, ...hostsNote.json })}\n`,
+  )
 }

@@ -6,7 +6,7 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fetchHosts, openHosts } from '../../launch/asking/folder-hosts.ts'
 import type { RunHosts } from '../../launch/asking/run-hosts.ts'
-import { harmless } from '../../observe/format.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import { missingLines, missingOf } from '../../observe/terminal/host-status.ts'
 import { defaultFolders, findDaemon } from '../../platform/node/data-folder.ts'
 import type { FetchHosts, HostStatus, RunAt } from '../../ports/hosts.ts'
@@ -26,11 +26,11 @@ export function hostFetcher(io: Io): FetchHosts {
 }
 
 export function tellProblems(hosts: readonly HostStatus[], io: Pick<Io, 'err'>): void {
-  for (const { host, problem } of missingOf(hosts)) io.err.write(`grapevine: ${harmless(`host ${host}: ${problem}`)}\n`)
+  for (const { host, problem } of missingOf(hosts)) io.err.write(`grapevine: ${terminalSafe(`host ${host}: ${problem}`)}\n`)
 }
 
 /** What to add to a result if some hosts are missing: a field for its JSON, and a last line for its text. */
-export function lackOf(hosts: readonly HostStatus[] = []): { readonly json: object; readonly text: string } {
+export function missingHostsNote(hosts: readonly HostStatus[] = []): { readonly json: object; readonly text: string } {
   const missingHosts = missingOf(hosts).map(({ host, problem, ageSeconds }) => ({ host, problem, ageSeconds }))
   return missingHosts.length === 0 ? { json: {}, text: '' } : { json: { missingHosts }, text: `${missingLines(hosts)[0]}\n` }
 }

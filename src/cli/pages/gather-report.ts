@@ -119,7 +119,7 @@ async function ofFile(path: string): Promise<Gathered> {
     const { environment, wrappers, algorithm, network, run, version, steps, returnMean } = (await loadSavedPolicy(path)).facts
     const manifest = { environment, wrappers, algorithm: { id: algorithm }, network }
     const replica = { run, peer: null, steps, updates: null, version, returnMean }
-    return { ...alone, ...naming(manifest), replica, checkpoints: [], manifest, missing: [lacking('an exported policy')] }
+    return { ...alone, ...naming(manifest), replica, checkpoints: [], manifest, missing: [missingRecordsNote('an exported policy')] }
   }
   const checkpoint = checkpointAt(path, bytes)
   const { facts } = checkpoint
@@ -131,11 +131,11 @@ async function ofFile(path: string): Promise<Gathered> {
     replica,
     checkpoints: [{ name: basename(path), best: false, problem: null, facts, bytes: bytes.length }],
     manifest,
-    missing: [lacking('one checkpoint')],
+    missing: [missingRecordsNote('one checkpoint')],
   }
 }
 
-function lacking(what: string): string {
+function missingRecordsNote(what: string): string {
   return `This is ${what}: it has no curves, events, peers or settings. A report on the data folder that it came from has them.`
 }
 

@@ -3,7 +3,7 @@
 import { type Command, Option } from 'commander'
 import type { Chosen, RunRequest } from '../../daemon/results/run-policy.ts'
 import { namedSource } from '../../envs/source.ts'
-import { harmless } from '../../observe/format.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import type { RunAt } from '../../ports/hosts.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
 import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../saved/saved-policy.ts'
@@ -64,7 +64,7 @@ export async function environmentChoice(
   const assigned = earlyAssignments([set])
   for (const word of set ?? []) {
     if (Object.keys(earlyAssignments([[word]]))[0]?.startsWith(ENVIRONMENT_PREFIX)) continue
-    err.write(`grapevine: --set ${harmless(word)} has no effect here; only env.OPTION=VALUE does.\n`)
+    err.write(`grapevine: --set ${terminalSafe(word)} has no effect here; only env.OPTION=VALUE does.\n`)
   }
   const options = typedOptions(assigned)
   if (env === undefined) return { options }

@@ -1,5 +1,5 @@
 /** Terminal text for listed runs. */
-import { count, date, harmless, mean } from '../../observe/format.ts'
+import { count, date, mean, terminalSafe } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
 import { SHOWN_RUN_DIGITS } from '../limits.ts'
@@ -24,9 +24,9 @@ export function runTable(runs: readonly ListedRun[]): string[] {
   ])
   const head = ['ID', 'NAME', 'ENVIRONMENT', 'ALGORITHM', 'DATE (UTC)', 'STEPS', 'BEST RETURN', 'STATE', 'FOLDER']
   const right = head.map((name) => name === 'STEPS' || name === 'BEST RETURN')
-  return table([head, ...rows.map((row) => row.map(harmless))], right)
+  return table([head, ...rows.map((row) => row.map(terminalSafe))], right)
 }
 
 export function problemLine({ folder, run, problem }: Problem): string {
-  return harmless(`${run === null ? '' : `Run ${shortRun(run)} in `}${withTilde(folder)} is left out: ${problem}.`)
+  return terminalSafe(`${run === null ? '' : `Run ${shortRun(run)} in `}${withTilde(folder)} is left out: ${problem}.`)
 }

@@ -1,5 +1,5 @@
 /** Reads the log of one launched peer in whole lines, from which control sequences are removed. */
-import { harmlessLines } from '../../observe/format.ts'
+import { terminalSafeLines } from '../../observe/format.ts'
 import { CHUNK_BYTES } from '../limits.ts'
 import type { Link } from '../ssh.ts'
 import { inTime } from './in-time.ts'
@@ -27,12 +27,12 @@ export class PeerLog {
       const lines = (this.#rest + this.#decoder.decode(bytes, { stream: true })).split('\n')
       this.#rest = lines.at(-1)!.length > CHUNK_BYTES ? '' : lines.pop()!
       if (this.#offset < 0 && start > 0) lines[0] = '(earlier lines are left out; name the peer to see all)'
-      for (const line of lines) this.#show(harmlessLines(line))
+      for (const line of lines) this.#show(terminalSafeLines(line))
       this.#offset = start + bytes.length
       end = Math.min(end, size)
     }
     if (!isLast || this.#rest === '') return
-    this.#show(harmlessLines(this.#rest))
+    this.#show(terminalSafeLines(this.#rest))
     this.#rest = ''
   }
 }

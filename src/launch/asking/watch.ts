@@ -6,7 +6,7 @@
 
 import { setTimeout as wait } from 'node:timers/promises'
 import type { PeerEvent } from '../../observe/events.ts'
-import { harmless, harmlessLines } from '../../observe/format.ts'
+import { terminalSafe, terminalSafeLines } from '../../observe/format.ts'
 import { idleText } from '../../observe/terminal/host-status.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -121,7 +121,7 @@ export class HostsWatch {
     if (state !== 'frozen') this.#frozen.delete(folder)
     else if (!this.#frozen.has(folder)) {
       this.#frozen.add(folder)
-      this.#emit({ event: 'warning', code: 'host_frozen', message: harmless(`Peer ${name} is frozen: ${cause}.`) })
+      this.#emit({ event: 'warning', code: 'host_frozen', message: terminalSafe(`Peer ${name} is frozen: ${cause}.`) })
     }
   }
 
@@ -135,8 +135,8 @@ export class HostsWatch {
       this.#emit({
         event: 'warning',
         code: 'host_exception',
-        message: harmless(text),
-        ...(traceback === null ? {} : { traceback: harmlessLines(traceback) }),
+        message: terminalSafe(text),
+        ...(traceback === null ? {} : { traceback: terminalSafeLines(traceback) }),
       })
     }
   }

@@ -1,5 +1,5 @@
 /** The warnings and advice for the user about a host's Python, packages and logins. */
-import { harmless } from '../../observe/format.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import { flag } from '../../util/advice.ts'
 
 export interface HostWarning {
@@ -12,7 +12,7 @@ export interface HostWarning {
  * killing the peers at logout. Each is null if there is no problem.
  */
 export function hostWarnings(name: string, versions: string | null, remedy: string | null): HostWarning[] {
-  const differs = `Host ${name} has other versions, so its environment may behave differently: ${harmless(versions ?? '')}. Pin packages in ${flag('requirements', 'FILE')}, or name another Python with python= in a hosts file.`
+  const differs = `Host ${name} has other versions, so its environment may behave differently: ${terminalSafe(versions ?? '')}. Pin packages in ${flag('requirements', 'FILE')}, or name another Python with python= in a hosts file.`
   const ends = `Host ${name} ends a user's processes at logout (KillUserProcesses), so its peers may stop with the launcher; ${remedy}.`
   return [
     ...(versions === null ? [] : [{ code: 'host_versions', message: differs } as const]),

@@ -2,7 +2,7 @@
 
 import { fetchHosts } from '../../launch/asking/folder-hosts.ts'
 import type { HostEvent, PeerEvent } from '../../observe/events.ts'
-import { harmless } from '../../observe/format.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import { missingOf } from '../../observe/terminal/host-status.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
@@ -68,13 +68,13 @@ function withoutName({ event: _, ...summary }: Extract<PeerEvent, { event: 'summ
 async function stopHosts(folder: string, warn: (remark: string) => void): Promise<void> {
   const { stopAll } = await import('../../launch/stop-all.ts')
   const tellFailure = ({ host, state, message }: HostEvent): void => {
-    if (state === 'failed') warn(harmless(`host ${host}: ${message}`))
+    if (state === 'failed') warn(terminalSafe(`host ${host}: ${message}`))
   }
   try {
     const { results } = await stopAll(folder, { command: process.env.GRAPEVINE_SSH }, tellFailure)
-    for (const { host, problem } of missingOf(results)) warn(harmless(`host ${host}: ${problem}`))
+    for (const { host, problem } of missingOf(results)) warn(terminalSafe(`host ${host}: ${problem}`))
   } catch (error) {
-    warn(harmless(withProgram(messageOf(error), programOf(process))))
+    warn(terminalSafe(withProgram(messageOf(error), programOf(process))))
   }
 }
 

@@ -1,6 +1,6 @@
 /** What a person sees of `train`, all on stderr: a few lines, warnings, and a progress bar. Without a terminal the bar is a rare line. */
 
-import { compact, count, duration, harmlessLines, mean, percent } from '../../observe/format.ts'
+import { compact, count, duration, mean, percent, terminalSafeLines } from '../../observe/format.ts'
 import { PLAIN_PERIOD_MS } from '../../session/limits.ts'
 import type { Ready } from '../../session/train/events.ts'
 import type { Statistics } from './options.ts'
@@ -63,7 +63,7 @@ export class Display {
 
   #print(text: string): void {
     const isBelow = this.#isTerminal && this.#live !== ''
-    process.stderr.write(`${isBelow ? CLEAR_LINE : ''}${harmlessLines(text)}\n${isBelow ? this.#live : ''}`)
+    process.stderr.write(`${isBelow ? CLEAR_LINE : ''}${terminalSafeLines(text)}\n${isBelow ? this.#live : ''}`)
   }
 }
 
@@ -92,5 +92,5 @@ export function progressLine(
       .map(([name, value]) => `${name} ${mean(value)}`),
   ]
   while (figures.length > 1 && figures.join(', ').length > width) figures.pop()
-  return harmlessLines(figures.join(', ')).slice(0, width)
+  return terminalSafeLines(figures.join(', ')).slice(0, width)
 }

@@ -2,7 +2,7 @@
 import type { Copy, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import type { PeerStatus } from '../events.ts'
-import { count, harmless, mean, peerLabel, plural } from '../format.ts'
+import { count, mean, peerLabel, plural, terminalSafe } from '../format.ts'
 
 export type NameOf = (peer: string) => string | undefined
 
@@ -13,7 +13,7 @@ export function namesIn({ peer, peerName, peers, launched = [] }: PeerStatus): N
 
 /** A candidate's label such as "atlas/2": its peer, and its number on that peer. */
 export function candidateLabel(peer: string, member: number, nameOf: NameOf): string {
-  return harmless(`${peerLabel({ id: peer, name: nameOf(peer) })}/${member}`)
+  return terminalSafe(`${peerLabel({ id: peer, name: nameOf(peer) })}/${member}`)
 }
 
 /** Formats a value as `--set` accepts it: 0.0003 -> "3e-4", 0.9993 -> "0.9993". */
@@ -26,7 +26,7 @@ export function valueText(value: number | undefined): string {
 /** "epochs 2..10, learningRate 1e-5..0.01" */
 export function spaceText(space: SearchSpace): string {
   return Object.entries(space)
-    .map(([name, { low, high }]) => `${harmless(name)} ${valueText(low)}..${valueText(high)}`)
+    .map(([name, { low, high }]) => `${terminalSafe(name)} ${valueText(low)}..${valueText(high)}`)
     .join(', ')
 }
 
@@ -48,7 +48,7 @@ export function candidateRows({ space, members }: SearchStatus, nameOf: NameOf):
     count(one.steps),
     ...names.map((name) => valueText(one.values[name])),
   ])
-  return [['CANDIDATE', 'SCORE', 'STEPS', ...names.map(harmless)], ...rows]
+  return [['CANDIDATE', 'SCORE', 'STEPS', ...names.map(terminalSafe)], ...rows]
 }
 
 /** Why a candidate copied another. */
@@ -60,7 +60,7 @@ export function reasonText({ reason, score, fromScore }: Copy): string {
 /** "epochs 4, learningRate 3e-4" */
 function valuesText(values: SearchValues): string {
   return Object.entries(values)
-    .map(([name, value]) => `${harmless(name)} ${valueText(value)}`)
+    .map(([name, value]) => `${terminalSafe(name)} ${valueText(value)}`)
     .join(', ')
 }
 

@@ -1,7 +1,7 @@
 /** Terminal text about the machines of `--hosts`: a table of their peers, what went wrong, and which hosts could not be reached. */
 import type { HostStatus } from '../../ports/hosts.ts'
 import { listed } from '../../util/listed.ts'
-import { count, duration, harmless, mean } from '../format.ts'
+import { count, duration, mean, terminalSafe } from '../format.ts'
 import { table } from './status-text.ts'
 
 export function hostStatusText(hosts: readonly HostStatus[]): string[] {
@@ -12,7 +12,7 @@ export function hostStatusText(hosts: readonly HostStatus[]): string[] {
       return [name, problem === null ? state + why : `unknown (was ${state})`, count(steps), mean(returnMean)]
     })
   })
-  const lines = table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.map((row) => row.map(harmless))], [false, false, true, true])
+  const lines = table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.map((row) => row.map(terminalSafe))], [false, false, true, true])
   return [...lines, ...troubleLines(hosts)]
 }
 
@@ -28,7 +28,7 @@ export function troubleLines(hosts: readonly HostStatus[]): string[] {
   const idle = hosts.filter(({ peers }) => peers.length > 0 && peers.every((peer) => peer.state === 'stopped' && peer.steps === 0))
   return [...lines, ...(idle.length === 0 ? [] : [idleText(idle.map(({ host }) => host))])]
     .flatMap((line) => line.split(/\n(?= )/))
-    .map(harmless)
+    .map(terminalSafe)
 }
 
 export function idleText(hosts: readonly string[]): string {
@@ -42,6 +42,6 @@ export function missingOf(hosts: readonly HostStatus[]): HostStatus[] {
 /** The closing line of an incomplete result. Empty if every host answered. */
 export function missingLines(hosts: readonly HostStatus[]): string[] {
   const age = (seconds: number | null) => (seconds === null ? 'nothing of it is here' : `what is here of it is ${duration(seconds)} old`)
-  const clauses = missingOf(hosts).map(({ host, ageSeconds }) => `host ${harmless(host)} could not be asked, and ${age(ageSeconds)}`)
+  const clauses = missingOf(hosts).map(({ host, ageSeconds }) => `host ${terminalSafe(host)} could not be asked, and ${age(ageSeconds)}`)
   return clauses.length === 0 ? [] : [`Incomplete: ${clauses.join('; ')}.`]
 }

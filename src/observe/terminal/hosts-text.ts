@@ -4,7 +4,7 @@
  */
 import type { HostRow } from '../../ports/hosts.ts'
 import type { PeerStatus } from '../events.ts'
-import { count, harmless, mean, peerLabel } from '../format.ts'
+import { count, mean, peerLabel, terminalSafe } from '../format.ts'
 import { candidateTable, moreText, table } from './status-text.ts'
 
 /**
@@ -15,7 +15,7 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
   type Heard = PeerStatus['peers'][number]
   const stateOf = (heard?: Heard) => (heard === undefined || heard.state === 'connecting' ? 'joining' : HEARD[heard.state])
   const row = (name: string, state: string, figures?: Pick<Heard, 'steps' | 'returnMean'>) => [
-    harmless(name),
+    terminalSafe(name),
     state,
     count(figures?.steps ?? null),
     mean(figures?.returnMean ?? null),

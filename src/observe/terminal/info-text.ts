@@ -1,6 +1,6 @@
 /** Metrics from `info` as a person reads them. */
 import type { InfoMetrics } from '../../ports/info.ts'
-import { harmless, mean, percent } from '../format.ts'
+import { mean, percent, terminalSafe } from '../format.ts'
 
 /** A list with a text such as "success rate 87%", or an empty list if there is no success rate. */
 export function successText({ successRate }: InfoMetrics): string[] {
@@ -11,5 +11,5 @@ export function successText({ successRate }: InfoMetrics): string[] {
 export function infoTexts({ info = {} }: InfoMetrics, most?: number): string[] {
   return Object.entries(info)
     .slice(0, most)
-    .map(([name, value]) => `${harmless(name)} ${mean(value)}`)
+    .map(([name, value]) => `${terminalSafe(name)} ${mean(value)}`)
 }

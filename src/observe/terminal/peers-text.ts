@@ -1,7 +1,7 @@
 /** The terminal output of `grapevine peers`: the known peers, their state, why their messages were refused, and the bans. */
 
 import type { PeerState } from '../events.ts'
-import { count, duration, harmless, mean } from '../format.ts'
+import { count, duration, mean, terminalSafe } from '../format.ts'
 import { bestAddress } from './addresses-text.ts'
 import { nameColumns, table } from './status-text.ts'
 
@@ -36,7 +36,7 @@ export function peersText(rows: readonly PeerRow[], unixSeconds: number): string
     Object.entries(row.refused)
       .map(([code, times]) => `${code} ${count(times)}`)
       .join(', ') || '-',
-    harmless(withoutPeer(bestAddress(row.addresses) ?? '-')),
+    terminalSafe(withoutPeer(bestAddress(row.addresses) ?? '-')),
   ])
   const bans = rows.flatMap(({ id, ban }) => (ban === null ? [] : [banLine(id, ban, unixSeconds)]))
   return [
@@ -47,7 +47,7 @@ export function peersText(rows: readonly PeerRow[], unixSeconds: number): string
 
 function banLine(id: string, ban: NonNullable<PeerRow['ban']>, unixSeconds: number): string {
   const end = ban.untilSeconds === null ? 'until --unban' : `for another ${duration(Math.max(0, ban.untilSeconds - unixSeconds))}`
-  return `${id} is banned ${end}: ${harmless(ban.why)}`
+  return `${id} is banned ${end}: ${terminalSafe(ban.why)}`
 }
 
 function withoutPeer(address: string): string {

@@ -1,7 +1,7 @@
 /** The terminal output of `grapevine status`: the run, this peer's progress, and a table of the other peers. */
 
 import type { PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
-import { count, distance, duration, harmless, mean, percent, plural } from '../format.ts'
+import { count, distance, duration, mean, percent, plural, terminalSafe } from '../format.ts'
 import { candidateRows, namesIn, spaceText } from '../search/text.ts'
 import { addressLines } from './addresses-text.ts'
 import { infoTexts } from './info-text.ts'
@@ -24,19 +24,22 @@ export function statusText(status: PeerStatus): string[] {
   const alive = status.peers.filter((peer) => peer.state === 'alive').length
   const rate = status.stepsPerSecond === null ? '' : `, ${count(status.stepsPerSecond)}/s`
   const rows: [string, string][] = [
-    ['run', `${harmless(status.name)} (${status.run.slice(0, 12)})`],
-    [status.observing === true ? 'following' : 'training', `${harmless(status.environment)} with ${status.algorithm} (${status.engine})`],
+    ['run', `${terminalSafe(status.name)} (${status.run.slice(0, 12)})`],
+    [
+      status.observing === true ? 'following' : 'training',
+      `${terminalSafe(status.environment)} with ${status.algorithm} (${status.engine})`,
+    ],
     ['progress', `${plural(status.steps, 'step')}${rate}, ${plural(status.updates, 'update')}, ${plural(status.episodes, 'episode')}`],
     ...row('swarm', status.swarm && swarmText(status.swarm)),
     [
       'mean return',
-      `${mean(status.returnMean)} over the last 100 ${status.opponent === undefined ? 'episodes' : `games against ${harmless(status.opponent)}`}`,
+      `${mean(status.returnMean)} over the last 100 ${status.opponent === undefined ? 'episodes' : `games against ${terminalSafe(status.opponent)}`}`,
     ],
     ...row('success rate', status.successRate === undefined ? undefined : percent(status.successRate)),
     ...summaryRows(status.summary),
     ...infoTexts(status).map((text, i): [string, string] => [i === 0 ? 'info' : '', text]),
     status.search === undefined
-      ? ['averaging', `${harmless(status.averaging ?? status.strategy)}, consensus distance ${distance(status.consensusDistance)}`]
+      ? ['averaging', `${terminalSafe(status.averaging ?? status.strategy)}, consensus distance ${distance(status.consensusDistance)}`]
       : ['search', spaceText(status.search.space)],
     ...row('sharing', status.cooperation),
     ...row('trusts', status.trusts && trustsText(status.trusts, status.search)),
@@ -75,11 +78,11 @@ export function unlessSearch<T>({ search }: PeerStatus, ...cells: T[]): T[] {
 }
 
 export function summaryRows(summary: PeerStatus['summary']): [string, string][] {
-  return summary?.lines.map((line, i) => [i === 0 ? 'summary' : '', harmless(line)]) ?? []
+  return summary?.lines.map((line, i) => [i === 0 ? 'summary' : '', terminalSafe(line)]) ?? []
 }
 
 function row(name: string, value: string | undefined): [string, string][] {
-  return value === undefined ? [] : [[name, harmless(value)]]
+  return value === undefined ? [] : [[name, terminalSafe(value)]]
 }
 
 function swarmText({ steps, stepsPerSecond }: SwarmTotals): string {
@@ -88,7 +91,7 @@ function swarmText({ steps, stepsPerSecond }: SwarmTotals): string {
 
 /** The columns NAME and TRUSTED, headings first. The rows are empty for an older daemon, which reports neither. */
 export function nameColumns(peers: readonly { readonly name?: string | null; readonly trusted?: boolean }[]): string[][] {
-  const rows = [['NAME', 'TRUSTED'], ...peers.map(({ name, trusted }) => [harmless(name ?? '-'), trusted === true ? 'yes' : 'no'])]
+  const rows = [['NAME', 'TRUSTED'], ...peers.map(({ name, trusted }) => [terminalSafe(name ?? '-'), trusted === true ? 'yes' : 'no'])]
   return peers.some(({ trusted }) => trusted !== undefined) ? rows : rows.map(() => [])
 }
 

@@ -4,7 +4,19 @@
 
 import { renderUnicodeCompact } from 'uqr'
 import type { PeerEvent, PeerStatus } from '../events.ts'
-import { compact, count, distance, duration, harmless, harmlessLines, mean, peerLabel, percent, plural, shortId } from '../format.ts'
+import {
+  compact,
+  count,
+  distance,
+  duration,
+  mean,
+  peerLabel,
+  percent,
+  plural,
+  shortId,
+  terminalSafe,
+  terminalSafeLines,
+} from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
 import { copyText, latestScore, spaceText } from '../search/text.ts'
 import { bestAddress, isLoopback } from './addresses-text.ts'
@@ -65,10 +77,10 @@ export function greeting(facts: Greeting): string[] {
   const trials = facts.trialEpisodes === undefined ? [] : [`a trial of ${facts.trialEpisodes} episodes counts as one episode`]
   const settings = [facts.choice?.settings ?? [], trials].flat().join('; ')
   return [
-    `Grapevine ${facts.version}: ${doing(facts)} ${harmless(facts.environment)} with ${facts.algorithm}${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
+    `Grapevine ${facts.version}: ${doing(facts)} ${terminalSafe(facts.environment)} with ${facts.algorithm}${facts.steps === 0 ? '' : `, resuming from step ${facts.steps.toLocaleString('en-US')}`}`,
     ...(settings === '' ? [] : [`  settings     ${settings}`]),
     ...cooperationLines(facts),
-    `  data folder  ${facts.dataDir}${facts.peerName === undefined ? '' : ` (peer name ${harmless(facts.peerName)})`}`,
+    `  data folder  ${facts.dataDir}${facts.peerName === undefined ? '' : ` (peer name ${terminalSafe(facts.peerName)})`}`,
     `  open to      ${isLocal ? `this machine only; for others: ${facts.command} --lan` : others}`,
     ...dashboardLines(facts),
     ...(best === undefined
@@ -165,14 +177,14 @@ function searchText({ search }: LiveStatus): string[] {
 
 function namesText({ names = [] }: LiveStatus): string[] {
   const more = names.length > MAX_NAMES_IN_LINE ? ` and ${names.length - MAX_NAMES_IN_LINE} more` : ''
-  return names.length === 0 ? [] : [`with ${harmless(names.slice(0, MAX_NAMES_IN_LINE).join(', '))}${more}`]
+  return names.length === 0 ? [] : [`with ${terminalSafe(names.slice(0, MAX_NAMES_IN_LINE).join(', '))}${more}`]
 }
 
 /** `afterwards` says what happens next, such as "going on, Ctrl-C stops". It is empty if the daemon exits. */
 export function solvedLine(solved: EventNamed<'solved'>, environment: string, afterwards: string): string {
   const whose = solved.pooled ? ' of the swarm, when this peer had made' : ' after'
   const facts = `mean return ${mean(solved.returnMean)} over 100 episodes${whose} ${plural(solved.steps, 'step')} in ${duration(solved.seconds)}`
-  return `solved ${harmless(environment)}: ${facts}${afterwards === '' ? '' : `; ${afterwards}`}`
+  return `solved ${terminalSafe(environment)}: ${facts}${afterwards === '' ? '' : `; ${afterwards}`}`
 }
 
 /** The text for an event that the user should see. Returns null for events that other functions show, or that only programs read. */
@@ -189,21 +201,21 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
     case 'copy':
       return copyText(event, nameOf)
     case 'host':
-      return `host ${harmless(event.host)}: ${event.message
+      return `host ${terminalSafe(event.host)}: ${event.message
         .split(/\n(?= )/)
-        .map(harmless)
+        .map(terminalSafe)
         .join('\n')}`
     case 'awake':
     case 'cloned':
       return event.message
     case 'warning':
-      return `warning: ${harmless(event.message)}${event.traceback === undefined ? '' : `\n${harmlessLines(event.traceback)}`}`
+      return `warning: ${terminalSafe(event.message)}${event.traceback === undefined ? '' : `\n${terminalSafeLines(event.traceback)}`}`
     case 'error':
-      return `error: ${harmless(event.message)}`
+      return `error: ${terminalSafe(event.message)}`
     case 'stopped':
       return `this peer stopped after ${plural(event.steps, 'step')} (${event.reason})`
     case 'summary':
-      return event.lines.map(harmless).join('\n')
+      return event.lines.map(terminalSafe).join('\n')
     case 'evaluation': {
       if (event.automatic) return null
       const { stochastic } = event

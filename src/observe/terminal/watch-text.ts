@@ -2,7 +2,7 @@
  * The screen of `status --watch`: a few lines about this peer, then a row for each other peer, with sparklines of the values seen so far.
  */
 import type { PeerStatus } from '../events.ts'
-import { compact, count, distance, duration, harmless, mean, peerLabel, percent } from '../format.ts'
+import { compact, count, distance, duration, mean, peerLabel, percent, terminalSafe } from '../format.ts'
 import { Sparkline } from './sparkline.ts'
 import { candidateTable, stateOf, table, unlessSearch } from './status-text.ts'
 
@@ -23,7 +23,7 @@ export class Watch {
     const alive = status.peers.filter((peer) => peer.state === 'alive').length
     const { swarm, successRate } = status
     const head = [
-      `${harmless(status.name)} with ${status.algorithm}, up ${duration(status.uptimeSeconds)}${status.paused ? ', paused' : ''}`,
+      `${terminalSafe(status.name)} with ${status.algorithm}, up ${duration(status.uptimeSeconds)}${status.paused ? ', paused' : ''}`,
       `return    ${mean(status.returnMean).padStart(8)}  ${this.#returns}`,
       ...(successRate === undefined ? [] : [`success   ${percent(successRate).padStart(8)}  ${this.#successes}`]),
       ...unlessSearch(status, `distance  ${distance(status.consensusDistance).padStart(8)}  ${this.#distances}`),

@@ -3,34 +3,34 @@
  * (page-lines.ts).
  */
 import type { Lines } from '../../swarm/links/meetings.ts'
-import type { FromPeer, LineMade, LineWords } from './messages.ts'
+import type { FromPeer, LinkResult, LinkSignal } from './messages.ts'
 
-interface Making {
+interface PendingLink {
   readonly words: PromiseWithResolvers<string>
   readonly line: PromiseWithResolvers<LineSocket>
 }
 
-export interface TabLines extends Lines {
-  heard(message: LineWords | LineMade): void
+export interface TabLinks extends Lines {
+  heard(message: LinkSignal | LinkResult): void
 }
 
-export function tabLines(tell: (message: FromPeer) => void): TabLines {
-  const all = new Map<number, Making>()
+export function createTabLinks(postToPage: (message: FromPeer) => void): TabLinks {
+  const all = new Map<number, PendingLink>()
   let last = 0
   const make = async (theirs: string | null) => {
     const line = ++last
-    const making = { words: Promise.withResolvers<string>(), line: Promise.withResolvers<LineSocket>() }
+    const pending = { words: Promise.withResolvers<string>(), line: Promise.withResolvers<LineSocket>() }
     // Avoids an unhandled rejection. A caller that still awaits the session description gets the same failure from `words`.
-    making.line.promise.catch(() => {})
-    all.set(line, making)
-    tell({ line, words: theirs })
-    return { line, words: await making.words.promise, made: making.line.promise }
+    pending.line.promise.catch(() => {})
+    all.set(line, pending)
+    postToPage({ line, words: theirs })
+    return { line, words: await pending.words.promise, made: pending.line.promise }
   }
   return {
     offer: async () => {
       const { line, words, made } = await make(null)
       const answered = (answer: string) => {
-        tell({ line, words: answer })
+        postToPage({ line, words: answer })
         return made
       }
       return { words, answered }
@@ -40,13 +40,13 @@ export function tabLines(tell: (message: FromPeer) => void): TabLines {
       return { words, line: made }
     },
     heard: (message) => {
-      const making = all.get(message.line)
-      if ('words' in message) return making?.words.resolve(message.words ?? '')
+      const pending = all.get(message.line)
+      if ('words' in message) return pending?.words.resolve(message.words ?? '')
       all.delete(message.line)
-      if ('port' in message) return making?.line.resolve(new LineSocket(message.port))
+      if ('port' in message) return pending?.line.resolve(new LineSocket(message.port))
       const failure = new Error(message.failed)
-      making?.words.reject(failure)
-      making?.line.reject(failure)
+      pending?.words.reject(failure)
+      pending?.line.reject(failure)
     },
   }
 }

@@ -11,18 +11,18 @@ export interface Beginning {
 /**
  * WebRTC signalling for connection number `line`; `words` is a session description (SDP). Only a page can create a connection, so the
  * worker asks the page. The worker sends null to get an offer, or the remote offer to get an answer, and the page replies with its own
- * description. A worker that made an offer then sends the remote answer. The result arrives as a `LineMade`.
+ * description. A worker that made an offer then sends the remote answer. The result arrives as a `LinkResult`.
  */
-export interface LineWords {
+export interface LinkSignal {
   readonly line: number
   readonly words: string | null
 }
 
-export type LineMade = { readonly line: number } & ({ readonly port: MessagePort } | { readonly failed: string })
+export type LinkResult = { readonly line: number } & ({ readonly port: MessagePort } | { readonly failed: string })
 
 export type ToPeer =
-  | LineWords
-  | LineMade
+  | LinkSignal
+  | LinkResult
   | { readonly begin: Beginning }
   | { readonly ask: number; readonly path: string }
   | { readonly command: number; readonly name: string; readonly peer: string }
@@ -33,7 +33,7 @@ export type ToPeer =
   | { readonly follow: 'peer' | 'policy'; readonly on: boolean }
 
 export type FromPeer =
-  | LineWords
+  | LinkSignal
   /** The peer has joined the run. */
   | { readonly joined: true }
   /** The peer could not join or has left. The string is the reason. */

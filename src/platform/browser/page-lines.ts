@@ -2,7 +2,7 @@
  * The page's side of WebRTC connections ("lines") to other tabs; workers have no WebRTC. No STUN or TURN server is used, so two tabs can
  * connect only on one machine or within one network.
  */
-import type { LineMade, LineWords } from './messages.ts'
+import type { LinkResult, LinkSignal } from './messages.ts'
 
 /**
  * The longest wait for ICE candidates, in milliseconds. Local addresses are known at once, but a hidden page gets little CPU time on a busy
@@ -16,10 +16,10 @@ const OPEN_MS = 60_000
 /** While more than this many bytes are queued in the data channel, the page does not report sent bytes to the peer (backpressure). */
 const LOW_BYTES = 65_536
 
-type RoundTransport = (message: LineWords | LineMade, given?: Transferable[]) => void
+type PostToWorker = (message: LinkSignal | LinkResult, given?: Transferable[]) => void
 
-/** Returns the handler for the worker's signalling messages (see `LineWords`). */
-export function pageLines(post: RoundTransport): (message: LineWords) => void {
+/** Returns the handler for the worker's signalling messages (see `LinkSignal`). */
+export function pageLines(post: PostToWorker): (message: LinkSignal) => void {
   const offers = new Map<number, RTCPeerConnection>()
   return ({ line, words }) => {
     const offer = offers.get(line)

@@ -35,8 +35,8 @@ import { patientClock } from '../node/patient-clock.ts'
 import { systemRandom } from '../node/random.ts'
 import { tabClock } from './clock.ts'
 import { comeBack } from './comeback.ts'
-import { tabLines } from './lines.ts'
-import type { Beginning, FromPeer, LineMade, LineWords, ToPeer } from './messages.ts'
+import { createTabLinks } from './lines.ts'
+import type { Beginning, FromPeer, LinkResult, LinkSignal, ToPeer } from './messages.ts'
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
@@ -52,8 +52,8 @@ function everyTick(tick: () => void): () => void {
 }
 
 const tell = (message: FromPeer) => postMessage(message)
-const lines = tabLines(tell)
-let answers: ((message: Exclude<ToPeer, { begin: Beginning } | LineWords | LineMade>) => void) | null = null
+const lines = createTabLinks(tell)
+let answers: ((message: Exclude<ToPeer, { begin: Beginning } | LinkSignal | LinkResult>) => void) | null = null
 
 addEventListener('message', ({ data }: MessageEvent<ToPeer>) => {
   if ('begin' in data) void begin(data.begin).catch((error: unknown) => tell({ ended: messageOf(error) }))

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import type { RunRequest } from '../../daemon/results/run-policy.ts'
 import { namingFlags } from '../../envs/python/tasks/naming.ts'
-import { harmless } from '../../observe/format.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
 import type { SavedPolicy } from '../../saved/saved-policy.ts'
 import { byCaller, flag, flagsText } from '../../util/advice.ts'
@@ -11,7 +11,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import type { Output } from '../io.ts'
 
 export function warningsTo(err: Pick<Output, 'write'>): RunRequest['warn'] {
-  return (message) => err.write(`grapevine: ${harmless(message)}\n`)
+  return (message) => err.write(`grapevine: ${terminalSafe(message)}\n`)
 }
 
 /** Returns `policy` with the environment that it will play in here, and reports on `err` how that differs from training. */
@@ -23,7 +23,7 @@ export async function reportedPlay(
   const { playedHere } = await import('../../saved/played-environment.ts')
   const here = await hinted(() => playedHere(policy, choice, policy.checkpoint !== null), policy.from)
   if (here.differences.length > 0)
-    err.write(`grapevine: The environment differs from training: ${harmless(here.differences.join('; '))}.\n`)
+    err.write(`grapevine: The environment differs from training: ${terminalSafe(here.differences.join('; '))}.\n`)
   return here
 }
 

@@ -3,7 +3,7 @@
  * is printed now and then.
  */
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
-import { count, duration, harmless, plural } from '../../observe/format.ts'
+import { count, duration, plural, terminalSafe } from '../../observe/format.ts'
 import type { Output } from '../io.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
 
@@ -33,7 +33,7 @@ export async function withProgress<T>(
       if (ms < dueMs) return
       dueMs = ms + (err.isTerminal ? LIVE_PERIOD_MS : LOG_PERIOD_MS)
       const done = `${count(played)} of ${plural(episodes, 'episode')}, ${plural(steps, 'step')}, ${duration(ms / 1_000)}`
-      const line = `evaluating${what === undefined ? '' : ` ${harmless(what)}`}: ${done}`
+      const line = `evaluating${what === undefined ? '' : ` ${terminalSafe(what)}`}: ${done}`
       isDrawn = err.isTerminal
       err.write(isDrawn ? CLEAR_LINE + line.slice(0, err.columns - 1) : `${line}\n`)
     })

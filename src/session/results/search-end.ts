@@ -10,7 +10,7 @@ import { readArguments } from '../../envs/python/tasks/arguments.ts'
 import { isOwnTask } from '../../envs/python/tasks/names.ts'
 import { namedSource, sourceOf } from '../../envs/source.ts'
 import { fetchHosts } from '../../launch/asking/folder-hosts.ts'
-import { harmless, mean } from '../../observe/format.ts'
+import { mean, terminalSafe } from '../../observe/format.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
 import { exportPolicy } from '../../saved/export-policy.ts'
@@ -48,7 +48,7 @@ export async function settingsBeside(out: string, { manifest, policy }: Reported
 export function settingsLines({ settings, values }: FoundSettings, program: string): string {
   const found = Object.entries(values).map(([name, value]) => `${name}=${value}`)
   const again = withProgram(`to train with them: ${commandLine(['start'], { config: settings })}`, program)
-  return `wrote ${harmless(settings)}: ${found.join(' ')}\n${harmless(again)}\n`
+  return `wrote ${terminalSafe(settings)}: ${found.join(' ')}\n${terminalSafe(again)}\n`
 }
 
 export interface SearchResult extends FoundSettings {
@@ -86,7 +86,7 @@ function resultEvent({ best: { evaluation, peers }, policy, settings, values }: 
 export function resultLines(result: SearchResult, program: string): string {
   const { policy, evaluation } = result.best
   const tested = `mean return ${mean(evaluation.mean)} over ${evaluation.returns.length} episodes`
-  return `wrote ${harmless(result.policy)}: ${harmless(policy.from)}; ${tested}\n${settingsLines(result, program)}`
+  return `wrote ${terminalSafe(result.policy)}: ${terminalSafe(policy.from)}; ${tested}\n${settingsLines(result, program)}`
 }
 
 interface Shown {
@@ -106,7 +106,7 @@ export async function showResult(folder: string, settings: PeerSettings, advice:
     if (!(error instanceof GrapevineError)) throw error
     const message = `The result of the search could not be written. ${error.message} Try again for ${advice}`
     if (json) io.out.write(`${JSON.stringify({ event: 'warning', code: 'search_result', message })}\n`)
-    else io.err.write(`grapevine: ${harmless(withProgram(message, program))}\n`)
+    else io.err.write(`grapevine: ${terminalSafe(withProgram(message, program))}\n`)
   }
 }
 

@@ -5,7 +5,7 @@ import { type RunRequest, updatedRun } from '../../daemon/results/run-policy.ts'
 import { choosingPlay } from '../../daemon/search-result.ts'
 import { type PeerResult, playSwarm, type SwarmBest, swarmPolicies } from '../../daemon/swarm-best.ts'
 import { fetchSwarmPolicies } from '../../daemon/swarm-policies.ts'
-import { count, duration, harmless, mean, peerLabel, percent, plural } from '../../observe/format.ts'
+import { count, duration, mean, peerLabel, percent, plural, terminalSafe } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import type { Fetched } from '../../peer/policies/kept.ts'
 import type { FetchedHosts } from '../../ports/hosts.ts'
@@ -97,5 +97,5 @@ function sourceText({ source, ageSeconds, problem }: PeerResult): string {
   if (source === 'own' || source === 'fetched') return source === 'own' ? "this folder's" : 'fetched now'
   const age = (seconds: number) => (seconds < 60 ? plural(seconds, 'second') : duration(seconds))
   const what = source === 'kept' ? `fetched ${age(ageSeconds!)} ago` : 'none'
-  return problem === null ? what : `${what}; ${harmless(problem)}`
+  return problem === null ? what : `${what}; ${terminalSafe(problem)}`
 }

@@ -52,8 +52,12 @@ export class Gossip {
   /** Resolves when the most recently delayed large message may be forwarded. */
   #held: Promise<void> = Promise.resolve()
   readonly #outboxes: Outboxes
+  /** The topic that was passed to `forwardAtOnce`. */
   #urgentTopic: string | null = null
-  /** For a message's data, the neighbours that have had their turn, which gossipsub's own forwarding leaves out. */
+  /**
+   * The neighbours that `#forward` has already sent a message to or skipped, keyed by the message's data. Gossipsub's own forwarding leaves
+   * them out.
+   */
   readonly #served = new WeakMap<Uint8Array, readonly PeerId[]>()
 
   constructor(options: {
@@ -135,7 +139,7 @@ export class Gossip {
       stopping: this.#stopping,
       beatMs: () => (this.#isCrowded(name) ? limits.CROWDED_DISCLAIM_MS : limits.DISCLAIM_MS),
       wayMs: () => this.#outboxes.wayMs,
-      disclaim: (ids) => this.#disclaim(name, ids),
+      disclaim: (ids) => this.#sendIdontwant(name, ids),
     })
     this.#topics.set(name, { maxBytes: Math.min(maxBytes, limits.MAX_GOSSIP_MESSAGE_BYTES), validator, holding })
     if (this.#running) this.#join(name)
@@ -180,7 +184,7 @@ export class Gossip {
    * Delays gossipsub's forwarding of an already delivered message, so that neighbours can first report that they have it. Large messages
    * stay in order.
    */
-  async #heldBack(name: string, message: Message): Promise<TopicValidatorResult> {
+  async #delayForwarding(name: string, message: Message): Promise<TopicValidatorResult> {
     if (message.data.length <= limits.FLOOD_MESSAGE_BYTES) {
       await this.#topics.get(name)!.holding.hold(await this.#service!.msgIdFn(message))
       return RESULTS.accept
@@ -193,6 +197,7 @@ export class Gossip {
     return RESULTS.accept
   }
 
+  /** Forwards a message immediately to the neighbours that asked for its author's messages, unless their links are congested. */
   #forward(message: Extract<Message, { type: 'signed' }>, author: PeerId): void {
     const due = [...this.#outboxes.dependents].filter(([, { authors }]) => authors.has(author))
     if (due.length === 0) return
@@ -211,7 +216,8 @@ export class Gossip {
     }
   }
 
-  #disclaim(name: string, messageIDs: readonly Uint8Array[]): void {
+  /** Tells the topic's mesh neighbours that this peer already has these messages. */
+  #sendIdontwant(name: string, messageIDs: readonly Uint8Array[]): void {
     if (this.#service === null || !this.#running) return
     const control = { ihave: [], iwant: [], graft: [], prune: [], idontwant: [{ messageIDs }] } as const
     this.#service.sendRpcInBatch(new Set(this.#service.mesh.get(name)), { subscriptions: [], messages: [], control })
@@ -239,7 +245,8 @@ export class Gossip {
       // This is either our own message, returned after gossipsub forgot it, or a message from another process that uses our key.
       if (author === this.#self) return RESULTS.ignore
       if (verdict === 'accept' && name === this.#urgentTopic) this.#forward(message, author)
-      if (verdict === 'accept') return this.#heldBack(name, message)
+      if (verdict === 'accept') return this.#delayForwarding(name, message)
+      // `excess` means that the author sends too often. The author is penalised for that, but a neighbour that only forwarded is not.
       return verdict === 'excess' ? RESULTS[neighbour === author ? 'reject' : 'ignore'] : RESULTS[verdict]
     } catch (error) {
       this.#log.error('a validator failed; its message was dropped', { topic: name, author, error: String(error) })

@@ -7,8 +7,8 @@
  * - If several peers send to a neighbour with a slow link, they back off at random so that they take turns.
  * - Small messages are always sent, unless a backlog of them builds up.
  * - A busy machine also acknowledges late at times. Its link does not count as slow while most copies arrive promptly.
- * - A neighbour that gets some authors only through this peer (a dependent) tolerates a longer queue, and a still longer one for this
- *   peer's own messages.
+ * - A neighbour that receives some peers' messages only through this peer is called a dependent. More data may be queued for a dependent,
+ *   especially of this peer's own messages (DEPENDENT_QUEUE_MS).
  * - Browser tabs share the bandwidth TABS_BYTES_PER_MS. When a tab's turn comes, it gets the next snapshot, from whichever author.
  */
 import type { Clock } from '../../ports/clock.ts'
@@ -24,6 +24,7 @@ export interface Line {
   readonly roundTripMs: number
 }
 
+/** One snapshot that was sent to one neighbour. */
 interface Copy {
   readonly atMs: number
   readonly bytes: number
@@ -39,12 +40,14 @@ interface Outbox {
   tookMs: readonly number[]
   /** The delivery times of recent snapshots that did not queue behind another of ours, newest first. */
   aloneMs: readonly number[]
+  /** When the last snapshot was sent to the neighbour. */
   servedAtMs: number
   /** When the neighbour last acknowledged any data. */
   advancedAtMs: number
   /** Until this time, the neighbour counts as sending snapshots to this peer. */
   sendsUntilMs: number
-  restsUntilMs: number
+  /** Until this time the neighbour gets no snapshot, so that other senders can use its slow link. */
+  pausedUntilMs: number
   /** For a browser tab: when its share of the bandwidth allows the next snapshot. */
   turnAtMs: number
 }
@@ -52,74 +55,81 @@ interface Outbox {
 export class Outboxes {
   readonly #clock: Clock
   readonly #random: Random
-  readonly #lineOf: (peer: PeerId) => Line | null
+  readonly #linkOf: (peer: PeerId) => Line | null
   readonly #tabs: () => ReadonlySet<PeerId>
   readonly #outboxes = new Map<PeerId, Outbox>()
-  /** The recipients of this peer's last snapshot, kept until `#judgeLast` has checked how many copies were late. */
-  #last: readonly PeerId[] = []
+  /** The recipients of this peer's last snapshot, kept until `#adaptUplinkCopies` has checked how many copies were late. */
+  #lastRecipients: readonly PeerId[] = []
   /** An estimate of how many copies this peer's uplink can carry at once. */
-  #most = Number.POSITIVE_INFINITY
+  #uplinkCopies = Number.POSITIVE_INFINITY
   /** The delivery time of the copy that arrived most recently, at any neighbour. */
   #tookMs: number | null = null
   #window: { readonly sinceMs: number; wantedBytes: number; sentBytes: number } | null = null
   /** The bytes due and the bytes sent in the last complete LOAD_WINDOW_MS that had snapshots. Null until then. */
   load: Load | null = null
+  /** The neighbours that receive some peers' messages only through this peer. */
   dependents: ReadonlyMap<PeerId, Forwarded> = new Map()
 
-  constructor(clock: Clock, random: Random, lineOf: (peer: PeerId) => Line | null, tabs: () => ReadonlySet<PeerId> = () => new Set()) {
+  constructor(clock: Clock, random: Random, linkOf: (peer: PeerId) => Line | null, tabs: () => ReadonlySet<PeerId> = () => new Set()) {
     this.#clock = clock
     this.#random = random
-    this.#lineOf = lineOf
+    this.#linkOf = linkOf
     this.#tabs = tabs
   }
 
   /** Chooses which of `neighbours` get a message of this size that this peer publishes. */
   choose(neighbours: ReadonlySet<PeerId>, bytes: number): ReadonlySet<PeerId> {
-    if (bytes <= limits.SMALL_MESSAGE_BYTES) return new Set([...neighbours].filter((peer) => !this.#isPiledUp(peer)))
-    this.#judgeLast(neighbours.size)
+    if (bytes <= limits.SMALL_MESSAGE_BYTES) return new Set([...neighbours].filter((peer) => !this.#hasBacklog(peer)))
+    this.#adaptUplinkCopies(neighbours.size)
     const late = [...neighbours].filter((peer) => this.#isLate(peer))
     // A stalled neighbour's late copies do not count against the capacity of our uplink.
-    const still = late.filter((peer) => this.#isStill(peer)).length
-    const room = Math.max(0, this.#most - (late.length - still))
+    const stalled = late.filter((peer) => this.#isStalled(peer)).length
+    const room = Math.max(0, this.#uplinkCopies - (late.length - stalled))
     const free = [...neighbours].filter((peer) => !this.isBehind(peer))
     const chosen = free.sort((a, b) => this.#outboxOf(a).servedAtMs - this.#outboxOf(b).servedAtMs).slice(0, room)
-    this.#last = chosen
-    const waiting = [...neighbours].filter((peer) => !late.includes(peer) && this.#waits(peer)).length
-    this.#count((neighbours.size - still - waiting) * bytes, chosen.length * bytes)
+    this.#lastRecipients = chosen
+    const waiting = [...neighbours].filter((peer) => !late.includes(peer) && this.#awaitsTabTurn(peer)).length
+    this.#count((neighbours.size - stalled - waiting) * bytes, chosen.length * bytes)
     return new Set(chosen)
   }
 
   /** True if `peer` should not get a message of this size now, because its previous snapshot is overdue or it is another peer's turn. */
   isBehind(peer: PeerId, bytes = Number.POSITIVE_INFINITY): boolean {
     // A browser tab still gets small messages, because no other peer would deliver the ones that it misses.
-    if (bytes <= limits.SMALL_MESSAGE_BYTES && this.#tabs().has(peer)) return this.#isPiledUp(peer)
-    return this.#isLate(peer) || this.#clock.now() < this.#outboxOf(peer).restsUntilMs || this.#waits(peer)
+    if (bytes <= limits.SMALL_MESSAGE_BYTES && this.#tabs().has(peer)) return this.#hasBacklog(peer)
+    return this.#isLate(peer) || this.#clock.now() < this.#outboxOf(peer).pausedUntilMs || this.#awaitsTabTurn(peer)
   }
 
-  /** Like `isBehind`, for another peer's message. A slow link carries those only while it is idle, since several peers forward the same one. */
+  /**
+   * True if another peer's message should not be forwarded to `peer` now. This is stricter than `isBehind`: a slow link gets a forwarded
+   * snapshot only while idle, because several peers forward the same one.
+   */
   isBusy(peer: PeerId, bytes = Number.POSITIVE_INFINITY): boolean {
-    const line = this.#lineOf(peer)
+    const link = this.#linkOf(peer)
     const outbox = this.#outboxOf(peer)
-    const isTaken = line !== null && outbox.copies.length > 0 && outbox.tookMs.length > 0 && isSlow(outbox, line)
+    const isTaken = link !== null && outbox.copies.length > 0 && outbox.tookMs.length > 0 && isSlow(outbox, link)
     return (isTaken && bytes > limits.SMALL_MESSAGE_BYTES) || this.isBehind(peer, bytes)
   }
 
-  /** Whether a dependent's link has room for a forwarded message. */
+  /** Whether the link to `peer`, one of `dependents`, has room for a forwarded message. */
   mayForward(peer: PeerId): boolean {
-    if (this.#lineOf(peer) === null || this.#waits(peer)) return false
+    if (this.#linkOf(peer) === null || this.#awaitsTabTurn(peer)) return false
     return this.#overdue(peer, limits.DEPENDENT_QUEUE_MS.forwarded) === 0
   }
 
   /** Whether most neighbours that respond have an overdue copy, or a backlog of small messages that is still moving. */
   get isCongested(): boolean {
-    const peers = [...this.#outboxes.keys()].filter((peer) => this.#lineOf(peer) !== null && !this.#isStill(peer))
+    const peers = [...this.#outboxes.keys()].filter((peer) => this.#linkOf(peer) !== null && !this.#isStalled(peer))
     const isMoving = (peer: PeerId): boolean => this.#clock.now() - this.#outboxOf(peer).advancedAtMs < limits.OUTBOX_STILL_MS
-    return peers.filter((peer) => this.#overdue(peer) > 0 || (this.#isPiledUp(peer) && isMoving(peer))).length > peers.length / 2
+    return peers.filter((peer) => this.#overdue(peer) > 0 || (this.#hasBacklog(peer) && isMoving(peer))).length > peers.length / 2
   }
 
-  /** About the time that a neighbour needs to receive a message and to say so: that of this peer's last copy to the median neighbour. */
+  /**
+   * Estimates how long a neighbour needs to receive and acknowledge a message: the median over all neighbours of the latest delivery time,
+   * or of the round trip if nothing was delivered yet.
+   */
   get wayMs(): number {
-    const times = [...this.#outboxes].flatMap(([peer, { tookMs }]) => tookMs[0] ?? this.#lineOf(peer)?.roundTripMs ?? [])
+    const times = [...this.#outboxes].flatMap(([peer, { tookMs }]) => tookMs[0] ?? this.#linkOf(peer)?.roundTripMs ?? [])
     return Math.min(limits.MOST_WAY_MS, times.sort((a, b) => a - b)[times.length >> 1] ?? 0)
   }
 
@@ -141,6 +151,7 @@ export class Outboxes {
     outbox.turnAtMs = Math.max(outbox.servedAtMs - shareMs, outbox.turnAtMs) + shareMs
   }
 
+  /** Records that a message of this size arrived from `peer`. */
   received(peer: PeerId, bytes: number): void {
     if (bytes > limits.SMALL_MESSAGE_BYTES) this.#outboxOf(peer).sendsUntilMs = this.#clock.now() + limits.OUTBOX_STILL_MS
   }
@@ -154,76 +165,80 @@ export class Outboxes {
    * Call when `peer` acknowledges data. The stream delivers in order, so the unacknowledged bytes belong to the most recently sent copies.
    */
   advanced(peer: PeerId): void {
-    const [line, outbox] = [this.#lineOf(peer), this.#outboxOf(peer)]
+    const [link, outbox] = [this.#linkOf(peer), this.#outboxOf(peer)]
     outbox.advancedAtMs = this.#clock.now()
-    let left = (line?.unarrivedBytes ?? 0) - limits.SMALL_MESSAGE_BYTES
+    let left = (link?.unarrivedBytes ?? 0) - limits.SMALL_MESSAGE_BYTES
     let first = outbox.copies.length
     while (first > 0 && left > 0) left -= outbox.copies[--first]!.bytes
     const arrived = outbox.copies.slice(0, first)
     outbox.copies = outbox.copies.slice(first)
-    for (const { atMs, isFirst } of arrived) this.#arrived(outbox, line, this.#clock.now() - atMs, isFirst && !this.dependents.has(peer))
+    for (const { atMs, isFirst } of arrived) this.#arrived(outbox, link, this.#clock.now() - atMs, isFirst && !this.dependents.has(peer))
   }
 
-  #arrived(outbox: Outbox, line: Line | null, tookMs: number, isFirst: boolean): void {
+  #arrived(outbox: Outbox, link: Line | null, tookMs: number, isFirst: boolean): void {
     this.#tookMs = tookMs
     outbox.tookMs = [tookMs, ...outbox.tookMs].slice(0, limits.OUTBOX_MEMORY)
     if (!isFirst) return
     outbox.aloneMs = [tookMs, ...outbox.aloneMs].slice(0, limits.OUTBOX_LONG_MEMORY)
-    const ways = this.#clock.now() < outbox.sendsUntilMs ? 2 : 1
-    if (line === null || tookMs < ways * limits.OUTBOX_SHARED_MS || !isSlow(outbox, line)) return
+    const directions = this.#clock.now() < outbox.sendsUntilMs ? 2 : 1
+    if (link === null || tookMs < directions * limits.OUTBOX_SHARED_MS || !isSlow(outbox, link)) return
     // Use the second-fastest delivery as the baseline, because many links allow a brief burst after being idle.
     const quickMs = outbox.aloneMs.toSorted((a, b) => a - b)[Math.min(1, outbox.aloneMs.length - 1)]!
     const sharers = Math.min(limits.OUTBOX_MOST_SHARERS, tookMs / quickMs)
-    const restMs = (limits.OUTBOX_PROBE + limits.OUTBOX_REST * Math.max(0, sharers - 1)) * tookMs
+    const pauseMs = (limits.OUTBOX_PROBE + limits.OUTBOX_REST * Math.max(0, sharers - 1)) * tookMs
     // The pause is randomised, or all senders would resume at the same moment.
-    outbox.restsUntilMs = this.#clock.now() + 2 * this.#random.uniform() * restMs
+    outbox.pausedUntilMs = this.#clock.now() + 2 * this.#random.uniform() * pauseMs
   }
 
-  #waits(peer: PeerId): boolean {
+  #awaitsTabTurn(peer: PeerId): boolean {
     return this.#clock.now() < this.#outboxOf(peer).turnAtMs
   }
 
   #isLate(peer: PeerId): boolean {
-    const line = this.#lineOf(peer)
-    if (line === null) return false
+    const link = this.#linkOf(peer)
+    if (link === null) return false
     const outbox = this.#outboxOf(peer)
-    // The acknowledgement of one copy may be waiting behind a snapshot that the neighbour is sending to this peer. Until the first
-    // copy has arrived anywhere, that cannot be known yet.
+    // The acknowledgement of one copy may be waiting behind a snapshot that the neighbour is sending to this peer. One overdue copy is
+    // therefore excused while the neighbour is sending, and also before any delivery has been timed.
     const late = this.#overdue(peer) - Number(this.#tookMs === null || this.#clock.now() < outbox.sendsUntilMs)
-    return late >= (isSlow(outbox, line) ? 1 : limits.OUTBOX_LATE_COPIES) || this.#isPiledUp(peer)
+    return late >= (isSlow(outbox, link) ? 1 : limits.OUTBOX_LATE_COPIES) || this.#hasBacklog(peer)
   }
 
   /** The number of copies that a connected neighbour should have acknowledged by now. */
   #overdue(peer: PeerId, queuedMs = this.dependents.has(peer) ? limits.DEPENDENT_QUEUE_MS.own : 0): number {
-    const line = this.#lineOf(peer)!
+    const link = this.#linkOf(peer)!
     // A neighbour acknowledges only once it has more than SMALL_MESSAGE_BYTES, so the oldest small copies may have arrived long ago.
     let bytes = 0
     const copies = this.#outboxOf(peer).copies.filter((copy) => {
       bytes += copy.bytes
       return bytes > limits.SMALL_MESSAGE_BYTES
     })
-    const sinceMs = this.#clock.now() - Math.max(expectedMs(line), line.roundTripMs + queuedMs)
+    const sinceMs = this.#clock.now() - Math.max(expectedMs(link), link.roundTripMs + queuedMs)
     return copies.filter(({ atMs }) => atMs < sinceMs).length
   }
 
-  #isStill(peer: PeerId): boolean {
+  #isStalled(peer: PeerId): boolean {
     const sinceMs =
       this.#clock.now() - Math.max(limits.OUTBOX_STILL_MS, limits.OUTBOX_STILL_TIMES * (this.#tookMs ?? limits.OUTBOX_PATIENCE_MS))
     return this.#outboxOf(peer).copies.some(({ atMs }) => atMs <= sinceMs)
   }
 
   /** Whether too much data other than snapshots is in flight to `peer`: small messages, and missed messages that it requested. */
-  #isPiledUp(peer: PeerId): boolean {
+  #hasBacklog(peer: PeerId): boolean {
     const snapshots = this.#outboxOf(peer).copies.reduce((sum, { bytes }) => sum + bytes, 0)
-    return (this.#lineOf(peer)?.unarrivedBytes ?? 0) - snapshots > limits.OUTBOX_BACKLOG_BYTES
+    return (this.#linkOf(peer)?.unarrivedBytes ?? 0) - snapshots > limits.OUTBOX_BACKLOG_BYTES
   }
 
-  #judgeLast(neighbours: number): void {
-    const late = this.#last.filter((peer) => this.#isLate(peer)).length
-    if (late > this.#last.length / 2) this.#most = Math.max(1, this.#last.length - late)
-    else if (this.#last.length >= this.#most) this.#most *= 2
-    if (this.#most >= neighbours) this.#most = Number.POSITIVE_INFINITY
-    this.#last = []
+  /**
+   * Lowers the estimate of the uplink's capacity if most copies of the last snapshot are late. Otherwise doubles the estimate, if that
+   * snapshot used all of it.
+   */
+  #adaptUplinkCopies(neighbours: number): void {
+    const late = this.#lastRecipients.filter((peer) => this.#isLate(peer)).length
+    if (late > this.#lastRecipients.length / 2) this.#uplinkCopies = Math.max(1, this.#lastRecipients.length - late)
+    else if (this.#lastRecipients.length >= this.#uplinkCopies) this.#uplinkCopies *= 2
+    if (this.#uplinkCopies >= neighbours) this.#uplinkCopies = Number.POSITIVE_INFINITY
+    this.#lastRecipients = []
   }
 
   #count(wantedBytes: number, sentBytes: number): void {
@@ -235,13 +250,13 @@ export class Outboxes {
     if (nowMs - sinceMs < limits.LOAD_WINDOW_MS) return
     this.load = { ms: nowMs - sinceMs, ...bytes }
     this.#window = null
-    for (const peer of this.#outboxes.keys()) if (this.#lineOf(peer) === null) this.#outboxes.delete(peer)
+    for (const peer of this.#outboxes.keys()) if (this.#linkOf(peer) === null) this.#outboxes.delete(peer)
   }
 
   #outboxOf(peer: PeerId): Outbox {
     let outbox = this.#outboxes.get(peer)
     if (outbox === undefined) {
-      outbox = { copies: [], tookMs: [], aloneMs: [], servedAtMs: 0, advancedAtMs: 0, sendsUntilMs: 0, restsUntilMs: 0, turnAtMs: 0 }
+      outbox = { copies: [], tookMs: [], aloneMs: [], servedAtMs: 0, advancedAtMs: 0, sendsUntilMs: 0, pausedUntilMs: 0, turnAtMs: 0 }
       this.#outboxes.set(peer, outbox)
     }
     return outbox
@@ -254,6 +269,6 @@ function expectedMs({ roundTripMs }: Line): number {
 }
 
 /** True if at least half of the recent copies took longer than `expectedMs`, or if none has been timed yet. */
-function isSlow({ tookMs }: Outbox, line: Line): boolean {
-  return tookMs.filter((ms) => ms <= expectedMs(line)).length <= tookMs.length / 2
+function isSlow({ tookMs }: Outbox, link: Line): boolean {
+  return tookMs.filter((ms) => ms <= expectedMs(link)).length <= tookMs.length / 2
 }

@@ -17,6 +17,7 @@ import type { Line, Outboxes } from './outboxes.ts'
 /** For each stream: the remote side's receive window, and the shortest round trip seen, which is taken as that of the idle link. */
 const known = new WeakMap<SendingStream, { readonly windowBytes: number; readonly roundTripMs: number }>()
 
+/** Measures the unacknowledged bytes and the idle round-trip time of a gossip stream. Returns null if there is no stream. */
 export function lineOf(stream: SendingStream | undefined): Line | null {
   if (stream === undefined) return null
   const { sendWindowCapacity, writeBufferLength } = stream
@@ -30,8 +31,8 @@ export function lineOf(stream: SendingStream | undefined): Line | null {
 }
 
 /**
- * Installs the patches. On a topic for which `isCrowded` is true, each message is announced (IHAVE) in only one gossipsub heartbeat. A
- * message is not forwarded to the neighbours that `served` has for its data.
+ * Makes `service` consult `outboxes` before sending. On a topic for which `isCrowded` is true, each message is announced (IHAVE) in only
+ * one gossipsub heartbeat. `served` maps a message's data to the neighbours that the caller has already dealt with, which forwarding skips.
  */
 export function pace(
   service: Sending,
@@ -99,13 +100,13 @@ export function pace(
     for (const tab of outboxes.tabs) if (subscribers?.has(tab) && tab !== from && !except?.has(tab)) chosen.add(tab)
     return chosen
   }
-  // An announcement (IHAVE) obliges us to send the message on request. So neighbours that are behind get none, and neither do browser tabs,
-  // which would request every snapshot that was withheld from them.
+  // An announcement (IHAVE) obliges us to send the message on request. So congested neighbours get none, and neither do browser tabs, which
+  // would request every snapshot that was withheld from them.
   service.doEmitGossip = (topic, neighbours, ids) => {
     if (isCrowded(topic) && service.heartbeatTicks % HISTORY_GOSSIP_HEARTBEATS !== 0) return
     const { tabs } = outboxes
-    const told = new Set([...neighbours].filter((peer) => !tabs.has(peer) && !outboxes.isBusy(peer)))
-    doEmitGossip.call(service, topic, told, ids)
+    const recipients = new Set([...neighbours].filter((peer) => !tabs.has(peer) && !outboxes.isBusy(peer)))
+    doEmitGossip.call(service, topic, recipients, ids)
   }
 }
 

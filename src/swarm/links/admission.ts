@@ -125,7 +125,7 @@ export class Admission {
     )
     try {
       const result = await operation.race(this.#options.node.services.identify.identify(connection, { signal: operation.signal }))
-      const refusal = judgeAgent(result.agentVersion, AGENT_VERSION) ?? (await this.#judgeTwin(connection, result))
+      const refusal = judgeAgent(result.agentVersion, AGENT_VERSION) ?? (await this.#checkDuplicateIdentity(connection, result))
       if (refusal === null) this.#admit(connection, result)
       else await this.#refuse(connection, refusal)
       return refusal
@@ -133,9 +133,9 @@ export class Admission {
       const refusal =
         operation.signal.aborted && operation.signal.reason instanceof GrapevineError
           ? operation.signal.reason
-          : connection.status === 'open' && !brokeOff(error)
+          : connection.status === 'open' && !isDisconnect(error)
             ? notGrapevine(error)
-            : brokenOff(this.#options.self, this.#options.clock.now() - startMs, error)
+            : closedDuringIdentify(this.#options.self, this.#options.clock.now() - startMs, error)
       await this.#refuse(connection, refusal)
       return refusal
     } finally {
@@ -148,27 +148,27 @@ export class Admission {
    * messages. The first process keeps its connection unless it no longer responds. A single process that connects twice, as when both sides
    * dial, is recognised by its listening addresses.
    */
-  async #judgeTwin(connection: Connection, result: IdentifyResult): Promise<GrapevineError<NetworkErrorCode> | null> {
+  async #checkDuplicateIdentity(connection: Connection, result: IdentifyResult): Promise<GrapevineError<NetworkErrorCode> | null> {
     const id = connection.remotePeer.toString()
     const here = new Set(result.listenAddrs.map(String))
     const isAnother = (addresses: readonly string[]) => addresses.length > 0 && !addresses.some((address) => here.has(address))
     const earlier = [...(this.#peers.get(id)?.connections ?? [])].filter(([{ status }]) => status === 'open')
     const others = earlier.filter(([, addresses]) => isAnother(addresses)).map(([other]) => other)
     if (here.size === 0 || others.length === 0) return null
-    const answers = await Promise.all(others.map((other) => this.#answers(other)))
+    const answers = await Promise.all(others.map((other) => this.#responds(other)))
     if (answers.includes(true)) {
       return new GrapevineError('refused', 'peer', `Another process with the identity ${id} is connected already.`, { peer: id })
     }
     for (const other of others) other.abort(new Error('silent, and its peer is back'))
     // Run identify again, which makes gossipsub open a stream on the new connection. Its previous stream was on a connection that was just
     // closed.
-    await this.#answers(connection)
+    await this.#responds(connection)
     // Another process with this identity may have connected in the meantime.
-    return this.#judgeTwin(connection, result)
+    return this.#checkDuplicateIdentity(connection, result)
   }
 
   /** Runs identify again, and returns whether the remote side responds in time. Never rejects. */
-  async #answers(connection: Connection): Promise<boolean> {
+  async #responds(connection: Connection): Promise<boolean> {
     const { clock, stopping, node } = this.#options
     try {
       await inTime(clock, TWIN_ANSWER_MS, [stopping], (signal) => node.services.identify.identify(connection, { signal }))
@@ -199,12 +199,12 @@ export class Admission {
     if (entry.addresses.size === 0) this.#tabs.add(id)
     else this.#tabs.delete(id)
     if (isNew) this.#announce({ id, state: 'connected' })
-    if (isDirect(connection)) this.#leaveRelays(entry)
+    if (isDirect(connection)) this.#closeRelayed(entry)
     this.#options.onAdmitted(connection, result)
   }
 
   /** Closes the relayed connections to a peer, once there is a direct one. */
-  #leaveRelays({ connections }: Entry): void {
+  #closeRelayed({ connections }: Entry): void {
     for (const connection of connections.keys()) if (!isDirect(connection)) void closeConnection(connection, this.#options.clock)
   }
 
@@ -220,7 +220,7 @@ export class Admission {
     const [other] = entry.connections.keys()
     if (other !== undefined) {
       // Gossipsub's stream may have been on the closed connection. Running identify makes it open a new one.
-      void this.#answers(other)
+      void this.#responds(other)
       return
     }
     this.#peers.delete(id)
@@ -239,7 +239,7 @@ export class Admission {
   }
 }
 
-/** libp2p sets `limits` only on relayed connections. */
+/** True if the connection does not go through a relay. libp2p sets `limits` only on relayed connections. */
 export function isDirect(connection: Connection): boolean {
   return connection.limits === undefined
 }
@@ -249,17 +249,17 @@ function reachOf({ connections }: Entry): Pick<RemotePeer, 'observed' | 'relayed
   return direct === undefined ? { relayed: true } : { observed: direct.remoteAddr.toString() }
 }
 
-function brokeOff(error: unknown): boolean {
+function isDisconnect(error: unknown): boolean {
   return (
     error instanceof Error && ['UnexpectedEOFError', 'StreamResetError', 'StreamStateError', 'ConnectionClosedError'].includes(error.name)
   )
 }
 
 /**
- * The error for a connection that the remote peer closed during identify. If it closed late, it timed out waiting for our identity. If it
- * closed promptly, it refused us.
+ * The error for a connection that the remote peer closed during identify. A peer that closed late timed out waiting for our identity. A
+ * peer that closed promptly refused us.
  */
-function brokenOff(self: PeerId, waitedMs: number, error: unknown): GrapevineError<NetworkErrorCode> {
+function closedDuringIdentify(self: PeerId, waitedMs: number, error: unknown): GrapevineError<NetworkErrorCode> {
   if (waitedMs >= IDENTIFY_LATE_MS) {
     return new GrapevineError(
       'timeout',

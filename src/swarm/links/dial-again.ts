@@ -11,23 +11,23 @@ import { type Dialer, dial } from './dial.ts'
 import { languageAt } from './probe.ts'
 
 export async function dialAgain(dialer: Dialer, text: string, signal: AbortSignal): Promise<PeerId> {
-  for (let left = DIAL_ATTEMPTS - 1; ; left--) {
+  for (let retriesLeft = DIAL_ATTEMPTS - 1; ; retriesLeft--) {
     try {
       return await dial(dialer, text, signal)
     } catch (error) {
       if (!(error instanceof GrapevineError) || signal.aborted) throw error
-      if (waitedInVain(error) && left > 0) continue
-      const language = brokeInHandshake(error) ? await languageOf(dialer, text, signal) : null
-      // A peer that died during the handshake is silent now, and the next dial finds its port closed.
-      if (language === 'silent' && left === DIAL_ATTEMPTS - 1) continue
-      if (language !== 'libp2p') throw error
-      if (left === 0) throw unfinished(text, error.data)
+      if (remoteTimedOut(error) && retriesLeft > 0) continue
+      const protocol = brokeInHandshake(error) ? await probeProtocol(dialer, text, signal) : null
+      // Retry once if the probe got no reply. The peer may have died during the handshake, and the next dial then reports its closed port.
+      if (protocol === 'silent' && retriesLeft === DIAL_ATTEMPTS - 1) continue
+      if (protocol !== 'libp2p') throw error
+      if (retriesLeft === 0) throw handshakeTimeoutError(text, error.data)
     }
   }
 }
 
 /** True if the remote peer closed the connection because our identity did not reach it before its deadline. */
-function waitedInVain({ code, data }: GrapevineError): boolean {
+function remoteTimedOut({ code, data }: GrapevineError): boolean {
   return code === 'timeout' && data.waitedMs !== undefined
 }
 
@@ -36,12 +36,13 @@ function brokeInHandshake({ code, data }: GrapevineError): boolean {
   return code === 'other_network' && data.inHandshake === true
 }
 
-async function languageOf({ clock, stopping }: Dialer, text: string, signal: AbortSignal): ReturnType<typeof languageAt> {
+/** Probes the address `text` to find out which protocol the program there speaks. */
+async function probeProtocol({ clock, stopping }: Dialer, text: string, signal: AbortSignal): ReturnType<typeof languageAt> {
   const address = readAddress(text, 'dial')
   return 'target' in address ? languageAt(address.target, clock, signal, stopping) : 'other'
 }
 
-function unfinished(text: string, data: Readonly<Record<string, unknown>>): GrapevineError<NetworkErrorCode> {
+function handshakeTimeoutError(text: string, data: Readonly<Record<string, unknown>>): GrapevineError<NetworkErrorCode> {
   const message = `The peer at ${text} answered, but hung up ${DIAL_ATTEMPTS} times before both sides were known to each other: it, or this machine, is too busy; try again in a moment.`
   return new GrapevineError('timeout', 'network', message, data)
 }

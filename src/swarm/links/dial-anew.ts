@@ -27,25 +27,25 @@ export function dialAnew(silent: Connection, { clock, dials, addresses, onSocket
   const host = hostOf(from)
   // A remote peer's loopback address would lead to this machine, where a handshake could only find a different peer. So loopback addresses
   // are tried if and only if the silent connection uses one.
-  const leading = addresses.filter(
+  const usable = addresses.filter(
     (address) => !isRelayed(address) && isLoopback(address) === isLoopback(from) && !('fault' in readAddress(address, 'dial')),
   )
-  const ways = [...leading].sort((a, b) => Number(hostOf(b) === host) - Number(hostOf(a) === host)).slice(0, MAX_UPGRADE_ADDRESSES)
-  if (ways.length === 0) return Promise.reject(new Error('nowhere to dial'))
-  const attempt = async (address: string, unwanted: AbortSignal) => {
-    const operation = new Operation(clock, unwanted)
-    const untaken = operation.deadline(KNOCK_MS, () => new Error('unreachable'))
-    const taken = () => {
-      untaken.cancel()
+  const candidates = [...usable].sort((a, b) => Number(hostOf(b) === host) - Number(hostOf(a) === host)).slice(0, MAX_UPGRADE_ADDRESSES)
+  if (candidates.length === 0) return Promise.reject(new Error('nowhere to dial'))
+  const attempt = async (address: string, cancelled: AbortSignal) => {
+    const operation = new Operation(clock, cancelled)
+    const connectDeadline = operation.deadline(KNOCK_MS, () => new Error('unreachable'))
+    const onAccepted = () => {
+      connectDeadline.cancel()
       onSocket()
     }
     try {
-      return await operation.race(dials.dial(multiaddr(address), { signal: operation.signal, onSocket: taken }))
+      return await operation.race(dials.dial(multiaddr(address), { signal: operation.signal, onSocket: onAccepted }))
     } finally {
       operation.end()
     }
   }
-  return firstThatWorks(ways, { clock, attempt, headStartMs: HEAD_START_MS, signal })
+  return firstThatWorks(candidates, { clock, attempt, headStartMs: HEAD_START_MS, signal })
 }
 
 function hostOf(address: string): string {

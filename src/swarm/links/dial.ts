@@ -32,7 +32,10 @@ export interface Dialer {
   readonly found: Map<string, PeerId>
 }
 
-/** Throws GrapevineError with a NetworkErrorCode, or the reason of `signal`. */
+/**
+ * Connects to the address `text`, and returns the id of the peer there. Throws GrapevineError with a NetworkErrorCode, or the reason of
+ * `signal`.
+ */
 export async function dial(dialer: Dialer, text: string, signal: AbortSignal): Promise<PeerId> {
   const address = readAddress(text, 'dial')
   if ('fault' in address) throw malformed(text, address.fault)
@@ -40,8 +43,8 @@ export async function dial(dialer: Dialer, text: string, signal: AbortSignal): P
   if (peer === dialer.self) throw selfError(text)
   if (peer !== null && !dialer.admits(peer)) throw unwelcome(text)
   const likely = peer ?? dialer.found.get(target)
-  const isThere = (id: PeerId) => (address.relay === undefined ? dialer.admission.hasDirect(id) : dialer.admission.has(id))
-  if (likely !== undefined && isThere(likely)) return likely
+  const isConnected = (id: PeerId) => (address.relay === undefined ? dialer.admission.hasDirect(id) : dialer.admission.has(id))
+  if (likely !== undefined && isConnected(likely)) return likely
   const before = new Set(dialer.node.getConnections())
   if (before.size >= MAX_CONNECTIONS) {
     const message = `${text} was not dialled: this peer has its ${MAX_CONNECTIONS} connections already.`
@@ -54,9 +57,9 @@ export async function dial(dialer: Dialer, text: string, signal: AbortSignal): P
     const connection =
       address.relay === undefined
         ? await connect(dialer, target, operation, (error) => explain(error, text, dialer.hasKey)).catch((error: unknown) =>
-            secondLook(dialer, target, text, signal, error),
+            diagnoseFailure(dialer, target, text, signal, error),
           )
-        : await connect(dialer, `${target}/p2p/${peer}`, operation, (error) => notThrough(error, text))
+        : await connect(dialer, `${target}/p2p/${peer}`, operation, (error) => relayError(error, text))
     deadline.cancel()
     const found = connection.remotePeer.toString()
     if (peer !== null && found !== peer) {
@@ -68,7 +71,7 @@ export async function dial(dialer: Dialer, text: string, signal: AbortSignal): P
         { found },
       )
     }
-    const other = before.has(connection) ? undefined : inPlaceOf(connection, dialer, before)
+    const other = before.has(connection) ? undefined : existingConnection(connection, dialer, before)
     if (other !== undefined) await closeConnection(connection, dialer.clock)
     const refusal = await operation.race(dialer.admission.verdict(other ?? connection))
     if (refusal !== null) throw refusal
@@ -84,7 +87,7 @@ export async function dial(dialer: Dialer, text: string, signal: AbortSignal): P
  * the same peer. A concurrent inbound connection does not count, because if both sides dialled at once, each would close its own and none
  * would remain. A relayed connection never replaces a direct one.
  */
-function inPlaceOf(connection: Connection, { node, admission }: Dialer, before: ReadonlySet<Connection>): Connection | undefined {
+function existingConnection(connection: Connection, { node, admission }: Dialer, before: ReadonlySet<Connection>): Connection | undefined {
   const all = node.getConnections(connection.remotePeer)
   const ours = all.slice(0, all.indexOf(connection)).filter(({ direction }) => direction === 'outbound')
   const others = [...admission.connections(connection.remotePeer.toString()).filter((older) => before.has(older)), ...ours]
@@ -102,7 +105,7 @@ async function reachRelay(dialer: Dialer, relay: string, text: string, signal: A
 }
 
 /** The error for a relay that was reached but could not connect us to the peer behind it. */
-function notThrough(error: unknown, text: string): GrapevineError<NetworkErrorCode> {
+function relayError(error: unknown, text: string): GrapevineError<NetworkErrorCode> {
   const cause = String(error)
   const name = error instanceof Error ? error.name : ''
   const why =
@@ -119,7 +122,8 @@ function notThrough(error: unknown, text: string): GrapevineError<NetworkErrorCo
 
 async function connect(dialer: Dialer, target: string, operation: Operation, explained: (error: unknown) => Error): Promise<Connection> {
   try {
-    // A direct target has no peer id, because libp2p would only say that the handshake failed, and not which peer answered.
+    // A direct target is dialled without its peer id. With a wrong id, libp2p would only say that the handshake failed, and not which peer
+    // answered.
     return await operation.race(dialer.node.dial(multiaddr(target), { signal: operation.signal }))
   } catch (error) {
     if (operation.signal.aborted) throw operation.signal.reason
@@ -131,13 +135,13 @@ async function connect(dialer: Dialer, target: string, operation: Operation, exp
  * Always throws. If `error` does not explain why the dial failed, this probes the address, and reports another protocol or a swarm key
  * mismatch instead.
  */
-async function secondLook(dialer: Dialer, target: string, text: string, signal: AbortSignal, error: unknown): Promise<never> {
-  const toldNothing = error instanceof GrapevineError && (error.code === 'timeout' || error.data.heardBytes !== undefined)
-  if (!toldNothing || signal.aborted || dialer.stopping.aborted) throw error
-  const language = await languageAt(target, dialer.clock, signal, dialer.stopping)
-  if (language !== 'silent' && dialer.hasKey) throw keyError(text, language === 'libp2p' ? PUBLIC : ANOTHER_KEY, error.data)
-  if (language === 'private') throw keyError(text, PRIVATE, error.data)
-  throw language === 'other' ? otherNetwork(text, error.data) : error
+async function diagnoseFailure(dialer: Dialer, target: string, text: string, signal: AbortSignal, error: unknown): Promise<never> {
+  const isUnexplained = error instanceof GrapevineError && (error.code === 'timeout' || error.data.heardBytes !== undefined)
+  if (!isUnexplained || signal.aborted || dialer.stopping.aborted) throw error
+  const protocol = await languageAt(target, dialer.clock, signal, dialer.stopping)
+  if (protocol !== 'silent' && dialer.hasKey) throw keyError(text, protocol === 'libp2p' ? PUBLIC : ANOTHER_KEY, error.data)
+  if (protocol === 'private') throw keyError(text, PRIVATE, error.data)
+  throw protocol === 'other' ? otherNetwork(text, error.data) : error
 }
 
 /** Turns a failed dial into an error for the user, based on how far the connection got. Exported for its test. */

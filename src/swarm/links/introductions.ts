@@ -1,7 +1,8 @@
 /**
  * Introduces neighbours to each other. This peer sends a neighbour the addresses of other peers. If the neighbour has few connections, it
  * dials some of them. It then replies with its number of connections to peers other than this one. That lets this peer disconnect without
- * isolating the neighbour, and lets a newcomer at a full peer find other peers. Older versions do not serve this protocol.
+ * isolating the neighbour, and lets a newcomer whose first contact has no free connection slots find other peers. Older versions do not
+ * serve this protocol.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -30,7 +31,7 @@ export interface IntroductionContext extends RequestContext {
 }
 
 export class Introductions {
-  readonly #taken = new KeyedGcra(INTRODUCTION_RATE, MAX_CONNECTIONS)
+  readonly #rateLimit = new KeyedGcra(INTRODUCTION_RATE, MAX_CONNECTIONS)
 
   /**
    * Sends other peers' addresses to `peer`, and returns its number of other connections afterwards. Returns null if `peer` does not support
@@ -38,15 +39,15 @@ export class Introductions {
    */
   async introduce(context: IntroductionContext, peer: PeerId): Promise<number | null> {
     const others = directPeers(context, peer)
-    const told: string[] = []
+    const offered: string[] = []
     for (let left = Math.min(MAX_INTRODUCED, others.length); left > 0; left--) {
       const [other] = others.splice(Math.floor(context.random.uniform() * others.length), 1)
       const addresses = other!.addresses.filter((address) => !isRelayed(address) && !('fault' in readAddress(address, 'dial')))
-      told.push(...byReach(addresses).slice(0, INTRODUCED_ADDRESSES))
+      offered.push(...byReach(addresses).slice(0, INTRODUCED_ADDRESSES))
     }
     const options = { maxResponseBytes: 1, timeoutMs: 2 * INTRODUCTION_MS }
     try {
-      const [count] = await request(context, peer, INTRODUCTION_PROTOCOL, new TextEncoder().encode(told.join('\n')), options)
+      const [count] = await request(context, peer, INTRODUCTION_PROTOCOL, new TextEncoder().encode(offered.join('\n')), options)
       return count ?? 0
     } catch (error) {
       if (error instanceof GrapevineError && error.data.unserved === true) return null
@@ -56,12 +57,13 @@ export class Introductions {
 
   /** Answers INTRODUCTION_PROTOCOL. */
   async answer(context: IntroductionContext, from: PeerId, body: Uint8Array): Promise<Uint8Array> {
-    if (this.#taken.take(from, context.clock.now()) > 0)
+    if (this.#rateLimit.take(from, context.clock.now()) > 0)
       throw new GrapevineError('rate_limited', 'peer', `Peer ${from} introduces too often.`)
     const known = new Set([from, context.node.peerId.toString(), ...directPeers(context, from).map(({ id }) => id)])
+    // The 2 accounts for this peer and the requester, which are both in `known`.
     const missing = Math.max(0, ENOUGH_CONNECTIONS + 2 - known.size)
-    const strangers = Map.groupBy(new TextDecoder().decode(body).split('\n'), peerOf)
-    const wanted = [...strangers].filter(([id]) => id !== null && !known.has(id)).slice(0, missing)
+    const addressesByPeer = Map.groupBy(new TextDecoder().decode(body).split('\n'), peerOf)
+    const wanted = [...addressesByPeer].filter(([id]) => id !== null && !known.has(id)).slice(0, missing)
     const operation = new Operation(context.clock, context.stopping)
     operation.deadline(INTRODUCTION_MS, () => new Error('took too long'))
     const { clock, dial } = context

@@ -1,4 +1,4 @@
-/** Limits for maintaining open connections. */
+/** Limits for maintaining connections: detecting silent ones, closing surplus ones, WebRTC signalling, gossip repair and discovery. */
 
 // Silent connections. Time is counted in periodic checks ("looks"), so that it does not advance while this process is stalled.
 
@@ -9,8 +9,9 @@ export const LOOK_MS = 1_000
 export const LOOKS_PER_PING = 5
 
 /**
- * A quiet connection is pinged after one check per CONNECTIONS_PER_LOOK open connections, so that the ping rate does not grow with their
- * number. The wait is at most MOST_PATIENT_LOOKS checks, so that a connection still recovers within 5 s after a 5 s outage.
+ * A connection without new data is pinged after (open connections / CONNECTIONS_PER_LOOK) checks, so that the total ping rate does not grow
+ * with the number of connections. The wait is at most MOST_PATIENT_LOOKS checks, so that a connection still recovers within 5 s after a 5 s
+ * outage.
  */
 export const CONNECTIONS_PER_LOOK = 4
 export const MOST_PATIENT_LOOKS = 5
@@ -28,8 +29,8 @@ export const SILENT_LOOKS = 3
 export const GONE_LOOKS = 20
 
 /**
- * Replaces GONE_LOOKS if the peer's machine accepts connections but the peer does not respond. A process can stall for up to a minute and
- * then resume.
+ * A connection is closed after this many checks without data, instead of GONE_LOOKS, if the peer's machine accepts connections but the peer
+ * does not respond. A process can stall for up to a minute and then resume.
  */
 export const STILL_LOOKS = 90
 
@@ -60,8 +61,8 @@ export const KEPT_CONNECTIONS = 20
 export const ENOUGH_CONNECTIONS = 8
 
 /**
- * With this many connections, this peer also disconnects older versions, which cannot report how many other connections they have. One that
- * reconnects is assumed to need us.
+ * With this many connections, this peer also disconnects peers of older versions, which cannot report how many other connections they have.
+ * Such a peer that reconnects is assumed to need us.
  */
 export const CROWDED_CONNECTIONS = 40
 
@@ -87,8 +88,8 @@ export const KEPT_PARTNERS = 8
 export const RETURNED_MS = 600_000
 
 /**
- * The most peers in one introduction, the addresses given for each, and the milliseconds that the receiver spends dialling them before it
- * replies.
+ * An introduction gives a neighbour the addresses of other peers. These are the most peers in one introduction, the addresses given for
+ * each, and the milliseconds that the receiver spends dialling them before it replies.
  */
 export const MAX_INTRODUCED = 8
 export const INTRODUCED_ADDRESSES = 2

@@ -40,9 +40,9 @@ export interface MeetingContext extends RequestContext {
 
 export class Meetings {
   readonly #lines: Lines | null
-  readonly #taken = new KeyedGcra(MEETING_RATE, MAX_CONNECTIONS)
+  readonly #rateLimit = new KeyedGcra(MEETING_RATE, MAX_CONNECTIONS)
   /** The peers that are available for a link, each with the time of its last request. */
-  readonly #asked = new Map<PeerId, number>()
+  readonly #available = new Map<PeerId, number>()
   /** The peers from which an answer to our offer is pending, each with the callback that receives it. */
   readonly #offered = new Map<PeerId, (words: string) => void>()
 
@@ -54,7 +54,7 @@ export class Meetings {
   /** Answers MEETING_PROTOCOL. Throws GrapevineErrors, which reset the stream. */
   async answer(context: MeetingContext, from: PeerId, body: Uint8Array): Promise<Uint8Array> {
     const now = context.clock.now()
-    if (this.#taken.take(from, now) > 0) throw new GrapevineError('rate_limited', 'peer', `Peer ${from} asks for others too often.`)
+    if (this.#rateLimit.take(from, now) > 0) throw new GrapevineError('rate_limited', 'peer', `Peer ${from} asks for others too often.`)
     const text = new TextDecoder().decode(body)
     const end = text.indexOf('\n')
     const [what, peer = '', kind] = text.slice(0, end).split(' ')
@@ -74,18 +74,19 @@ export class Meetings {
     if (lines === null) return
     while (await slept(context.clock, MEETING_LOOK_MS, context.stopping)) {
       for (const { id } of context.admission.peers()) {
-        if (context.node.getConnections().filter(({ remoteAddr }) => remoteAddr.toString().startsWith(LINE)).length >= MAX_LINES) break
-        await this.#meet(context, lines, id).catch((error: unknown) => noLine(context, id, error))
+        if (context.node.getConnections().filter(({ remoteAddr }) => remoteAddr.toString().startsWith(WEBRTC_PREFIX)).length >= MAX_LINES)
+          break
+        await this.#meet(context, lines, id).catch((error: unknown) => logFailure(context, id, error))
       }
     }
   }
 
-  /** Offers a link to a random peer among those that `friend` lists. Of any two peers, only the one with the lower id makes the offer. */
-  async #meet(context: MeetingContext, lines: Lines, friend: PeerId): Promise<void> {
-    const known = new TextDecoder().decode(await ask(context, friend, 'who')).split('\n')
+  /** Offers a link to a random peer among those that `broker` lists. Of any two peers, only the one with the lower id makes the offer. */
+  async #meet(context: MeetingContext, lines: Lines, broker: PeerId): Promise<void> {
+    const known = new TextDecoder().decode(await ask(context, broker, 'who')).split('\n')
     const self = context.node.peerId.toString()
-    const strangers = known.filter((id) => peerIdBytes(id) !== null && self < id && !context.admission.has(id))
-    const peer = strangers[Math.floor(context.random.uniform() * strangers.length)]
+    const unconnected = known.filter((id) => peerIdBytes(id) !== null && self < id && !context.admission.has(id))
+    const peer = unconnected[Math.floor(context.random.uniform() * unconnected.length)]
     if (peer === undefined) return
     const { words, answered } = await lines.offer()
     const answer = Promise.withResolvers<string>()
@@ -93,7 +94,7 @@ export class Meetings {
     const operation = new Operation(context.clock, context.stopping)
     operation.deadline(MEETING_MS, () => new Error('no answer to an offer'))
     try {
-      await ask(context, friend, `to ${peer} offer`, words)
+      await ask(context, broker, `to ${peer} offer`, words)
       const line = await answered(await operation.race(answer.promise))
       await connect(context, peer, line, true)
     } finally {
@@ -102,30 +103,30 @@ export class Meetings {
     }
   }
 
-  /** Answers an offer from `peer` that `friend` relayed, and connects. Never rejects. */
-  async #accept(context: MeetingContext, lines: Lines, friend: PeerId, peer: PeerId, offer: string): Promise<void> {
+  /** Answers an offer from `peer` that `broker` relayed, and connects. Never rejects. */
+  async #accept(context: MeetingContext, lines: Lines, broker: PeerId, peer: PeerId, offer: string): Promise<void> {
     try {
       const { words, line } = await lines.answer(offer)
-      await ask(context, friend, `to ${peer} answer`, words)
+      await ask(context, broker, `to ${peer} answer`, words)
       await connect(context, peer, await line, false)
     } catch (error) {
-      noLine(context, peer, error)
+      logFailure(context, peer, error)
     }
   }
 
   /** Lists the peers that are available to `from`, and marks `from` as available too. */
   #others({ admission }: MeetingContext, from: PeerId, now: number): readonly PeerId[] {
-    for (const [peer, at] of this.#asked) if (now - at > MEETING_WAIT_MS || !admission.has(peer)) this.#asked.delete(peer)
-    const others = [...this.#asked.keys()].filter((peer) => peer !== from)
-    this.#asked.set(from, now)
+    for (const [peer, at] of this.#available) if (now - at > MEETING_WAIT_MS || !admission.has(peer)) this.#available.delete(peer)
+    const others = [...this.#available.keys()].filter((peer) => peer !== from)
+    this.#available.set(from, now)
     return others
   }
 }
 
 /** The multiaddr prefix of a WebRTC link, to which the peer id is appended. */
-const LINE = '/webrtc/p2p/'
+const WEBRTC_PREFIX = '/webrtc/p2p/'
 
-function noLine({ log }: MeetingContext, peer: PeerId, error: unknown): void {
+function logFailure({ log }: MeetingContext, peer: PeerId, error: unknown): void {
   log.debug('no connection was made', { peer, reason: messageOf(error) })
 }
 
@@ -135,5 +136,5 @@ function ask(context: MeetingContext, peer: PeerId, question: string, words = ''
 }
 
 async function connect({ dials, clock, stopping }: MeetingContext, peer: PeerId, line: Line, initiator: boolean): Promise<void> {
-  await inTime(clock, MEETING_MS, [stopping], (signal) => dials.dial(multiaddr(LINE + peer), { signal, line, initiator }))
+  await inTime(clock, MEETING_MS, [stopping], (signal) => dials.dial(multiaddr(WEBRTC_PREFIX + peer), { signal, line, initiator }))
 }

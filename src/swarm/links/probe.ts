@@ -31,9 +31,9 @@ export async function languageAt(
   socket.on('error', answer.reject)
   socket.on('close', () => answer.reject(new Error('closed')))
   try {
-    const words = await inTime(clock, PROBE_TIMEOUT_MS, parents, () => answer.promise)
-    if (words.length === NONCE_BYTES && words.some((byte) => byte > 126)) return 'private'
-    return GREETING.subarray(0, words.length).equals(words.subarray(0, GREETING.length)) ? 'libp2p' : 'other'
+    const received = await inTime(clock, PROBE_TIMEOUT_MS, parents, () => answer.promise)
+    if (received.length === NONCE_BYTES && received.some((byte) => byte > 126)) return 'private'
+    return GREETING.subarray(0, received.length).equals(received.subarray(0, GREETING.length)) ? 'libp2p' : 'other'
   } catch {
     return 'silent'
   } finally {

@@ -34,6 +34,7 @@ export async function relayServices({ relay, upnp, observed }: Relaying) {
   }
 }
 
+/** Adapts libp2p's components for hole punching (DCUtR): dials skip the dial queue, and our addresses include the `observed` ones. */
 function punching(components: DCUtRServiceComponents, observed: Relaying['observed']): DCUtRServiceComponents {
   const { peerStore, registrar, transportManager, logger } = components
   const connectionManager: typeof components.connectionManager = Object.create(components.connectionManager)

@@ -31,7 +31,7 @@ export class RepairPlan {
   readonly #brokenSinceMs = new Map<PeerId, number>()
   readonly #repairedAtMs = new Map<PeerId, number>()
 
-  /** `links`: connected peers, and whether gossip flows both ways. Returns those to repair now. */
+  /** Returns the peers whose connections should be repaired now. `links` maps each connected peer to whether gossip flows both ways. */
   due(links: ReadonlyMap<PeerId, boolean>, nowMs: number): readonly PeerId[] {
     for (const peer of this.#brokenSinceMs.keys()) if (links.get(peer) !== false) this.#brokenSinceMs.delete(peer)
     for (const [peer, at] of this.#repairedAtMs) if (nowMs - at >= REPAIR_INTERVAL_MS) this.#repairedAtMs.delete(peer)
@@ -60,7 +60,7 @@ export interface RepairContext {
   readonly dial: (address: string, signal: AbortSignal) => Promise<PeerId>
 }
 
-/** Runs until `signal` aborts; never rejects. */
+/** Periodically reconnects to peers whose gossip streams are broken, until `signal` aborts. Never rejects. */
 export async function repairLinks(context: RepairContext, signal: AbortSignal): Promise<void> {
   const plan = new RepairPlan()
   const { clock } = context

@@ -35,9 +35,11 @@ export interface Neighbour {
  */
 export function surplusOf(neighbours: readonly Neighbour[], nowMs: number): readonly PeerId[] {
   const isFull = neighbours.length >= MAX_CONNECTIONS
-  const bySpeech = [...neighbours].sort((a, b) => (a.spokeAtMs ?? -1) - (b.spokeAtMs ?? -1))
-  const partners = bySpeech.filter(({ spokeAtMs }) => spokeAtMs !== null && nowMs - spokeAtMs < PARTNER_MS).slice(-KEPT_PARTNERS)
-  const spare = bySpeech.filter((peer) => !peer.isNeeded && !partners.includes(peer) && (isFull || nowMs - peer.sinceMs >= SETTLING_MS))
+  const byLastRequest = [...neighbours].sort((a, b) => (a.spokeAtMs ?? -1) - (b.spokeAtMs ?? -1))
+  const partners = byLastRequest.filter(({ spokeAtMs }) => spokeAtMs !== null && nowMs - spokeAtMs < PARTNER_MS).slice(-KEPT_PARTNERS)
+  const spare = byLastRequest.filter(
+    (peer) => !peer.isNeeded && !partners.includes(peer) && (isFull || nowMs - peer.sinceMs >= SETTLING_MS),
+  )
   return spare.slice(0, Math.max(0, neighbours.length - KEPT_CONNECTIONS)).map(({ id }) => id)
 }
 
@@ -80,7 +82,7 @@ export class Room {
     if (connections >= MAX_CONNECTIONS) this.#wake()
   }
 
-  /** Runs until `signal` aborts; never rejects. */
+  /** Periodically closes surplus connections, until `signal` aborts. Never rejects. */
   async run(context: RoomContext, signal: AbortSignal): Promise<void> {
     const { clock } = context
     signal.addEventListener('abort', () => this.#wake(), { once: true })
@@ -91,7 +93,7 @@ export class Room {
       await woken.promise
       cancel()
       if (signal.aborted) return
-      const neighbours = this.#look(context)
+      const neighbours = this.#refreshNeighbours(context)
       await Promise.all(
         surplusOf(neighbours, clock.now())
           .slice(0, INTRODUCED_AT_ONCE)
@@ -100,12 +102,12 @@ export class Room {
     }
   }
 
-  #look({ clock, neighbours }: RoomContext): readonly Neighbour[] {
+  #refreshNeighbours({ clock, neighbours }: RoomContext): readonly Neighbour[] {
     const nowMs = clock.now()
-    const there = neighbours()
-    for (const known of [this.#sinceMs, this.#spokeAtMs]) for (const peer of known.keys()) if (!there.has(peer)) known.delete(peer)
+    const connected = neighbours()
+    for (const known of [this.#sinceMs, this.#spokeAtMs]) for (const peer of known.keys()) if (!connected.has(peer)) known.delete(peer)
     for (const [peer, atMs] of this.#hungUpAtMs) if (nowMs - atMs >= RETURNED_MS) this.#hungUpAtMs.delete(peer)
-    return [...there].map(([id, isNeeded]) => {
+    return [...connected].map(([id, isNeeded]) => {
       const sinceMs = this.#sinceMs.get(id) ?? nowMs
       this.#sinceMs.set(id, sinceMs)
       return {
@@ -117,6 +119,7 @@ export class Room {
     })
   }
 
+  /** Gives `peer` other peers' addresses, and then disconnects it, unless that would leave it with too few connections. */
   async #release({ clock, log, introduce, hangUp }: RoomContext, peer: PeerId, connections: number): Promise<void> {
     const others = await introduce(peer)
     // The peer may have joined our all-reduce group during the introduction.

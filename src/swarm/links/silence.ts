@@ -38,8 +38,8 @@ export interface SilenceContext<L> {
   readonly end: (connection: L, reason: Error) => void
 }
 
-interface Pulse {
-  looks: number
+interface Liveness {
+  checks: number
   bytes: number
   /** The number of consecutive checks that found no new data. */
   quiet: number
@@ -49,66 +49,78 @@ interface Pulse {
   /** Cancels the attempts to open a second connection. Null if none are running. */
   search: AbortController | null
   /** True if the peer's machine accepted a second connection, but the peer has not responded on it. */
-  isStill: boolean
+  isStalled: boolean
 }
 
-/** Runs until `signal` aborts; never rejects. */
+/** Checks every connection once per LOOK_MS, until `signal` aborts. Never rejects. */
 export async function watchSilence<L extends object>(context: SilenceContext<L>, signal: AbortSignal): Promise<void> {
-  const pulses = new Map<L, Pulse>()
+  const states = new Map<L, Liveness>()
   while (await slept(context.clock, LOOK_MS, signal)) {
     const connections = new Set(context.connections())
-    for (const [connection, pulse] of pulses) {
+    for (const [connection, state] of states) {
       if (connections.has(connection)) continue
-      pulse.search?.abort()
-      pulses.delete(connection)
+      state.search?.abort()
+      states.delete(connection)
     }
     const patience = Math.min(MOST_PATIENT_LOOKS, Math.max(1, Math.floor(connections.size / CONNECTIONS_PER_LOOK)))
     for (const connection of connections) {
-      const pulse = pulses.get(connection) ?? { looks: 0, bytes: -1, quiet: 0, unanswered: 0, pinged: false, search: null, isStill: false }
-      pulses.set(connection, pulse)
-      look(context, connection, pulse, patience, signal)
+      const state = states.get(connection) ?? {
+        checks: 0,
+        bytes: -1,
+        quiet: 0,
+        unanswered: 0,
+        pinged: false,
+        search: null,
+        isStalled: false,
+      }
+      states.set(connection, state)
+      check(context, connection, state, patience, signal)
     }
   }
 }
 
 /** Checks one connection. `patience` is the number of quiet checks before the first ping. */
-function look<L>(context: SilenceContext<L>, connection: L, pulse: Pulse, patience: number, signal: AbortSignal): void {
+function check<L>(context: SilenceContext<L>, connection: L, state: Liveness, patience: number, signal: AbortSignal): void {
   const bytes = context.heard(connection)
-  const isQuiet = bytes === pulse.bytes
-  pulse.bytes = bytes
-  pulse.quiet = isQuiet ? pulse.quiet + 1 : 0
-  if (isQuiet ? pulse.quiet >= patience : pulse.looks++ % (LOOKS_PER_PING * patience) === 0) ping(context, connection, pulse)
-  pulse.unanswered = pulse.quiet >= patience ? pulse.unanswered + 1 : 0
-  if (!isQuiet) pulse.search?.abort()
-  else if (pulse.quiet >= (pulse.isStill ? STILL_LOOKS : GONE_LOOKS)) context.end(connection, new Error('silent'))
-  else if (pulse.unanswered >= SILENT_LOOKS && pulse.search === null) void search(context, connection, pulse, signal)
+  const isQuiet = bytes === state.bytes
+  state.bytes = bytes
+  state.quiet = isQuiet ? state.quiet + 1 : 0
+  if (isQuiet ? state.quiet >= patience : state.checks++ % (LOOKS_PER_PING * patience) === 0) ping(context, connection, state)
+  state.unanswered = state.quiet >= patience ? state.unanswered + 1 : 0
+  if (!isQuiet) state.search?.abort()
+  else if (state.quiet >= (state.isStalled ? STILL_LOOKS : GONE_LOOKS)) context.end(connection, new Error('silent'))
+  else if (state.unanswered >= SILENT_LOOKS && state.search === null) void search(context, connection, state, signal)
 }
 
-function ping<L>(context: SilenceContext<L>, connection: L, pulse: Pulse): void {
-  if (pulse.pinged) return
-  pulse.pinged = true
+function ping<L>(context: SilenceContext<L>, connection: L, state: Liveness): void {
+  if (state.pinged) return
+  state.pinged = true
   const answered = () => {
-    pulse.pinged = false
+    state.pinged = false
   }
   context.ping(connection).then(answered, answered)
 }
 
-async function search<L>(context: SilenceContext<L>, connection: L, pulse: Pulse, stopping: AbortSignal): Promise<void> {
+/**
+ * Keeps trying to open a second connection to a silent peer. Once one opens, the old connection is closed if it is still silent, and the
+ * new one otherwise.
+ */
+async function search<L>(context: SilenceContext<L>, connection: L, state: Liveness, stopping: AbortSignal): Promise<void> {
   const { clock, log, heard, anew, end } = context
   const search = new AbortController()
   const unlink = follow(stopping, search)
   const { signal } = search
-  pulse.search = search
+  state.search = search
   const onSocket = () => {
-    pulse.isStill = true
+    state.isStalled = true
   }
   while (!signal.aborted) {
-    pulse.isStill = false
+    state.isStalled = false
     const pause = slept(clock, LOOK_MS, signal)
     const found = await anew(connection, onSocket, signal).catch(() => null)
     if (found !== null) {
       await slept(clock, LAST_WORD_MS, stopping)
-      if (heard(connection) === pulse.bytes) {
+      if (heard(connection) === state.bytes) {
         log.info('a silent connection was replaced by a new one')
         end(connection, new Error('silent, and its peer answers on another'))
       } else end(found, new Error('not needed'))
@@ -117,6 +129,6 @@ async function search<L>(context: SilenceContext<L>, connection: L, pulse: Pulse
     await pause
   }
   unlink()
-  pulse.search = null
-  pulse.isStill = false
+  state.search = null
+  state.isStalled = false
 }

@@ -71,21 +71,21 @@ export class Traversal {
   /** Checks reachability periodically until the network stops. Never rejects. */
   async run(context: RequestContext): Promise<void> {
     this.#context = context
-    this.#vouch()
+    this.#confirmOwnAddresses()
     const { clock, stopping, admission } = context
-    const patience = clock.after(limits.RELAY_PATIENCE_MS, () => this.#askRelays())
-    stopping.addEventListener('abort', patience, { once: true })
+    const cancelRelayTimer = clock.after(limits.RELAY_PATIENCE_MS, () => this.#askRelays())
+    stopping.addEventListener('abort', cancelRelayTimer, { once: true })
     while (await slept(clock, limits.DIAL_BACK_AGAIN_MS, stopping)) {
       const direct = admission.directPeers()
       const chosen = direct[Math.floor(this.#options.random.uniform() * direct.length)]
-      if (chosen !== undefined && this.reachable !== true) await this.#askBack(chosen.id)
+      if (chosen !== undefined && this.reachable !== true) await this.#requestDialBack(chosen.id)
     }
   }
 
   /**
    * Confirms the addresses of this machine's own interfaces. libp2p does not advertise a public listening address until it is confirmed.
    */
-  #vouch(): void {
+  #confirmOwnAddresses(): void {
     const manager = this.#components?.addressManager
     for (const { multiaddr: address, type, verified } of manager?.getAddressesWithMetadata() ?? []) {
       if (type === 'transport' && !verified) manager?.confirmObservedAddr(address, { type })
@@ -95,9 +95,9 @@ export class Traversal {
   /** Call when a connection is admitted. */
   admitted(connection: Connection, { listenAddrs, observedAddr }: Pick<IdentifyResult, 'listenAddrs' | 'observedAddr'>): void {
     const peer = connection.remotePeer.toString()
-    if (isDirect(connection) && connection.direction === 'outbound' && observedAddr !== undefined) this.#seenAs(observedAddr)
+    if (isDirect(connection) && connection.direction === 'outbound' && observedAddr !== undefined) this.#recordObserved(observedAddr)
     if (!isDirect(connection)) void this.#upgrade(peer, listenAddrs.map(String))
-    else if (this.reachable !== true) void this.#askBack(peer)
+    else if (this.reachable !== true) void this.#requestDialBack(peer)
   }
 
   /** Answers DIAL_BACK_PROTOCOL. */
@@ -128,15 +128,15 @@ export class Traversal {
     }
   }
 
-  #seenAs(address: Multiaddr): void {
+  #recordObserved(address: Multiaddr): void {
     const text = address.toString()
     if (networkOf(text)?.isPublic !== true) return
     setLatest(this.#observed, text, address, limits.MAX_OBSERVED)
   }
 
-  async #askBack(peer: PeerId): Promise<void> {
+  async #requestDialBack(peer: PeerId): Promise<void> {
     const context = this.#context
-    if (context === null || this.#isClosed()) return
+    if (context === null || this.#isDisabled()) return
     const body = new Uint8Array(MAX_DIAL_BACK_BYTES)
     const view = new DataView(body.buffer)
     for (const [i, port] of this.#ports(context).entries()) view.setUint16(2 * i, port)
@@ -165,14 +165,14 @@ export class Traversal {
    * True if relays and dial-backs must not be used: either the user gave the addresses to advertise, or this peer listens only on loopback
    * and must stay unreachable from other machines.
    */
-  #isClosed(): boolean {
+  #isDisabled(): boolean {
     const { listen, announce } = this.#options
     return announce.length > 0 || (listen.length > 0 && listen.every(isLoopback))
   }
 
   /** Makes libp2p ask every relay among our current and future neighbours for a reservation, until it has RELAYS_WANTED. */
   #askRelays(): void {
-    if (this.#relaysAsked || this.#isClosed() || this.reachable === true || this.#components === null) return
+    if (this.#relaysAsked || this.#isDisabled() || this.reachable === true || this.#components === null) return
     this.#relaysAsked = true
     const { log, stopping } = this.#context!
     const search = multiaddr('/p2p-circuit')

@@ -1,7 +1,7 @@
 /**
- * Checks yamux frame headers before yamux buffers the frames. Its decoder collects a whole frame, of any claimed length up to 4 GiB, before
- * checking anything, and it does not limit the rate of new streams or pings. An oversized frame, or too many streams or pings, closes the
- * connection. [yamux specification]
+ * Checks yamux frame headers before yamux buffers the frames. The yamux decoder collects a whole frame, of any claimed length up to 4 GiB,
+ * before checking anything, and it does not limit the rate of new streams or pings. An oversized frame, or too many streams or pings,
+ * closes the connection. [yamux specification]
  */
 import type { StreamMuxerFactory } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'

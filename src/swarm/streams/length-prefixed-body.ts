@@ -27,7 +27,7 @@ export class BodyReader {
   /** Bytes that `read` waits for. */
   #wanted = 0
   /** The caller's buffers, into which the body is written as it arrives. If null, the body is collected in `#chunks`. */
-  #room: Room | null = null
+  #destination: BufferFiller | null = null
   /** The byte count at which the silence deadline is next restarted. It starts at 1, so that the first byte counts as progress. */
   #due = 1
   #ended = false
@@ -45,9 +45,9 @@ export class BodyReader {
   }
 
   /**
-   * Reads the whole body. Throws `too_large`, or `reset` if the stream ends early or carries extra bytes. `silence` is restarted by the
-   * first byte and then by every PROGRESS_BYTES, so that a trickle does not count as progress. If the body's length equals the total length
-   * of `into`, the body is written into those buffers, and the first of them is returned.
+   * Reads the whole body. Throws `too_large`, or `reset` if the stream ends early or carries extra bytes. `silence`, the inactivity
+   * deadline, is restarted by the first byte and then by every PROGRESS_BYTES, so that a trickle does not count as progress. If the body's
+   * length equals the total length of `into`, the body is written into those buffers, and the first of them is returned.
    */
   async read(operation: Operation, silence: Deadline, into: readonly Uint8Array[] = []): Promise<Uint8Array> {
     this.#silence = silence
@@ -66,12 +66,12 @@ export class BodyReader {
         )
       }
       if (into.length > 0 && length === sizeOf(into)) {
-        this.#room = new Room(into, LENGTH_BYTES)
-        for (const chunk of this.#chunks.splice(0)) this.#room.put(chunk)
+        this.#destination = new BufferFiller(into, LENGTH_BYTES)
+        for (const chunk of this.#chunks.splice(0)) this.#destination.put(chunk)
       }
       await this.#until(operation, LENGTH_BYTES + length)
       if (this.#received > LENGTH_BYTES + length) throw brokenOff('The other side sent more than it announced.')
-      return this.#room === null ? concat(this.#chunks).subarray(LENGTH_BYTES) : into[0]!
+      return this.#destination === null ? concat(this.#chunks).subarray(LENGTH_BYTES) : into[0]!
     } finally {
       this.detach()
     }
@@ -100,8 +100,8 @@ export class BodyReader {
     // Bytes over the limit are counted, so that `read` fails, but they are not stored.
     if (this.#received <= LENGTH_BYTES + this.#maxBytes || !lengthIsKnown) {
       for (const chunk of event.data instanceof Uint8Array ? [event.data] : event.data) {
-        if (this.#room === null) this.#chunks.push(chunk)
-        else this.#room.put(chunk)
+        if (this.#destination === null) this.#chunks.push(chunk)
+        else this.#destination.put(chunk)
       }
     }
     if (this.#received >= this.#due) {
@@ -128,7 +128,7 @@ function sizeOf(parts: readonly Uint8Array[]): number {
 }
 
 /** Fills a list of buffers in order. Bytes that do not fit are dropped. */
-class Room {
+class BufferFiller {
   readonly #parts: readonly Uint8Array[]
   #part = 0
   #at = 0
@@ -157,8 +157,8 @@ class Room {
 }
 
 /**
- * Resolves when the whole body has been passed to the connection. `silence` is restarted after every PROGRESS_PIECES pieces that the stream
- * accepts.
+ * Resolves when the whole body has been passed to the connection. `silence`, the inactivity deadline, is restarted after every
+ * PROGRESS_PIECES pieces that the stream accepts.
  */
 export async function writeBody(stream: Stream, body: Body, operation: Operation, silence: Deadline): Promise<void> {
   const parts = body instanceof Uint8Array ? [body] : body
@@ -196,10 +196,10 @@ function* piecesOf(parts: readonly Uint8Array[]): Generator<Uint8Array> {
 
 async function writePiece(stream: Stream, piece: Uint8Array, operation: Operation): Promise<void> {
   operation.signal.throwIfAborted()
-  let room = send(stream, piece)
-  while (!room) {
+  let canSend = send(stream, piece)
+  while (!canSend) {
     await operation.race(drained(stream))
-    room = !stream.writableNeedsDrain
+    canSend = !stream.writableNeedsDrain
   }
 }
 

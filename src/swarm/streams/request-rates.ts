@@ -17,7 +17,7 @@ export class RequestRates {
     this.#clock = clock
   }
 
-  /** Resolves when the request may be answered; throws `rate_limited` (fault peer). */
+  /** Resolves when the request may be answered; throws `rate_limited` (the sender's fault). */
   async take(peer: PeerId, signal: AbortSignal): Promise<void> {
     const untilMs = this.#clock.now() + MAX_REQUEST_WAIT_MS
     const next = (nowMs: number) => this.#perPeer.take(peer, nowMs) || this.#total.take(nowMs)

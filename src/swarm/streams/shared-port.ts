@@ -1,6 +1,6 @@
 /**
- * Serves daemons and browsers on one port, and tells them apart by their first bytes. A daemon sends libp2p's greeting, or the random nonce
- * of a private swarm. A browser sends `GET `: it starts with HTTP, and then runs libp2p inside a WebSocket.
+ * Serves daemons (peers that run as processes) and browsers on one port, and tells them apart by their first bytes. A daemon sends libp2p's
+ * greeting, or the random nonce of a private swarm. A browser sends `GET `: it starts with HTTP, and then runs libp2p inside a WebSocket.
  */
 import type { Socket } from 'node:net'
 import type { Listener } from '@libp2p/interface'
@@ -15,28 +15,28 @@ export type WebDoor = (socket: Socket, accept: (inside: Socket) => void) => void
 
 const HTTP = [...'GET '].map((letter) => letter.charCodeAt(0))
 
-export function sharePort(listener: Listener, door: WebDoor): void {
+export function sharePort(listener: Listener, handleWeb: WebDoor): void {
   const server = serverOf(listener)
   const [libp2p] = server.listeners('connection') as ((socket: Socket) => void)[]
   if (libp2p === undefined) throw new Error('a listener of libp2p without connections')
   server.removeListener('connection', libp2p)
   server.on('connection', (socket: Socket) => {
     const drop = () => void socket.destroy()
-    const patience = setTimeout(drop, HANDSHAKE_TIMEOUT_MS)
+    const timeout = setTimeout(drop, HANDSHAKE_TIMEOUT_MS)
     socket.once('error', drop)
-    socket.once('close', () => clearTimeout(patience))
-    const look = () => {
+    socket.once('close', () => clearTimeout(timeout))
+    const route = () => {
       const bytes: Buffer | null = socket.read()
-      if (bytes === null) return void socket.once('readable', look)
+      if (bytes === null) return void socket.once('readable', route)
       const isWeb = HTTP.every((letter, i) => bytes.length <= i || bytes[i] === letter)
       socket.unshift(bytes)
       // On a slow link the first bytes may arrive one by one. Wait until there are enough to be sure.
-      if (isWeb && bytes.length < HTTP.length) return void socket.once('readable', look)
-      clearTimeout(patience)
+      if (isWeb && bytes.length < HTTP.length) return void socket.once('readable', route)
+      clearTimeout(timeout)
       socket.removeListener('error', drop)
-      if (isWeb) door(socket, libp2p)
+      if (isWeb) handleWeb(socket, libp2p)
       else libp2p(socket)
     }
-    socket.once('readable', look)
+    socket.once('readable', route)
   })
 }

@@ -111,7 +111,7 @@ export class CountedTcp {
   }
 
   #count(connection: MultiaddrConnection): SocketBytes {
-    const { socket } = gathering(socketConnectionOf(connection))
+    const { socket } = batchWrites(socketConnectionOf(connection))
     this.#open.add(socket)
     connection.addEventListener('close', () => {
       if (!this.#open.delete(socket)) return
@@ -123,7 +123,7 @@ export class CountedTcp {
 }
 
 /** Patches `connection` so that all writes in one turn of the event loop are sent together. */
-function gathering(connection: SocketConnection): SocketConnection {
+function batchWrites(connection: SocketConnection): SocketConnection {
   const { socket } = connection
   connection.sendData = (pieces) => {
     if (socket.writableCorked === 0) {

@@ -22,14 +22,18 @@ const amount = z.number().check(z.nonnegative())
 const count = z.int().check(z.nonnegative())
 const digest = count.check(z.maximum(0xffff_ffff))
 const peer = z.string().check(z.maxLength(64))
-const few = <T extends z.ZodMiniType>(item: T) => z.array(item).check(z.maxLength(MAX_GROUP_PEERS))
+const perMember = <T extends z.ZodMiniType>(item: T) => z.array(item).check(z.maxLength(MAX_GROUP_PEERS))
 const milliseconds = z.number().check(z.positive(), z.maximum(1e8))
 
 /**
- * A member's status at the start of an iteration. `reaches` lists the peers that it is willing to form a group with. `mixes` is true if it
- * has a pending parameter difference from averaging with a peer outside the group. `link` is its measured link to the others, and
- * `aloneMs` its iteration time before it joined. `growth` has the factor by which it wants minibatches enlarged, and the multiple of the
- * usual rollout that it has room for.
+ * A member's status at the start of an iteration.
+ * - `serial` is a random number that identifies this status, and `digest` is a hash of the member's training state.
+ * - `scheduleAt` is the member's position in the hyperparameter schedules, and `share` is its fraction of the group's work.
+ * - `reaches` lists the peers that the member is willing to form a group with.
+ * - `mixes` is true if the member has a pending parameter difference from averaging with a peer outside the group.
+ * - `link` is the member's measured link to the others, and `aloneMs` was its iteration time before it joined.
+ * - `growth.wanted` is the factor by which the member wants minibatches enlarged, and `growth.room` is the multiple of the usual rollout
+ *   that it has room for.
  */
 const card = z.object({
   ...{ id: peer, serial: count, digest, steps: amount, scheduleAt: amount, iterationMs: milliseconds },
@@ -46,24 +50,27 @@ const tag = z.object({ iteration: count, members: digest, digest })
  * The plan of one iteration. `cards` are the members' statuses, sorted by id, each with that member's share of the iteration. `source` is
  * the peer whose state all start from. `isNew` is true if the members differ from those of the previous iteration.
  */
-const plan = z.object({ tag, cards: few(card), source: peer, isNew: z.boolean() })
+const plan = z.object({ tag, cards: perMember(card), source: peer, isNew: z.boolean() })
 
 const payload = { sums: count, scale: z.optional(amount) }
 
 const header = z.discriminatedUnion('kind', [
   // Gossiped by a peer that can be in a group. `iterationMs` is its iteration time when training alone. Peers with the same `engine`
   // compute bit-identical optimiser steps.
-  z.object({ kind: z.literal('presence'), members: few(peer), iterationMs: milliseconds, engine: peer }),
+  z.object({ kind: z.literal('presence'), members: perMember(peer), iterationMs: milliseconds, engine: peer }),
   // A request to join the group. A null `card` withdraws the request.
   z.object({ kind: z.literal('knock'), card: z.nullable(card) }),
+  // Accepts a join request, and gives the new member the plan of its first iteration.
   z.object({ kind: z.literal('welcome'), plan }),
   // A member's status for the next iteration. `tag` identifies the iteration that has just ended.
-  z.object({ kind: z.literal('roll'), tag, card, newcomers: few(card) }),
+  z.object({ kind: z.literal('roll'), tag, card, newcomers: perMember(card) }),
+  // The source peer's training state, sent to the members whose state differs.
   z.object({ kind: z.literal('state'), tag, ...payload }),
   // The sender is alive, but is waiting for a third peer.
   z.object({ kind: z.literal('waiting') }),
   // The sender continues without the receiver.
   z.object({ kind: z.literal('parted'), tag }),
+  // Measures the link. The receiver replies with an `echo` that has the same `serial`.
   z.object({ kind: z.literal('probe'), serial: count }),
   z.object({ kind: z.literal('echo'), serial: count }),
 ])
@@ -72,9 +79,11 @@ export type MemberStatus = z.infer<typeof card>
 export type Tag = z.infer<typeof tag>
 export type Plan = z.infer<typeof plan>
 
+/** The header of a member's contribution to an all-reduce. */
 interface PartHeader {
   readonly kind: 'part'
   readonly tag: Tag
+  /** The sequence number of the all-reduce. */
   readonly exchange: number
   readonly weight: number
   /** One bit for each member, by its position in the group. A set bit means that the sender has refused that member's contribution. */

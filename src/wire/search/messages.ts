@@ -1,9 +1,9 @@
 /**
- * Messages of a hyperparameter search. The names `member` and MEMBER in the format refer to a candidate of the search. Both decoders throw
- * `bad_search` (fault peer), and skip unknown fields.
+ * Messages of a hyperparameter search. A candidate is one set of weights and hyperparameters; the format calls it `member` or MEMBER. Both
+ * decoders throw `bad_search` (the sender's fault), and skip unknown fields.
  *
- * A claim is a gossiped JSON message. It lists a peer's candidates with their scores, and the latest cases in which one of them copied
- * another.
+ * A claim is a gossiped JSON message. It lists a peer's candidates with their scores, and the latest cases in which one of them was
+ * replaced by a copy of another.
  *
  * A candidate is downloaded over /grapevine/search/1 in the same way as a snapshot (state.ts), after a two-byte request: MEMBER and the
  * candidate's number. Its layout, little-endian: the length of a JSON header (4 bytes), the header, the number of optimiser moment values
@@ -32,7 +32,8 @@ export const MEMBER = 64
 export const PLACE = 65
 
 /**
- * The largest claim, in bytes. In the largest search space, four candidates with all their scores and CLAIMED_COPIES copies take 20,000.
+ * The largest claim, in bytes. In the largest search space, four candidates with all their scores and CLAIMED_COPIES copies take 20,000
+ * bytes.
  */
 export const MAX_CLAIM_BYTES = 32_768
 
@@ -52,7 +53,7 @@ export const CLAIMED_COPIES = 6
 const MAX_ID_LENGTH = 64
 
 export interface Claim {
-  /** A peer's claims are ordered by `incarnation`, then by `sequence`. */
+  /** A peer's claims are ordered by `incarnation`, which rises with each restart, then by `sequence`. */
   readonly incarnation: number
   readonly sequence: number
   readonly members: readonly CandidateStatus[]
