@@ -1,8 +1,8 @@
 /**
  * Evaluates the policy in parallel with training: at intervals of this peer's environment steps, or by default as often as a share of the
  * run's time allows. Evaluations run one at a time on a copy of the replica, each with new episodes, so they cost the learner only a
- * snapshot. If they take longer than the interval, some are skipped. Each evaluated policy challenges the best one so far
- * (evaluating/best.ts), and some are compared with random and constant actions (evaluating/baselines.ts).
+ * snapshot. If they take longer than the interval, some are skipped. Each evaluated policy is compared with the best one so far
+ * (evaluating/best.ts), and some are compared with baselines, which take random or constant actions (evaluating/baselines.ts).
  */
 
 import { infoMetrics } from '../envs/infos/metrics.ts'
@@ -50,11 +50,11 @@ interface EvaluationsOptions extends PeerContext {
 export class Evaluations {
   /** The greedy returns of all evaluations since this peer started. */
   readonly history: Measured[] = []
-  /** The mean training return when each evaluated policy was taken, by its steps. */
+  /** The mean training return at the time of each evaluated snapshot, keyed by this peer's step count at that time. */
   readonly trainingMeans = new Map<number, number | null>()
-  /** What is known of the latest policy that was evaluated. */
+  /** The verdict on the most recently evaluated policy. */
   latest: Judged | null = null
-  /** Set once an earlier policy has beaten the last one, at the end of the run. */
+  /** The verdict on an earlier policy that beat the final one at the end of the run. Null if none did. */
   earlierBest: Judged | null = null
   /** The latest evaluation under the names of Stable-Baselines3's `EvalCallback`. */
   statistics: Readonly<Record<string, number>> = {}
@@ -64,7 +64,10 @@ export class Evaluations {
   readonly #listeners = new Set<EvaluationListener>()
   /** The codes of warnings already emitted, which every evaluation would otherwise repeat. */
   readonly #warned = new Set<string>()
-  /** Policies from each doubling of the steps while the evaluator started, in which time a fast run can pass its peak. */
+  /**
+   * Snapshots that await evaluation. One is taken whenever the step count doubles while the evaluator is still starting, because a fast run
+   * can pass its best policy in that time.
+   */
   readonly #waiting: Policy[] = []
   #nextSteps: number
   #failures = 0
@@ -73,7 +76,7 @@ export class Evaluations {
   #compared: Verdict | null = null
   #best: BestPolicy | null = null
   #running: Promise<void> | null = null
-  /** Whether an evaluation has found a length at which the evaluation environment's episodes end. */
+  /** Whether an evaluation has found a step limit within which the evaluation environment's episodes finish. */
   #knowsLength = false
   #isPrepared = false
   #concluding = false
@@ -92,7 +95,10 @@ export class Evaluations {
     return this.#warned.has('evaluation_repeats')
   }
 
-  /** Why the end of the run would bring no evaluation, or null if it would. Continues "The policy was not evaluated, because". */
+  /**
+   * Why there would be no final evaluation if the run ended now, or null if there would be one. The text completes the sentence "The policy
+   * was not evaluated, because".
+   */
   get obstacle(): string | null {
     const { learner, budget, obstacle } = this.#options
     if (obstacle?.()) return obstacle()
@@ -130,7 +136,8 @@ export class Evaluations {
 
   /**
    * Evaluates the final policy and compares it with the baselines and the best one, as far as the time allows. The learner must be paused.
-   * `makeRoom` closes training's instances. That happens if the user has limited their number, or if no further one could start.
+   * `makeRoom` must close the training environments. It is called if the user has limited the number of environment instances, or if no
+   * instance could be started for evaluation.
    */
   conclude(reachedGoal = false, makeRoom = async (): Promise<void> => {}): Promise<void> {
     this.#concluded ??= this.#concludeWithRoom(reachedGoal, makeRoom)
@@ -156,11 +163,11 @@ export class Evaluations {
     const patienceMs = (plannedMs: number): number => FINAL_PATIENCE.times * plannedMs + FINAL_PATIENCE.moreMs
     await within(clock, this.inEvalEnv ? budget.slowFinalMs : patienceMs(budget.finalMs), this.settled())
     const final = budget.final()
-    const measures = this.inEvalEnv && (!this.#knowsLength || final === null)
-    if (this.#running === null && !this.#stopped && this.#failures < MOST_FAILURES && (measures || final !== null)) {
-      this.#start(() => this.#judgeLast(measures))
-      await within(clock, patienceMs(measures ? budget.slowFinalMs : final!.mostMs), this.settled())
-      // An ordered environment is created again for each player, which the plan did not foresee.
+    const needsTiming = this.inEvalEnv && (!this.#knowsLength || final === null)
+    if (this.#running === null && !this.#stopped && this.#failures < MOST_FAILURES && (needsTiming || final !== null)) {
+      this.#start(() => this.#judgeLast(needsTiming))
+      await within(clock, patienceMs(needsTiming ? budget.slowFinalMs : final!.mostMs), this.settled())
+      // An environment with a fixed sequence of episodes is recreated for each compared policy, and the plan does not include that time.
       if (this.#referee.seeding === 'ordered') await within(clock, budget.slowFinalMs, this.settled())
     }
     if (this.#running !== null)
@@ -173,15 +180,15 @@ export class Evaluations {
     if (this.#running !== null) {
       if (everySteps !== null || !budget!.beginsEarly || this.history.length > 0 || steps < 2 * this.#nextSteps) return
       this.#nextSteps = steps
-      // A learner that fails reports that itself.
-      this.#present().then(
+      // The error is ignored here, because a failed learner reports its own failure.
+      this.#currentPolicy().then(
         (policy) => this.#waiting.push(policy),
         () => undefined,
       )
       return
     }
     if (everySteps === null && (holding || this.#failures >= MOST_FAILURES)) return
-    // From now on the run will end with an evaluation, whose evaluator can load beside training.
+    // The run now qualifies for a final evaluation, so load the evaluator while training continues.
     if (!this.#isPrepared && everySteps === null && this.obstacle === null) {
       this.#isPrepared = true
       this.#options.evaluator.prepare?.()
@@ -222,7 +229,7 @@ export class Evaluations {
 
   async #evaluate(plan: EvaluationPlan): Promise<void> {
     const { everySteps, budget } = this.#options
-    const policy = this.#waiting.shift() ?? (await this.#present())
+    const policy = this.#waiting.shift() ?? (await this.#currentPolicy())
     this.#nextSteps = everySteps === null ? policy.steps + 1 : (Math.floor(policy.steps / everySteps) + 1) * everySteps
     const played = await this.#play(policy, plan, plan !== ASKED && this.inEvalEnv ? budget!.finalMs : 0)
     await this.#report(policy, played)
@@ -236,17 +243,20 @@ export class Evaluations {
     this.#comparedAtMs = budget.elapsedMs
     const plan = budget.plan(0, Number.POSITIVE_INFINITY)
     if (plan === null) return
-    const policy = await this.#present()
+    const policy = await this.#currentPolicy()
     const contest = this.#referee.contestAfter(policy, await this.#referee.evaluate(policy, plan))
     const verdictOn = await this.#judgeIn(contest, wantedMs, wantedMs)
     this.#compared = this.latest = await verdictOn(policy)
   }
 
-  /** If it `measures`, a few episodes first show how long they take. If that leaves no time for the baselines, those few are the result. */
-  async #judgeLast(measures: boolean): Promise<void> {
+  /**
+   * Evaluates the final policy, and compares it with the baselines and the best policy so far. With `needsTiming`, a few episodes are
+   * played first to measure their duration. If they are too slow for a full evaluation, those few episodes are the result.
+   */
+  async #judgeLast(needsTiming: boolean): Promise<void> {
     const budget = this.#options.budget!
-    const last = await this.#present()
-    const few = measures ? await this.#play(last, budget.plan(0, Number.POSITIVE_INFINITY)!, budget.slowFinalMs / CUT.times) : null
+    const last = await this.#currentPolicy()
+    const few = needsTiming ? await this.#play(last, budget.plan(0, Number.POSITIVE_INFINITY)!, budget.slowFinalMs / CUT.times) : null
     const { plan, mostMs = 0 } = budget.final() ?? {}
     const played = plan ? await this.#play(last, plan, mostMs) : few
     if (played === null) return
@@ -257,9 +267,9 @@ export class Evaluations {
     const first = isLarge ? await this.#referee.evaluate(last, { ...played.plan, episodes }) : played
     const contest = this.#referee.contestAfter(last, first, budget.finalMs)
     const fewest = { ...first.plan, episodes: budget.filled(GLANCE.episodes) }
-    const glances = fewest.episodes < first.episodes && first.episodes < GLANCE.below && this.#referee.seeding !== 'ordered'
-    const glance = glances ? this.#referee.contestAfter(last, { ...first, plan: fewest }) : undefined
-    const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs, glance)
+    const triesQuickContest = fewest.episodes < first.episodes && first.episodes < GLANCE.below && this.#referee.seeding !== 'ordered'
+    const quickContest = triesQuickContest ? this.#referee.contestAfter(last, { ...first, plan: fewest }) : undefined
+    const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs, quickContest)
     this.latest = await verdictOn(last)
     const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
     await contest.played(atItsBest)
@@ -267,12 +277,15 @@ export class Evaluations {
     if (winner !== undefined && winner !== atItsBest) this.earlierBest = await verdictOn(winner)
   }
 
-  /** Returns a function that judges a policy against the baselines, if those may be played and there is time. In `glance` they play fewer episodes first. */
+  /**
+   * Returns a function that judges a policy against the baselines, if those may be played and there is time. `quickContest` has fewer
+   * episodes than `contest`, and is tried first in case the policy wins clearly.
+   */
   async #judgeIn(
     contest: PolicyContest,
     wantedMs: number,
     mostMs: number,
-    glance?: PolicyContest,
+    quickContest?: PolicyContest,
   ): Promise<(policy: Policy) => Promise<Judged>> {
     const { evaluator, playsBaselines, budget } = this.#options
     const facts = await evaluator.describe()
@@ -281,7 +294,7 @@ export class Evaluations {
       await contest.played(greedy)
       const score = scoreOf(contest.outcomesOf(greedy))
       if (!playsBaselines || mostMs <= 0) return unjudged(score)
-      const won = glance && (await clearWin(score, glance, facts, wantedMs / 2))
+      const won = quickContest && (await clearWin(score, quickContest, facts, wantedMs / 2))
       if (won) return won
       constants ??= await tryConstants(contest, facts, wantedMs)
       const sampled: Policy | null = facts.samples ? { ...greedy, samples: true } : null
@@ -290,7 +303,7 @@ export class Evaluations {
     return async (greedy) => ({ ...(await verdictOn(greedy)), steps: greedy.steps, version: greedy.replica.version })
   }
 
-  async #present(): Promise<Policy> {
+  async #currentPolicy(): Promise<Policy> {
     const { snapshots, learner } = this.#options
     const replica = await snapshots.take()
     const { steps, returnMean } = learner.progress()
@@ -309,7 +322,7 @@ export class Evaluations {
       this.#knowsLength = true
     }
     for (const warning of [...seedingWarnings(this.#referee.seeding, played.episodes, this.inEvalEnv), ...(played.warnings ?? [])]) {
-      if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning, message: this.#worded(warning.message) })
+      if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning, message: this.#withAdvice(warning.message) })
       this.#warned.add(warning.code)
     }
     return played
@@ -334,10 +347,10 @@ export class Evaluations {
     if (this.#stopped || this.#options.obstacle?.()) return
     const isLast = ++this.#failures === MOST_FAILURES && this.#options.everySteps === null
     const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on, and tries again at the end.` : ''}`
-    this.#options.emit({ event: 'warning', code: 'evaluation_failed', message: this.#worded(message) })
+    this.#options.emit({ event: 'warning', code: 'evaluation_failed', message: this.#withAdvice(message) })
   }
 
-  #worded(message: string): string {
+  #withAdvice(message: string): string {
     return this.inEvalEnv ? withEvalEnvAdvice(message) : message
   }
 }

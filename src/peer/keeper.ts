@@ -45,7 +45,10 @@ export interface KeeperOptions {
   readonly emit: (event: PeerEvent) => void
 }
 
-/** From this step time on, in milliseconds, checkpoints have the replay buffer by default. Refilling it takes far longer than saving it. */
+/**
+ * If an environment step takes at least this many milliseconds, checkpoints include the replay buffer by default, because refilling the
+ * buffer would take far longer than saving it.
+ */
 const SLOW_STEP_MS = 2
 
 /** Whether the run has a replay buffer that its checkpoints should hold. */
@@ -91,7 +94,7 @@ export class Keeper implements BestStore {
     return this.#inTurn(() => this.#save(false))
   }
 
-  /** Saves a run that has reached its end, however busy the machine is. The shutdown that follows has a deadline. */
+  /** Saves the checkpoint of a finished run. Call this before the shutdown, whose deadline a save on a busy machine could miss. */
   async saveFinished(): Promise<void> {
     if (this.#ending.signal.aborted) return
     const { run, settings } = this.#options
@@ -181,7 +184,7 @@ export class Keeper implements BestStore {
     }
   }
 
-  /** Never rejects. */
+  /** Writes a checkpoint unless nothing has changed. `isLast` marks the final one, at shutdown. Never rejects. */
   async #save(isLast: boolean): Promise<void> {
     const { run, ports, othersSteps, learned, runClock, pathOf, emit } = this.#options
     try {
@@ -216,7 +219,9 @@ export class Keeper implements BestStore {
     }
   }
 
-  /** A replay buffer that has outgrown a checkpoint is left out, so that the policy is still saved. */
+  /**
+   * The learner's state for a checkpoint. A replay buffer that is too large for the file is left out, so that the policy is still saved.
+   */
   async #state(): Promise<LearnerState> {
     const { run, settings } = this.#options
     const replay = (settings.checkpointReplay || this.#hasReplay || keepsReplay(run, settings)) && this.#replayFits

@@ -27,5 +27,8 @@ export const LOOPS_END_MS = 200
  */
 export const ADDRESSES_PERIOD_MS = 2_000
 
-/** How long a stop waits for the running iteration, in milliseconds. A replay buffer can be saved only between two iterations. */
+/**
+ * How long a stopping peer waits for the current training iteration to end, in milliseconds. It waits longer to save a replay buffer, which
+ * is possible only between iterations, and longest if the run has finished.
+ */
 export const SETTLE_MS = { usual: 100, withReplay: 3_000, finishedWithReplay: 120_000 }

@@ -1,3 +1,4 @@
+/** The options with which a `Peer` (peer.ts) is created. They are local to one peer, unlike the settings in the run's manifest. */
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
@@ -16,9 +17,12 @@ export interface EvaluationChoice {
   readonly allowance?: Allowance
   /** Whether the baselines may be evaluated: policies that take random or constant actions, to compare the trained policy with. */
   readonly playsBaselines?: boolean
-  /** Says why evaluations must end, or null while they may run. */
+  /** Returns the reason why evaluations must stop, or null while they may run. */
   readonly obstacle?: () => string | null
-  /** If true, no instance is created beside training's, and the only evaluation comes after those have closed. */
+  /**
+   * If true, the only evaluation runs at the end, after the training environments have closed, so that no extra environment instance exists
+   * during training.
+   */
   readonly waitsForEnd?: boolean
 }
 
@@ -38,7 +42,10 @@ export interface PeerOptions {
   readonly knownSteps?: StepsByPeer
   /** True if the learner stops at a total number of steps across all peers. */
   readonly endsAtTotal?: boolean
-  /** The mean return at which the episodes of all trusted peers solve the run. Without it, only the learner decides. */
+  /**
+   * The mean return at which the episodes of all trusted peers solve the run. If absent, only this peer's own episodes count, as judged by
+   * its learner.
+   */
   readonly threshold?: number | null
   /** Like `threshold`, for the share of successful episodes. If absent, this peer does not report its successes either. */
   readonly successRate?: number | null
@@ -49,7 +56,7 @@ export interface PeerOptions {
   readonly credential?: OwnCredential
   /** Applies the quota of senders per IP address to private and loopback addresses too. */
   readonly strictQuotas?: boolean
-  /** The peers that averaging treats as guests although `trust` covers them, for simulations. */
+  /** For simulations: selects peers that averaging treats as untrusted although `trust` covers them. */
   readonly isGuest?: (id: PeerId) => boolean
   /** If absent, there is no evaluation. */
   readonly evaluation?: EvaluationChoice | null

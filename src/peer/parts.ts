@@ -1,3 +1,4 @@
+/** Builds two parts of a `Peer` (peer.ts) from its options: the context that all its components share, and its evaluations. */
 import { evaluationWorkers } from '../learn/evaluate/workers.ts'
 import { messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'

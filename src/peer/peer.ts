@@ -1,6 +1,6 @@
 /**
- * One peer: a replica that learns and cooperates with others. It reaches the world only through ports, so the same code
- * runs in the daemon and, on virtual time, in the simulator.
+ * One peer: a replica that learns and cooperates with others. It reaches the world only through ports (interfaces for the network, clock,
+ * storage and workers), so the same code runs in the daemon and, on virtual time, in the simulator.
  *
  * `start` announces the peer and begins to learn; `stop` announces its departure and ends every loop.
  */
@@ -47,9 +47,9 @@ export class Peer {
   readonly ways: readonly Way[]
   readonly swarmSteps: SwarmSteps
   readonly solved: Solved
-  /** Like `solved`, for the success rate. */
+  /** Detects when the run reaches its target success rate, as `solved` does for the return threshold. */
   readonly succeeded: Solved
-  /** null: the run's schedules do not follow the clock. */
+  /** The run's elapsed time. Null unless the hyperparameter schedules depend on time. */
   readonly runClock: RunClock | null
   readonly evaluations: Evaluations | null
   readonly #context: PeerContext
@@ -75,9 +75,10 @@ export class Peer {
     this.solved = new Solved(context, options.threshold)
     this.succeeded = new Solved(context, options.successRate, 'successes')
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)
-    // Peers in lock step cannot fall behind, and a caller that keeps deltas accounts for every move of a replica.
-    const staysApart = driven || observing || options.keepDeltas || run.manifest.averaging.strategy === 'none'
-    const catchUp = staysApart
+    // Catching up replaces a replica that is far behind. Peers in lock step cannot fall behind, and with `keepDeltas` the caller must be
+    // able to account for every change of the parameters.
+    const skipsCatchUp = driven || observing || options.keepDeltas || run.manifest.averaging.strategy === 'none'
+    const catchUp = skipsCatchUp
       ? null
       : new CatchUp({
           ...context,
@@ -225,7 +226,7 @@ export class Peer {
     return chooseCooperation(this.run.cooperation, Object.assign({}, ...this.ways.map((way) => way.facts?.())))
   }
 
-  /** What a checkpoint says about the steps that the replica has learned from. */
+  /** The counts of the steps that the replica has learned from, in the form that a checkpoint stores. */
   learned(): NonNullable<Run['learned']> {
     const { learned, clock } = this.#context
     const sinceMs = clock.now() - BEHIND.silentHeartbeats * this.membership.beacons.longestMs

@@ -1,4 +1,7 @@
-/** The status field, counters and metrics that programs of earlier releases read in a run of an on-policy algorithm. */
+/**
+ * Backward compatibility. Earlier releases reported these counters and metrics, and the status field `rounds`, in runs of on-policy
+ * algorithms. They are still reported, as 0 or null, so that programs that read them keep working.
+ */
 import { asksForGroup } from '../cooperation/manifest.ts'
 import type { Way, WayContext } from './way.ts'
 

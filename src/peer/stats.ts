@@ -78,7 +78,8 @@ export class Stats {
     }
     const sinceMs = atMs - last.atMs
     if (sinceMs <= 0) return
-    // A run's final event may follow the one before it by a moment, in which a whole batch of steps arrived.
+    // A run's final event may come just after the previous one and still add a whole batch of steps. Such a short interval is merged with
+    // the one before, so that the rate does not spike.
     const isBrief = sinceMs < STATS_PERIOD_MS / 2
     if (isBrief && last.tookMs === 0) return
     const earlier = isBrief ? last : { made: 0, tookMs: 0 }

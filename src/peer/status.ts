@@ -1,4 +1,4 @@
-/** A peer's status: one plain, cloneable value. */
+/** Builds a peer's status report (its progress, the other peers and its counters) as one plain, cloneable value. */
 
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'

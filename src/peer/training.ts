@@ -66,7 +66,7 @@ export class Training {
     await this.#options.learner.hold()
   }
 
-  /** Runs `work` between two updates. A learner that was not training stays so. */
+  /** Pauses the learner between two updates and runs `work`. Training resumes afterwards only if it was running before. */
   async whileHeld(work: () => Promise<void>): Promise<void> {
     const { learner, signal } = this.#options
     const wasTraining = !learner.progress().holding

@@ -17,16 +17,16 @@ export interface WayContext extends PeerContext, Pick<Averaging, 'view' | 'admit
   readonly averagesGradients: boolean
   /** The least time between two averaging rounds. */
   readonly minPeriodMs: number
-  /** True in lock step, where `run` is not called and the simulator triggers each exchange. */
+  /** True if a simulator runs the peers in lock step. `run` is then not called, and the simulator triggers each exchange. */
   readonly driven: boolean
 }
 
 export interface Way {
   /** Starts serving other peers' requests. */
   start?(): void
-  /** Works at its own pace until the peer stops. */
+  /** Runs the background loop until the peer stops. */
   run?(): Promise<void>
-  /** Training begins when this resolves. `source` is the peer whose weights this one copied. */
+  /** Does any setup that must finish before training begins. `source` is the peer whose weights this one copied. */
   arrive?(source: PeerId | undefined): Promise<void>
   /** Called when another peer becomes alive. */
   onAlive?(): void

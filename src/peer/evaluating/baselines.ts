@@ -1,6 +1,10 @@
 /**
- * Judges whether a policy has learned: it must beat random actions and every constant action that is tried, on the same episodes. If its
- * greedy actions do not, its sampled ones may.
+ * Judges whether a policy has learned, by comparing its returns with those of baselines on the same episodes. The baselines are random
+ * actions and several constant actions, and the policy must beat them all. If its greedy actions fail to, its sampled actions may still
+ * pass.
+ *
+ * A comparison (contest.ts) plays rounds of episodes until one side wins by a statistically significant margin. An episode is "cut" if the
+ * evaluation stopped it at a step limit before it ended.
  */
 import type { Baseline, EvaluatorFacts, Outcome } from '../../ports/evaluator.ts'
 import type { Contest, Patience } from './contest.ts'
@@ -9,25 +13,28 @@ import { beats, type Sample, sampleOf } from './verdict.ts'
 
 export interface Baselines {
   readonly random: Sample
-  /** The best of `constants` constant actions. */
+  /** The returns of the best constant action. `constants` is the number of constant actions that were tried. */
   readonly constant: Sample
   readonly constants: number
   readonly hasAllConstants: boolean
 }
 
-/** The returns of a policy's whole episodes, and the number of those that were cut. */
+/** Statistics of the returns of a policy's complete episodes. `cut` counts the episodes that were stopped at the step limit. */
 export interface Score extends Sample {
   readonly cut: number
 }
 
 export interface Verdict {
   readonly greedy: Score
-  /** Set if sampled actions do better than greedy ones. */
+  /** The score with sampled actions if they do better than greedy ones, and otherwise null. */
   readonly sampled: Score | null
   /** True if only the sampled actions beat the baselines. */
   readonly needsSampling: boolean
   readonly baselines: Baselines | null
-  /** Null if that is not known: no baselines were played, the policy leads on too few episodes, or its episodes were cut. */
+  /**
+   * Whether the policy beats the baselines. Null if that is unknown: no baselines were played, the policy leads on too few episodes, or its
+   * episodes were stopped at the step limit.
+   */
   readonly learned: boolean | null
 }
 
@@ -46,7 +53,10 @@ export function unjudged(greedy: Score): Verdict {
   return { greedy, sampled: null, needsSampling: false, baselines: null, learned: null }
 }
 
-/** The verdict on a later policy, from its `outcomes` on other episodes. An `earlier` win stands unless a baseline is clearly ahead now. */
+/**
+ * Judges a later policy against the baseline scores in an `earlier` verdict, without playing the baselines again. If the earlier policy had
+ * learned, the later one counts as having learned too, unless a baseline is significantly better than its `outcomes`.
+ */
 export function carriedOver(earlier: Verdict | null, outcomes: readonly (Outcome | null)[]): Verdict {
   const [greedy, baselines] = [scoreOf(outcomes), earlier?.baselines ?? null]
   if (baselines === null) return unjudged(greedy)
@@ -54,7 +64,7 @@ export function carriedOver(earlier: Verdict | null, outcomes: readonly (Outcome
   return { ...unjudged(greedy), baselines, learned: isWon || (greedy.cut > 0 || isUnsure(greedy, baselines) ? null : false) }
 }
 
-/** Whether a policy that is not beyond noise still leads the baselines, over too few episodes to call its lead luck. */
+/** Whether the policy's mean return leads the baselines, but over too few episodes to dismiss an insignificant lead as luck. */
 function isUnsure(own: Sample, { random, constant }: Baselines): boolean {
   const isFew = Math.min(own.count, (random.mean > constant.mean ? random : constant).count) < SURE_EPISODES
   return isFew && own.mean >= Math.max(random.mean, constant.mean) && own.mean > Math.min(random.mean, constant.mean)
@@ -77,8 +87,9 @@ export async function tryConstants<Policy>(
 }
 
 /**
- * The verdict on a policy that is far above the first round of every baseline, however few episodes that has, and otherwise null. Equal
- * returns say nothing of their noise, so they are never enough.
+ * A shortcut for obvious cases. Returns a positive verdict if `greedy` is significantly above the first round of every baseline, however
+ * few episodes that round has, and otherwise null. A policy whose returns are all equal never qualifies, because they give no estimate of
+ * the noise.
  */
 export async function clearWin<Policy>(
   greedy: Score,
@@ -95,7 +106,10 @@ export async function clearWin<Policy>(
   return scores.every((score) => beats(greedy, score)) ? { ...unjudged(greedy), baselines, learned: true } : null
 }
 
-/** `sampled` is the same policy as `greedy` with sampled actions, or null if it has none. */
+/**
+ * Compares the policy `greedy` with all baselines, for as long as `mayGoOn` allows. `sampled` is the same policy with sampled actions, or
+ * null if the policy cannot sample.
+ */
 export async function judge<Policy>(
   contest: Contest<Policy | Baseline>,
   { greedy, sampled }: { readonly greedy: Policy; readonly sampled: Policy | null },
@@ -106,14 +120,16 @@ export async function judge<Policy>(
   const ranked = (players: readonly Baseline[]): Baseline[] => players.toSorted((a, b) => contest.meanOf(b) - contest.meanOf(a))
   const untilWon: Patience = (standing) => standing.state !== 'won' && mayGoOn(standing)
   const beatsAll = async (own: Policy): Promise<boolean> => {
-    // Only the win over the strongest baseline is followed up, since a rare loss of the policy would overturn that one first.
+    // Only the win over the strongest baseline is confirmed with further episodes, because a rare bad episode of the policy would overturn
+    // that win first.
     for (const [rank, baseline] of ranked(['random', ...tried]).entries())
       if (!(await contest.wins(own, baseline, rank === 0 ? mayGoOn : untilWon))) return false
     return true
   }
   await contest.played('random')
   const isWon = await beatsAll(greedy)
-  // Once greedy actions have won, sampled ones cannot change the verdict, so they begin only if time is left, and go on as a follow-up.
+  // Once greedy actions have won, sampled actions cannot change the verdict. They are then tried only if time is left, and get only the
+  // small time budget for confirming a win.
   const whileLeading: Patience = (standing) => standing.state === 'leads' && mayGoOn(isWon ? { ...standing, state: 'won' } : standing)
   const { outcomes, ms } = await contest.played(greedy)
   const triesSampled = !isWon || mayGoOn({ state: 'trails', rounds: 0, episodes: outcomes.length, nextMs: ms })
@@ -140,7 +156,7 @@ function gridOf({ choices, continuous }: EvaluatorFacts): readonly Baseline[] | 
   return grid
 }
 
-/** `count` positions from the lowest to the highest. */
+/** `count` evenly spaced positions in [0, 1), where 0 stands for an action's lower bound and 1 for its upper bound. */
 function levelsOf(count: number): readonly number[] {
   return Array.from({ length: count }, (_, i) => Math.min(i / (count - 1), 1 - Number.EPSILON))
 }

@@ -1,13 +1,13 @@
 /**
- * Chooses a peer's best policy. The holder and its challenger play the same fresh episodes, so no stored score decides anything. During
- * training the challenger must win beyond noise, because a holder that gave way at every tie would follow a slow decline. Against the last
- * policy, the holder must win beyond noise.
+ * Chooses a peer's best policy. The best policy so far (the holder) and a newer one (the challenger) play the same new episodes, so a lucky
+ * stored score decides nothing. During training the challenger must be significantly better, because replacing the holder at every tie
+ * would follow a slow decline in return. At the end of the run, the final policy is kept unless the holder is significantly better.
  */
 import type { Evaluated } from '../../store/checkpoint-file.ts'
 import type { Patience } from './contest.ts'
 import type { Policy, PolicyContest } from './referee.ts'
 
-/** Where the best policy outlives the process. Neither method rejects. */
+/** Persistent storage for the best policy. Neither method rejects. */
 export interface BestStore {
   loadBest(): Promise<Policy | null>
   saveBest(policy: Policy, evaluation: Evaluated): Promise<void>
@@ -21,14 +21,20 @@ export class BestPolicy {
     this.#store = store
   }
 
-  /** `challenger` has played the first round of `contest`. It also takes over if the two had the same return in every episode. */
+  /**
+   * Makes `challenger` the best policy if it beats the best one so far, or has the same return in every episode. `challenger` must have
+   * played the first round of `contest`.
+   */
   async challenge(challenger: Policy, contest: PolicyContest, mayGoOn: Patience): Promise<void> {
     const holder = await this.#rivalOf(challenger)
     const takesOver = holder === challenger || (await contest.wins(challenger, holder, mayGoOn)) || playedAlike(contest, challenger, holder)
     if (takesOver || this.#holder === null) await this.#keep(takesOver ? challenger : holder, contest, {})
   }
 
-  /** Gives the last policy its turn, and returns the winner. `last` has played the first round of `contest`. */
+  /**
+   * Compares the run's final policy, `last`, with the best one so far, and stores and returns the winner. `last` must have played the first
+   * round of `contest`.
+   */
   async settle(last: Policy, contest: PolicyContest, mayGoOn: Patience): Promise<Policy> {
     const holder = await this.#rivalOf(last)
     const winner = (await contest.wins(holder, last, mayGoOn)) ? holder : last
@@ -36,7 +42,7 @@ export class BestPolicy {
     return winner
   }
 
-  /** The holder, or `policy` itself if there is none or the holder has the same weights. */
+  /** The best policy so far. Returns `policy` itself if there is no best policy yet, or if both have the same weights. */
   async #rivalOf(policy: Policy): Promise<Policy> {
     const holder = this.#holder ?? (await this.#store.loadBest())
     const { parameters } = policy.replica

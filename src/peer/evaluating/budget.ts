@@ -1,4 +1,7 @@
-/** Keeps evaluations within a share of the run's time, by choosing when they run and how many episodes they play. */
+/**
+ * Keeps evaluations within a share of the run's time, by choosing when they run and how many episodes they play. A plan gives the number of
+ * episodes and a step limit (`mostLength`), at which an episode without its own time limit is stopped, or "cut".
+ */
 import type { Clock } from '../../ports/clock.ts'
 import type { EvaluationPlan } from '../../ports/evaluator.ts'
 import type { Learner } from '../../ports/learner.ts'
@@ -22,7 +25,7 @@ export class EvaluationBudget {
   readonly #allowance: Allowance
   readonly #workers: number
   readonly #inEvalEnv: boolean
-  /** No episode is cut before this many steps. */
+  /** The lowest step limit that a plan may set for its episodes. */
   #leastCut: number = CUT.least
   readonly #beganAtMs: number
   #spentMs = 0
@@ -30,10 +33,13 @@ export class EvaluationBudget {
   #lastAtMs = 0
   /** The measured time of one episode in the last evaluation. Greedy episodes may be far longer than those of training. */
   #episodeMs: number | null = null
-  /** The length at which those episodes were cut. */
+  /** The step limit of the evaluation in which `#episodeMs` was measured. */
   #timedLength = Number.POSITIVE_INFINITY
 
-  /** The evaluator plays in `workers` processes or threads at once. With `inEvalEnv`, training says little about its episodes. */
+  /**
+   * `workers` is the number of processes or threads that play episodes in parallel. `inEvalEnv` is true if evaluations use a separate
+   * environment, whose episode lengths and speed cannot be predicted from training.
+   */
   constructor(clock: Clock, learner: Learner, allowance: Allowance, workers = 1, inEvalEnv = false) {
     this.#inEvalEnv = inEvalEnv
     this.#workers = workers
@@ -60,7 +66,7 @@ export class EvaluationBudget {
     return this.#allowance.share * this.elapsedMs + this.#allowance.advanceMs
   }
 
-  /** The mean length of training's episodes. A resumed peer may know only how many there were. */
+  /** The mean length of the training episodes. A resumed peer may have no recent lengths, and then divides its steps by its episodes. */
   get #lengthMean(): number | null {
     const { lengthMean, steps, episodes } = this.#learner.progress()
     return lengthMean ?? (episodes > 0 ? steps / episodes : null)
@@ -70,17 +76,20 @@ export class EvaluationBudget {
     return Math.max(FINAL_TIME.leastMs, FINAL_TIME.share * this.elapsedMs)
   }
 
-  /** The most time for the end of a run whose environment is slow. */
+  /** The time limit for the final evaluation and its comparisons if the environment is slow. */
   get slowFinalMs(): number {
     return Math.max(SLOW_FINAL_TIME.leastMs, SLOW_FINAL_TIME.share * this.elapsedMs)
   }
 
-  /** Reports that episodes needed a cut as late as `mostLength` to end. */
+  /** Records that episodes needed a step limit of `mostLength` to finish, so that later plans allow at least as many steps. */
   needed(mostLength: number): void {
     this.#leastCut = Math.max(this.#leastCut, mostLength)
   }
 
-  /** The plan of the final evaluation, and the most time for it and its comparisons. Null if not even a slow environment is given that long. */
+  /**
+   * The plan of the final evaluation, and the time limit for that evaluation and its comparisons. Null if no plan fits even into
+   * `slowFinalMs`.
+   */
   final(): { readonly plan: EvaluationPlan; readonly mostMs: number } | null {
     const { players } = SLOW_FINAL_TIME
     const limitMs = this.slowFinalMs
@@ -90,7 +99,10 @@ export class EvaluationBudget {
     return { plan, mostMs: Math.min(limitMs, Math.max(this.finalMs, sureMs)) }
   }
 
-  /** Lets comparisons go on for `wantedMs` from now, or for `mostMs` while the first player leads on too few episodes to be sure. */
+  /**
+   * Returns a check of whether a comparison of two policies has time for another round. It allows `wantedMs` from now, or `mostMs` while
+   * the first policy is not behind and too few episodes have been played to be sure.
+   */
   patience(wantedMs: number, mostMs = wantedMs): Patience {
     const beganAtMs = this.#clock.now()
     return ({ state, episodes, nextMs }) => {
@@ -100,7 +112,10 @@ export class EvaluationBudget {
     }
   }
 
-  /** The plan for an evaluation that is due now, or null. It leaves room for the best policy to play the same episodes. */
+  /**
+   * The plan for an evaluation if one is due now, or null. Half of the time is reserved for the best policy so far to play the same
+   * episodes.
+   */
   due(): EvaluationPlan | null {
     const { elapsedMs } = this
     if (elapsedMs - this.#lastAtMs < SPACING * elapsedMs) return null
@@ -109,7 +124,10 @@ export class EvaluationBudget {
     return plan
   }
 
-  /** A plan that takes about `wantedMs`. Null if even the smallest takes over `mostMs`, or no training episode has ended to judge by. */
+  /**
+   * A plan that takes about `wantedMs`. Null if that plan would exceed `mostMs`, or if the estimate needs the length of a training episode
+   * and none has ended yet.
+   */
   plan(wantedMs: number, mostMs: number): EvaluationPlan | null {
     const lengthMean = this.#lengthMean
     if (lengthMean === null && !this.#inEvalEnv) return null
@@ -120,21 +138,21 @@ export class EvaluationBudget {
     return episodes * episodeMs > mostMs ? null : { episodes, mostLength }
   }
 
-  /** `episodes`, and as many more as take no more time because a worker would be idle. */
+  /** Rounds `episodes` up to a multiple of the number of workers. The extra episodes cost no time, because those workers would be idle. */
   filled(episodes: number): number {
     return this.#workers * Math.ceil(episodes / this.#workers)
   }
 
   /** The time that an episode adds to an evaluation. */
   #expectedMs(mostLength: number): number {
-    // One evaluation of a stuck policy must not rule out all later ones, whose episodes are cut sooner.
+    // Scale the measured time down for a lower step limit. Otherwise one slow evaluation of a stuck policy would rule out all later ones.
     if (this.#episodeMs !== null) return this.#episodeMs * Math.min(1, mostLength / this.#timedLength)
-    // The first evaluation is as small as can be, and measures the time.
+    // The speed of a separate evaluation environment is unknown. Assume that it is fast, so that a first, minimal evaluation measures it.
     if (this.#inEvalEnv) return ACTING_MS
     return this.#lengthMean! * (ACTING_MS + (this.#learner.describe().machine?.step?.stepMs ?? 0) / this.#workers)
   }
 
-  /** Reports that `episodes` took `ms`, without the start of the evaluator. They were cut after `mostLength` steps. */
+  /** Records that `episodes` with the step limit `mostLength` took `ms`, not counting the evaluator's start-up. */
   timed(episodes: number, ms: number, mostLength: number = CUT.least): void {
     this.#timedLength = mostLength
     this.#episodeMs = Math.max(ACTING_MS, ms / episodes)
@@ -145,7 +163,7 @@ export class EvaluationBudget {
     try {
       await work()
     } finally {
-      // The first evaluation starts the evaluator, which on a busy machine would use up the whole advance.
+      // The first evaluation is charged a fixed time, because on a busy machine the evaluator's start-up would use up all of `advanceMs`.
       this.#spentMs += this.#spentMs === 0 && this.beginsEarly ? START_MS : this.#clock.now() - beganAtMs
     }
   }

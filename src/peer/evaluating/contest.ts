@@ -1,6 +1,7 @@
 /**
- * Compares players on the same episodes. Episodes come in rounds, each of which doubles their number, and a comparison ends with the first
- * round that decides it. No player plays a round twice, however many comparisons it is in.
+ * Compares the returns of players (policies, or baselines such as random actions) on the same episodes. Episodes come in rounds, each of
+ * which doubles their number, and a comparison ends with the first round that decides it. No player plays a round twice, however many
+ * comparisons it is in.
  *
  *     const contest = new Contest(play, 10, clock)
  *     if (await contest.wins(holder, last, ({ nextMs }) => nextMs < 1_000)) keep(holder)
@@ -13,7 +14,10 @@ import { isGain, sampleOf } from './verdict.ts'
 /** Plays the episodes of `round`, which must be the same for every player. Null stands for an episode that was not played. */
 export type PlayRound<Player> = (player: Player, round: number, episodes: number) => Promise<readonly (Outcome | null)[]>
 
-/** A comparison between two rounds. Further rounds can still overturn `won`, by showing a rare, large loss. */
+/**
+ * The state of a comparison after a round, for its first player. `won` is a statistically significant lead, which further rounds can still
+ * overturn by revealing a rare, large loss. `level` means equal results in every episode.
+ */
 export interface Standing {
   readonly state: 'won' | 'leads' | 'level' | 'trails'
   readonly rounds: number
@@ -36,7 +40,7 @@ export class Contest<Player> {
   readonly #clock: Pick<Clock, 'now'>
   readonly #rounds = new Map<Player, Round[]>()
 
-  /** Players are told apart as the keys of a Map are. */
+  /** `firstEpisodes` is the size of the first round. Players are used as Map keys, so pass the same object for the same player. */
   constructor(play: PlayRound<Player>, firstEpisodes: number, clock: Pick<Clock, 'now'>) {
     this.#play = play
     this.#firstEpisodes = firstEpisodes
@@ -53,12 +57,14 @@ export class Contest<Player> {
     return (this.#rounds.get(player) ?? []).flatMap(({ outcomes }) => outcomes).filter(isScored)
   }
 
-  /** The mean return of those episodes, in which a cut one counts with its return so far. */
+  /**
+   * The mean return of all episodes that `player` has played. An episode that was stopped at the step limit counts with its return so far.
+   */
   meanOf(player: Player): number {
     return sampleOf(this.outcomesOf(player).map(({ value }) => value)).mean
   }
 
-  /** The first `count` rounds of `player` as one. It plays those that it has not played yet. */
+  /** The combined results of the first `count` rounds of `player`. Rounds that are still missing are played first. */
   async played(player: Player, count = 1): Promise<Round> {
     const all = this.#rounds.get(player) ?? []
     this.#rounds.set(player, all)
@@ -71,7 +77,9 @@ export class Contest<Player> {
     return { outcomes: rounds.flatMap(({ outcomes }) => outcomes), ms: rounds.reduce((sum, { ms }) => sum + ms, 0) }
   }
 
-  /** Whether `own` returns more than `rival`, beyond noise. */
+  /**
+   * Whether the returns of `own` are significantly higher than those of `rival`. Plays further rounds as needed, while `mayGoOn` allows.
+   */
   async wins(own: Player, rival: Player, mayGoOn: Patience): Promise<boolean> {
     if (own === rival) return false
     for (let rounds = 1; ; rounds++) {
@@ -97,8 +105,9 @@ function stateOf(gains: readonly number[]): Standing['state'] {
 }
 
 /**
- * What `own` gained over `rival` in each episode. The rest of a cut episode is taken to have the sign of its return so far, and a gain
- * counts only if that rest could not undo it. So a policy loses nothing by a long episode that pays at its end.
+ * The return of `own` minus that of `rival` in each episode. If an episode was stopped at the step limit (`isCut`), its remaining rewards
+ * are assumed to have the sign of its return so far, and a positive difference counts only if they could not reverse it. A policy is thus
+ * not beaten merely because its reward comes at the end of a long episode.
  */
 function gainsOf(own: Round, rival: Round): number[] {
   return own.outcomes.flatMap((ours, episode) => {

@@ -1,4 +1,8 @@
-/** Limits of the evaluations that run by default, and of the conclusions drawn from them. */
+/**
+ * Limits of the evaluations that run by default, and of the conclusions drawn from them. A policy is compared with baselines (random and
+ * constant actions) and with the best policy so far. A comparison plays rounds of episodes (contest.ts), and either side is called a
+ * player.
+ */
 
 /** The time for evaluations during training: `share` of the run's time so far, plus `advanceMs`. */
 export interface Allowance {
@@ -7,9 +11,12 @@ export interface Allowance {
 }
 
 /**
- * With the final evaluation, the default stays within 5 % of a run. A run that ends at a plateau spends more, because its evaluations decide
- * when it ends. Its advance pays for the baselines, after which a short run would otherwise go unwatched.
- * A run that is `choosing` its best policy has an advance too, because a policy that overfits is at its best early.
+ * The evaluation time for each kind of run.
+ * - `usual`: stays within 5 % of the run's time, including the final evaluation.
+ * - `choosing`: for a run that selects its best policy. `advanceMs` lets evaluations start at once, because a policy that overfits is at
+ *   its best early.
+ * - `plateau`: for `--until plateau`, where evaluations decide when the run ends. `advanceMs` covers the baselines, which would otherwise
+ *   leave a short run no time for further evaluations.
  */
 export const ALLOWANCES = {
   usual: { share: 0.04, advanceMs: 0 },
@@ -20,13 +27,16 @@ export const ALLOWANCES = {
 /** The time for the final evaluation and the baselines: `share` of the run's time, but at least `leastMs`, so that a short run has them. */
 export const FINAL_TIME = { share: 0.01, leastMs: 2_000 }
 
-/** The same for a slow environment, whose fewest episodes take longer than that. Each of about `players` must play them. */
+/**
+ * Replaces FINAL_TIME for a slow environment, in which even the smallest evaluation would exceed FINAL_TIME. The time is divided among
+ * about `players` policies and baselines.
+ */
 export const SLOW_FINAL_TIME = { share: 0.1, leastMs: 60_000, players: 6 }
 
 /** A run waits for its final evaluation at most `times` as long as planned, plus `moreMs` for starting environments on a busy machine. */
 export const FINAL_PATIENCE = { times: 3, moreMs: 20_000 }
 
-/** The least time between two evaluations, as a share of the run's time so far. A night then has about 150 evaluations. */
+/** The least time between two evaluations, as a share of the run's time so far. An overnight run then has about 150 evaluations. */
 export const SPACING = 0.05
 
 /** The expected time for starting the evaluator's thread and environments, in milliseconds. */
@@ -35,28 +45,39 @@ export const START_MS = 400
 /** The expected time of the policy's forward pass and of the bookkeeping for one step, in milliseconds. */
 export const ACTING_MS = 0.02
 
-/** The episodes of one evaluation. Fewer give no estimate of the noise, and more gain little. `first` is the most until one was timed. */
+/**
+ * The number of episodes in one evaluation. Fewer than `least` give no estimate of the noise, and more than `most` gain little. `first` is
+ * the maximum until an evaluation has been timed, and `retried` is the maximum when one is repeated with a higher step limit.
+ */
 export const EPISODES = { least: 4, retried: 8, first: 20, most: 100 }
 
-/** If the time allows a policy fewer than `below` episodes, each baseline first plays only `episodes`, which show a wide gap. */
+/**
+ * If the policy has time for fewer than `below` episodes, each baseline first plays only `episodes`. That is enough to detect a wide gap.
+ */
 export const GLANCE = { below: 8, episodes: 2 }
 
-/** An ordered environment is evaluated on as many episodes as its copies first played in this time, in milliseconds. */
+/**
+ * An `ordered` environment plays a fixed sequence of episodes, such as a validation set. All its evaluations have the same number of
+ * episodes: as many as fit into this many milliseconds at the speed of the first evaluation.
+ */
 export const ORDERED_MS = 1_500
 
-/** The fewest episodes on which a policy that leads the baselines is called no better than them. */
+/** A policy whose lead over the baselines is not significant is judged not to have learned only after at least this many episodes. */
 export const SURE_EPISODES = 32
 
 /**
- * The episodes after which a comparison ends in each state. A win is followed up while that is cheap, because a loss that happens in one
- * episode of 100 is still missing from 5 % of all samples of 300.
+ * The number of episodes after which a comparison ends, by the state of its first player. A win is confirmed with further episodes while
+ * they are cheap, because a loss that happens in one episode of 100 is still missing from 5 % of all samples of 300.
  */
 export const CONTEST = { won: 600, leads: 2_000, level: SURE_EPISODES, trails: 100 }
 
-/** The share of a comparison's time that a round may take to follow up a win. */
+/** The share of a comparison's time that one further round may take to confirm a win. */
 export const FOLLOW_UP_SHARE = 0.2
 
-/** The most rounds for a challenger that leads during training. The next evaluation brings a new challenger anyway. */
+/**
+ * During training, the most rounds in which a new policy may try to beat the best one so far. Few are needed, because the next evaluation
+ * brings a newer policy anyway.
+ */
 export const CHALLENGE_ROUNDS = 3
 
 /**
@@ -71,12 +92,15 @@ export const MOST_FAILURES = 3
 /** A run with fewer steps is only a smoke test, and is not judged unless it has reached its goal. */
 export const LEAST_JUDGED_STEPS = 2_000
 
-/** Up to `always` constant actions are all tried, and up to `most` if that is cheap. A single continuous action has `levels` of them. */
+/**
+ * How many constant actions are tried as baselines. All are tried if there are at most `always`, or at most `most` and time allows. A
+ * one-dimensional continuous action is tried at `levels` evenly spaced values.
+ */
 export const CONSTANTS = { always: 4, most: 128, levels: 9 }
 
 /**
- * The standard errors by which a player must win: `errors`, plus `few` over the degrees of freedom. That is near Student's t for 0.5 %, so
- * that all looks of a comparison together stay below 5 %.
+ * A lead is significant if it exceeds `errors + few / degreesOfFreedom` standard errors. That approximates Student's t at the 0.5 % level,
+ * so that testing after every round of a comparison keeps the overall false-positive rate below 5 %.
  */
 export const BEYOND_NOISE = { errors: 2.6, few: 7 }
 
@@ -87,16 +111,23 @@ export const BEYOND_NOISE = { errors: 2.6, few: 7 }
 export const RISING = { errors: 2, falls: 2.5, spans: 8, leastSpans: 6 }
 
 /**
- * A trend compares the returns from `late` of the steps on with those from `early` to there. A rise counts if it is above `gain` of what
- * the policy has gained so far. A plateau needs `points` evaluations in each of the two spans.
+ * A trend compares the mean returns of two spans, given as fractions of the steps so far: from `early` to `late`, and from `late` to the
+ * end. A rise counts if it exceeds the fraction `gain` of the policy's total improvement. A plateau needs `points` evaluations in each
+ * span.
  */
 export const TREND = { early: 0.5, late: 0.75, gain: 0.02, points: 3 }
 
-/** A learning rate is high from `rate` of its first value. A return is flat if it changes by less than `gain` of what it has gained. */
+/**
+ * A learning rate counts as high while it is at least `rate` times its initial value. A learning curve counts as flat if the return changes
+ * by less than the fraction `gain` of its total improvement.
+ */
 export const FLAT = { rate: 1 / 3, gain: 0.03 }
 
-/** A plateau must last until the steps have grown by this factor, because a greedy policy often rests on a step before it rises again. */
+/**
+ * A plateau must last until the steps have grown by this factor, because a greedy policy's return often stalls for a while before it rises
+ * again.
+ */
 export const LASTING = 1.5
 
-/** After a plateau, the schedules run to their ends in this share of the time that the run has taken. */
+/** After a plateau, the hyperparameter schedules are annealed to their final values within this share of the run's time so far. */
 export const ANNEALING_SHARE = 0.2

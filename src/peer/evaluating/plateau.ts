@@ -1,6 +1,7 @@
 /**
- * `--until plateau`. Once the policy has beaten the baselines and its evaluations have stopped rising, the schedules run to their ends in a
- * short time, and the run ends. The peer that sees this first tells its trusted neighbours how long is left, and they pass it on.
+ * Implements `--until plateau`. Once the policy beats the baselines (random and constant actions) and its evaluation returns have stopped
+ * rising, the hyperparameter schedules are quickly annealed to their final values, and the run ends. The first peer to detect the plateau
+ * sends the remaining time to its trusted peers, which pass it on.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { Reader, Writer } from '../../wire/binary.ts'
@@ -29,7 +30,7 @@ export async function untilPlateau(context: PeerContext, evaluations: Evaluation
   })
   evaluations?.onEvaluated(() => {
     const { learned, needsSampling, baselines } = evaluations.latest ?? {}
-    // The history is of greedy actions, and shows nothing of a policy that needs sampled ones.
+    // The history holds greedy returns, so it cannot show a plateau of a policy that does well only with sampled actions.
     if (learned && !needsSampling && hasPlateauLasted(evaluations.history, Math.max(baselines!.random.mean, baselines!.constant.mean)))
       found.resolve(ANNEALING_SHARE * (clock.now() - startedAtMs))
   })

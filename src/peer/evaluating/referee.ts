@@ -1,6 +1,7 @@
 /**
- * Drives evaluations and comparisons, beside training and of saved policies. It draws the seeds, retries episodes that were cut, and gives
- * all players of a contest the same episodes, also in an environment that plays a fixed sequence whatever its seed.
+ * Runs evaluations and comparisons (contest.ts), both during training and for saved policies. The referee draws the seeds, and repeats
+ * episodes that were "cut" (stopped at the evaluation's step limit) with a higher limit. All compared policies and baselines get the same
+ * episodes, even in an `ordered` environment, which plays a fixed sequence of episodes whatever its seed.
  *
  *     const played = await referee.evaluate(last, plan, retryMs)
  *     if (await referee.contestAfter(last, played, retryMs).wins(earlier, last, patience)) keep(earlier)
@@ -27,36 +28,39 @@ export interface Policy extends Player {
 
 export type PolicyContest = Contest<Player | Baseline>
 
-/** An evaluation, with what lets a rival play the same episodes. */
+/** An evaluation's results, with the seed and plan that let another policy play the same episodes. */
 export interface Played extends EvaluationReturns {
   readonly seed: number
   readonly plan: EvaluationPlan
   readonly ms: number
 }
 
-/** An evaluation that the user asked for. */
+/** The plan of an evaluation that the user asked for, as opposed to an automatic one. */
 export const ASKED: EvaluationPlan = { episodes: EVALUATION_EPISODES, mostLength: EVALUATION_EPISODE_STEPS, alsoSamples: true }
 
 interface RefereeOptions {
   readonly evaluator: Omit<ReplicaEvaluator, 'stop'>
   readonly clock: Clock
-  /** The seed from which that of each evaluation is derived. */
+  /** The seed from which each evaluation's seed is derived. */
   readonly seed: number
 }
 
 export class Referee {
-  /** Null until the first evaluation has shown it. */
+  /** What determines the environment's episodes. Null until the first evaluation has finished. */
   seeding: Seeding | null = null
   readonly #options: RefereeOptions
   #made = 0
-  /** In an ordered environment, the episodes of every evaluation. Means over more or fewer of them could not be compared. */
+  /**
+   * The fixed number of episodes per evaluation in an `ordered` environment. Means over different parts of its sequence could not be
+   * compared.
+   */
   #orderedEpisodes: number | null = null
 
   constructor(options: RefereeOptions) {
     this.#options = options
   }
 
-  /** Plays new episodes. If some are cut, longer ones are tried within about `retryMs` each. */
+  /** Evaluates `player` with a new seed. If episodes hit the step limit, retries with higher limits, each taking up to about `retryMs`. */
   async evaluate(player: Player, plan: EvaluationPlan, retryMs = 0): Promise<Played> {
     const seed = seededRandom(this.#options.seed, 'evaluation', this.#made++).uint32()
     const episodes = plan === ASKED ? plan.episodes : (this.#orderedEpisodes ?? plan.episodes)
@@ -66,7 +70,7 @@ export class Referee {
       this.#orderedEpisodes = Math.max(episodes, Math.min(EPISODES.most, Math.floor((ORDERED_MS * episodes) / played.ms)))
       return this.evaluate(player, plan, retryMs)
     }
-    return this.#uncut(player, played, Math.min(episodes, EPISODES.retried), retryMs)
+    return this.#retryWithHigherLimit(player, played, Math.min(episodes, EPISODES.retried), retryMs)
   }
 
   /** A contest whose first round is the evaluation that `opener` has `played`. */
@@ -74,18 +78,19 @@ export class Referee {
     const lengths = new Map<Player | Baseline, number>()
     const play: PlayRound<Player | Baseline> = async (player, round, episodes) => {
       const seed = round === 0 ? played.seed : seededRandom(played.seed, 'round', round).uint32()
-      // An ordered environment starts from its beginning, so it reaches a later round through the episodes of the earlier ones.
+      // An `ordered` environment restarts its sequence for each evaluation, so a later round must first replay the earlier rounds'
+      // episodes.
       const earlier = this.seeding === 'ordered' && round > 0 ? episodes : 0
       const plan = { episodes: earlier + episodes, mostLength: lengths.get(player) ?? played.plan.mostLength }
       if (typeof player !== 'object' || !('replica' in player)) {
         const { outcomes } = await this.#play(opener, seed, { ...plan, baseline: player })
-        // A constant action may never end its episode, so a baseline is scored on the steps that the policy was allowed too.
+        // A constant action may never end its episode, so a baseline's episode counts as complete at the step limit that the policy had.
         return outcomes.slice(earlier).map((outcome) => outcome && { ...outcome, isCut: false })
       }
       const first = await this.#play(player, seed, plan)
-      // Only an episode that has paid nothing yet must be retried, because the sign of any other decides its comparison.
+      // An episode that hit the step limit is retried only if its return is still 0. Otherwise the comparison uses the sign of that return.
       const isOpen = round === 0 && !hasCut(played) && first.outcomes.some((outcome) => outcome?.isCut && outcome.value === 0)
-      const whole = isOpen ? await this.#uncut(player, first, episodes, retryMs) : first
+      const whole = isOpen ? await this.#retryWithHigherLimit(player, first, episodes, retryMs) : first
       lengths.set(player, whole.plan.mostLength)
       return whole.outcomes.slice(earlier)
     }
@@ -94,8 +99,11 @@ export class Referee {
     return contest
   }
 
-  /** Greedy episodes may last far longer than those of training. Returns `first` if there is no time to play `episodes` to their end. */
-  async #uncut(player: Player, first: Played, episodes: number, retryMs: number): Promise<Played> {
+  /**
+   * Repeats an evaluation with ever higher step limits until all `episodes` finish, because greedy episodes may last far longer than
+   * training episodes. Returns `first` if the time or the highest limit does not suffice.
+   */
+  async #retryWithHigherLimit(player: Player, first: Played, episodes: number, retryMs: number): Promise<Played> {
     let played = first
     while (hasCut(played)) {
       const mostLength = CUT.times * played.plan.mostLength
@@ -107,7 +115,7 @@ export class Referee {
 
   async #play({ replica, samples }: Player, seed: number, plan: EvaluationPlan): Promise<Played> {
     const { evaluator, clock } = this.#options
-    // Starting does not count as the time of the episodes, unless every evaluation needs new environments.
+    // The evaluator's start-up is left out of the measured time, unless every evaluation needs new environment instances.
     await evaluator.describe()
     const [beganAtMs, inOrder] = [clock.now(), this.seeding === 'ordered']
     const returns = await evaluator.evaluate(replica, seed, { ...plan, samples, inOrder })

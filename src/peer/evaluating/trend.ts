@@ -7,14 +7,20 @@ export interface Measured extends Sample {
   readonly steps: number
 }
 
-/** The points between two shares of the steps. `error` is the standard error of their mean that comes from the luck of episodes. */
+/**
+ * Statistics of the points between the fractions `from` and `to` of the run's steps. `error` is the standard error of their mean due to the
+ * variance between episodes.
+ */
 function spanOf(points: readonly Measured[], from: number, to: number): Sample & { readonly error: number } {
   const steps = points.at(-1)?.steps ?? 0
   const inside = points.filter((point) => point.steps > from * steps && point.steps <= to * steps)
   return { ...sampleOf(inside.map(({ mean }) => mean)), error: combined(...inside.map(errorOf)) / inside.length }
 }
 
-/** The rise between the two spans of TREND, beyond the least that counts. `floor` is the return of a policy that has learned nothing. */
+/**
+ * The rise in mean return from the earlier to the later span that TREND defines, minus the smallest rise that counts as progress. `floor`
+ * is the return of a policy that has learned nothing.
+ */
 function riseOf(points: readonly Measured[], floor: number): { rise: number; error: number; count: number } {
   const [early, late] = [spanOf(points, TREND.early, TREND.late), spanOf(points, TREND.late, 1)]
   return {
@@ -38,7 +44,8 @@ export function isImproving(points: readonly Measured[], floor = points[0]?.mean
 
 /**
  * Whether the return was already at its final level while the learning rate was high, which it was for the first `highSteps` steps.
- * Annealing flattens any curve, so a flat end alone shows nothing. Noise counts against it, and so does a return that has gained nothing.
+ * Annealing flattens any curve, so a flat end alone shows nothing. The result is false if the curve is too noisy to tell, or never rose
+ * above `floor`.
  */
 export function wasFlat(points: readonly Measured[], highSteps: number, floor = points[0]?.mean ?? 0): boolean {
   const high = Math.min(1, highSteps / (points.at(-1)?.steps ?? 1))
@@ -49,7 +56,7 @@ export function wasFlat(points: readonly Measured[], highSteps: number, floor = 
   )
 }
 
-/** Whether the return has stopped rising. This needs evidence: noise counts against it. */
+/** Whether the return has stopped rising. The result is false if there are too few points, or they are too noisy to rule out a rise. */
 export function isPlateau(points: readonly Measured[], floor: number): boolean {
   const { rise, error, count } = riseOf(points, floor)
   return count >= TREND.points && rise + error / 2 <= 0

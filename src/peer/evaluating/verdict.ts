@@ -1,4 +1,4 @@
-/** Whether one policy returns more than another beyond noise, as pure functions. */
+/** Significance tests for whether one policy has higher returns than another, as pure functions. */
 import { BEYOND_NOISE, EPISODES } from './limits.ts'
 
 export interface Sample {
@@ -27,14 +27,14 @@ function isBeyond(difference: number, error: number, count: number): boolean {
   return count > 1 && difference > (BEYOND_NOISE.errors + BEYOND_NOISE.few / (count - 1)) * error
 }
 
-/** Whether `own` is higher than `other` beyond noise, where the two were measured on different episodes. */
+/** An unpaired test of whether the mean of `own` is significantly above that of `other`, for samples from different episodes. */
 export function beats(own: Sample, other: Sample): boolean {
   return isBeyond(own.mean - other.mean, combined(errorOf(own), errorOf(other)), Math.min(own.count, other.count))
 }
 
 /**
- * Whether the mean of `gains`, one for each episode that two players shared, is above 0 beyond noise. The worst loss or tie counts twice,
- * because a small sample tends to lack its share of rare losses.
+ * A paired test of whether the mean of `gains` is significantly above 0. Each gain is the difference between two policies' returns in the
+ * same episode. The worst loss or tie counts twice, because a small sample tends to miss rare losses.
  */
 export function isGain(gains: readonly number[]): boolean {
   const worst = gains.reduce((least, gain) => Math.min(least, gain), Number.POSITIVE_INFINITY)

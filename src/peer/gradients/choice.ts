@@ -29,7 +29,7 @@ export class GroupChoice {
     this.#times = times
   }
 
-  /** Why this peer has temporarily left its group, or null if it has not. It tries again at once when its rollout has doubled. */
+  /** Why this peer has temporarily left its group, or null if it has not. The backoff ends early once the rollout size has doubled. */
   get stopped(): Reason | null {
     const stopped = this.#stopped
     return stopped && this.#options.clock.now() < stopped.untilMs && this.#times.next.steps < 2 * stopped.steps ? stopped.reason : null
@@ -47,7 +47,10 @@ export class GroupChoice {
     return withBestGrowth({ ...stated, values, link, ownMs, othersMs, overlap, gossips }, next, this.#wantedGrowth)
   }
 
-  /** The growth that this peer asks of a group with `others`. In lock step, all-reduces take no time, and minibatches never grow. */
+  /**
+   * The factor by which this peer wants a group with `others` to enlarge its minibatches, so that fewer all-reduces are needed. Undefined
+   * if minibatches must not grow, or in a lock-step simulation, where all-reduces take no time.
+   */
   growthWith(others: readonly PeerId[]): MemberStatus['growth'] {
     const { growing } = this.#times.next
     if (growing === undefined || this.#options.driven) return undefined

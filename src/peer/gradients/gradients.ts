@@ -1,6 +1,8 @@
 /**
  * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. A peer joins only if
- * that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts).
+ * that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts). An
+ * iteration is one rollout and its updates. In the code, `cards` are the statuses that the members exchange before each iteration, and
+ * `driven` means that a simulation runs the peers in lock step.
  */
 import { agreedGrowth } from '../../cooperation/group-growth.ts'
 import { groupMs, soonerWithOneMore, speedupOf, transferMs } from '../../cooperation/group-time.ts'
@@ -57,7 +59,8 @@ export class GradientAveraging extends Group {
   constructor(options: WayContext) {
     const { engine, group } = options.learner.describe()
     const { sizing, revision = '' } = options.run.manifest.algorithm ?? {}
-    // Released peers skip these fields. Under another name, their groups and ours stay apart, and average parameters.
+    // Older versions ignore the manifest's `sizing` and `revision`. Adding both to the engine name keeps such peers out of this peer's
+    // group, so that they only average parameters with it.
     super(options, `${engine.split(' ')[0]}${sizing ? '-sized' : ''}${revision}`)
     this.#times = new Times(group!)
     this.#choice = new GroupChoice(options, this.presence, this.#times)
@@ -71,7 +74,10 @@ export class GradientAveraging extends Group {
     await super.run().finally(release)
   }
 
-  /** Also measures this peer's links, makes way for newcomers, and warns once if it stays out of an existing group. */
+  /**
+   * Announces this peer and measures its links. It also ends the rollout early if newcomers are waiting to join, and warns once if this
+   * peer stays out of an existing group.
+   */
   protected override look(): void {
     const others = this.#others()
     if (this.isWilling()) this.#choice.measure(others)
@@ -158,19 +164,20 @@ export class GradientAveraging extends Group {
     const { learner, clock, driven, signal } = this.options
     const times = this.#times
     if (driven) {
-      if (!(await this.#stand())) return null
+      if (!(await this.#holdForGroup())) return null
     } else if (isJoining && this.#stateDigest !== null) await this.leave()
     else if (!isJoining && this.#stateDigest === null)
       await clock.sleep(Math.min(GATHERING.mostMs, GATHERING.iterations * times.scale() * this.iterationMs), signal).catch(() => undefined)
     this.#beganAtMs = clock.now()
-    // A learner outside a group trains on until it is admitted. Its random digest equals no other, so that one state is copied to all.
+    // A learner outside a group keeps training until it is admitted, so it reports a random state digest. That digest matches no other
+    // member's, which ensures that one member's state is copied to the rest.
     const state = this.#stateDigest ?? { ...learner.progress().position!, digest: this.random.uint32() }
     const aloneMs = Math.min(this.iterationMs, times.aloneMs ?? times.stated.expectedMs ?? this.iterationMs)
     return { ...state, aloneMs, growth: this.#choice.growthWith(this.#others()) }
   }
 
   /** Makes the learner wait for the group. Returns false if it is paused. */
-  async #stand(): Promise<boolean> {
+  async #holdForGroup(): Promise<boolean> {
     const answer = await this.options.learner.inGroup!({ kind: 'stand' })
     this.#stateDigest = answer !== null && 'stateDigest' in answer ? answer.stateDigest : null
     return this.#stateDigest !== null
@@ -194,18 +201,18 @@ export class GradientAveraging extends Group {
     const cardOf = (peer: PeerId): MemberStatus | undefined => cards.find(({ id }) => id === peer)
     if (this.#stateDigest === null) {
       this.#beganAtMs = clock.now()
-      if (!(await this.#stand())) return false
+      if (!(await this.#holdForGroup())) return false
     }
     let expectedMs = this.#setDeadline(exchange)
     if (cardOf(network.id)!.digest !== tag.digest) {
       this.#counts.groupCopies++
       this.options.learned.steps = this.options.authors.get(source)?.beacon?.learnedSteps ?? this.options.learned.steps
-      // The group does not wait for the disk.
+      // Save the replica that is about to be replaced. The write is not awaited, so that the group does not wait for the disk.
       if (isNew && !driven) keepReplaced(await this.options.snapshots.take(), this.options.run, this.options).catch(this.options.onFailure)
     }
     if (!(await agreeOnState(this.options, exchange, this.mailbox))) return false
     if (isNew) {
-      // The group's state may have larger rollouts than this peer's had.
+      // Compute the deadline again, because the state copied from the group may have a larger rollout size.
       expectedMs = this.#setDeadline(exchange)
       this.#times.restart()
     }

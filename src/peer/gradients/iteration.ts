@@ -32,8 +32,9 @@ export async function agreeOnState({ learner, network }: Context, exchange: Exch
 }
 
 /**
- * All members add the mean of their deltas from peers outside the group. The effect is as if each member had averaged with its outside
- * peers, and then with the other members.
+ * Applies parameter averaging with peers outside the group. `delta` is the parameter change that this member got from such peers, and all
+ * members add the mean of their deltas. The effect is as if each member had averaged with its outside peers, and then with the other
+ * members.
  */
 export async function mixOutsiders({ learner, run }: Context, exchange: Exchange, delta: Float32Array | null): Promise<void> {
   const { values } = await exchange.total({ weight: 1, sums: new Float64Array(0), values: delta ?? new Float32Array(run.parameterCount) })

@@ -1,7 +1,8 @@
 /**
- * How long this peer needs for an iteration (a rollout and its updates). The time is first known from its pace or its measured step, then
- * from the learner's progress while it trains alone, and from the duration of each stage in a gradient-averaging group. Times are those
- * of an iteration of the size that the manifest states, so that they stay comparable while rollouts grow.
+ * Estimates how long this peer needs for an iteration (a rollout and its updates). The first estimate comes from its step rate limit or its
+ * environment's measured step time. Later ones come from the learner's progress while it trains alone, or from the duration of each stage
+ * in a gradient-averaging group. All times are scaled to the iteration size in the manifest (`stated`), so that they stay comparable while
+ * rollouts grow.
  */
 import { grownSteps } from '../../cooperation/group-growth.ts'
 import { TIMING_NOISE } from '../../cooperation/limits.ts'
@@ -23,9 +24,9 @@ export class Times {
   /** The running mean of each stage's milliseconds in the current group. Null before the group's second iteration. */
   spent: Spent | null = null
   readonly stated: GroupDescription
-  /** The group's next iteration, before the group enlarges it. */
+  /** The size of the next iteration, before the group enlarges its minibatches. */
   next: GroupDescription
-  /** A lower bound on `iterationMs`. A paced learner would otherwise appear fast while it catches up after a wait. */
+  /** A lower bound on `iterationMs`. A learner with a step rate limit would otherwise appear fast while it catches up after a wait. */
   readonly #leastMs: number
   /** The time that the updates of a whole iteration would take this peer. Null until it has been in a group. */
   #updatingMs: number | null = null
@@ -40,12 +41,14 @@ export class Times {
     this.iterationMs = stated.expectedMs === undefined ? null : Math.max(this.#leastMs, stated.expectedMs)
   }
 
-  /** Follows the size of the learner's iterations. */
+  /** Updates `next` to the learner's current iteration size. */
   resize({ iteration }: Progress): void {
     this.next = iteration ?? this.stated
   }
 
-  /** The size of the group's next iteration, as a multiple of the stated one. */
+  /**
+   * The size of the next iteration as a multiple of the size in the manifest, if the group enlarges its minibatches by the factor `growth`.
+   */
   scale(growth = 1): number {
     return grownSteps(this.next, growth) / this.stated.steps
   }
@@ -91,7 +94,7 @@ export class Times {
     this.#mark = this.spent = null
   }
 
-  /** Counts a wait as collecting as far as this peer's pace would have made it sleep anyway. */
+  /** Moves time from `waiting` to `collecting`, up to the time that this peer's step rate limit would have made it sleep anyway. */
   paced({ collecting, updating, waiting }: Spent, ownSteps: number): Spent {
     const sleep = Math.min(waiting, Math.max(0, ((this.stated.throttledMs ?? 0) * ownSteps) / this.stated.steps - collecting - updating))
     return { collecting: collecting + sleep, updating, waiting: waiting - sleep }
@@ -113,7 +116,7 @@ export class Times {
     const stated = { collecting: spent.collecting / scale, updating: spent.updating / scale, waiting: spent.waiting / scale }
     const totalMs = this.groupMs ?? 0
     this.spent ??= stated
-    // A wait may begin from nothing, so the cap of each stage allows for a whole iteration more.
+    // Samples are capped to limit the effect of a stall. The cap includes a whole iteration's time, so that a mean of 0 can still rise.
     for (const name of ['collecting', 'updating', 'waiting'] as const)
       this.spent[name] += weight * (Math.min(stated[name], 4 * this.spent[name] + totalMs) - this.spent[name])
   }

@@ -1,7 +1,7 @@
 /**
- * The all-reduces of one iteration of a group. A small contribution (`Part`) is sent to every member. For a large one, each member sums one
- * range and sends the result to all (reduce-scatter, then all-gather). Contributions are added in the order of peer ids, so all members get
- * bit-identical results.
+ * The all-reduces of one iteration of a group of peers that average gradients (group.ts). A small contribution (`Part`) is sent to every
+ * member. For a large one, each member sums one range and sends the result to all (reduce-scatter, then all-gather). Contributions are
+ * added in the order of peer ids, so all members get bit-identical results.
  *
  * A member is dropped for the rest of the iteration if it misses a deadline, disconnects, or continues without this peer. A malformed or
  * non-finite contribution is left out, even if it is this peer's own.
@@ -22,7 +22,7 @@ interface ExchangeOptions {
   readonly clock: Clock
   readonly mailbox: Mailbox
   readonly plan: Plan
-  /** The tag of this peer's previous iteration in the same group, or null if there was none. */
+  /** The tag (the identifier in an iteration's messages) of this peer's previous iteration in the same group, or null if there was none. */
   readonly before: Tag | null
 }
 
@@ -104,8 +104,8 @@ export class Exchange {
       }
     }
     let gathered = await gather()
-    // Only the member that sums a range sees a fault in it, but the whole contribution must be left out. So sum and gather again without
-    // it.
+    // An invalid value is seen only by the member that sums its range, but the sender's whole contribution must be left out. So all members
+    // sum and gather again without that contribution.
     if (gathered.named !== 0) {
       for (const [rank, id] of this.#members.entries())
         if (gathered.named & (1 << rank) && parts.delete(id)) this.#options.mailbox.refused++

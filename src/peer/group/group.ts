@@ -1,13 +1,13 @@
 /**
- * A group of trusted peers that train in step. This class keeps its members together; its subclass (peer/gradients) runs their
- * iterations, between which parameter averaging is applied. Before each iteration:
+ * A group of trusted peers that train in step. This class keeps its members together; its subclass (peer/gradients) runs their iterations,
+ * between which parameter averaging is applied. Before each iteration:
  *
- * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request to that group's members, and trains on.
+ * 1. A peer that is in no group, or hears of a larger one (presence.ts), sends a join request to that group's members, and keeps training.
  * 2. The members exchange their statuses: state digests, speeds, and the join requests that they have received.
  * 3. From these, each member computes the same plan (plan.ts) and welcomes the newcomers.
  *
  * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
- * is left alone trains without waiting.
+ * is left alone trains without waiting. In the code, a member's status is a `card`, and the message that carries it has the kind `roll`.
  */
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -88,7 +88,7 @@ export abstract class Group implements Way, Beside {
         if (await this.once().catch(onFailure)) continue
         isBusy = false
         await clock.sleep(0)
-        await this.mailbox.until(() => this.#isCalled(), LOOK_PERIOD_MS)
+        await this.mailbox.until(() => this.#hasGroupWork(), LOOK_PERIOD_MS)
       }
     }
     const keepLooking = async (): Promise<void> => {
@@ -100,7 +100,10 @@ export abstract class Group implements Way, Beside {
     await Promise.race([loop(), keepLooking(), new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }))])
   }
 
-  /** Announces this peer. It runs before each iteration and also during it, because a newcomer must hear of the group before its end. */
+  /**
+   * Announces this peer's presence. This is called before and during each iteration, so that a newcomer can find the group before the
+   * iteration ends.
+   */
   protected look(): void {
     this.presence.say(this.isWilling() ? this.#members : [], this.iterationMs)
     if (this.#exchange === null) this.mailbox.wake()
@@ -112,14 +115,14 @@ export abstract class Group implements Way, Beside {
     this.look()
     // When a simulation drives them in lock step, peers announce themselves and then send join requests within one instant of virtual time.
     // Yield twice to let both arrive.
-    for (let turn = 0; driven && turn < 2 && !this.#isCalled(); turn++) await clock.sleep(0)
-    const isIdle = () => !this.#isCalled() && !this.#hasLearner
+    for (let turn = 0; driven && turn < 2 && !this.#hasGroupWork(); turn++) await clock.sleep(0)
+    const isIdle = () => !this.#hasGroupWork() && !this.#hasLearner
     if (isIdle()) return false
     return this.#inTurn(async () => {
       if (isIdle()) return false
       let isMade = false
       try {
-        isMade = this.#isCalled() && (await this.#make())
+        isMade = this.#hasGroupWork() && (await this.#runIteration())
         return isMade
       } finally {
         this.#hasLearner = isMade
@@ -128,11 +131,11 @@ export abstract class Group implements Way, Beside {
     })
   }
 
-  /** Lets the learner train without waiting. */
+  /** Leaves the group, and lets the learner train on its own. */
   async leave(): Promise<void> {
     const { learner, onFailure } = this.options
     const outside = this.takeOutside()
-    this.#part()
+    this.#dropMembers()
     // Not awaited: the learner handles calls in order, and one that trains alone answers only after its iteration.
     Promise.all([learner.release(), outside && learner.mix(outside)]).catch(onFailure)
   }
@@ -141,7 +144,10 @@ export abstract class Group implements Way, Beside {
     return this.#exchange?.otherMembers ?? []
   }
 
-  /** The learner answers calls in order, so the next turn need not wait until the learner has ended its iteration and added `delta`. */
+  /**
+   * Applies a `delta` from parameter averaging between two iterations: a member keeps it for the whole group, and any other peer calls
+   * `add`. The next queued task need not wait for `add` to finish, because the learner handles calls in order.
+   */
   async mix(delta: Float32Array, add: () => Promise<void>): Promise<void> {
     const { added } = await this.#inTurn(async () => ({ added: this.absorb(delta) || add() }))
     await added
@@ -200,7 +206,7 @@ export abstract class Group implements Way, Beside {
     return [this.#self, ...this.otherMembers()].sort()
   }
 
-  #isCalled(): boolean {
+  #hasGroupWork(): boolean {
     return this.isWilling() && (this.otherMembers().length > 0 || this.mailbox.joinRequests.size > 0 || this.#target() !== null)
   }
 
@@ -218,7 +224,7 @@ export abstract class Group implements Way, Beside {
   }
 
   /** Runs one iteration. Returns false if this peer turns out not to be in a group. */
-  async #make(): Promise<boolean> {
+  async #runIteration(): Promise<boolean> {
     this.#state = await this.prepare(this.#target() !== null)
     if (this.#state === null) return false
     const [target, asked] = [this.#target(), this.otherMembers()]
@@ -238,7 +244,7 @@ export abstract class Group implements Way, Beside {
     return isMade
   }
 
-  #card(reaches: PeerId[]): MemberStatus {
+  #ownStatus(reaches: PeerId[]): MemberStatus {
     const { digest, steps, scheduleAt, aloneMs, growth } = this.#state!
     const own = { id: this.#self, serial: this.random.uint32(), iterationMs: this.iterationMs, share: this.share }
     const { link: probed } = this.presence
@@ -267,7 +273,7 @@ export abstract class Group implements Way, Beside {
       .sort()
       .slice(0, MAX_GROUP_PEERS - this.#members.length)
     const own = {
-      card: this.#card([...this.otherMembers(), ...requesters]),
+      card: this.#ownStatus([...this.otherMembers(), ...requesters]),
       newcomers: requesters.map((id) => mailbox.joinRequests.get(id)!),
     }
     if (last !== null) mailbox.send(last.otherMembers, { kind: 'roll', tag: last.plan.tag, ...own })
@@ -285,15 +291,15 @@ export abstract class Group implements Way, Beside {
    * meanwhile.
    */
   async #requestToJoin(group: readonly PeerId[]): Promise<Plan | null> {
-    this.#part()
+    this.#dropMembers()
     const ms = DEADLINE.firstMs + DEADLINE.iterations * this.iterationMsOf(group)
     const context = { ...this.options, mailbox: this.mailbox, presence: this.presence, expected: this.#expected }
-    const { plan, isInTime } = await requestToJoin(context, group, this.#card([]), ms)
+    const { plan, isInTime } = await requestToJoin(context, group, this.#ownStatus([]), ms)
     if (!isInTime) this.#failed()
     return plan
   }
 
-  #part(): void {
+  #dropMembers(): void {
     this.#exchange?.drop()
     this.#exchange = null
     this.mailbox.keep([])

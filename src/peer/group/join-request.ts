@@ -1,4 +1,7 @@
-/** A newcomer's side of entering a group (group.ts): it sends its status to every member, and waits for a welcome. */
+/**
+ * A newcomer's side of joining a gradient-averaging group (group.ts). The newcomer sends every member a join request (`knock`) with its
+ * status (`card`), and waits for a `welcome` message with the plan of the next iteration.
+ */
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Message, type Plan } from '../../wire/group/messages.ts'
 import type { WayContext } from '../way.ts'
@@ -13,7 +16,10 @@ interface Context extends Pick<WayContext, 'view' | 'clock'> {
   readonly expected: Set<PeerId>
 }
 
-/** `plan` is that of the welcome. It is null if none arrived within `ms`, or if the group filled up or gave way to another meanwhile. */
+/**
+ * Asks the members of `group` to admit this peer, and returns the plan from their welcome. `plan` is null if no welcome arrived within
+ * `ms`, or if meanwhile the group filled up or another group became the better choice.
+ */
 export async function requestToJoin(
   { mailbox, presence, view, clock, expected }: Context,
   group: readonly PeerId[],

@@ -13,8 +13,8 @@ export const MAX_PARAMETERS = 8_000_000
 export const SUMS_BYTES = 400_000
 
 /**
- * A presence message announces a peer's group and speed. An unchanged one is repeated every `leastMs`, or every `perPeerMs` times the number
- * of peers if that is longer, so that a peer receives at most four a second. It expires after `periods` such intervals.
+ * A presence message announces a peer's group and speed. An unchanged one is repeated every `leastMs`, or every `perPeerMs` times the
+ * number of peers if that is longer, so that a peer receives at most four a second. It expires after `periods` such intervals.
  */
 export const PRESENCE = { leastMs: 2_000, perPeerMs: 250, periods: 3.5 }
 
@@ -36,7 +36,8 @@ export const DEADLINE = { iterations: 2, leastMs: 1_000, firstMs: 5_000, timesAl
 
 /**
  * How long a join request waits for others, so that newcomers enter together. A peer in no group waits for `iterations` of its iterations,
- * and at most `mostMs`. A group lets the request wait for `groupMs` before it ends a rollout early, and ends at most `rollouts` for it.
+ * and at most `mostMs`. Once a request has waited for `groupMs`, a group ends its rollout early to admit the newcomer. It shortens at most
+ * `rollouts` rollouts per request.
  */
 export const GATHERING = { iterations: 0.125, mostMs: 3_000, groupMs: 2_000, rollouts: 2 }
 
@@ -53,7 +54,7 @@ export const PATIENCE = { iterations: 0.25, leastMs: 20 }
  */
 export const JOIN_REQUEST_AGAIN_MS = { first: 500, last: 120_000 }
 
-/** Milliseconds after which a newcomer dials again a future member that it has not reached. */
+/** Milliseconds after which a peer that is joining a group redials a member, or another newcomer, that it has not reached. */
 export const REDIAL_MS = 5_000
 
 /**
@@ -62,7 +63,10 @@ export const REDIAL_MS = 5_000
  */
 export const SHARE = { least: 0.125, tolerance: 0.06 }
 
-/** The weight of the last iteration in the running means of times: its duration over `perMs`, within bounds. */
+/**
+ * The weight of the latest iteration in the running means of iteration times is its duration divided by `perMs`, clamped between `least`
+ * and `most`.
+ */
 export const TIME_WEIGHT = { least: 0.1, most: 0.5, perMs: 20_000 }
 
 /** The shortest interval, in milliseconds, over which a peer outside a group measures its speed. */

@@ -1,6 +1,6 @@
 /**
  * Sends and buffers the messages of a group of peers that train in step (group.ts), over long-lived streams. It accepts messages only from
- * mutually trusted peers, and every wait has a deadline.
+ * mutually trusted peers, and every wait has a deadline. In the messages, `knock` is a join request and `card` is the sender's status.
  */
 import type { Channel, PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
@@ -23,9 +23,9 @@ export type MailboxOptions = Pick<PeerContext, 'network' | 'clock' | 'run' | 'tr
 /** The messages received from one peer that have not been consumed yet. */
 interface Box {
   readonly messages: Message[]
-  /** When that peer last reported that it is waiting for a third peer. */
+  /** When the sender last reported that it is waiting for a third peer. */
   waitingAtMs: number
-  /** True if no more messages are expected, because that peer disconnected or sent a malformed one. */
+  /** True if no more messages are expected, because the sender disconnected or sent a malformed one. */
   isBroken: boolean
 }
 
@@ -44,7 +44,7 @@ export class Mailbox {
     this.#options = options
   }
 
-  /** The connections to peers for which `isMember` is true, and to peers that ask to join, are never pruned. */
+  /** Starts receiving messages. The connections to peers for which `isMember` is true, and to peers that ask to join, are never pruned. */
   open(isMember: (peer: PeerId) => boolean): void {
     const { network, run, trusted, signal } = this.#options
     this.#channel = network.channel!(groupProtocol(run.id), {

@@ -1,6 +1,6 @@
 /**
- * Plans a group's next iteration: its members, their shares of the rollout, and whose state they start from. The function is pure, so
- * members that received the same statuses compute the same plan.
+ * Plans the next iteration of a gradient-averaging group from its peers' statuses (`cards`): its members, their shares of the rollout, and
+ * whose state they start from. The function is pure, so members that received the same statuses compute the same plan.
  */
 import { digestOf } from '../../util/digest.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Plan } from '../../wire/group/messages.ts'
@@ -13,12 +13,12 @@ export interface StatusReport {
 }
 
 /**
- * `last` is the plan of the iteration that has just ended. It is null for a peer that was in no group, and `rolls` then holds only that
+ * `last` is the plan of the iteration that has just ended. It is null for a peer that was in no group, and `reports` then holds only that
  * peer's report.
  */
-export function nextPlan(rolls: readonly StatusReport[], last: Plan | null): Plan {
-  const members = connected([], byId(rolls.map(({ card }) => card)))
-  const heard = rolls.filter(({ card }) => members.includes(card))
+export function nextPlan(reports: readonly StatusReport[], last: Plan | null): Plan {
+  const members = connected([], byId(reports.map(({ card }) => card)))
+  const heard = reports.filter(({ card }) => members.includes(card))
   const isKnownToAll = ({ id, serial }: MemberStatus) =>
     heard.every(({ newcomers }) => newcomers.some((card) => card.id === id && card.serial === serial))
   // A newcomer repeats its request when it reaches more peers. Members may hold different copies, so all use the first member's.

@@ -70,7 +70,7 @@ export class Presence {
     return peers.flatMap((id) => this.#heard.get(id)?.iterationMs ?? [])
   }
 
-  /** See `Prospect.group`. `own` are the members of this peer's group. */
+  /** The members of the best other group that has room for `own`, the members of this peer's group. Null if there is no such group. */
   otherGroup(own: readonly PeerId[]): readonly PeerId[] | null {
     return this.prospect(own).group
   }
@@ -93,15 +93,15 @@ export class Presence {
     await Promise.allSettled(addresses.filter(({ length }) => length > 0).map((each) => reachPeer(this.#options, each)))
   }
 
-  /** Measures the link to one of `peers`, if a probe is due. Bandwidth is measured only if `mayPay` accepts the link's latency. */
-  async probe(peers: readonly PeerId[], mayPay: (link: Link) => boolean): Promise<void> {
+  /** Measures the link to one of `peers`, if a probe is due. Bandwidth is measured only if `isPromising` accepts the link's latency. */
+  async probe(peers: readonly PeerId[], isPromising: (link: Link) => boolean): Promise<void> {
     const { clock, driven } = this.#options
     if (driven || peers.length === 0 || this.#isProbing || clock.now() < this.#probeAtMs) return
     this.#isProbing = true
     const peer = peers[this.#probes++ % peers.length]!
     await this.connect([peer])
     const emptyMs = await this.#fastest(peer, 0)
-    const fullMs = mayPay({ latencyMs: emptyMs / 2, msPerByte: 0 }) ? await this.#fastest(peer, PROBE.bytes) : PROBE.timeoutMs
+    const fullMs = isPromising({ latencyMs: emptyMs / 2, msPerByte: 0 }) ? await this.#fastest(peer, PROBE.bytes) : PROBE.timeoutMs
     const probed = { latencyMs: emptyMs / 2, msPerByte: Math.max(0, fullMs - emptyMs) / PROBE.bytes }
     const cost = ({ latencyMs, msPerByte }: Link) => latencyMs + PROBE.bytes * msPerByte
     this.link = this.#probed !== null && cost(this.#probed) < cost(probed) ? this.#probed : probed

@@ -1,18 +1,22 @@
 /**
- * Which group a peer should join, as a pure function of the groups that the others announce. Peers that have heard the same announcements
- * divide the free slots alike, so a crowd forms all its groups at once, and nobody connects to more peers than a group has.
+ * Chooses the gradient-averaging group that a peer should join, as a pure function of the groups that other peers announce. Peers with the
+ * same announcements assign the free slots in the same way. Many peers that start together thus form all their groups at once, and none
+ * connects to more peers than fit into one group.
  */
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS } from '../../wire/group/messages.ts'
 
 export interface Prospect {
-  /** The other group of the highest rank that has room, or null. A peer that is in no group counts as a group of one. */
+  /**
+   * The members of the best other group (see `outranks`) that has room, or null if there is none. A peer that is in no group counts as a
+   * group of one.
+   */
   readonly group: readonly PeerId[] | null
-  /** That group's members, followed by the other peers that are expected to enter it. */
+  /** The members of `group`, followed by the other peers that are expected to join it. */
   readonly peers: readonly PeerId[]
 }
 
-/** `announced` has the members that each other peer lists, in the order of peer ids. */
+/** `own` lists the members of this peer's group. `announced` maps each other peer, in id order, to the group members that it announces. */
 export function prospectOf(own: readonly PeerId[], announced: ReadonlyMap<PeerId, readonly PeerId[]>): Prospect {
   const others = [...announced.keys()].filter((id) => !own.includes(id))
   const membersOf = (id: PeerId): PeerId[] => announced.get(id)!.filter((member) => !own.includes(member))
@@ -24,7 +28,7 @@ export function prospectOf(own: readonly PeerId[], announced: ReadonlyMap<PeerId
   const full = new Set(others.map(membersOf).flatMap((members) => (members.length + own.length > MAX_GROUP_PEERS ? members : [])))
   const free = others.filter((id) => !full.has(id))
 
-  // Each group in turn takes the single peers with the lowest ids, until it is this peer's turn.
+  // Fill the groups one by one, best first, with the ungrouped peers that have the lowest ids, until this peer has a slot.
   for (let left = own.length === 1 && free.length >= MAX_GROUP_PEERS ? [...own, ...free].sort() : []; left.length > 1; ) {
     const group = best(left)!
     const single = left.filter((id) => !group.includes(id) && (announced.get(id)?.length ?? 1) === 1)
@@ -33,7 +37,7 @@ export function prospectOf(own: readonly PeerId[], announced: ReadonlyMap<PeerId
     if (peers.length < taken.length) return { group: best(peers.toSorted()), peers }
     left = left.filter((id) => !taken.includes(id))
   }
-  // A peer that would be left over asks too, because one of the others may prefer to stay out.
+  // A peer that was assigned no slot still asks to join, because one of the assigned peers may decide to stay out.
   const group = best(free)
   return { group, peers: [...new Set([...(group ?? []), ...free])].slice(0, MAX_GROUP_PEERS) }
 }

@@ -1,7 +1,10 @@
 /**
- * Brings a peer that has fallen far behind up to date, whether it has slept, was cut off, resumed an old checkpoint or joined through such
- * a peer. It saves its replica and takes that of the trusted peer that is furthest ahead, and tries until that succeeds. Meanwhile it sends
- * no parameters, and the others ignore those that it has sent. A guest's replica is never taken: among guests, averaging closes the gap.
+ * Brings a peer up to date whose replica has fallen far behind, because it slept, was disconnected, resumed an old checkpoint or joined
+ * through such a peer. The peer saves its own replica and downloads that of a trusted peer that is ahead, retrying until that succeeds.
+ * Meanwhile it sends no parameters, and the other peers ignore any that it already sent.
+ *
+ * The replica of a guest (an untrusted peer) is never copied; guests catch up by averaging. membership/standings.ts decides who is ahead. A
+ * replica's `version` is its update count.
  */
 
 import { Sketcher } from '../../average/sketch.ts'
@@ -45,7 +48,10 @@ export class CatchUp implements Way {
     this.#standings = options.learned.standings
   }
 
-  /** Whether this peer should not average for now. After several failed attempts it averages again, and so also comes back that way. */
+  /**
+   * Whether this peer should suspend averaging until it has caught up. After several failed downloads it resumes averaging, which also
+   * closes the gap.
+   */
   get isWaiting(): boolean {
     return this.#failuresInARow < CATCH_UP.attemptsAlone && this.#sources().length > 0
   }
@@ -64,7 +70,10 @@ export class CatchUp implements Way {
     if (this.#isAhead(author.id) && !isGuest(author.id)) this.#ahead.add(author)
   }
 
-  /** Whether to leave out a snapshot or change of `id`. A guest that is behind can only come back by averaging, so its exchanges go on. */
+  /**
+   * Whether averaging should ignore parameters or a parameter change from peer `id`, because either side is far behind. Pairwise exchanges
+   * (`isExchange`) with an untrusted peer that is behind continue, because that peer can catch up only by averaging.
+   */
   ignores(id: PeerId, { version, incarnation }: Pick<Beacon, 'version' | 'incarnation'>, isExchange: boolean): boolean {
     const { learned, clock, run, isGuest } = this.#options
     const pair = this.#standings.of(id)
@@ -107,11 +116,14 @@ export class CatchUp implements Way {
       if (!this.#isAhead(author.id) || !view().includes(author.id) || authors.isMuted(author, clock.now())) this.#ahead.delete(author)
     if (this.#ahead.size === 0) this.#failuresInARow = 0
     const near = ({ id }: Author): number => Number(network.peers().some((peer) => peer.id === id))
-    const far = ({ beacon }: Author): number => beacon?.learnedSteps ?? beacon?.version ?? 0
-    return [...this.#ahead].sort((a, b) => near(b) - near(a) || far(b) - far(a))
+    const progressOf = ({ beacon }: Author): number => beacon?.learnedSteps ?? beacon?.version ?? 0
+    return [...this.#ahead].sort((a, b) => near(b) - near(a) || progressOf(b) - progressOf(a))
   }
 
-  /** A slow or paused peer's replica is as recent as those that it averages with. Released peers see that only from its version. */
+  /**
+   * Raises this replica's version (update count) to that of the replicas it has averaged with. Averaging keeps a slow or paused peer up to
+   * date, but peers of older releases compare only versions, and would consider it behind.
+   */
   #followVersion(): void {
     const { snapshots, learned, run, isInGroup, onFailure } = this.#options
     if (learned.reachedVersion - snapshots.version > BEHIND.followedPeriods * run.manifest.averaging.period && !isInGroup())
@@ -152,7 +164,7 @@ export class CatchUp implements Way {
     }
     await whileHeld(async () => {
       const own = await snapshots.take()
-      // A group may have given this peer its state meanwhile.
+      // Check again, because this peer may have copied the state of a gradient-averaging group during the download.
       if (standingOf([learned.mark, snapshot], null, 0) !== 'ahead') return
       const kept = await keepReplaced(own, run, this.#options)
       await learner.adopt(replica)

@@ -111,7 +111,11 @@ function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameter
   }
 }
 
-/** A checkpoint knows its spaces only from the manifest. Protocol 1.0 cannot state them, and is given up only where parts could be confused. */
+/**
+ * Adds a custom environment's observation and action spaces to the plan, because a checkpoint knows them only from the manifest. Protocol
+ * 1.0 has no field for spaces. A run that could use 1.0 therefore gets them only if they could be misread otherwise: if they have several
+ * parts, or integer actions.
+ */
 function withSpaces(plan: RunPlan, { environment: id, environmentOptions: options }: NewRun): RunPlan {
   if (sourceOf(id).kind === 'builtin') return plan
   const spaces = {
@@ -124,7 +128,7 @@ function withSpaces(plan: RunPlan, { environment: id, environmentOptions: option
   return spaces.reordered || spaces.rounded || (isWanted && isStorable) ? { ...plan, environment: { ...plan.environment, spaces } } : plan
 }
 
-/** The samples times epochs of `Facts.periodWork`. */
+/** The number of samples times the passes over them between two averaging steps. `Facts.periodWork` is this times the parameter count. */
 function samplesPerPeriod({ algorithm, period, rate }: NewRun, { environments, rolloutLength, epochs }: NewRun['hyperparameters']): number {
   const passes = algorithmNamed(algorithm).shrinks ? Number(epochs) : rate === null ? period : 0
   return Number(environments) * Number(rolloutLength) * passes
@@ -191,7 +195,10 @@ export async function initialiseFrom(
   await run.learner.adopt({ parameters, target: null, version: 0, steps: 0, normalisers: same ? sized : [] })
 }
 
-/** Like `takeOver`, but throws `init_from` if no tensor in the file at `path` fits. */
+/**
+ * Copies the matching `tensors` over the `initial` parameters. `left` lists the parts of the network that were not loaded. Throws
+ * `init_from` if no tensor in the file at `path` fits.
+ */
 export function takenWeights(
   slices: Parameters<typeof takeOver>[0],
   initial: Float32Array,

@@ -1,7 +1,8 @@
 /**
  * The joining peer's side of /grapevine/state/1. It reads another peer's manifest and downloads a fixed copy of its weights (a snapshot),
  * verifying each chunk on arrival. A dishonest or failing peer causes a GrapevineError within a deadline, and unverified data is never
- * returned.
+ * returned. The source peer first sends an offer, with the size and digests of the encoded snapshot (the body). The joiner then requests
+ * the body in byte ranges.
  */
 import { pipe } from 'it-pipe'
 import type { Clock } from '../../ports/clock.ts'

@@ -92,8 +92,8 @@ export async function buildRun(
 }
 
 /**
- * Adopts the snapshot of the first peer at `addresses` that is in this run and passes `mayGive`, if that snapshot is ahead of the
- * `stored` one. Returns null if it is not, or if no peer responds; the running peer then tries again (catch-up.ts). Throws only if
+ * Adopts the snapshot of the first peer at `addresses` that is in this run and passes `mayGive`, if that snapshot is ahead of the `stored`
+ * one. Returns null if the snapshot is not ahead, or if no peer responds; the running peer then tries again (catch-up.ts). Throws only if
  * `signal` aborts.
  */
 export async function adoptNewer(
@@ -197,7 +197,10 @@ async function findRun(addresses: readonly string[], wanted: string | null, port
   }
 }
 
-/** `reached` is called once the peer has accepted the connection. */
+/**
+ * Dials `address` and downloads its manifest, which must be that of run `wanted` unless that is null. `reached` is called once the peer has
+ * accepted the connection.
+ */
 async function ask(address: string, wanted: string | null, ports: PeerPorts, signal: AbortSignal, reached: () => void): Promise<Found> {
   // A relayed address needs two dials: the relay, and then the peer.
   const limitMs = isRelayed(address) ? 2 * ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS

@@ -1,4 +1,7 @@
-/** Limits of creating and joining runs and of snapshot downloads. */
+/**
+ * Limits of creating and joining runs and of snapshot downloads. A joiner downloads a snapshot (a copy of the weights) from a peer of the
+ * run, called its source peer.
+ */
 
 /** A source peer copies ("freezes") its weights for each joiner, and keeps that copy for this long after the joiner's last request. */
 export const FROZEN_SNAPSHOT_MS = 60_000
@@ -118,5 +121,8 @@ export const BUSY_PATIENCE_MS = 2_000
  */
 export const CREATING_MS = 300_000
 
-/** A peer looks every `lookMs` whether it is behind. Each failed attempt adds `retryMs`, and after `attemptsAlone` the peer averages again. */
+/**
+ * A peer checks every `lookMs` whether its replica is far behind (catch-up.ts). Each failed download lengthens that interval by `retryMs`,
+ * up to `longestMs`. After `attemptsAlone` failures in a row, the peer resumes averaging while it keeps trying.
+ */
 export const CATCH_UP = { lookMs: 250, retryMs: 1_000, longestMs: 30_000, attemptsAlone: 5 }

@@ -96,7 +96,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
   }
   const context = { settings, ports, folder, signal, warn }
   const { run, joined } = await (choice.proposed === undefined
-    ? joinOrGoOn(choice, context)
+    ? joinOrResume(choice, context)
     : joinProposed(choice.join, choice.proposed, stored, context))
   if (stored !== null && stored.facts.run !== run.id) warn('run_left', await leftBehind(stored, folder, settings, ports.storage))
   if (stored?.facts.run !== run.id || joined === null || settings.observe) return { run, joined }
@@ -110,9 +110,12 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
   return { run: { ...run, resumedAtMs: savedRunMs(stored.state), learned: storedLearned(stored) }, joined: null }
 }
 
-/** Whether the peer that was `joined` has learned clearly less than the stored replica. Only trusted peers' counts compare. */
+/**
+ * Whether the stored replica has learned clearly more than the one downloaded when joining. Always false if the run does not average, or if
+ * this peer can trust no other, because only trusted peers' step counts are comparable.
+ */
 async function isNewer({ facts }: Checkpoint, joined: Adopted, { id, manifest }: Run, { settings, ports }: Context): Promise<boolean> {
-  // Both counts are exact, unlike those in heartbeats, so no allowance is made for the averaging period.
+  // Both counts are exact, unlike those in heartbeats, so the tolerance uses a period of one update instead of the run's averaging period.
   if (standingOf([{ version: facts.version, learnedSteps: facts.learned?.steps }, joined.source], null, 1) !== 'behind') return false
   if (manifest.averaging.strategy === 'none') return false
   return (await grantedTrust(settings, id, ports.storage)) !== false || (await knownSecret(settings.run, id, ports.storage)) !== null
@@ -154,7 +157,7 @@ async function joinProposed(
   return joinRun(addresses, own, ports, signal, warn)
 }
 
-async function joinOrGoOn(
+async function joinOrResume(
   choice: Extract<RunChoice, { readonly join: unknown }>,
   { settings, ports, folder, signal, warn }: Context,
 ): Promise<ObtainedRun> {
@@ -221,7 +224,7 @@ async function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, 
   const manifest = decodeManifest(manifestBytes)
   const task = taskOf(manifest)
   const steps = facts.steps.toLocaleString('en-US')
-  // Resuming reports a damaged record.
+  // A damaged record of the evaluation environment is ignored here. It is reported if the user resumes that run.
   const record = await loadEvalEnvRecord(storage, facts.run).catch(() => null)
   const evaluated = { evalEnv: record?.module?.file ?? record?.id ?? undefined, evalEnvOptions: record?.options }
   const command = resumeCommand({ ...settings, ...evaluated }, folder, manifest, digitsOf(facts.run))

@@ -17,7 +17,7 @@ import { CHANGE_MARKERS, ruleOf } from '../../wire/rule.ts'
 import { planRun } from './create.ts'
 import { planProgramRun } from './program-run.ts'
 
-/** More differences than these are counted, not listed. */
+/** The most differences that the error message lists. Any further ones are only counted. */
 const SHOWN_DIFFERENCES = 6
 
 /** Values longer than this, such as a network, are not printed. */
@@ -71,7 +71,8 @@ function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: 
   const { cooperation, presetShrink } = 'program' in proposed ? proposed.program : proposed.newRun
   const { outer, shrink = presetShrink } = manifest.averaging
   const isTimed = cooperation.share === 'auto' || cooperation.share === 'adaptive'
-  // In a stored on-policy run, `--share-experience all` also chose the period and the learning rate's rule.
+  // In an on-policy run stored by an older version, `--share-experience all` also set the averaging period and the rule for scaling the
+  // learning rate.
   const isOfFlag = needsTrust(manifest) && pooling(manifest) === 'never'
   return {
     'averaging.period': isOfFlag && !cooperation.changed.includes('period'),

@@ -16,7 +16,9 @@ import { type CommandSettings, successorCommand } from '../../settings/machines/
 import { byCaller, flagsText } from '../../util/advice.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
-/** Peers of a run may differ only in the bounds of observations, which vary between versions of Gymnasium. */
+/**
+ * The kinds of difference that keep a peer out of a run. Observation bounds may differ, because they vary between versions of Gymnasium.
+ */
 const REFUSED: readonly Difference['kind'][] = ['argument', 'padding', 'misfit', 'form', 'more masks', 'time limit']
 
 /**
@@ -32,7 +34,7 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
       : `${[...clauses, ...fileClauses({ changed: files, missing: [], extra: [] })].join('; ')}; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
   }
   const typed = settings.environmentOptions
-  // Each peer may choose its own ranges, and giving a default changes nothing.
+  // Two kinds of argument are not compared: ranges to sample from, which each peer may choose, and defaults that the run does not list.
   const isDefault = (name: string) => typed[name] === (name === 'maxEpisodeSteps' ? here.maxEpisodeSteps : here.options?.[name]?.initial)
   const compared = Object.entries(typed).filter(([name]) => !(name in rangesOf(typed)) && (name in run.options || !isDefault(name)))
   const given = comparableOptions(run.options, run.id, Object.fromEntries(compared))

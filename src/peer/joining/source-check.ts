@@ -108,7 +108,7 @@ export function compareLater(
 /** The code of the warning that a source peer's weights are far from the swarm's. */
 export const FAR_SOURCE = 'far_donor'
 
-/** The text of that warning. `then` says what was done about it, or what the user should do. */
+/** The text of the FAR_SOURCE warning. `then` says what was done about it, or what the user should do. */
 export function farSource(from: PeerId, then: string): string {
   return `The weights of peer ${from} are far from where the heartbeats of all other peers say that the swarm is: that peer lies, or has gone astray (${then}).`
 }

@@ -65,7 +65,7 @@ export class StateServer {
       case 'snapshot':
         return this.#freeze(peer)
       case 'range':
-        this.#thaw()
+        this.#dropExpired()
         return answerDownload([...this.#frozen.values()], request, (frozen) => {
           frozen.askedAtMs = this.#options.clock.now()
         })
@@ -91,7 +91,7 @@ export class StateServer {
     const { snapshots, compute, clock, learned, log } = this.#options
     // Introduce again, because more peers may have joined since the manifest request.
     this.#introduce(peer, 'snapshot')
-    this.#thaw()
+    this.#dropExpired()
     this.#frozen.delete(peer)
     if (this.#freezing.has(peer) || this.#frozen.size + this.#freezing.size >= MAX_DOWNLOADS_SERVED) return refusal('busy')
     this.#freezing.add(peer)
@@ -126,7 +126,7 @@ export class StateServer {
     if (!again) emit({ event: 'served', peer, version, digest: encodeText(parameterDigest, 'base16') })
   }
 
-  #thaw(): void {
+  #dropExpired(): void {
     const nowMs = this.#options.clock.now()
     for (const [peer, frozen] of this.#frozen) if (nowMs - frozen.askedAtMs > FROZEN_SNAPSHOT_MS) this.#frozen.delete(peer)
   }

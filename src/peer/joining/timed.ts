@@ -5,10 +5,10 @@ import type { NewRun } from '../../settings/new-run.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 
-/** Returns null if the environment failed. The learner will report that failure. */
+/** Measures the speed of a new run's environment. Returns null if the environment failed, which the learner will report later. */
 export type TimeTask = (newRun: NewRun, settings: PeerSettings) => Promise<TaskTimes | null>
 
-/** Adds the timings to the settings. They are returned unchanged if no timings are needed, or they already have them. */
+/** Returns `settings` with the environment's timings added, or unchanged if timings are not needed or are already present. */
 export async function withTimes(settings: PeerSettings, timeTask: TimeTask): Promise<PeerSettings> {
   const { run, listen, mdns, hosts, rendezvous } = settings
   if (!('newRun' in run) || run.newRun.times !== undefined) return settings

@@ -41,16 +41,19 @@ export interface Author {
    * reuses such a pair.
    */
   frame: Order | null
-  /** The number of the peer's newest change. Bit k of `seen` is set if the change k before that one has arrived. */
+  /**
+   * The message number of the peer's newest parameter change, in runs whose peers send changes instead of whole weights. Bit k of `seen` is
+   * set if the change with the number `sequence - k` has arrived.
+   */
   change: (Order & { readonly seen: number }) | null
   readonly beacon: Beacon | null
   /** The most steps that the peer has reported, including those that it lost in crashes. */
   steps: number
   /** Null until the peer's first heartbeat. */
   pace: Pace | null
-  /** The number of the last batch of experience accepted from the peer. */
+  /** The message number of the last batch of experience accepted from the peer. */
   experience: Order | null
-  /** The number of the last list of returns accepted from the peer. */
+  /** The message number of the last list of returns accepted from the peer. */
   returns: Order | null
   successes: Order | null
   pending: PendingFrame | null
@@ -63,10 +66,11 @@ export interface Author {
   /** Whether the peer has downloaded our weights. */
   served: boolean
   /**
-   * The number of the peer's last heartbeat that was sent to us directly, and that gossip may deliver again. Null if there has been none.
+   * The message number of the peer's last heartbeat that was sent to us directly, and that gossip may deliver again. Null if there has been
+   * none.
    */
   relayed: Order | null
-  /** The last exchange that the peer proposed, or null if there has been none. */
+  /** The last pairwise averaging exchange that the peer proposed, or null if there has been none. */
   proposed: ExchangeId | null
   /** The round number in the peer's last heartbeat, minus our own round count when it arrived. Null until the first heartbeat. */
   ahead: number | null
@@ -89,7 +93,7 @@ export class Authors {
   #aliveCount = 0
   /** The peers averaged with within RECENT_MIX_MS of the last averaging step, least recent first. */
   readonly #mixed = new Set<Author>()
-  /** How often the set of partners has changed. */
+  /** How often the set of partners (the live peers that train and average) has changed. */
   changes = 0
   readonly #onMuted: (author: Author) => void
 
@@ -208,7 +212,10 @@ export class Authors {
     return this.values().some((author) => author.pending !== null && !others.includes(author.id))
   }
 
-  /** The normaliser statistics of the `limit` most recently heard peers. Those of a peer that has left stay, since the replica learned with them. */
+  /**
+   * The normaliser statistics of the `limit` most recently heard peers. Peers that have left are included, because the replica was trained
+   * with their statistics.
+   */
   normalisers(limit: number): (readonly Normaliser[])[] {
     return this.values()
       .flatMap(({ normalisers }) => (normalisers === null ? [] : [normalisers]))
@@ -314,7 +321,7 @@ export function isNewer(next: Order, last: Order | null): boolean {
   return next.incarnation > last.incarnation || (next.incarnation === last.incarnation && next.sequence > last.sequence)
 }
 
-/** Whether a peer has sent a change since it last started. */
+/** Whether a peer has sent a parameter change, as opposed to only whole weights, since it last started. */
 export function sendsChanges(author: Author | undefined): boolean {
   return (author?.change?.incarnation ?? -1) >= (author?.frame?.incarnation ?? 0)
 }

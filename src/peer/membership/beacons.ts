@@ -38,9 +38,9 @@ export interface BeaconsOptions extends PeerContext {
   readonly sketcher: Sketcher
   /** True if peers report missing partners (missing.ts), which allows less frequent heartbeats. */
   readonly isCalm: boolean
-  /** The number of this peer's last round, aligned with the other peers' round numbers. */
+  /** The number of this peer's last averaging round, aligned with the other peers' round numbers. */
   readonly epoch: () => number
-  /** The number of rounds that this peer has made itself, without that alignment. */
+  /** The number of averaging rounds that this peer has made itself. Unlike `epoch`, this count is not aligned with other peers. */
   readonly ownRounds: () => number
   readonly onState: (author: Author, state: PeerState) => void
   /** Called if a process that started later uses this peer's identity. Other peers then accept only that process's messages. */
@@ -125,7 +125,7 @@ export class Beacons {
     if (id === network.id) return this.#ofOurKey(bytes)
     const nowMs = clock.now()
     const author = authors.hear(id, nowMs)
-    // Honest authors pace themselves below this rate.
+    // Honest peers send heartbeats more slowly than this limit.
     if (this.#perAuthor.take(id, nowMs) > 0) return this.#refuse(author, 'rate_limited', 'excess')
     if (this.#total.take(nowMs) > 0) return this.#refuse(author, 'rate_limited_total', 'ignore')
     let beacon: Beacon

@@ -1,4 +1,7 @@
-/** The context that all parts of a peer share: its ports, its run, what it knows about other peers, and callbacks for reporting. */
+/**
+ * The context that all parts of a peer share: its ports (network, clock, storage and so on), its run, what it knows about other peers, and
+ * callbacks for reporting.
+ */
 
 import type { PeerEvent } from '../../observe/events.ts'
 import type { Learner } from '../../ports/learner.ts'

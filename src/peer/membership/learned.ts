@@ -1,6 +1,7 @@
 /**
- * Counts the steps that this peer's replica has learned from: its own, and those behind the changes and gradients that it has added.
- * Averaging with a trusted replica brings the count up to where that replica was. A heartbeat or the passing of time never raises the count.
+ * Counts the environment steps that this peer's replica has learned from: its own steps, and those that produced the parameter changes and
+ * gradients it got from other peers. Averaging with a trusted replica raises the count to that replica's count. Receiving a heartbeat, or
+ * waiting, never raises it. standings.ts uses the count to detect a replica that is far behind.
  */
 import { savedScheduleSteps } from '../../learn/state.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -11,11 +12,11 @@ import { type Mark, type Standing, Standings, standingOf } from './standings.ts'
 
 export class Learned {
   readonly standings: Standings
-  /** The steps behind this peer's last change. */
+  /** The environment steps that produced the last parameter change that this peer sent. */
   roundSteps = 0
   /** The steps that this peer made and then lost in crashes. The swarm has learned from them, so they stay in its total. */
   lostSteps: number
-  /** The highest version among the trusted replicas that this one has averaged with. */
+  /** The highest version (update count) among the trusted replicas that this one has averaged with. */
   reachedVersion = 0
   #othersSteps = 0
   readonly #run: Run
@@ -51,12 +52,18 @@ export class Learned {
   }
 }
 
-/** The counts in a checkpoint. In one of a released version, the position of its schedules stands in. */
+/**
+ * The step counts stored in a checkpoint. Older versions did not store them, so the step count of the hyperparameter schedules is used
+ * instead.
+ */
 export function storedLearned({ facts, state }: Pick<Checkpoint, 'facts' | 'state'>): NonNullable<Run['learned']> {
   return facts.learned ?? { steps: Math.round(savedScheduleSteps(state)), lostSteps: 0, together: {} }
 }
 
-/** Where the replica of the peer `id` is, seen from a checkpoint. `period` is as in `standingOf`. */
+/**
+ * Whether the replica of peer `id`, with the progress `theirs`, is ahead of, level with or behind a checkpoint. `period` is the number of
+ * updates between averaging rounds, or 0 if any gap counts.
+ */
 export function standingBeside({ version, learned }: Checkpoint['facts'], id: PeerId, theirs: Mark, period: number): Standing {
   return standingOf([{ version, learnedSteps: learned?.steps }, theirs], learned?.together[id] ?? null, period)
 }

@@ -40,8 +40,8 @@ export const CALM_ROUNDS_PER_BEACON = 2
 export const CALM_LOOK_MS = 500
 
 /**
- * The longest that a heartbeat waits for rounds, per live peer and overall. A small swarm has too few peers to report a missing one, and a
- * dashboard should keep updating.
+ * With the partner rule `groups`, the longest that a heartbeat is delayed to wait for averaging rounds, per live peer and overall. The
+ * delay is limited because a small swarm has too few peers to report a missing one, and a dashboard should keep updating.
  */
 export const CALM_LONGEST_PER_PEER_MS = 500
 export const CALM_LONGEST_MS = 15_000
@@ -77,12 +77,12 @@ export const SILENT_AFTER_PERIODS = 3
  */
 export const MAX_EPOCH = 4_294_967_296
 
-/** A heartbeat has a digest and a sketch (a small random projection) of the sender's weights. They are refreshed at most this often. */
+/** A heartbeat has a sketch (a small random projection) of the sender's weights. The sketch is refreshed at most this often. */
 export const SKETCH_PERIOD_MS = 2_000
 
 /**
- * For a large model, the milliseconds per parameter between refreshes of the digest and sketch. Copying, hashing and sketching then take
- * about 3 % of a core.
+ * For a large model, the milliseconds per parameter between refreshes of a heartbeat's sketch. Refreshing then takes at most about 3 % of a
+ * core.
  */
 export const SKETCH_MS_PER_PARAMETER = 0.0005
 
@@ -198,21 +198,36 @@ export const MAX_WRONG_SECRETS_TOLD = 3
  */
 export const PACE_FADING = 0.8
 
-/** When a replica is far behind another (standings.ts). A period stands for what a replica learns in `--period` updates. */
+/**
+ * Thresholds for deciding that one replica is far behind another (standings.ts). Gaps are measured in periods: one period is the progress
+ * that a replica makes in `--period` updates.
+ */
 export const BEHIND = {
-  /** Averaging closes a smaller gap as fast as a download would. */
+  /** The gap must exceed this many periods. Averaging closes a smaller gap as fast as a download would. */
   leastPeriods: 4,
-  /** Without a common past, the gap must also exceed this share of the higher count or `mostPeriods`, because heartbeats are seconds old. */
+  /**
+   * If two replicas were never known to be in sync, the gap must also exceed this share of the leader's progress or `mostPeriods`,
+   * whichever is less. The margin is needed because the counts in heartbeats are seconds old.
+   */
   share: 0.1,
   mostPeriods: 500,
-  /** Unless one side has learned from this many times the other's steps while they were apart, both count as having learned, and average. */
+  /**
+   * Since the replicas were last in sync, the leader must have made more than this many times the other's progress. Otherwise both have
+   * learned something worth keeping, and they average.
+   */
   gainTimes: 4,
-  /** One lost heartbeat is no silence. */
+  /** Peers count as out of contact after this many heartbeat periods without a heartbeat. A single lost heartbeat stays below the limit. */
   silentHeartbeats: 2.5,
-  /** A peer that is behind is ignored for at most so many heartbeats, because guests and early releases never take another's replica. */
+  /**
+   * A peer that is behind is ignored for at most this many heartbeats, because untrusted peers and early versions can catch up only by
+   * averaging.
+   */
   ignoredHeartbeats: 15,
-  /** A checkpoint remembers its common past with so many peers, in about 150 bytes for each. */
+  /** The most peers for which a checkpoint records when their replicas were last in sync with this one. Each takes about 150 bytes. */
   savedPeers: 32,
-  /** The lag at which a slow peer raises its version. It is below `leastPeriods`. */
+  /**
+   * A slow peer raises its update count to that of the peers it averages with once it lags by this many periods. The value is below
+   * `leastPeriods`, so that the peer never appears to be behind.
+   */
   followedPeriods: 2,
 }

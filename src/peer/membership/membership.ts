@@ -106,7 +106,7 @@ export class Membership {
     this.#missing?.tell(id).catch(this.#options.onFailure)
   }
 
-  /** Marks a peer as banned, and discards its waiting frame and normaliser statistics. */
+  /** Marks a peer as banned, and discards its normaliser statistics and any of its weights that wait to be averaged. */
   shutOut(id: PeerId): void {
     const author = this.#options.authors.get(id)
     if (author === undefined) return
@@ -132,8 +132,8 @@ export class Membership {
     const known = authors.get(id)
     if (state === 'disconnected') {
       onDisconnected(id)
-      // This peer never took part: it only read the manifest, or failed to join. A peer that did take part keeps its state, because gossip
-      // may still reach it.
+      // A remote peer that is still `connecting` never took part: it only read the manifest, or failed to join. A peer that did take part
+      // keeps its state, because gossip may still reach it.
       if (known?.state === 'connecting') this.beacons.setState(known, 'left')
       return
     }
@@ -180,7 +180,7 @@ export class Membership {
   }
 }
 
-/** The warning that a peer has been muted. */
+/** The warning that a peer has been muted: its weights and experience are ignored for a while, because its trust score is too low. */
 export function muted({ id, refusals, trust }: Author): PeerEvent {
   const causes = [...refusals].map(([code, count]) => `${code} ${count}`).join(', ')
   const message = `Peer ${id} is not listened to for a while: too much of what it sent was refused (${causes}; trust ${trust.score.toFixed(2)}).`

@@ -1,8 +1,9 @@
 /**
- * Detects lost peers sooner than missing heartbeats would, which takes minutes in a large swarm. Partners change with every round, and a
- * peer that cannot reach its partner gossips a notice. Once MISSING_WITNESSES peers have reported the same peer, it is marked silent. A
- * peer that hears a notice about itself replies with a heartbeat, which overrides the notices and blocks new ones for EXCUSED_MS. A peer
- * that only some others cannot reach thus causes little traffic, and false notices silence a peer only until its next heartbeat arrives.
+ * Detects lost peers sooner than missing heartbeats would, which takes minutes in a large swarm. Averaging partners change with every
+ * round, and a peer that cannot reach its partner gossips a notice. Once MISSING_WITNESSES peers have reported the same peer, it is marked
+ * silent. A peer that hears a notice about itself replies with a heartbeat, which overrides the notices and blocks new ones for EXCUSED_MS.
+ * A peer that only some others cannot reach thus causes little traffic, and false notices silence a peer only until its next heartbeat
+ * arrives.
  */
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
@@ -50,10 +51,10 @@ export class Missing {
     const { authors, network, run, clock } = this.#options
     const author = authors.get(id)
     if (author?.beacon == null || author.beacon.addresses.length === 0) return
-    const word = { id, incarnation: author.beacon.incarnation }
-    if (!this.#isNews(network.id, author, word) || this.#own.take(clock.now()) > 0) return
+    const notice = { id, incarnation: author.beacon.incarnation }
+    if (!this.#isNews(network.id, author, notice) || this.#own.take(clock.now()) > 0) return
     this.#count(network.id, author)
-    await network.publish(beaconTopic(run.id), encodeMissing(word))
+    await network.publish(beaconTopic(run.id), encodeMissing(notice))
   }
 
   /** Validates another peer's notice. It is forwarded only if it adds new information here. */
@@ -69,26 +70,26 @@ export class Missing {
       refuse(witness, 'rate_limited_total')
       return 'ignore'
     }
-    let word: Word
+    let notice: Word
     try {
-      word = decodeMissing(bytes)
+      notice = decodeMissing(bytes)
     } catch {
       refuse(witness, 'bad_beacon')
       return 'reject'
     }
-    if (word.id === network.id) {
-      if (word.incarnation === incarnation) onAccused()
+    if (notice.id === network.id) {
+      if (notice.incarnation === incarnation) onAccused()
       return 'ignore'
     }
-    const author = authors.get(word.id)
+    const author = authors.get(notice.id)
     const from = authors.get(witness)
-    if (author === undefined || from?.state !== 'alive' || authors.isMuted(from, nowMs) || !this.#isNews(witness, author, word))
+    if (author === undefined || from?.state !== 'alive' || authors.isMuted(from, nowMs) || !this.#isNews(witness, author, notice))
       return 'ignore'
     this.#count(witness, author)
     return 'accept'
   }
 
-  /** Call when a message from this peer arrives. Clears the notices about it. */
+  /** Call when a message from another peer arrives. Clears the notices that reported that peer as missing. */
   heard({ id, beacon }: Author): void {
     const incarnation = this.#witnesses.get(id)?.incarnation
     this.#witnesses.delete(id)

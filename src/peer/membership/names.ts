@@ -17,7 +17,7 @@ export function distinctNames(names: readonly (readonly [PeerId, string | null])
   return new Map(named.map(([id, name]) => [id, uses.get(name) === 1 ? name : `${name}-${id.slice(-ID_CHARACTERS)}`]))
 }
 
-/** Puts each known name in the place of the id in "peer ID". Ids in addresses and commands stay. */
+/** Replaces the id in each "peer ID" of `message` with that peer's name, if known. Ids in addresses and commands are left unchanged. */
 export function withNames(message: string, names: ReadonlyMap<PeerId, string>): string {
   return message.replace(/(?<=\b[Pp]eer )\w+/g, (id) => names.get(id) ?? id)
 }

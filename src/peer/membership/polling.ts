@@ -1,10 +1,18 @@
-/** Loops of a peer that keep what it knows about the whole run up to date. They end when the peer stops. */
+/**
+ * Polling loops with which a peer keeps run-wide values up to date, such as the elapsed time and the total steps. They end when the peer
+ * stops.
+ */
 import type { PeerId } from '../../ports/network.ts'
 import type { PeerContext } from './context.ts'
 
-/** Milliseconds between two turns of a loop. This is short beside a heartbeat, and about a thousandth of a four-minute run. */
+/**
+ * Milliseconds between two passes of a polling loop. This is far below the heartbeat period, and about a thousandth of a four-minute run.
+ */
 const LOOK_PERIOD_MS = 250
-/** Milliseconds until a peer is asked again. This can be long, because it has news only after a machine has slept or was cut off. */
+/**
+ * Milliseconds until a neighbour is polled again. This can be long, because the answer adds something only after a machine has slept or was
+ * disconnected.
+ */
 const ASK_PERIOD_MS = 30_000
 /** Milliseconds until a peer is asked again after a failed request. This is short, because the peer may just not have finished starting. */
 const RETRY_MS = 3_000
@@ -16,7 +24,7 @@ export async function repeat({ clock, signal }: PeerContext, work: () => Promise
   }
 }
 
-/** Calls `ask` for each neighbour that this peer `believes`, when it connects and periodically after that. */
+/** Calls `ask` for each connected peer for which `believes` is true: soon after that peer connects, and periodically from then on. */
 export function pollNeighbours(
   context: PeerContext,
   believes: (peer: PeerId) => boolean,

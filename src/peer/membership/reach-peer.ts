@@ -7,7 +7,7 @@ import { firstThatWorks } from '../../util/staggered.ts'
 import type { PeerContext } from './context.ts'
 import { DIAL_HEAD_START_MS, DIAL_TIMEOUT_MS } from './limits.ts'
 
-/** Throws what the first address failed with, or `timeout` after DIAL_TIMEOUT_MS for all of them. */
+/** Dials `addresses` with staggered starts. Throws the first address's error if all fail, or `timeout` after DIAL_TIMEOUT_MS in total. */
 export function reachPeer(
   { network, clock, signal }: Pick<PeerContext, 'network' | 'clock' | 'signal'>,
   addresses: readonly string[],

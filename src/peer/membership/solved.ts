@@ -1,9 +1,11 @@
 /**
- * Decides when the run is solved: the last 100 episodes of all trusted peers together reach the threshold, or those of one of them do.
- * Peers gossip their new returns, and also the mean that solved the run, because each receives the returns in a different order.
- * A success rate is judged in the same way, on a topic of its own, with each episode's `is_success` in the place of its return.
+ * Decides when the run is solved: the mean return of the last 100 episodes reaches the threshold, either for one trusted peer or for all of
+ * them pooled. Peers gossip their new returns. They also gossip the mean that solved the run, because each receives the returns in a
+ * different order and might not see that mean itself. A success rate is judged in the same way, on a separate topic, with each episode's
+ * `is_success` in place of its return.
  *
- * A message is a list of little-endian float64: incarnation, sequence, that mean (NaN while unsolved), and the returns.
+ * A message is a list of little-endian float64: the sender's incarnation (which rises at each restart), a sequence number, the mean that
+ * solved the run (NaN while unsolved), and the returns.
  */
 import { Episodes } from '../../learn/collect/episodes.ts'
 import { EPISODE_WINDOW } from '../../learn/limits.ts'
@@ -27,16 +29,21 @@ export class Solved {
   readonly #context: PeerContext
   readonly #score: Score
   readonly #threshold: number | null
-  /** False in an observer, and where the replicas are meant to differ, so that one's returns say nothing of another's. */
+  /**
+   * Whether this peer pools its episodes with other peers'. False in an observer, and in runs whose replicas are meant to differ, where one
+   * replica's returns say nothing about another's.
+   */
   readonly #pools: boolean
   readonly #window: Episodes
   readonly #listeners = new Set<Listener>()
   readonly #forwarded = new Gcra(TOTAL_BEACON_RATE)
   #solved: Progress['solved'] = null
   #othersMean: number | undefined
-  /** A peer without a threshold reports its returns only once another peer does. */
+  /**
+   * Whether any peer needs this peer's returns. A peer without a threshold starts to publish them only once another peer publishes its own.
+   */
   #isWanted: boolean
-  /** The episodes from before this start, which alone do not meet a success rate again. */
+  /** The episode count when this process started. A resumed peer must finish a new episode before its success rate can solve the run. */
   readonly #firstEpisodes: number
   #reported = 0
   #sequence = 0
@@ -63,7 +70,7 @@ export class Solved {
     })
   }
 
-  /** Calls `listener` when the run is solved, and with all progress after that. The returned function unsubscribes. */
+  /** Calls `listener` when the run is solved, and again at every later progress report. The returned function unsubscribes. */
   on(listener: Listener): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
@@ -101,7 +108,7 @@ export class Solved {
     const { clock, authors } = this.#context
     this.#dueAtMs = clock.now() + Math.max(BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS * authors.aliveCount)
     const recorded = recent?.recorded ?? this.#reported
-    // The learner has emptied its window, because its environment has changed.
+    // A lower count means that the learner has discarded its recent episodes, because its environment has changed.
     if (recorded < this.#reported) this.#window.clear()
     const length = Math.min(EPISODE_WINDOW, recorded < this.#reported ? recorded : recorded - this.#reported)
     const returns = Array.from({ length }, (_, i) => recent![this.#score]?.[(recorded - length + i) % EPISODE_WINDOW] ?? 0)
@@ -121,7 +128,7 @@ export class Solved {
     const { authors, trusted, clock } = this.#context
     if (bytes.length < HEAD_BYTES || bytes.length % 8 !== 0) return 'reject'
     const author = authors.get(id)
-    // Others may trust an author that this peer does not.
+    // A message that this peer does not use is still forwarded, within a rate limit, because other peers may trust its sender.
     if (!this.#pools || !author || !trusted.may(id, 'give', 'returns')) return this.#forwarded.take(clock.now()) > 0 ? 'ignore' : 'accept'
     const view = new DataView(bytes.buffer, bytes.byteOffset)
     const [incarnation = 0, sequence = 0, mean = 0, ...returns] = Array.from({ length: bytes.length / 8 }, (_, i) =>

@@ -1,19 +1,20 @@
 /**
- * Decides which of two replicas is far behind the other, from the steps that each has learned from (learned.ts). Released peers do not
- * report that count, so their versions (update counts) are compared instead.
+ * Decides whether one of two replicas is far behind the other, from the environment steps that each has learned from (learned.ts). Peers of
+ * older releases do not report that count, so their versions (update counts) are compared instead.
  *
- * Peers that hear each other all the time are never behind, however slow, because averaging keeps their replicas together. So two peers are
- * compared only after a gap in the heartbeats, by what each has learned since. Both sides use this rule, and so reach the same verdict.
+ * A peer that stays in contact is never behind, however slow, because averaging keeps the replicas in sync (`together` in the code). Two
+ * peers are therefore compared only after a gap in the heartbeats, by the progress that each has made since they were last in sync. Both
+ * sides use this rule, and so reach the same verdict.
  */
 import type { PeerId } from '../../ports/network.ts'
 import { setLatest } from '../../util/latest.ts'
 import type { Beacon } from '../../wire/beacon.ts'
 import { BEACON_PERIOD_MS, BEHIND, MAX_AUTHORS } from './limits.ts'
 
-/** Where another peer's replica is, seen from this peer's. */
+/** The progress of another peer's replica relative to this peer's. */
 export type Standing = 'ahead' | 'level' | 'behind'
 
-/** How far a replica is. */
+/** A replica's training progress: its update count (`version`), and the environment steps that it has learned from. */
 export interface Mark {
   readonly version: number
   readonly learnedSteps?: number | undefined
@@ -24,9 +25,12 @@ export type Marks = readonly [mine: Mark, theirs: Mark]
 type Heartbeat = Mark & Pick<Beacon, 'incarnation' | 'sequence' | 'clockMs'>
 
 interface Pair {
-  /** The marks when the replicas were last known to be together, or null if they never were. */
+  /** The progress of both replicas when they were last known to be in sync, or null if they never were. */
   readonly together: Marks | null
-  /** The time since then. Each of the two peers measures it, and the longer time counts, because a paused machine's clocks stand still. */
+  /**
+   * The time since the replicas were last in sync. It is measured on both peers' clocks and the longer time counts, because a suspended
+   * machine's clock stands still.
+   */
   apartMs: number
   heardAtMs: number
   last?: Heartbeat
@@ -36,14 +40,17 @@ interface Pair {
   wasServed?: boolean
 }
 
-/** `period` is the run's number of updates between two rounds of plain averaging, or 0 if the marks are exact and any gap counts. */
+/**
+ * Compares the other replica's progress with this one's, `now` and since they were last in sync (`together`). `period` scales the
+ * tolerance: it is the run's number of updates between two averaging rounds, or 0 if the counts are exact and any gap matters.
+ */
 export function standingOf(now: Marks, together: Marks | null, period: number): Standing {
   const inSteps = [...now, ...(together ?? [])].every(({ learnedSteps }) => learnedSteps !== undefined)
-  const far = (mark: Mark | undefined): number => (inSteps ? mark?.learnedSteps : mark?.version) ?? 0
-  const [leader, other] = far(now[1]) > far(now[0]) ? ([1, 0] as const) : ([0, 1] as const)
-  const gain = (side: 0 | 1): number => far(now[side]) - far(together?.[side])
-  const perPeriod = (period * far(now[leader])) / Math.max(1, now[leader].version)
-  const lead = Math.min(far(now[leader]) - far(now[other]), gain(leader) - gain(other))
+  const progressOf = (mark: Mark | undefined): number => (inSteps ? mark?.learnedSteps : mark?.version) ?? 0
+  const [leader, other] = progressOf(now[1]) > progressOf(now[0]) ? ([1, 0] as const) : ([0, 1] as const)
+  const gain = (side: 0 | 1): number => progressOf(now[side]) - progressOf(together?.[side])
+  const perPeriod = (period * progressOf(now[leader])) / Math.max(1, now[leader].version)
+  const lead = Math.min(progressOf(now[leader]) - progressOf(now[other]), gain(leader) - gain(other))
   const isClear = together
     ? gain(leader) > BEHIND.gainTimes * gain(other)
     : lead > Math.min(BEHIND.share * gain(leader), BEHIND.mostPeriods * perPeriod)
@@ -55,20 +62,23 @@ export class Standings {
   readonly #pairs = new Map<PeerId, Pair>()
   readonly #period: number
 
-  /** `stored` is what `saved` gave before a restart. */
+  /** `stored` is the result of `saved()` before a restart. */
   constructor(period: number, stored: Readonly<Record<PeerId, Marks>> = {}) {
     this.#period = period
     for (const [id, together] of Object.entries(stored)) this.level(id, together, Number.NEGATIVE_INFINITY)
   }
 
-  /** Records that the replicas are together. After `wasServed`, the other peer may still turn out to have kept a newer replica of its own. */
+  /**
+   * Records that this replica and that of peer `id` are in sync. `wasServed` means that the other peer has just downloaded this replica, in
+   * which case it may still turn out to have kept a newer one of its own.
+   */
   level(id: PeerId, together: Marks | null, nowMs: number, wasServed = false): Pair {
     const pair: Pair = { together, apartMs: 0, heardAtMs: nowMs, standing: 'level', behindFor: 0, wasServed }
     setLatest(this.#pairs, id, pair, MAX_AUTHORS)
     return pair
   }
 
-  /** Records a heartbeat of `id`. A gap of `silenceMs` means that the peers have been apart. */
+  /** Records a heartbeat of peer `id`. A gap of more than `silenceMs` means that the peers have been out of contact. */
   hear(id: PeerId, mine: Mark, heartbeat: Heartbeat, nowMs: number, silenceMs: number): void {
     const pair = this.#pairs.get(id) ?? this.level(id, null, Number.NEGATIVE_INFINITY)
     const marks: Marks = [mine, { version: heartbeat.version, learnedSteps: heartbeat.learnedSteps }]
@@ -77,7 +87,8 @@ export class Standings {
     pair.apartMs += pair.wasServed && standing === 'ahead' ? Number.POSITIVE_INFINITY : Math.max(myMs, theirMs)
     pair.standing = pair.apartMs > silenceMs ? standing : 'level'
     pair.behindFor = pair.standing === 'behind' ? pair.behindFor + 1 : 0
-    // A waking peer first reads old heartbeats, far faster than they were sent. They do not show that the replicas are together.
+    // A peer that wakes from sleep first reads queued heartbeats, far faster than they were sent. Those do not prove that the replicas are
+    // in sync.
     const isTogether = pair.standing === 'level' ? myMs >= theirMs / 2 : pair.behindFor > BEHIND.ignoredHeartbeats
     Object.assign(isTogether ? this.level(id, marks, nowMs) : pair, { last: heartbeat, heardAtMs: nowMs, wasServed: false })
   }
@@ -86,7 +97,10 @@ export class Standings {
     return this.#pairs.get(id)
   }
 
-  /** The common past with the most recent peers, for a checkpoint at the mark `mine`. Peers heard after `sinceMs` are taken to be as far. */
+  /**
+   * The data for a checkpoint: for each of the most recent peers, the progress of both replicas when they were last in sync. A peer that is
+   * in sync and was heard after `sinceMs` is assumed to have this peer's current progress, `mine`.
+   */
   saved(mine: Mark, sinceMs: number): Record<PeerId, Marks> {
     const entries = [...this.#pairs].flatMap(([id, { together, apartMs, heardAtMs }]): [PeerId, Marks][] =>
       together === null ? [] : [[id, apartMs === 0 && heardAtMs > sinceMs ? [mine, mine] : together]],
@@ -95,7 +109,10 @@ export class Standings {
   }
 }
 
-/** The time that passed for a sender between two of its heartbeats. A new process may have any checkpoint, as after an endless time. */
+/**
+ * The time that passed for a sender between two of its heartbeats. Infinity if the sender has restarted, because it may have resumed from a
+ * checkpoint of any age.
+ */
 function msBetween(last: Heartbeat, next: Heartbeat): number {
   if (next.incarnation !== last.incarnation) return Number.POSITIVE_INFINITY
   return next.clockMs === undefined ? BEACON_PERIOD_MS * (next.sequence - last.sequence) : next.clockMs - (last.clockMs ?? 0)

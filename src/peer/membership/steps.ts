@@ -1,6 +1,7 @@
 /**
- * The environment steps of the other trusted peers, by id, so that none counts twice. Each keeps the highest count that this peer has heard,
- * stored, or been given by a trusted neighbour. A peer that resumes after a crash learns from its neighbours how many steps it has lost.
+ * Tracks the environment steps of the other trusted peers, by peer id so that none counts twice. For each peer it keeps the highest count
+ * from heartbeats, from the data folder, or from a trusted neighbour. A peer that resumes after a crash learns from its neighbours how many
+ * of its own steps its checkpoint lacks.
  */
 
 import type { OthersSteps } from '../../ports/learner.ts'

@@ -1,6 +1,7 @@
 /**
  * The swarm's total environment steps and steps per second, computed from heartbeats. Each peer reports only its own environments' steps,
- * so shared steps count once. The steps of a guest that has left stay in the total for as long as it is remembered.
+ * so shared steps count once. The steps of an untrusted peer that has left stay in the total for as long as authors.ts keeps that peer's
+ * record.
  */
 import type { SwarmTotals } from '../../observe/events.ts'
 import type { StepsByPeer } from '../../store/steps.ts'
@@ -8,9 +9,12 @@ import type { Beacon } from '../../wire/beacon.ts'
 import type { Author, Authors, Pace } from './authors.ts'
 import { PACE_FADING } from './limits.ts'
 
-/** Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted, was silent or ends a pause. */
+/**
+ * Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted, was silent or ends a pause.
+ */
 export function paceAfter({ pace, state, beacon: last }: Pick<Author, 'pace' | 'state' | 'beacon'>, beacon: Beacon, nowMs: number): Pace {
-  // Heartbeats that waited for a paused peer arrive together. Their arrival counts only for released peers, which send no time.
+  // Use the sender's clock, because heartbeats that queued up while this peer was suspended arrive all at once. Older versions send no
+  // clock reading, so the arrival time is used for them.
   const atMs = beacon.clockMs ?? nowMs
   const resumes = last?.holding === true && !beacon.holding
   if (pace === null || state === 'silent' || resumes || last?.incarnation !== beacon.incarnation) return { atMs, steps: 0, tookMs: 0 }
@@ -22,8 +26,8 @@ export function paceAfter({ pace, state, beacon: last }: Pick<Author, 'pace' | '
 }
 
 /**
- * Adds the other peers' figures to this peer's (`own`): the steps of `trusted` peers, and the rest from heartbeats. Heartbeats of peers that
- * are banned, or muted for sending invalid messages, are not counted.
+ * Adds the other peers' figures to this peer's (`own`): the steps of `trusted` peers, and the rest from heartbeats. Heartbeats of peers
+ * that are banned, or muted for sending invalid messages, are not counted.
  */
 export function swarmTotals(own: SwarmTotals, trusted: StepsByPeer, authors: Authors, nowMs: number): SwarmTotals {
   let { steps, stepsPerSecond } = own

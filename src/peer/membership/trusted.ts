@@ -13,7 +13,7 @@ import type { RunManifest } from '../../wire/manifest.ts'
 import type { Authors } from './authors.ts'
 import { MAX_AUTHORS } from './limits.ts'
 
-/** Who is trusted without a proof: all peers, none, or all but those that are connected from another machine. */
+/** Who is trusted without proof: all peers (true), none (false), or all except those connected from another machine (`loopback`). */
 export type Granted = boolean | 'loopback'
 
 /**
@@ -28,11 +28,11 @@ export function trustScope(manifest: RunManifest, trustsAll: boolean, hasSecret:
 }
 
 /**
- * The peers that have a right.
+ * The set of peers that may send or receive a kind of message.
  * - `mutual`: the trusted peers that also trust this peer.
  * - `trusted if any`: the trusted peers, or every peer if this peer has no means of trusting anybody.
- * - `as strict`: the mutual peers that are at least as careful as this peer. A peer that trusts everybody could pass on a guest's claims,
- *   so it is included only if this peer trusts everybody too.
+ * - `as strict`: the mutual peers that are at least as careful as this peer. A peer that trusts everybody could pass on an untrusted peer's
+ *   claims, so it is included only if this peer trusts everybody too.
  */
 type Circle = 'trusted' | 'mutual' | 'trusted if any' | 'as strict'
 

@@ -111,8 +111,9 @@ export class SwarmPolicies {
   }
 
   /**
-   * The stored best checkpoint if it is final. Otherwise the current replica, followed by the stored one, which whoever loads them compares.
-   * In a hyperparameter search, the current replica includes the state of all candidates. No checkpoint is written.
+   * The policies to offer to other peers. If the stored best checkpoint has already been compared with the current replica, it alone is
+   * offered. Otherwise the current replica comes first and the stored checkpoint second, for the receiver to compare. In a hyperparameter
+   * search, only the current replica is offered, with the state of all candidates. No checkpoint is written.
    */
   async #best(): Promise<Checkpoint[]> {
     const { peer, ports, keeper } = this.#options

@@ -13,5 +13,8 @@ export const BEST = 64
 /** Announces that the requester is about to stop. The responder tries to fetch the requester's policy, and then replies `done`. */
 export const LEAVING = 65
 
-/** Like BEST, for the earlier policy of a peer whose answer to BEST said `hasRival`. */
+/**
+ * Requests an offer of the peer's earlier best policy. That policy exists if the checkpoint fetched with BEST has `hasRival`, which means
+ * that the two have not been compared yet.
+ */
 export const RIVAL = 66

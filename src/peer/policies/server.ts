@@ -18,7 +18,7 @@ export interface PolicyServerOptions {
   readonly run: string
   readonly secret: Uint8Array | null
   readonly trusted: TrustedPeers
-  /** The answer to BEST, followed by that to RIVAL if there is one. */
+  /** Returns the policy to serve for a BEST request and, if there is one, an earlier policy that may be better, for a RIVAL request. */
   readonly best: () => Promise<readonly Checkpoint[]>
   /** Fetches the policy of a peer that is leaving, and settles when that has succeeded or failed. */
   readonly onLeaving: (peer: PeerId) => Promise<unknown>

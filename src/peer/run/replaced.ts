@@ -9,7 +9,7 @@ import type { PeerPorts, Run } from './run.ts'
 const FOLDER = 'replaced'
 const ENDING = 'safetensors'
 
-/** Returns the file's name in the data folder. Like its checkpoints, a run keeps the last KEPT_CHECKPOINTS of these files. */
+/** Saves `replica`, and returns the file's name in the data folder. Only the last KEPT_CHECKPOINTS such files of a run are kept. */
 export async function keepReplaced(replica: Replica, run: Run, { storage, network, clock, workers }: PeerPorts): Promise<string> {
   const { steps, updates, episodes, returnMean } = run.learner.progress()
   const facts = {

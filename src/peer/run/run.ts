@@ -64,7 +64,7 @@ export interface Run {
   readonly joined: boolean
   /** The run's elapsed time according to the checkpoints that this peer resumed from. Absent if the peer did not resume. */
   readonly resumedAtMs?: number
-  /** What the replica had learned when this peer resumed or joined. Absent in a new run. */
+  /** The counts of the steps that the replica had learned from when this peer resumed or joined. Absent in a new run. */
   readonly learned?: LearnedCounts | undefined
   readonly parameterCount: number
   /** The number of values in each normaliser of the run's wrappers, innermost first. */

@@ -20,7 +20,7 @@ export class Snapshots {
   /** The snapshots that `recent` has handed out for reuse. Its callers may keep them, so their memory is never recycled. */
   readonly #shared = new WeakSet<TakenSnapshot>()
   #isLatestReleased = false
-  /** The replica's updates that this peer did not make. */
+  /** The part of the replica's update count that comes from other peers, as when their weights were copied. */
   #othersUpdates = 0
 
   constructor(learner: Learner, clock: Clock) {
@@ -33,7 +33,7 @@ export class Snapshots {
     return this.#latest
   }
 
-  /** The replica's present version, to within an iteration. */
+  /** The replica's current update count, accurate to within one iteration. */
   get version(): number {
     return this.#othersUpdates + this.#learner.progress().updates
   }

@@ -28,7 +28,7 @@ export class Claims {
     this.#space = space
   }
 
-  /** `onHeard` must return at once. */
+  /** Starts receiving claims. `onHeard` is called for each accepted claim, and must not block. */
   subscribe(onHeard: () => void): void {
     const { network, run } = this.#context
     network.subscribe(claimTopic(run.id), MAX_CLAIM_BYTES, (author, bytes) => {

@@ -69,7 +69,10 @@ export class CandidateServer {
   }
 }
 
-/** Fails within a deadline, with the codes of download.ts and of `decodeCandidate`. */
+/**
+ * Downloads candidate number `member` from `peer`. Fails within a deadline, with the error codes of joining/download.ts and
+ * `decodeCandidate`.
+ */
 export async function downloadCandidate(context: PeerContext, peer: PeerId, member: number): Promise<CandidateState> {
   const { network, clock, authors, trusted, run, signal } = context
   if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, authors.get(peer)?.beacon?.addresses ?? [])

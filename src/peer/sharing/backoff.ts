@@ -1,6 +1,6 @@
 /**
- * Stops sharing transitions once `chooseCooperation` has found that sharing did not help in several time windows in a row, and retries later.
- * The caller measures the windows.
+ * Stops sharing transitions once `chooseCooperation` has found that sharing did not help in several time windows in a row, and retries
+ * later. The caller measures the windows.
  */
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
@@ -10,7 +10,10 @@ import { POOR_WINDOWS, SHARING_WINDOW_MS } from './limits.ts'
 export class SharingBackoff {
   /** Why this peer uses only its own transitions, or null if it also uses other peers'. */
   against: Reason | null = null
-  /** While sharing, the number of consecutive poor windows. Otherwise, the number of windows since sharing stopped. */
+  /**
+   * While sharing, the number of consecutive time windows in which sharing did not help. Otherwise, the number of windows since sharing
+   * stopped.
+   */
   #windows = 0
   #backoffMs: number = BACKOFF_MS.first
   #wasAsked = false

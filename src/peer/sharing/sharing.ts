@@ -1,4 +1,7 @@
-/** Shared experience as a way of cooperating: a sample (sampled.ts) or all transitions (pooled.ts). Learning never waits for it. */
+/**
+ * Chooses how this peer shares experience with other peers: a sample of it (sampled.ts), or all transitions (pooled.ts). Training never
+ * waits for shared experience.
+ */
 import { aloneWarning } from '../../cooperation/texts.ts'
 import type { Way, WayContext } from '../way.ts'
 import { PooledSharing } from './pooled.ts'
