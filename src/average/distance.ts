@@ -1,3 +1,4 @@
+/** Euclidean distances and means of parameter vectors. A "replica" is one peer's copy of the model's parameters. */
 import { requireLength } from '../util/shapes.ts'
 
 type Vector = Float32Array | Float64Array

@@ -1,6 +1,6 @@
 /**
- * Number formats for the values in a payload. They do not check lengths (codecs.ts does), and allocate nothing that grows with the model.
- * Quantisation is idempotent: encoding and decoding an already decoded vector reproduces it bit for bit.
+ * Number formats for the parameters that peers send to each other. They do not check lengths (codecs.ts does), and allocate nothing that
+ * grows with the model. Quantisation is idempotent: encoding and decoding an already decoded vector reproduces it bit for bit.
  */
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import { LITTLE_ENDIAN } from '../util/bytes.ts'

@@ -111,8 +111,9 @@ export const LATE_PACE = 0.25
 export const LATE_WAY = 0.3
 
 /**
- * A far peer also counts as slow rather than dishonest if it sends rarely (LATE_PACE) and its distance has shrunk to this fraction of its
- * earlier distance. Even a slow peer that is held back by its own clip radius closes a fifth of the gap in each averaging step.
+ * A peer whose replica is far from this peer's counts as slow rather than dishonest if it sends rarely (LATE_PACE) and its distance has
+ * shrunk to this fraction of its earlier distance. Even a slow peer that is held back by its own clip radius closes a fifth of the gap in
+ * each averaging step.
  */
 export const NEARER = 0.9
 
@@ -172,13 +173,13 @@ export const FAR_SHIFT = 8
 export const RATE_RISE = 1.25
 
 /**
- * The target for the relative consensus distance, and the level at which learning suffers, for algorithms that were not measured. They are
- * those of A2C, the most sensitive algorithm that was.
+ * The target for the relative consensus distance, and the level at which learning suffers, for algorithms that were not measured. The
+ * values are those of A2C, the most sensitive of the measured algorithms.
  */
 export const OTHER_CONSENSUS_LEVELS: ConsensusLevels = { target: 0.03, danger: 0.1 }
 
 /**
- * With a custom training loop the algorithm is unknown. Replicas then count as too far apart beyond this multiple of the distance that this
+ * With a custom training loop, whose algorithm is unknown, replicas count as too far apart beyond this multiple of the distance that this
  * peer's own updates cover between two averaging steps. Peers that learn independently and average in pairs are 1.4 times that distance
  * apart. A distance below OTHER_CONSENSUS_LEVELS.target never counts as too far.
  */

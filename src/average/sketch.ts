@@ -1,3 +1,7 @@
+/**
+ * Count sketches of parameter vectors. A sketch is a short random projection that approximately preserves Euclidean distances. Peers send
+ * sketches in their heartbeats, to estimate how far their parameters are apart without transferring them.
+ */
 import { seededRandom } from '../util/random.ts'
 import { requireLength } from '../util/shapes.ts'
 import { SKETCH_BUCKETS } from '../wire/limits.ts'
@@ -74,7 +78,7 @@ export function medianSketch(sketches: readonly Float32Array[]): Float64Array {
   })
 }
 
-interface Stand {
+interface VersionedSketch {
   readonly sketch: Float32Array
   /** The number of updates that produced the sketched parameters. */
   readonly version: number
@@ -85,15 +89,15 @@ interface Stand {
  * largest of three distances: the spread of `others`; their median's distance from the `initial` parameters, scaled up if `one` has more
  * updates; and LEAST_FAR times the norm of `initial`.
  */
-export function isFarFrom(one: Stand, others: readonly Stand[], initial: Float32Array): boolean {
+export function isFarFrom(one: VersionedSketch, others: readonly VersionedSketch[], initial: Float32Array): boolean {
   const centre = medianSketch(others.map(({ sketch }) => sketch))
-  const width = median(others.map(({ sketch }) => Math.sqrt(squaredDistance(sketch, centre))))
+  const spread = median(others.map(({ sketch }) => Math.sqrt(squaredDistance(sketch, centre))))
   const headStart = one.version / Math.max(1, median(others.map(({ version }) => version)))
-  const way = Math.sqrt(sumOfSquares(centre)) * Math.min(MOST_HEAD_START, Math.max(1, headStart))
+  const travelled = Math.sqrt(sumOfSquares(centre)) * Math.min(MOST_HEAD_START, Math.max(1, headStart))
   const least = LEAST_FAR * Math.sqrt(sumOfSquares(initial))
   const distance = Math.sqrt(squaredDistance(one.sketch, centre))
   // A distance that is not finite counts as far.
-  return !(distance <= FAR_RATIO * Math.max(width, way, least))
+  return !(distance <= FAR_RATIO * Math.max(spread, travelled, least))
 }
 
 function withoutOutliers(sketches: readonly Float32Array[]): readonly Float32Array[] {

@@ -1,7 +1,8 @@
 /**
- * Chooses how peers cooperate, as one pure function. A new run gets the way that its settings ask for. Otherwise it gets the first suitable
- * one of: shared replay (`rollouts`), a group that averages gradients, and parameter averaging. A running peer keeps its run's way, or
- * falls back to parameter averaging, which every peer can do.
+ * Pure functions that choose how peers cooperate (the run's "way"). A new run gets the way that its settings ask for. Otherwise it gets the
+ * first suitable one of: sharing transitions between replay buffers (`rollouts`), a synchronous group that averages gradients, and
+ * parameter averaging. A running peer keeps its run's way, or falls back to parameter averaging, which every peer can do. The functions
+ * with "against" in their name return what rules an option out.
  */
 
 import { BROADCAST_PEERS } from '../average/limits.ts'
@@ -30,7 +31,7 @@ export function chooseCooperation(run: CooperationRequest | Cooperation, facts: 
   return facts.gradients === 'member' ? { way: 'gradients', reason: 'fast_link' } : run
 }
 
-/** Why this peer should not be in the group, or null if it should. */
+/** Why this peer should not be in the gradient-averaging group, or null if it should. */
 export function againstGroup(group: GroupFacts): Reason | null {
   const { ownMs, othersMs, measuredMs, beforeMs = ownMs, cost = 1 } = group
   const all = [ownMs, ...othersMs]
@@ -115,14 +116,17 @@ export function takesPresetShrink(request: CooperationRequest): boolean {
   return request.expectedPeers > 1 && settingsAgainstGroup(request) !== null
 }
 
-/** The user's settings that give a new run plain averaging instead of the gossip of changes, which is itself a broadcast to all. */
+/**
+ * The names of the user's settings that force a new run to average whole snapshots instead of gossiping parameter deltas ("changes").
+ * Choosing `broadcast` to `all` is not among them, because deltas are broadcast to all peers anyway.
+ */
 export function againstChanges({ changed, outer }: CooperationRequest, strategy: string, partner: string): readonly string[] {
   const isBroadcast = strategy === 'broadcast' && partner === 'all'
   const allowed = [...(isBroadcast ? ['strategy', 'partner'] : []), ...(outer === 'nesterov' ? [] : ['outer'])]
   return changed.filter((name) => !allowed.includes(name))
 }
 
-/** The value of `AveragingRule.groups` for a new run. */
+/** Whether the trusted peers of a new run may form a gradient-averaging group. The result is stored as `AveragingRule.groups`. */
 export function allowsGroups({ outer, algorithm, changed, gossip }: CooperationRequest, { way }: Cooperation): boolean {
   return (
     way === 'gradients' ||

@@ -1,6 +1,7 @@
 /**
- * Chooses how much a group enlarges its minibatches and its rollout. Larger ones need fewer all-reduces for the same steps, but more steps
- * for the same return (learn/sizes/sizes.ts). Each member says what it would choose, and all derive the same growth from that.
+ * Chooses the "growth" of a group of peers that average gradients: the factor by which the group enlarges its minibatches and its rollout.
+ * Larger minibatches need fewer all-reduces per environment step, but more steps to reach the same return (learn/sizes/sizes.ts). Each
+ * member reports the factor that it prefers, and all members derive the same factor from those reports.
  */
 import { groupGrowths, growthsOf } from '../learn/sizes/sizes.ts'
 import type { GroupDescription } from '../ports/group.ts'
@@ -8,15 +9,20 @@ import type { MemberStatus } from '../wire/group/messages.ts'
 import { againstGroup } from './choose.ts'
 import { type GroupFacts, groupMs, workMs } from './group-time.ts'
 
-/** Another growth must save this share of the time, because a change allocates rollouts and may recreate environments. */
+/**
+ * A new growth factor must save at least this fraction of the time, because switching reallocates rollouts and may recreate environments.
+ */
 const LEAST_SAVING = 0.03
 
-/** The steps of an iteration that is described as `next` without growth. */
+/** The environment steps per iteration with the factor `growth`. `next` describes the iteration before it is enlarged. */
 export function grownSteps(next: GroupDescription, growth: number): number {
   return Math.max(next.steps, growth * (next.growing?.rollout ?? 0))
 }
 
-/** `facts` with the all-reduces that its steps take in iterations like `next`, enlarged by `growth`. */
+/**
+ * Returns `facts` with the numbers of updates and all-reduces that `facts.steps` steps need if the iteration `next` is enlarged by
+ * `growth`.
+ */
 function withGrowth(facts: GroupFacts, next: GroupDescription, growth: number): GroupFacts {
   const updates = (next.updates * facts.steps) / next.steps / growth
   // Each iteration also has one exchange of the members' statuses, which `exchanges` does not count.
@@ -25,8 +31,8 @@ function withGrowth(facts: GroupFacts, next: GroupDescription, growth: number): 
 }
 
 /**
- * `facts` with the growth that reaches the same return soonest, among those with which this peer may join the group. If there is no such
- * growth, all compete. `before` is this peer's previous choice.
+ * Returns `facts` with the growth factor that is predicted to reach a given return soonest. Only factors with which this peer may join the
+ * group are considered, or all factors if there is no such one. `before` is this peer's previous choice.
  */
 export function withBestGrowth(facts: GroupFacts, next: GroupDescription, before = 1): GroupFacts {
   const all = [facts.ownMs, ...facts.othersMs]
@@ -40,7 +46,7 @@ export function withBestGrowth(facts: GroupFacts, next: GroupDescription, before
   return (admitting.length > 0 ? admitting : possible).reduce((best, each) => (msOf(each) < msOf(best) ? each : best))
 }
 
-/** The largest growth that a member wants, as far as every member's share then fits into its memory. */
+/** The largest growth factor that any member wants, reduced until every member's share of the rollout fits into that member's memory. */
 export function agreedGrowth(members: readonly Pick<MemberStatus, 'growth' | 'share'>[]): number {
   const wanted = Math.max(...members.map(({ growth }) => growth?.wanted ?? 1))
   return groupGrowths(Math.min(wanted, ...members.map(({ growth, share }) => (growth ? growth.room / share : 1)))).at(-1) ?? 1

@@ -1,4 +1,7 @@
-/** Predicts the iteration time of a group that averages gradients, from its members' speeds and the link between them. */
+/**
+ * Predicts the iteration time of a synchronous group of peers that average gradients, from its members' speeds and the link between them.
+ * For comparison, it also predicts the time that the same peers would need if they gossiped parameter deltas asynchronously.
+ */
 import type { GroupDescription, Speedup } from '../ports/group.ts'
 import { pow } from '../util/maths.ts'
 import { MAX_STREAM_WINDOW_BYTES } from '../wire/limits.ts'
@@ -9,7 +12,10 @@ import { MAX_STREAM_WINDOW_BYTES } from '../wire/limits.ts'
  */
 const HALVES_FROM_VALUES = 65_536
 
-/** A smaller gradient is sent as float16 if that saves this many milliseconds on the link, which is well above the noise of a link probe. */
+/**
+ * A gradient below HALVES_FROM_VALUES is sent as float16 if that saves this many milliseconds on the link, which is well above the noise of
+ * a link probe.
+ */
 const HALVES_FROM_MS = 2
 
 /**
@@ -22,10 +28,13 @@ const VALUE_MS = 0.000_035
 /** A gossiped snapshot takes about this many times the CPU time of a gradient, because it is also signed, hashed and forwarded. */
 const SNAPSHOT_COST = 4
 
-/** The bytes of a gossiped change for each parameter, with its piece. */
+/** The bytes per model parameter in a gossiped parameter delta, including the parameter values that are sent along to correct drift. */
 const CHANGE_BYTES = 0.4
 
-/** N gossip peers are taken to be worth N to this power, if they divide the rollout and if each collects a whole one. */
+/**
+ * N gossiping peers are assumed to learn N^exponent times as fast as one peer. The exponent is `divided` if they split one rollout among
+ * them, and `whole` if each collects a full rollout.
+ */
 const GOSSIP_WORTH = { divided: 0.75, whole: 0.3 }
 
 export interface Link {
@@ -50,15 +59,17 @@ export interface GroupFacts extends GroupDescription {
    * less efficient.
    */
   readonly beforeMs?: number | undefined
-  /** The factor by which minibatches are enlarged, and how many times the steps the same return then takes. The default of both is 1. */
+  /** The factor by which minibatches are enlarged. The default is 1. */
   readonly growth?: number
+  /** The factor by which `growth` raises the environment steps needed to reach a given return. The default is 1. */
   readonly cost?: number
-  /** True if the same peers would otherwise gossip changes with PPO's general defaults. */
+  /** True if the same peers would otherwise gossip parameter deltas with PPO's general defaults. */
   readonly gossips?: boolean
 }
 
 /** How an all-reduce is sent, and its predicted time: `cpuMs` of each member, and `linkMs` in which a member only waits. */
 interface AllReduce {
+  /** Whether the values are sent as float16. */
   readonly inHalves: boolean
   /** Whether each member sums one range of the values for all (reduce-scatter, then all-gather): fewer bytes, in twice the messages. */
   readonly isScattered: boolean
@@ -66,12 +77,14 @@ interface AllReduce {
   readonly linkMs: number
 }
 
-/** The time until `bytes` have reached each of `peers` other peers. After each full window, a stream waits for a round trip. */
+/**
+ * The time until `bytes` have reached each of `peers` other peers. After each full flow-control window, a stream waits for a round trip.
+ */
 export function transferMs(bytes: number, peers: number, { latencyMs, msPerByte }: Link): number {
   return latencyMs + Math.max(peers * bytes * msPerByte, 2 * latencyMs * Math.floor(bytes / MAX_STREAM_WINDOW_BYTES))
 }
 
-/** The fastest way to reduce `values` numbers. Members that pass the same link get the same answer. */
+/** The fastest way to all-reduce `values` numbers. All members that call this with the same `link` get the same result. */
 export function allReduceOf(members: number, values: number, link: Link): AllReduce {
   const { latencyMs, msPerByte } = link
   const inHalves = values >= HALVES_FROM_VALUES || 2 * values * (members - 1) * msPerByte >= HALVES_FROM_MS
@@ -88,8 +101,8 @@ export function allReduceOf(members: number, values: number, link: Link): AllRed
 }
 
 /**
- * The predicted time that communication adds to one iteration: its all-reduces and the exchange of the members' statuses, less what passes
- * while the members collect. They would each need `aloneMs` for an iteration alone.
+ * The predicted time that communication adds to one iteration: the all-reduces and the exchange of the members' statuses, minus the
+ * transfer time that overlaps with rollout collection. `aloneMs` has the time that each member would need for an iteration alone.
  */
 export function exchangeMs(aloneMs: readonly number[], { values, updates, exchanges, link, overlap }: GroupFacts): number {
   const members = aloneMs.length
@@ -99,7 +112,7 @@ export function exchangeMs(aloneMs: readonly number[], { values, updates, exchan
   return all('cpuMs') + Math.max(0, all('linkMs') - overlap * workMs(aloneMs))
 }
 
-/** The iteration time of such members if communication took no time. */
+/** A group's iteration time without any communication. `aloneMs` has the time that each member would need for an iteration alone. */
 export function workMs(aloneMs: readonly number[]): number {
   return 1 / aloneMs.reduce((speed, ms) => speed + 1 / ms, 0)
 }
@@ -110,8 +123,9 @@ export function groupMs(aloneMs: readonly number[], facts: GroupFacts): number {
 }
 
 /**
- * The predicted time in which the same peers would learn by gossip what the group learns in an iteration. Nobody waits, but gossip needs
- * more steps, and a link that takes longer than a round keeps the peers from dividing the rollout.
+ * The predicted time that a group's members would need with asynchronous gossip to learn as much as the group does in one iteration. With
+ * gossip no peer waits, but learning takes more environment steps. If sending a delta takes longer than collecting a share of the rollout,
+ * the peers also have to collect larger shares.
  */
 export function gossipMs(aloneMs: readonly number[], { values, link }: GroupFacts): number {
   const [peers, fastestMs] = [aloneMs.length, Math.min(...aloneMs)]
@@ -127,15 +141,15 @@ export function soonerWithOneMore(facts: GroupFacts, waitingMs: number): number 
   return (workMs(all) + waitingMs) / (workMs([...all, facts.ownMs]) + waitingMs + moreMs)
 }
 
-/** A cause that costs less than a tenth of a group's speed is not named as its limit. */
+/** A cause of slowdown is reported as a group's bottleneck only if it lowers the group's speed below this fraction. */
 const NOTABLE_EFFICIENCY = 0.9
 
 /**
- * The group's measured speed over that of its fastest member alone, and the largest cause of the gap to the number of members. A whole
- * iteration takes a member `iterationMs` at its speed in the group, and took it `aloneMs` before it joined.
+ * Returns the group's measured speed-up over its fastest member alone, and the main reason why the speed-up is less than linear. For each
+ * member, `iterationMs` is the time for a whole iteration at its current speed, and `aloneMs` is the time that it needed before it joined.
  */
 export function speedupOf(members: readonly { iterationMs: number; aloneMs?: number | undefined }[], measuredMs: number): Speedup {
-  // The first iterations of a process are slow, which would flatter the group.
+  // The first iterations of a process are slow, so the time from before joining could overstate the speed-up.
   const aloneMs = members.map(({ iterationMs, aloneMs = iterationMs }) => Math.min(iterationMs, aloneMs))
   const [fastestMs, busyMs] = [Math.min(...aloneMs), workMs(members.map(({ iterationMs }) => iterationMs))]
   const efficiencies: [Speedup['limit'], number][] = [
@@ -144,7 +158,7 @@ export function speedupOf(members: readonly { iterationMs: number; aloneMs?: num
     ['slower_together', workMs(aloneMs) / busyMs],
     ['waiting', busyMs / measuredMs],
   ]
-  // Paced members catch up after a wait, but cannot keep that speed.
+  // Members with a limited step rate briefly run faster after a wait, so the speed is capped at the sum of the members' own speeds.
   const factor = fastestMs / Math.max(measuredMs, workMs(aloneMs))
   return { factor, limit: efficiencies.reduce((least, each) => (each[1] < least[1] ? each : least))[0] }
 }

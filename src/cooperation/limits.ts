@@ -1,10 +1,11 @@
 /** Thresholds for choosing how peers cooperate. */
 
 /**
- * Thresholds of gradient averaging. A group may take `mostOfGossip` times as long as the gossip of changes is expected to take for the same
- * return. That favours the group, because it learns exactly as one learner does, whereas gossip falls short on some tasks. In a run without
- * that gossip, all-reduces may take the fraction `mostExchanging` of an iteration. `leastGain` is the smallest speed-up that a peer must
- * bring to its group. The thresholds for staying are looser than those for joining.
+ * When a peer joins, or stays in, a synchronous group that averages gradients. The thresholds for staying are the looser ones.
+ * - `mostOfGossip`: the group may take this multiple of the time that gossiping parameter deltas is predicted to need for the same return.
+ *   This favours the group, because a group learns exactly as one learner does, whereas gossip falls short on some tasks.
+ * - `mostExchanging`: in a run without such gossip, all-reduces may take this fraction of an iteration.
+ * - `leastGain`: the smallest speed-up that the peer must bring to the group.
  */
 export const GROUP = {
   joining: { mostOfGossip: 1.1, mostExchanging: 0.4, leastGain: 1.02 },
@@ -15,8 +16,8 @@ export const GROUP = {
 export const TIMING_NOISE = 1.25
 
 /**
- * The least work (`Facts.periodWork`) for which a new run of a fast built-in environment gets a group by default. It takes about 10 ms on
- * one core, and a message between two processes takes a tenth of that.
+ * The least work between two averaging steps (samples times epochs times parameters) for which a new run of a fast built-in environment
+ * averages gradients by default. This much work takes about 10 ms on one core, and a message between two processes takes a tenth of that.
  */
 export const LEAST_GROUP_WORK = 20_000_000
 
@@ -29,7 +30,9 @@ export const BACKOFF_MS = { first: 120_000, last: 1_800_000 } as const
 /** The smallest predicted speed-up of two peers over one for which transitions are shared. Below it, parameter averaging gains as much. */
 export const LEAST_TIMES_SOONER = 1.3
 
-/** The shortest environment step, in milliseconds, for which peers share transitions by default. Sending one takes far less. */
+/**
+ * The shortest environment step, in milliseconds, for which peers share transitions by default. Sending a transition takes far less time.
+ */
 export const LEAST_UNASKED_STEP_MS = 0.5
 
 /**

@@ -1,4 +1,8 @@
-/** Reads a run's way of cooperating from its manifest, which does not record the reason. */
+/**
+ * Reads how a run's peers cooperate from its manifest, the settings that all peers share. They may run a hyperparameter search, share
+ * transitions, average gradients in a synchronous "group", or average parameters. The manifest does not record why its way was chosen, so
+ * the reasons returned here are inferred.
+ */
 
 import { isPlainAveraging } from '../average/outer.ts'
 import { sourceOf } from '../envs/source.ts'
@@ -9,11 +13,11 @@ import type { Manifest } from '../wire/manifest.ts'
 import { ruleOf } from '../wire/rule.ts'
 import type { Cooperation, Reason } from './types.ts'
 
-/** The manifest of a training loop has no algorithm and no environment. */
-type Stated = Pick<Manifest, 'averaging' | 'experience' | 'search'> &
+/** The manifest fields that determine cooperation. A run with a custom training loop has no `algorithm` and no `environment`. */
+type CooperationFields = Pick<Manifest, 'averaging' | 'experience' | 'search'> &
   Partial<Record<'algorithm' | 'environment', { readonly id: string } | undefined>>
 
-export function cooperationOf(manifest: Stated): Cooperation {
+export function cooperationOf(manifest: CooperationFields): Cooperation {
   const { search, averaging, algorithm, environment } = manifest
   const experience = experienceOf(manifest)
   if (search !== undefined) return { way: 'search', reason: 'asked' }
@@ -25,36 +29,45 @@ export function cooperationOf(manifest: Stated): Cooperation {
   return { way: 'averaging', reason: averaging.strategy === 'none' ? 'no_averaging' : (unable ?? 'manifest') }
 }
 
-/** Why peers of this algorithm cannot average gradients, or null if they can. `algorithm` is null for a training loop. */
+/** Why peers of this algorithm cannot average gradients, or null if they can. `algorithm` is null for a custom training loop. */
 export function algorithmAgainstGroup(algorithm: string | null): Reason | null {
   if (algorithm === null) return 'training_loop'
   const { averagesGradients, changes } = findAlgorithm(algorithm) ?? {}
   return averagesGradients ? null : changes === 'agree' ? 'changes_agree' : 'no_gradients'
 }
 
-/** The experience that peers share. A stored manifest may ask an on-policy algorithm to share all, which stands for a group instead. */
-export function experienceOf({ experience, algorithm }: Stated): Manifest['experience'] {
+/**
+ * The run's settings for sharing experience, or undefined if it shares none. If a stored manifest asks an on-policy algorithm to share all
+ * experience, that is read as a request for gradient averaging instead.
+ */
+export function experienceOf({ experience, algorithm }: CooperationFields): Manifest['experience'] {
   return sharesAll(experience?.share) && !sharesReplay(algorithm?.id ?? '') ? undefined : experience
 }
 
-/** When the run's peers share all transitions. `adaptive` means while that is faster; otherwise they average as the manifest specifies. */
-export function pooling(manifest: Stated): 'always' | 'adaptive' | 'never' {
+/**
+ * When the run's peers share all transitions. With `adaptive`, they share only while that speeds up training, and otherwise just average
+ * parameters.
+ */
+export function pooling(manifest: CooperationFields): 'always' | 'adaptive' | 'never' {
   const experience = experienceOf(manifest)
   if (!sharesAll(experience?.share)) return 'never'
   return experience?.auto === true ? 'adaptive' : 'always'
 }
 
 /** Whether the manifest says `--share-experience all`. Only a peer that trusts the others joins such a run, whatever its algorithm. */
-export function needsTrust({ experience }: Stated): boolean {
+export function needsTrust({ experience }: CooperationFields): boolean {
   return sharesAll(experience?.share) && experience?.auto !== true
 }
 
-/** Whether the manifest asks for a group, even if its algorithm cannot have one. */
-export function asksForGroup(manifest: Stated): boolean {
+/** Whether the manifest asks for a gradient-averaging group, even if its algorithm does not support one. */
+export function asksForGroup(manifest: CooperationFields): boolean {
   return ruleOf(manifest).groups || experienceOf(manifest) !== manifest.experience
 }
 
-/** A group needs averaging steps that only add a difference to the parameters, and that can leave its members out. */
+/**
+ * Whether these settings are compatible with a gradient-averaging group. Averaging steps must only add a delta to the parameters, and must
+ * be able to skip the group's own members.
+ */
 function suitsGroup({ strategy, moments, outer }: Manifest['averaging']): boolean {
   return ['broadcast', 'pairwise', 'none'].includes(strategy) && moments === undefined && (outer === undefined || isPlainAveraging(outer))
 }

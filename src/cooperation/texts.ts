@@ -1,4 +1,4 @@
-/** Turns the results of `chooseCooperation` into text for the user. This module makes no decisions. */
+/** Builds the status texts and warnings that tell the user how peers cooperate, and why. choose.ts makes the decisions. */
 
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -68,8 +68,9 @@ export function cooperationText(run: Cooperation, status: Described, now = run):
   return wayText(run, status, now) + lossText(run)
 }
 
+/** A clause that names the user's settings which force whole snapshots instead of parameter deltas. Empty if there is nothing to report. */
 function lossText({ givesUp }: Cooperation): string {
-  // A preset for swarms is tuned for snapshots, and so loses nothing by them.
+  // `--preset swarm` is tuned for averaging whole snapshots, so it needs no such notice.
   if (givesUp === undefined || givesUp.includes('preset')) return ''
   return `; with the given ${listed(givesUp)}, peers send whole snapshots instead of changes, which usually gains far less from each further peer`
 }
@@ -137,7 +138,8 @@ export function staysOutWarning(reason: Reason): PeerEvent {
 }
 
 /**
- * Describes the gain from one more peer, if `peers` share transitions and spend the fraction `collecting` of their time stepping environments.
+ * Describes the gain from one more peer, if `peers` share transitions and spend the fraction `collecting` of their time stepping
+ * environments.
  */
 export function forecastText(collecting: number, peers: number): string {
   return oneMoreText(timesSooner(collecting, peers), peers, collecting < 0.5 ? reasonText('slow_updates') : undefined)

@@ -1,4 +1,7 @@
-/** The inputs and the result of `chooseCooperation`. All are plain, cloneable values. */
+/**
+ * The inputs and the result of `chooseCooperation` (choose.ts), which picks a run's "way" of cooperating: a hyperparameter search, shared
+ * transitions, gradient averaging or parameter averaging. All are plain, cloneable values.
+ */
 
 import type { PeerStatus } from '../observe/events.ts'
 import type { Manifest } from '../wire/manifest.ts'
@@ -35,8 +38,9 @@ export interface Cooperation extends Pick<Manifest, 'experience'> {
   readonly rejected?: Readonly<Partial<Record<WayName, Reason>>>
   /** The timings on which a new run's choice was based. */
   readonly times?: TaskTimes | null | undefined
+  /** The names of the averaging settings that differ from their defaults. */
   readonly changed?: readonly string[]
-  /** The settings for which a new run gives up the gossip of changes. */
+  /** The names of the settings that force a new run to average whole snapshots instead of gossiping parameter deltas. */
   readonly givesUp?: readonly string[]
   /** Set if a run with `--cooperation gossip` averages over direct connections: its strategy, and whether the model's size forced that. */
   readonly direct?: { readonly strategy: string; readonly isTooLarge: boolean }
@@ -97,7 +101,7 @@ export interface Facts {
    * raises its learning rate with the number of peers.
    */
   readonly periodWork?: number
-  /** Absent if the run's learner cannot take part in the gossip of changes. */
+  /** Absent if the run's learner cannot gossip parameter deltas. `shortens` is true if peers may reduce `n_steps` to divide the rollout. */
   readonly changes?: { readonly shortens: boolean } | undefined
   /** The number of other trusted peers that are present. */
   readonly trustedPeers?: number | undefined

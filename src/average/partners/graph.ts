@@ -13,7 +13,7 @@ export const GRAPH_RULE = 'graph:FILE'
 
 const PREFIX = 'graph:'
 
-/** What peers must agree on to compute the same pairs, and the peer that asks. */
+/** The inputs of a partner rule. Peers with the same `view`, `run` and `epoch` (round number) compute the same pairs. */
 export interface RoundView {
   readonly self: PeerId
   /** The known peers, including `self`, sorted and without duplicates. */

@@ -17,8 +17,8 @@ import type { RoundView } from './graph.ts'
 
 type Group = readonly PeerId[]
 
-/** An upper bound on the number of peers in a view. */
-const PLACES = 1_048_576
+/** An upper bound on the number of peers in a view (the sorted list of known peers). */
+const MAX_VIEW_SIZE = 1_048_576
 
 /**
  * The partner sets in use at round `epoch`, each of 2^ROUNDS_OF_GROUP peers. The remaining peers form at most one set of each smaller power
@@ -29,16 +29,16 @@ export function groups(view: readonly PeerId[], run: string, epoch: number): rea
   const key = seededRandom('groups', run, Math.ceil(epoch / ROUNDS_OF_GROUP)).uint32()
   // Pack each peer's hash and its index in the view into one float64, which holds both exactly and sorts quickly.
   const drawn = new Float64Array(view.length)
-  for (let place = 0; place < view.length; place++) drawn[place] = (hash32(view[place]!, key) >>> 0) * PLACES + place
+  for (let place = 0; place < view.length; place++) drawn[place] = (hash32(view[place]!, key) >>> 0) * MAX_VIEW_SIZE + place
   drawn.sort()
-  const numberAt = (i: number) => Math.floor(drawn[i]! / PLACES)
+  const numberAt = (i: number) => Math.floor(drawn[i]! / MAX_VIEW_SIZE)
   const whole: Group[] = []
   /**
    * Forms sets from the entries `from` to `to` of `drawn`, whose hashes agree in all bits above `bit`. Complete sets go into `whole`.
    * Returns the incomplete sets, at most one of each size, indexed by log2 of the size.
    */
   const gather = (from: number, to: number, bit: number): readonly (Group | undefined)[] => {
-    if (to - from <= 1) return from === to ? [] : [[view[drawn[from]! % PLACES]!]]
+    if (to - from <= 1) return from === to ? [] : [[view[drawn[from]! % MAX_VIEW_SIZE]!]]
     let middle = from
     if (bit < 0) middle = from + 1
     else while (middle < to && ((numberAt(middle) >>> bit) & 1) === 0) middle++

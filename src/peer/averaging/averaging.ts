@@ -1,6 +1,7 @@
 /**
- * One peer's parameter averaging: the run's rule (rule.ts), the schedule of its rounds, and the gate that validates what other peers send.
- * Nothing happens before `start`, or with the strategy `none`.
+ * The entry point of one peer's parameter averaging. It connects the averaging rule (rule.ts), the schedule of rounds (rounds.ts), and the
+ * validation of received messages (gate/gate.ts). The rule is either `changes`, in which peers gossip quantised parameter deltas, or
+ * `snapshots`, in which they average whole copies of their parameters. Nothing happens before `start`, or with the strategy `none`.
  */
 
 import type { PeerId } from '../../ports/network.ts'
@@ -60,11 +61,12 @@ export class Averaging {
     })
   }
 
+  /** Call when another peer becomes alive, so that the first rollout is already divided with that peer. */
   onAlive(): void {
     this.#changes?.expect(this.view().filter((id) => id !== this.#options.network.id))
   }
 
-  /** The rule in force. A training loop gossips changes only once it has shown that it learns from whole rollouts. */
+  /** The current averaging rule. A custom training loop switches to `changes` only once it is known to learn from whole rollouts. */
   get kind(): 'changes' | 'snapshots' {
     const { run, learner } = this.#options
     return run.rule.loopSwitches && learner.describe().iterates ? 'changes' : run.rule.kind
@@ -79,14 +81,17 @@ export class Averaging {
     return this.#rule
   }
 
-  /** Records the replica from which this peer trains. */
+  /** Records the parameters and normaliser statistics from which this peer starts to train. */
   async begin(): Promise<void> {
     const snapshot = await this.#options.snapshots.take()
     this.#snapshots.context.moves.begin(snapshot.parameters)
     this.#snapshots.context.samples.begin(snapshot)
   }
 
-  /** Call when the replica has been replaced. What other peers had sent is in the new replica, or does not fit it. */
+  /**
+   * Call when this peer's model state (its replica) has been replaced. Discards the data received so far, which the new replica either
+   * already contains or does not match.
+   */
   async restart(): Promise<void> {
     for (const author of this.#options.authors.values()) {
       author.pending = null
@@ -106,6 +111,7 @@ export class Averaging {
     return this.#rounds?.once(options) ?? Promise.resolve()
   }
 
+  /** The number of this peer's last round, aligned with the other peers' round numbers. */
   get epoch(): number {
     return this.#rounds?.epoch ?? 0
   }
@@ -121,7 +127,7 @@ export class Averaging {
     return counters
   }
 
-  /** Whether data from this peer may be used, given the quota of senders per IP address. */
+  /** Whether data from the peer `id` may be used, given the quota of senders per IP address. */
   admits(id: PeerId): boolean {
     return this.#gate.admits(id)
   }

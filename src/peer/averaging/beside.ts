@@ -14,11 +14,13 @@ import type { PeerId } from '../../ports/network.ts'
 export interface Beside {
   /** The other members of this peer's synchronous group. */
   otherMembers(): readonly PeerId[]
-  /** Waits until no iteration of the group is in progress. It then either calls `add`, or keeps `delta` for all members to add together. */
+  /**
+   * Waits until no iteration of the group is in progress, and then either calls `add` or queues `delta` for all members to add together.
+   */
   mix(delta: Float32Array, add: () => Promise<void>): Promise<void>
-  /** Keeps `delta` for all members to add together before their next iteration. Returns false if the learner trains on its own. */
+  /** Queues `delta` for all members to add together before their next iteration. Returns false if the learner trains on its own. */
   absorb(delta: Float32Array): boolean
-  /** Adds the deltas that are kept to `parameters`. */
+  /** Adds the deltas that `mix` and `absorb` have queued to `parameters`. */
   addWaiting(parameters: Float32Array): void
   /** The distance that this peer's own updates covered in the group's iterations since the last call. */
   takeOwnMove(): number

@@ -1,13 +1,16 @@
-/** Who exchanges parameters or gradients with whom. A peer sees only its own exchanges, and takes the others' from the run's rule. */
+/**
+ * Computes the edges of the dashboard's graph of which peers exchange parameters or gradients. A peer observes only its own exchanges, and
+ * infers those between other peers from the run's strategy and partner rule.
+ */
 import { graphNamed, graphNeighbours } from '../../average/partners/graph.ts'
 import { ringNeighbours } from '../../average/partners.ts'
 import type { Link } from '../../observe/dashboard/source.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 
-/** With more peers, the lines between all of them would fill the graph, and only this peer's are drawn. */
+/** In a swarm larger than this, only this peer's edges are drawn, because the edges between all peers would clutter the graph. */
 const MOST_PEERS = 16
 
-/** `partner` is the manifest's partner rule, or with the strategy `server`, that peer's id. */
+/** `partner` is the manifest's partner rule or, with the strategy `server`, the server's peer id. */
 export function exchangesOf({ peer: self, peers, strategy, observing }: PeerStatus, partner: string): Link[] {
   const present = peers.filter(({ state, observing, relayed }) => state === 'alive' && !observing && !relayed)
   const own = present.filter(({ mixes, muted }) => mixes > 0 && !muted).map(({ id }) => ({ a: self, b: id }))

@@ -48,5 +48,8 @@ export const RATE_MEMORY_ROUNDS = 10
  */
 export const MOST_AUTO_PERIOD_UPDATES = 10_000
 
-/** A guest's statistics count as far as they lie within this many of this peer's own standard deviations. Honest peers' lie within one. */
+/**
+ * An untrusted peer's normaliser statistics are clamped to this many of this peer's own standard deviations. The means of honest peers lie
+ * within one standard deviation.
+ */
 export const GUEST_DEVIATIONS = 3

@@ -1,6 +1,7 @@
 /**
- * Finds what a peer's normaliser statistics add to this replica's. A peer always reports all its samples. The replica keeps the statistics
- * that it inherited, adopted or resumed, and those hold the earlier samples of the other peers, which must not count twice.
+ * Prevents samples from being counted twice when peers merge their running normaliser statistics (as in VecNormalize). Every peer reports
+ * cumulative statistics over all its samples. Statistics that this peer inherited from another peer or from a checkpoint already include
+ * some of those samples, so that part is subtracted from each report.
  */
 import { noMoments, pooled, withCount, without } from '../../envs/wrappers/moments.ts'
 import type { Normaliser, Snapshot } from '../../ports/replica.ts'
@@ -9,17 +10,18 @@ import { isOfCritic, type Model } from './statistics.ts'
 
 /** One peer's samples in one normaliser. */
 interface Account {
-  /** The samples that the kept statistics are taken to hold. */
+  /** The sender's samples that this peer's inherited statistics are assumed to include. */
   known: Normaliser
+  /** The sender's latest report. */
   last: Normaliser
-  /** The new samples from before the peer lost its own, as it does when it joins again. */
+  /** The new samples that the sender had contributed before its statistics were reset, as happens when it rejoins. */
   earlier: Normaliser
 }
 
 export class NewSamples {
   readonly #model: Model
   #accounts = new WeakMap<Author, Account[]>()
-  /** For each normaliser, the number of kept samples that have not been ascribed to a peer. */
+  /** For each normaliser, the number of inherited samples that have not been ascribed to a peer. */
   #unclaimed: number[] = []
 
   constructor(model: Model) {
@@ -32,7 +34,10 @@ export class NewSamples {
     this.#unclaimed = normalisers.map(({ count }, i) => count - ownNormalisers[i]!.count)
   }
 
-  /** The critic's statistics are about the last few rollouts only, and are returned as they are. */
+  /**
+   * Returns the statistics that `author` has `reported`, minus the samples that this peer inherited. The critic's PopArt statistics cover
+   * only the last few rollouts, and are returned unchanged.
+   */
   of(author: Author, reported: readonly Normaliser[]): readonly Normaliser[] {
     const accounts = this.#accounts.get(author) ?? reported.map((first, i) => this.#open(first, i))
     this.#accounts.set(author, accounts)
@@ -48,7 +53,7 @@ export class NewSamples {
 
 function added(account: Account, now: Normaliser): Normaliser {
   const size = now.mean.length
-  // A peer that resumes a recent checkpoint loses only a few samples.
+  // Only a large drop in the count means a reset, because a peer that resumes a recent checkpoint also loses a few samples.
   if (now.count < account.last.count / 2) {
     account.earlier = added(account, account.last)
     account.known = noMoments(size)

@@ -1,7 +1,7 @@
 /**
- * Decides when an averaging round happens: at the pace that the rule asks for, or in lock step when a caller such as a simulation
- * starts each one with `once`. The rule decides what a round does. Training never waits for a round: the learner hands out a copy and
- * later adds a delta, both at update boundaries. While the learner is paused, rounds continue on a timer.
+ * Decides when an averaging round happens: at the pace that the averaging rule (rule.ts) asks for, or in lock step when a caller such as a
+ * simulation starts each one with `once`. The rule decides what a round does. Training never waits for a round: the learner hands out a
+ * copy and later adds a delta, both at update boundaries. While the learner is paused, rounds continue on a timer.
  */
 
 import { nextShift } from '../../average/partners.ts'
@@ -14,15 +14,15 @@ import { ARRIVING_MS, MIXES_PER_ROUND } from './limits.ts'
 import type { RoundOptions, Rule } from './rule.ts'
 
 export interface RoundsOptions extends Pick<PeerContext, 'clock' | 'learner' | 'onFailure'> {
-  /** It is asked for each round, because a training loop's rule may switch. */
+  /** Returns the current averaging rule. It is a function because a run with a custom training loop may switch rules. */
   readonly rule: () => Rule
   /** For each other peer: its round number (epoch), minus this peer's round count when that number arrived. */
   readonly ahead: () => readonly number[]
   /** Whether there is another peer to average with. */
   readonly inCompany: () => boolean
-  /** Whether all other peers are in this peer's group, so that there is nothing to average. */
+  /** Whether all other peers are in this peer's gradient-averaging group, so that there is nothing to average. */
   readonly isCovered?: () => boolean
-  /** Whether this peer is about to take another's replica, and so has nothing worth sending. */
+  /** Whether this peer is so far behind that it is about to download another peer's parameters, and so has nothing worth sending. */
   readonly isBehind?: () => boolean
 }
 

@@ -1,4 +1,7 @@
-/** The contract between the schedule of rounds (rounds.ts) and the two averaging rules: the gossip of changes, and snapshots. */
+/**
+ * The interface between the scheduler of averaging rounds (rounds.ts) and the two averaging rules, and helpers that both rules use. With
+ * one rule (changes/), peers gossip quantised parameter deltas. With the other (snapshots/), they average whole copies of their parameters.
+ */
 
 import type { MixedMoments } from '../../average/moments.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -10,11 +13,14 @@ import { RATE_MEMORY_ROUNDS } from './limits.ts'
 import type { NewSamples } from './new-samples.ts'
 
 export interface Rule {
-  /** A round lasts `stretch` times `updates` and `leastMs`. After `patienceMs` it ends even without those updates. */
+  /**
+   * The length of a round: at least `updates` gradient updates and at least `leastMs`. After `patienceMs`, the round ends even without
+   * those updates. `stretch` multiplies all three values.
+   */
   pace(): { readonly updates: number; readonly leastMs: number; readonly stretch?: number; readonly patienceMs?: number | undefined }
   /** Ends a round. If it throws, only this round fails. */
   round(options: RoundOptions): Promise<void>
-  /** Averages with what has arrived, in the middle of a round. */
+  /** Averages with the snapshots that have arrived so far, in the middle of a round. */
   readonly takeIn?: (() => Promise<void>) | undefined
   /** Takes the place of `round` if there is no other peer, if all others are in this peer's group, or if this peer is far behind them. */
   skip(reason: 'alone' | 'grouped' | 'behind'): Promise<void> | undefined
@@ -22,12 +28,14 @@ export interface Rule {
 
 export interface RuleContext extends PeerContext {
   readonly minPeriodMs: number
-  /** True in lock step, where all peers are equally fast and rounds take no time. */
+  /**
+   * True if a simulation or another caller starts all peers' rounds in lock step. All peers are then equally fast, and rounds take no time.
+   */
   readonly driven: boolean
   readonly samples: NewSamples
-  /** False if that peer has left, gone silent or been muted. */
+  /** False if the peer `id` has left, gone silent, or been muted for misbehaving. */
   readonly isThere: (id: PeerId) => boolean
-  /** The group with which this peer averages gradients. Null if this peer can be in none. */
+  /** The group with which this peer averages gradients. Null if this peer cannot join a group. */
   readonly beside: () => Beside | null
   /** The number of rounds that this peer has made. */
   readonly rounds: () => number
@@ -81,7 +89,10 @@ export function tellMixed(
   })
 }
 
-/** The senders that a peer has averaged with in its last RATE_MEMORY_ROUNDS rounds, and that are still there. */
+/**
+ * Returns a function that records the senders just `heard`, and lists all senders of the last RATE_MEMORY_ROUNDS rounds that are still
+ * present.
+ */
 export function recentSenders({ rounds, isThere }: Pick<RuleContext, 'rounds' | 'isThere'>): (heard: readonly PeerId[]) => PeerId[] {
   const lastRounds = new Map<PeerId, number>()
   return (heard) => {

@@ -1,6 +1,9 @@
 /**
- * The statistics that gossip peers pool, as pure functions. Most normalisers count all samples of a run. The two from which PopArt takes
- * the critic's units remember only a few rollouts, and absorb what they are given, so a peer's values are used in one round only.
+ * Pure functions that merge the peers' running normaliser statistics (as in VecNormalize), and convert critics between their scales. With
+ * PopArt, a critic's output is in "units": a mean and a standard deviation of returns, which are derived from two of the normalisers.
+ *
+ * Most normalisers count all samples of a run. The critic's two cover only the last few rollouts, and keep whatever is merged into them, so
+ * another peer's values for those two must be merged in one round only.
  */
 import { tensorOf } from '../../average/changes.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
@@ -15,11 +18,12 @@ export type Model = Pick<LearnerDescription, 'slices' | 'criticNormaliser'>
 /** Parameters, and the statistics that give the units of their critic. */
 export type Normalised = Pick<Replica, 'parameters' | 'normalisers'>
 
+/** Whether the normaliser at `index` is one of the two that give the critic's units. */
 export function isOfCritic({ criticNormaliser: first }: Model, index: number): boolean {
   return first !== undefined && (index === first || index === first + 1)
 }
 
-/** `normalisers` without the samples of the critic's. */
+/** Returns `normalisers` with the critic's two emptied, which leaves the statistics that can be merged again in later rounds. */
 export function lasting(model: Model, normalisers: readonly Normaliser[]): readonly Normaliser[] {
   return normalisers.map((each, i) => (isOfCritic(model, i) ? noMoments(each.mean.length) : each))
 }
@@ -35,8 +39,8 @@ export function convertCritic(model: Model, from: Normalised, to: readonly Norma
 }
 
 /**
- * theirs - mine. The critics are compared in units of return, and their difference is given in the larger of the two peers' units, because
- * a first reward can make one peer's units a thousand times the other's.
+ * Returns the parameter difference theirs - mine. The critics are compared in units of return, and their difference is given in the larger
+ * of the two peers' units, because a first reward can make one peer's units a thousand times the other's.
  */
 export function differenceOf(model: Model, theirs: Normalised, mine: Normalised): Float32Array {
   const [their, my] = [unitsOf(model, theirs.normalisers), unitsOf(model, mine.normalisers)]
@@ -48,7 +52,10 @@ export function differenceOf(model: Model, theirs: Normalised, mine: Normalised)
   return difference
 }
 
-/** A guest's statistics, with no more samples than `own` has, and a mean and a deviation within GUEST_DEVIATIONS of its deviations. */
+/**
+ * Clamps an untrusted peer's statistics. The count is capped at that of `own`. The standard deviation, and the mean's distance from the
+ * mean of `own`, are capped at GUEST_DEVIATIONS standard deviations of `own`.
+ */
 export function bounded(guest: Normaliser, own: Normaliser): Normaliser {
   const { count, mean, m2 } = withCount(guest, Math.min(guest.count, own.count))
   const reach = own.m2.map((squares) => GUEST_DEVIATIONS * Math.sqrt(squares / Math.max(1, own.count)))
@@ -60,18 +67,21 @@ export function bounded(guest: Normaliser, own: Normaliser): Normaliser {
 }
 
 /**
- * The median of each mean and variance over `own` and `others`, which all have a count of 1. It stands in for a guest's
- * statistics of the critic, where even a bounded error would add up over the rounds.
+ * The element-wise median of the means and variances of `own` and `others`, which must all have a count of 1. The median replaces an
+ * untrusted peer's statistics for the critic, in which even a bounded error would accumulate over the rounds.
  */
 export function medianOf(own: Normaliser, others: readonly Normaliser[]): Normaliser {
   const middle = (kind: 'mean' | 'm2'): Float64Array => own[kind].map((_, i) => middleOf([own, ...others].map((each) => each[kind][i]!)))
   return { count: 1, mean: middle('mean'), m2: middle('m2') }
 }
 
-/** The median of `values`, which it sorts. Of two middle values, it takes the one that is nearer to the first value, this peer's own. */
+/**
+ * Sorts `values` in place and returns their median. With an even count, the result is the middle value that is nearer to `values[0]`, where
+ * callers put this peer's own value.
+ */
 export function middleOf(values: number[]): number {
   const own = values[0]!
-  // Insertion sort, because the built-in sort allocates, and a round takes a median of a few values for every block.
+  // Insertion sort, because the built-in sort allocates, and each round takes a median of a few values per block of 64 parameters.
   for (let i = 1; i < values.length; i++) {
     const value = values[i]!
     let at = i
@@ -81,7 +91,10 @@ export function middleOf(values: number[]): number {
   return Math.min(values[values.length >> 1]!, Math.max(values[(values.length - 1) >> 1]!, own))
 }
 
-/** The other peers' pooled `statistics`, with the critic's from the `senders` of one round. */
+/**
+ * Returns the other peers' pooled `statistics`, with the critic's two normalisers replaced by those pooled from one round's `senders`. An
+ * untrusted sender contributes the median instead of its own values.
+ */
 export function withCritics(
   model: Model,
   statistics: readonly Normaliser[],
@@ -90,7 +103,8 @@ export function withCritics(
 ): readonly Normaliser[] {
   return statistics.map((lasts, i) => {
     if (!isOfCritic(model, i)) return lasts
-    // Statistics without samples have a mean of 0, which must not enter a median. This peer needs its own to judge a guest's.
+    // Statistics without samples have a mean of 0, which must not enter a median. An untrusted sender counts only once this peer has
+    // samples of its own to compare with.
     const heard = senders.filter(({ normalisers, isGuest }) => normalisers[i]!.count > 0 && (!isGuest || own[i]!.count > 0))
     const given = heard.map(({ normalisers }) => withCount(normalisers[i]!, 1))
     const middle = heard.some(({ isGuest }) => isGuest) && medianOf(withCount(own[i]!, 1), given)

@@ -1,4 +1,8 @@
-/** Where the parts of a message lie in a model's parameters: the blocks of a change, and the critic's last layer. */
+/**
+ * Maps a model's parameter vector to the layout of a gossiped parameter delta (wire/change.ts). Each tensor is split into blocks of
+ * BLOCK_VALUES values, which are quantised to one or two bits per value. If PopArt rescales the critic's last layer, that layer has no
+ * blocks and is sent separately.
+ */
 import { tensorOf } from '../../../average/changes.ts'
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
 import { BLOCK_VALUES, blockBytes } from '../../../engines/wasm/kernels/bits.ts'
@@ -9,11 +13,14 @@ import type { Model } from '../statistics.ts'
 
 export class Blocks {
   readonly count: number = 0
-  /** The tensors that have blocks, each with the range of its blocks' numbers. */
+  /** The quantised tensors. Each one covers the block indices from `from` up to, but not including, `to`. */
   readonly tensors: (Slice & { readonly from: number; readonly to: number })[] = []
-  /** The indices of the layer that PopArt rescales. Its change is mostly that rescaling, so the layer travels whole, and is averaged. */
+  /**
+   * The parameter indices of the critic's last layer, or none without PopArt. The layer's delta is mostly PopArt's rescaling, so its values
+   * are sent in full and averaged.
+   */
   readonly critic: number[] = []
-  /** That layer as a model of its own. */
+  /** Describes the critic's last layer as a separate model, with offsets into the vector that `criticOf` returns. */
   readonly criticModel: Model
 
   constructor(model: Model) {
@@ -35,6 +42,7 @@ export class Blocks {
     return Float32Array.from(this.critic, (index) => parameters[index]!)
   }
 
+  /** Quantises the blocks of `values` [n] that `form` selects. */
   round(values: Float32Array, form: Omit<Rounded, 'blocks'>): Rounded {
     const rounded = { ...form, blocks: new Uint8Array(form.count * blockBytes(form.bits)) }
     for (const [part, blocks] of this.#parts(values, rounded)) arrayMaths().roundBlocks(part, form.bits, blocks)
@@ -49,12 +57,13 @@ export class Blocks {
     return copy
   }
 
-  /** Adds `rounded` to `values` [n], and returns `values`. */
+  /** Decodes the quantised blocks `rounded` and adds them to `values` [n]. Returns `values`. */
   add(values: Float32Array, rounded: Rounded): Float32Array {
     for (const [part, blocks] of this.#parts(values, rounded)) arrayMaths().addBlocks(part, rounded.bits, blocks)
     return values
   }
 
+  /** Yields the selected values of each tensor with their encoded bytes. The range of blocks wraps around after the last block. */
   *#parts(values: Float32Array, { bits, first, count, blocks }: Rounded): Generator<[Float32Array, Uint8Array]> {
     for (const start of [first, first - this.count])
       for (const tensor of this.tensors) {

@@ -1,9 +1,11 @@
 /**
- * The gossip of changes, with which N peers move about as one learner with all their environments would. average/changes.ts has the
- * equations. `#publish` is the path of this peer's change, and `#receive` that of another peer's.
+ * The "gossip of changes": the averaging rule in which each peer publishes its quantised parameter delta (its "change") once per round, and
+ * adds the other peers' changes to its parameters. N peers then learn roughly like one learner with all their environments.
+ * average/changes.ts has the equations. `#publish` sends this peer's change, and `#receive` handles another peer's.
  *
- * The learner never waits. It keeps its own change until its next hand-over, at which the weighted and rounded change takes its place.
- * `beside()` is the group with which this peer averages gradients, if it has one.
+ * The learner never waits for the network. It trains on with its own raw change, until `#handOver` replaces that with the weighted and
+ * quantised change that was published. `beside()` is the synchronous group with which this peer averages gradients, if it has one. An
+ * "author" is the record of a sending peer, and a "guest" is an untrusted peer.
  */
 
 import { pay, rootMeanSquare } from '../../../average/changes.ts'
@@ -50,7 +52,8 @@ export class Changes implements Rule {
     this.#divider = new Divider(options, this.#outbox.traffic)
     this.#forwarding = new Forwarding(options)
     this.#recent = recentSenders(options)
-    // Nobody has been heard yet. A whole first rollout on every peer would spend much of a small budget on one update.
+    // No change has arrived yet, so the rollout is divided among the connected peers. A full first rollout on every peer would spend much
+    // of a small step budget on one update.
     if (!options.driven) this.#divider.divide(network.peers().map(({ id }) => id))
     learner.setRateFactor(1).catch(onFailure)
     network.subscribe(changeTopic(run.id), MAX_GOSSIP_FRAME_BYTES, (id, bytes) => this.#receive(gate, id, bytes))
@@ -60,20 +63,23 @@ export class Changes implements Rule {
     return { updates: 1, leastMs: this.#divider.roundMs }
   }
 
-  /** Begins the first round, in which the `present` peers count as being averaged, so that no whole rollouts are collected meanwhile. */
+  /**
+   * Starts the first round, and divides the rollout with the `present` peers before their first changes arrive. Otherwise this peer would
+   * collect full-size rollouts until then.
+   */
   expect(present: readonly PeerId[]): void {
     if (present.length === 0 || (this.#round !== null && this.counts.published > 0)) return
     this.#divider.divide(this.#recent(present))
     this.#inTurn(async () => (this.#round === null ? this.#next() : undefined)).catch(this.#options.onFailure)
   }
 
-  /** Ends a round and begins the next. While the link is congested, the round goes on instead. */
+  /** Ends the current round and starts the next. If the link is congested, the send rate is lowered and the round continues instead. */
   async round(): Promise<void> {
     if (this.#options.network.isCongested?.()) this.#outbox.traffic.congested()
     else await this.#inTurn(() => this.#next())
   }
 
-  /** Drops the round and what this peer owes. The next round begins from the learner's parameters. */
+  /** Discards the current round and the unsent part of this peer's changes. The next round starts from the learner's parameters. */
   skip(reason: Parameters<Rule['skip']>[0]): Promise<void> {
     if (reason !== 'behind') this.#divider.divide([])
     return this.#inTurn(async () => {
@@ -130,7 +136,10 @@ export class Changes implements Rule {
     if ((await network.publish(changeTopic(run.id), bytes)) === 0) this.counts.undelivered++
   }
 
-  /** Also divides the next rollout with the `others`. A peer that has not been heard yet is expected to add changes. */
+  /**
+   * Counts the peers that contribute changes, and divides the next rollout with the `others`. A peer about which nothing is known yet is
+   * assumed to contribute.
+   */
   #companyOf(others: readonly PeerId[]): Company {
     const { authors, beside } = this.#options
     const members = beside()?.otherMembers() ?? []
@@ -139,7 +148,10 @@ export class Changes implements Rule {
     return { members: 1 + members.length, outsiders, part: (1 + others.length) / this.#divider.divide(others) }
   }
 
-  /** The gate refuses a message that is malformed, repeated, very late or over its sender's quota. The inbox bounds and adds the others. */
+  /**
+   * Handles a gossiped change. The gate rejects a message that is malformed, repeated, very late or over its sender's quota. The inbox
+   * clips and adds any other message.
+   */
   #receive(gate: Gate, id: PeerId, bytes: Uint8Array): Verdict {
     const received = gate.receiveChange(id, bytes, this.#blocks)
     if (!received.ok) return received.verdict
@@ -153,14 +165,17 @@ export class Changes implements Rule {
     return 'accept'
   }
 
-  /** The steps behind a change of `author`. A guest's change counts for at most as many as one of this peer's. */
+  /** The number of environment steps that produced a sender's change. An untrusted sender's claim is capped at this peer's own number. */
   #stepsBehind({ id, beacon }: Author): number {
     const { learned, isGuest } = this.#options
     const claimed = beacon?.roundSteps || learned.roundSteps
     return isGuest(id) ? Math.min(claimed, learned.roundSteps) : claimed
   }
 
-  /** Takes a message and its statistics. `add` puts it into the inbox, and returns false if the guard leaves the sender out. */
+  /**
+   * Applies a validated message and records its normaliser statistics. `add` must put the message into the inbox, and return false if the
+   * inbox excludes the sender (guard.ts).
+   */
   take(arrival: Arrival, strategy: string, add: (sender: Sender, round: OwnRound) => boolean): void {
     const { learner, authors, clock, beside, isGuest } = this.#options
     const { author } = arrival
@@ -188,7 +203,10 @@ export class Changes implements Rule {
     this.#options.emit({ event: 'warning', code: 'guest_left_out', message })
   }
 
-  /** Gives the learner what is pending. While the learner has no room for a step, further messages add to that one step. */
+  /**
+   * Passes the inbox's pending delta to the learner. Messages that arrive while the learner cannot accept another delta are summed into a
+   * single one.
+   */
   #handOver(): void {
     if (this.#isHandOverQueued) return
     this.#isHandOverQueued = true
@@ -199,7 +217,7 @@ export class Changes implements Rule {
       const { inbox, start, statistics, taken } = this.#round
       const delta = inbox.pending.slice()
       inbox.pending.fill(0)
-      // The members of a group agree on their statistics in every iteration, and take none from outside.
+      // The members of a group synchronise their normalisers in every iteration, so outside statistics are not merged into them.
       if (beside()?.absorb(delta)) return
       const senders = [...taken].slice(0, CROWD).map(([id, normalisers]) => ({ normalisers, isGuest: isGuest(id) }))
       if (statistics.length > 0 && senders.length > 0)

@@ -1,4 +1,8 @@
-/** Tells a gossip peer's learner its part of one learner's rollout, from the peers' speeds and from what the link allows. */
+/**
+ * Divides the rollout among peers that gossip parameter deltas, so that together they collect about one learner's rollout per iteration.
+ * This peer's share is proportional to its speed, but large enough to fill the shortest round (the time between two of its messages) that
+ * bandwidth and CPU time allow.
+ */
 
 import type { Division } from '../../../ports/learner.ts'
 import type { PeerId } from '../../../ports/network.ts'
@@ -8,7 +12,10 @@ import type { RuleContext } from '../rule.ts'
 import { DIVISION, MESSAGE } from './limits.ts'
 import type { Traffic } from './traffic.ts'
 
-/** The time, the learner's steps and its waiting for a core, and the main thread's CPU time and messages. */
+/**
+ * Elapsed time, the learner's environment steps, the time that the learner waited for a CPU core, the main thread's CPU time, and the
+ * number of messages, counted as one per other peer and round.
+ */
 type Counters = Record<'ms' | 'steps' | 'queuedMs' | 'cpuMs' | 'messages', number>
 
 export class Divider {
@@ -17,10 +24,14 @@ export class Divider {
   readonly #options: RuleContext
   readonly #traffic: Traffic
   #division: Division | null = null
-  /** The division in force, the number of peers for which it was made, and when it last fitted their speeds. */
+  /**
+   * The current divisor of the rollout (`peers`), the number of peers for which it was chosen (`equal`), and the last time at which it
+   * matched their speeds.
+   */
   #held = { peers: 1, equal: 1, fittedAtMs: 0 }
-  /** The counters when they were last read, and their fading increases. */
+  /** The counters at their last reading. */
   #read: Counters | null = null
+  /** Exponentially decaying sums of the counters' increments. */
   readonly #recent: Counters = { ms: 0, steps: 0, queuedMs: 0, cpuMs: 0, messages: 0 }
   #messages = 0
 
@@ -30,7 +41,10 @@ export class Divider {
     this.roundMs = options.minPeriodMs
   }
 
-  /** Call in each round, with the peers that are being averaged. Returns `Division.peers`. */
+  /**
+   * Updates the learner's share of the rollout. Call once per round with the other peers that this peer averages with. Returns the divisor
+   * of the rollout, which is the number of peers if all are equally fast.
+   */
   divide(others: readonly PeerId[]): number {
     const { authors, learner, run, driven, onFailure } = this.#options
     if (this.#division === null && others.length === 0) return 1
@@ -54,7 +68,10 @@ export class Divider {
     return peers
   }
 
-  /** The division follows the number of peers (`equal`) at once, and their speeds only when those have differed for a while. */
+  /**
+   * Applies hysteresis to the `wanted` divisor. A change in the number of peers (`equal`) takes effect immediately, and a change in their
+   * speeds only after DIVISION.steadyMs.
+   */
   #steady(wanted: number, equal: number): number {
     const nowMs = this.#options.clock.now()
     const held = this.#held
@@ -63,7 +80,10 @@ export class Divider {
     return this.#held.peers
   }
 
-  /** The default of `minPeriodMs` is meant for whole snapshots. Another value takes the place of the limit on messages. */
+  /**
+   * The shortest round that bandwidth and CPU time allow. A `minPeriodMs` that the user has changed replaces the CPU limit. Its default
+   * value is ignored, because that is meant for sending whole models.
+   */
   #roundMs(others: number): number {
     const { minPeriodMs, run } = this.#options
     const leastMs = minPeriodMs === DEFAULT_MIN_PERIOD_MS ? messagesMs(others, run.parameterCount, this.#recent) : minPeriodMs
@@ -86,7 +106,7 @@ export class Divider {
   }
 }
 
-/** The shortest round in which the messages of all `others` keep to their share of the CPU time. */
+/** The shortest round for which handling one message from each of the `others` takes at most MESSAGE.cpuShare of the CPU time. */
 export function messagesMs(others: number, parameterCount: number, measured?: Omit<Counters, 'steps'>): number {
   const usualMs = Math.max(MESSAGE.usualMs, parameterCount / MESSAGE.valuesPerMs)
   if (!measured?.cpuMs) return (others * usualMs) / MESSAGE.cpuShare

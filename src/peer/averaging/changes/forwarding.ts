@@ -1,7 +1,8 @@
 /**
- * Carries changes between peers that have no connection to each other, as where only a run's creator has an open port. Such a peer asks one
- * neighbour for each missing author. That neighbour, the forwarder, passes the author's changes on at once, whereas gossipsub would first
- * wait to hear who lacks them. Its answers say how fast each author may send, so that the forwarder's link carries all the copies.
+ * Forwards gossiped parameter deltas ("changes") between peers that have no direct connection, for example when only the run's creator has
+ * an open port. For each publisher ("author") that a peer is not connected to, the peer asks one neighbour to be its forwarder. The
+ * forwarder passes that author's changes on immediately, whereas gossipsub would first wait to hear which peers lack them. The forwarder's
+ * responses give each author a rate limit (the "allowance"), so that the forwarder's uplink can carry all the copies.
  */
 import type { Forwarded, PeerId } from '../../../ports/network.ts'
 import { hash32 } from '../../../util/random.ts'
@@ -25,7 +26,10 @@ interface Source {
   answer: ForwardingMessage | null
 }
 
-/** A neighbour that has asked this peer for the changes of so many `authors`, with the bytes that were due and sent to it lately. */
+/**
+ * A neighbour that has asked this peer to forward the changes of `authors`. The byte counts cover the time since the allowance was last
+ * updated.
+ */
 interface Dependent extends Forwarded {
   readonly authors: ReadonlySet<PeerId>
   askedAtMs: number
@@ -47,10 +51,13 @@ export class Forwarding {
     if (network.forwardAtOnce === undefined || context.driven) return
     network.forwardAtOnce(changeTopic(run.id), this.#dependents)
     network.serve(forwardingProtocol(run.id), MAX_FORWARDING_BYTES, async (id, bytes) => this.#answer(id, decodeForwarding(bytes)))
-    repeat(context, () => this.#look()).catch(onFailure)
+    repeat(context, () => this.#refreshRequests()).catch(onFailure)
   }
 
-  /** The narrowest forwarder that this peer needs, which may be this peer itself. A guest's claim does not count. */
+  /**
+   * The forwarder with the lowest rate limit, among this peer itself and the forwarders that it uses. Limits reported by untrusted peers
+   * are ignored.
+   */
   get narrowest(): { readonly id: PeerId; readonly bytesPerMs: number } {
     const { network, isGuest } = this.#context
     let narrowest = { id: network.id, bytesPerMs: this.#allowed }
@@ -60,22 +67,22 @@ export class Forwarding {
     return narrowest
   }
 
-  /** Call for each change of which a forwarder's link carried only a part. Warns once, if that has happened often. */
+  /** Call whenever a forwarder's rate limit truncates one of this peer's changes. Warns once, after FORWARDING.warnedRounds calls. */
   limited(): void {
     if (++this.#limitedRounds !== FORWARDING.warnedRounds) return
     const message = `Peer ${this.narrowest.id} forwards the changes of peers that cannot reach each other, and its upload speed limits the swarm. A second peer with an open port would share that work.`
     this.#context.emit({ event: 'warning', code: 'slow_forwarder', message })
   }
 
-  #look(): void {
+  #refreshRequests(): void {
     const { authors, network, clock } = this.#context
     const neighbours = this.#neighbours()
-    if (clock.now() - this.#judgedAtMs >= FORWARDING.judgedMs) this.#judge()
+    if (clock.now() - this.#judgedAtMs >= FORWARDING.judgedMs) this.#updateAllowance()
     for (const id of this.#sources.keys()) if (!neighbours.includes(id)) this.#sources.delete(id)
     // In a large swarm, every peer lacks many connections, and gossipsub's mesh spreads the work.
     const isFew = neighbours.length <= FORWARDING.mostNeighbours && authors.partnerCount <= MAX_FORWARDED
     const missing = isFew ? authors.partners().flatMap(({ id }) => (neighbours.includes(id) ? [] : id)) : []
-    // Both peers of a pair choose the same forwarder, so each hears the limit of the link that carries its own changes.
+    // Both peers of a pair choose the same forwarder, so each learns the rate limit of the link that carries its own changes.
     const bySource = Map.groupBy(missing, (author) => {
       const able = neighbours.filter((id) => this.#sources.get(id)?.answer?.peers.includes(author))
       return able[hash32([author, network.id].sort().join(), 0) % able.length]
@@ -88,7 +95,10 @@ export class Forwarding {
     return this.#context.network.subscribers(changeTopic(this.#context.run.id)).toSorted()
   }
 
-  /** Never rejects. Released peers do not answer, and forward as gossipsub does. */
+  /**
+   * Asks the neighbour `id` to forward the changes of the `wanted` authors. Never rejects: peers of older releases do not answer, and
+   * forward only through ordinary gossipsub.
+   */
   async #ask(id: PeerId, wanted: readonly PeerId[]): Promise<void> {
     const { network, run, clock, signal } = this.#context
     const source = this.#sources.get(id) ?? { wanted, dueAtMs: 0, answer: null }
@@ -109,7 +119,7 @@ export class Forwarding {
     return encodeForwarding({ peers: this.#neighbours().slice(0, MAX_FORWARDED), bytesPerMs })
   }
 
-  #judge(): void {
+  #updateAllowance(): void {
     const { clock, isGuest } = this.#context
     const trusted = [...this.#dependents].flatMap(([id, dependent]) => (isGuest(id) ? [] : dependent))
     this.#allowed = nextAllowance(this.#allowed, trusted, clock.now() - this.#judgedAtMs)
@@ -122,8 +132,9 @@ export class Forwarding {
 }
 
 /**
- * The bytes per millisecond that each author may send after `ms` with these counts. The allowance falls below what the link has carried if
- * most neighbours missed copies, since one neighbour that misses copies has a slow link of its own. Otherwise the allowance rises.
+ * Returns each author's next rate limit in bytes per millisecond, from the bytes that were due and sent to the `neighbours` in the last
+ * `ms`. If most neighbours missed messages, the limit drops below the measured throughput, and otherwise it rises. A majority is required
+ * because a single neighbour that misses messages probably has a slow link of its own.
  */
 export function nextAllowance(allowed: number, neighbours: readonly Forwarded[], ms: number): number {
   if (neighbours.length === 0) return Number.POSITIVE_INFINITY

@@ -1,7 +1,11 @@
 /**
- * Limits what one sender can do to a replica, by comparing it with the median sender. Every sender's change and piece are bounded. A guest is
- * also left out while it keeps pushing one way, keeps opposing this peer's own changes, or sends far more often than the others. This peer
- * counts among the senders. An only guest has no majority against it, so it is left out only on the stronger evidence of `conflictOf`.
+ * Protects this peer's parameters (its replica) from faulty or malicious senders of parameter deltas ("changes"). Every change is clipped
+ * relative to the median sender's, and this peer counts as one of the senders. An untrusted peer (a "guest") is also excluded while its
+ * changes keep pointing in one direction, keep opposing this peer's, or arrive far more often than the others'. If a guest is the only
+ * other sender, there is no majority to compare with, so exclusion needs the stronger evidence of `conflictOf`.
+ *
+ * A change is quantised in blocks, each with one scale. Its message also carries a "piece", a contiguous range of the sender's parameters.
+ * A "step" is everything that one message would add to the replica.
  */
 
 import { clamped } from '../../../average/changes.ts'
@@ -17,19 +21,22 @@ import { middleOf } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
 import { CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, ONLY_GUEST, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
 
-/** A fading sum of vectors. Its `ratio` is about 1 for independent noise of any size, and larger the more the vectors point one way. */
+/**
+ * An exponentially decaying sum of vectors. Its `ratio` is about 1 for independent noise of any magnitude, and grows the more the vectors
+ * point in one direction.
+ */
 export class Drift {
   ratio = 0
   #sum: Float32Array | null = null
   #length = 0
   #squares = 0
 
-  /** The cosine between the two sums, or 0 while either is empty. */
+  /** The cosine similarity of this sum and `other`, or 0 while either is empty. */
   cosine(other: Drift): number {
     return (this.#sum && other.#sum && arrayMaths().dot(this.#sum, other.#sum) / (this.#length * other.#length)) || 0
   }
 
-  /** The earlier vectors fade as they would in so many `rounds`. */
+  /** Decays the sum `rounds` times, but at least once, and then adds `vector`. */
   add(vector: Float32Array, rounds = 1): void {
     const [maths, fading] = [arrayMaths(), rounds > 1 ? pow(LEFT_OUT.fading, rounds) : LEFT_OUT.fading]
     this.#sum ??= new Float32Array(vector.length)
@@ -42,32 +49,41 @@ export class Drift {
 }
 
 /**
- * How steadily two peers pull in opposite directions. Honest peers undo each other's noise, so their sums oppose too, but neither sum grows.
+ * Scores how persistently two peers pull in opposite directions. Honest peers undo each other's noise, so their summed steps are opposed
+ * too, but neither sum grows and the score stays low.
  */
 function conflictOf(a: Drift, b: Drift): number {
   const steadiness = Math.min(a.ratio, b.ratio)
   return -a.cosine(b) * steadiness * steadiness
 }
 
+/** The statistics by which one sender is judged. */
 export class Sender {
   isGuest = false
-  /** The root mean square differences between this peer's replica and the sender's recent pieces, and its last critic. */
+  /** The root mean square difference between the parameter ranges that the sender recently sent and this peer's own values. */
   piece = 0
+  /** The root mean square difference between the last layer of the sender's critic and this peer's, as of the latest message. */
   critic = 0
-  /** The code of each block's last scale. Null unless the sender is in the crowd, and has sent a change. */
+  /** The latest scale of each block, encoded by `codeOf`. Null unless the sender counts towards the medians and has sent a change. */
   sizes: Uint8Array | null = null
-  /** A fading count of the messages that were taken. */
+  /** An exponentially decaying count of the sender's recorded messages. */
   messages = 0
-  /** The running mean length of its sampled steps. */
+  /** The moving average of the norm of the sender's steps, over the sampled parameters. */
   length = 0
   readonly drift = new Drift()
-  /** This peer's rounds since the sender's last message. A slow sender's drift would otherwise span far more of the run than the others'. */
+  /**
+   * The number of this peer's rounds since the sender's last message. `drift` decays with this number, or a slow sender's sum would span
+   * far more of the run than the other senders' sums.
+   */
   silentRounds = 0
-  /** For an only guest: its messages that showed no conflict. */
+  /** The number of messages that showed no conflict with this peer's changes, counted while this guest is the only other sender. */
   agreed = 0
-  /** The number of its last messages that were left out in a row. */
+  /** The number of consecutive messages, up to the latest, that were excluded. */
   leftOut = 0
-  /** How far the sender's drift points against this peer's and the replica's. Against this peer's alone, an honest sender's often does. */
+  /**
+   * The negated mean cosine of the sender's `drift` with this peer's own and with that of all accepted steps, at least 0. Both are used
+   * because an honest sender often opposes this peer alone.
+   */
   opposition = 0
 
   record(sample: Float32Array): void {
@@ -80,19 +96,20 @@ export class Sender {
 
 export class Guard {
   readonly own = new Sender()
-  /** The drift of the replica, and a sample of the steps that it has taken in this round. */
+  /** The decaying sum of the steps accepted from all other senders. */
   readonly #swarm = new Drift()
+  /** The sum of the steps accepted in this round, at the sampled parameters. */
   readonly #taken = new Float32Array(SAMPLED_VALUES)
   readonly #blocks: Blocks
   /** The indices of the sampled parameters, which no other peer knows. */
   readonly #sampled: Uint32Array
   readonly #senders = new Map<PeerId, Sender>()
   /** The senders over which medians are taken. */
-  #crowd = new Set<Sender>()
+  #compared = new Set<Sender>()
   /** The scale of each block in the median sender's changes. */
   readonly #usual: Float32Array
 
-  /** `firstSize` stands for the size of this peer's own changes until it has made one. */
+  /** `firstSize` is the assumed root mean square of this peer's changes until it has made one. */
   constructor(blocks: Blocks, parameterCount: number, firstSize: number, random: Random) {
     this.#blocks = blocks
     this.#sampled = new Uint32Array(SAMPLED_VALUES).map(() => random.uniform() * parameterCount)
@@ -103,12 +120,12 @@ export class Guard {
   senderOf(id: PeerId, isGuest: boolean): Sender {
     const sender = this.#senders.get(id) ?? new Sender()
     setLatest(this.#senders, id, sender, MAX_AUTHORS)
-    if (this.#crowd.size < CROWD) this.#crowd.add(sender)
+    if (this.#compared.size < CROWD) this.#compared.add(sender)
     sender.isGuest = isGuest
     return sender
   }
 
-  /** Whether a guest has been left out for so long that this peer should learn as if without it. */
+  /** Whether a guest has been excluded for so long that it should no longer count when the rollout is divided and changes are weighted. */
   isShutOut(id: PeerId): boolean {
     return (this.#senders.get(id)?.leftOut ?? 0) >= LEFT_OUT.lasting
   }
@@ -118,17 +135,17 @@ export class Guard {
     if (change !== null) this.own.record(this.#sample(change))
     this.#swarm.add(this.#taken)
     this.#taken.fill(0)
-    this.#crowd = new Set(present.flatMap((id) => this.#senders.get(id) ?? []).slice(0, CROWD))
+    this.#compared = new Set(present.flatMap((id) => this.#senders.get(id) ?? []).slice(0, CROWD))
     this.own.messages *= LEFT_OUT.countFading
     for (const sender of this.#senders.values()) {
       sender.silentRounds++
       sender.messages *= LEFT_OUT.countFading
-      if (!this.#crowd.has(sender)) sender.sizes = null
+      if (!this.#compared.has(sender)) sender.sizes = null
     }
-    const all = [this.own, ...this.#crowd].flatMap(({ sizes }) => (sizes ? [sizes] : []))
+    const all = [this.own, ...this.#compared].flatMap(({ sizes }) => (sizes ? [sizes] : []))
     const codes = all.map(() => 0)
     for (const { from, to } of this.#blocks.tensors) {
-      // Only one sender may have seen a rare input, so no block's bound is far below that of its tensor's largest block.
+      // A rare input may produce a large block for just one honest sender, so no usual scale is below half of its tensor's largest.
       const largest = scaleOf(middleOf(all.map((sizes) => sizes.subarray(from, to).reduce((a, b) => Math.max(a, b), 0))))
       for (let i = from; i < to; i++) {
         for (let j = 0; j < codes.length; j++) codes[j] = all[j]![i]!
@@ -137,16 +154,16 @@ export class Guard {
     }
   }
 
-  /** Records the scales of a change, and lowers those of another peer's change to their bounds. Returns whether any was lowered. */
+  /** Records the block scales of a change and, unless the sender is this peer, clips them in place. Returns whether any was clipped. */
   bound(sender: Sender, { bits, first, count, blocks }: Rounded): boolean {
-    if (count > 0 && this.#crowd.has(sender)) sender.sizes ??= this.own.sizes!.slice()
-    // Blocks that take turns hold the changes of several rounds.
+    if (count > 0 && this.#compared.has(sender)) sender.sizes ??= this.own.sizes!.slice()
+    // If a message holds only some of the blocks, each block has accumulated several rounds of changes and may be larger.
     const gathered = 1 / Math.sqrt(Math.max(LEAST_BLOCK_SHARE, count / this.#blocks.count))
     let isLowered = false
     for (let i = 0, at = 0; i < count; i++, at += blockBytes(bits)) {
       const block = (first + i) % this.#blocks.count
       if (sender.sizes) sender.sizes[block] = codeOf(scaleOf(blocks[at]!) / gathered)
-      const most = codeOf(gathered * this.#most(sender, block))
+      const most = codeOf(gathered * this.#blockLimit(sender, block))
       if (sender === this.own || blocks[at]! <= most) continue
       blocks[at] = most
       isLowered = true
@@ -154,23 +171,30 @@ export class Guard {
     return isLowered
   }
 
-  /** Like `bound`, for the step [n] towards a whole snapshot. */
+  /** Clips each value of `step` [n] in place to its block's limit. Used for senders of whole snapshots, whose steps are not quantised. */
   boundValues(sender: Sender, step: Float32Array): void {
     for (const { offset, length, from } of this.#blocks.tensors)
       for (let i = 0; i < length; i++)
-        step[offset + i] = clamped(step[offset + i]!, this.#most(sender, from + Math.floor(i / BLOCK_VALUES)))
+        step[offset + i] = clamped(step[offset + i]!, this.#blockLimit(sender, from + Math.floor(i / BLOCK_VALUES)))
   }
 
-  /** How far most senders are from this peer. A single guest is believed only within the bound of a change, whose usual `size` is given. */
+  /**
+   * The median of the senders' distances from this peer. If the only sender is a guest, its distance is capped at SIZE_TIMES.guest times
+   * `size`, the usual root mean square of a change.
+   */
   distance(part: 'piece' | 'critic', size: number): number {
     return this.#median((sender) =>
-      sender.isGuest && this.#crowd.size === 1 ? Math.min(sender[part], SIZE_TIMES.guest * size) : sender[part],
+      sender.isGuest && this.#compared.size === 1 ? Math.min(sender[part], SIZE_TIMES.guest * size) : sender[part],
     )
   }
 
-  /** Records the bounded `step` [n] that a message asks for, and returns whether to take it. The step may be shortened in place. */
+  /** Records a message's clipped `step` [n], and returns whether to apply it. The step may be scaled down in place. */
   admits(sender: Sender, step: Float32Array): boolean {
-    if (sender.isGuest && this.#crowd.size > 1 && sender.messages > LEFT_OUT.countTimes * (1 + this.#withOwn(({ messages }) => messages)))
+    if (
+      sender.isGuest &&
+      this.#compared.size > 1 &&
+      sender.messages > LEFT_OUT.countTimes * (1 + this.#medianWithOwn(({ messages }) => messages))
+    )
       return false
     const sample = this.#sample(step)
     sender.record(sample)
@@ -183,29 +207,32 @@ export class Guard {
     return true
   }
 
-  /** A guest that keeps filling the bounds of its blocks adds noise. The further its steps exceed the usual length, the shorter they get. */
+  /**
+   * The factor in (0, 1] for a guest's step. A guest that always sends the largest allowed blocks adds noise, so the factor falls steeply
+   * once its average step is longer than usual.
+   */
   #shortening(sender: Sender): number {
     const usual = Math.max(
       this.own.length,
       this.#median(({ length }) => length),
     )
-    // While most senders are far, long steps are what brings this peer back.
+    // If most senders are far from this peer, large steps are needed to catch up with them.
     if (usual === 0 || this.#median(({ piece }) => piece) * Math.sqrt(SAMPLED_VALUES) > SIZE_TIMES.far * usual) return 1
     const room = (SIZE_TIMES.lasting * usual) / sender.length
     return room < 1 ? room * room * room : 1
   }
 
   #isSuspect(sender: Sender): boolean {
-    if (this.#crowd.size === 1) return this.#isSuspectAlone(sender)
-    const usual = this.#withOwn(({ drift }) => drift.ratio)
-    const times = this.#crowd.size === 2 ? LEFT_OUT.driftTimesOfThree : LEFT_OUT.driftTimes
+    if (this.#compared.size === 1) return this.#isSuspectAlone(sender)
+    const usual = this.#medianWithOwn(({ drift }) => drift.ratio)
+    const times = this.#compared.size === 2 ? LEFT_OUT.driftTimesOfThree : LEFT_OUT.driftTimes
     const pushes = sender.drift.ratio > times * Math.max(1, usual)
     return pushes || sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition)
   }
 
   #isSuspectAlone(sender: Sender): boolean {
     const { drift, leftOut, piece } = sender
-    // Once an only guest is left out, its replica moves away, and its changes no longer compare.
+    // Once the only guest is excluded, its parameters diverge from this peer's, and the two peers' changes are no longer comparable.
     const isFar = piece * Math.sqrt(SAMPLED_VALUES) > ONLY_GUEST.farChanges * this.own.length
     if (leftOut > 0 && (isFar || leftOut < ONLY_GUEST.leastLeftOut)) return true
     const conflict = conflictOf(drift, this.own.drift)
@@ -213,18 +240,18 @@ export class Guard {
     return conflict > Math.min(ONLY_GUEST.most, ONLY_GUEST.first + ONLY_GUEST.rise * sender.agreed)
   }
 
-  #most({ isGuest }: Sender, block: number): number {
+  #blockLimit({ isGuest }: Sender, block: number): number {
     return SIZE_TIMES[isGuest ? 'guest' : 'trusted'] * this.#usual[block]!
   }
 
-  /** The median over the crowd and this peer. Of two middle values it is the higher one. */
-  #withOwn(of: (sender: Sender) => number): number {
-    return [this.own, ...this.#crowd].map(of).sort((a, b) => a - b)[(this.#crowd.size + 1) >> 1]!
+  /** The upper median of a statistic over the compared senders and this peer. */
+  #medianWithOwn(of: (sender: Sender) => number): number {
+    return [this.own, ...this.#compared].map(of).sort((a, b) => a - b)[(this.#compared.size + 1) >> 1]!
   }
 
-  /** The lower median over the crowd. */
+  /** The lower median of a statistic over the compared senders, without this peer. It is 0 if there are none. */
   #median(of: (sender: Sender) => number): number {
-    return Array.from(this.#crowd, of).sort((a, b) => a - b)[(this.#crowd.size - 1) >> 1] ?? 0
+    return Array.from(this.#compared, of).sort((a, b) => a - b)[(this.#compared.size - 1) >> 1] ?? 0
   }
 
   #sample(values: Float32Array): Float32Array {

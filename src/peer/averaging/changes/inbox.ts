@@ -1,6 +1,10 @@
 /**
- * The receiving side of the gossip of changes. It keeps the replica, which is the sum of all changes that were sent or taken. The learner's
- * parameters differ from the replica by what the learner has learned since the round began, and by `pending`.
+ * Applies the parameter deltas ("changes") that other peers gossip, within the limits that guard.ts sets. Each message also carries the
+ * critic's last layer, which is averaged, and a "piece": a contiguous range of the sender's parameters that corrects the drift from lost
+ * messages. average/changes.ts has the equations.
+ *
+ * The inbox keeps the replica: the starting parameters plus all changes that were sent or accepted. The learner's parameters differ from
+ * the replica by the learner's own unsent updates, and by `pending`.
  */
 
 import { addRepair, pieceGap, pieceStart, rootMeanSquare } from '../../../average/changes.ts'
@@ -20,21 +24,24 @@ export interface Round {
   readonly critic: Normalised
   /** The number of peers that are being averaged, this one included. */
   readonly peers: number
-  /** The statistics of each sender whose message was taken in this round. */
+  /** The normaliser statistics of each sender whose message was accepted in this round. */
   readonly taken: Map<PeerId, readonly Normaliser[]>
 }
 
 export interface OwnRound extends Round {
   readonly inbox: Inbox
   readonly start: Omit<TakenSnapshot, 'parameters'>
-  /** This peer's own updates and steps at the round's start. The version also rises with those of faster peers. */
+  /**
+   * This peer's own counts of updates and environment steps at the round's start. `start.version` cannot serve as the update count, because
+   * it also rises with the updates of faster peers.
+   */
   readonly updates: number
   readonly steps: number
-  /** The senders of this round, also those that were left out. */
+  /** The senders of this round, including those that the guard excluded. */
   readonly heard: Set<PeerId>
   /** The root mean square of the parameters. */
   readonly magnitude: number
-  /** The other peers' pooled statistics, apart from the critic's. */
+  /** The other peers' pooled normaliser statistics, without those that scale the critic's output. */
   readonly statistics: readonly Normaliser[]
 }
 
@@ -43,7 +50,7 @@ export class Inbox {
   readonly replica: Float32Array
   /** What has been added to the replica, and not yet handed to the learner. */
   readonly pending: Float32Array
-  /** The last change that was taken. */
+  /** The last change that was accepted in this round. */
   latest: Rounded | null = null
   /** The root mean square of this peer's recent changes. */
   size: number
@@ -60,15 +67,15 @@ export class Inbox {
     this.guard = new Guard(blocks, parameters.length, this.size, random)
   }
 
-  /** The length of a piece among so many peers. */
+  /** The number of parameters in each message's piece, in a swarm of `peers`. Pieces grow as the replicas drift apart. */
   pieceValues(peers: number): number {
     const share = Math.min(REPAIR.most, REPAIR.usual * Math.max(1, this.guard.distance('piece', this.size) / this.size))
     return Math.ceil((share * this.replica.length) / peers)
   }
 
   /**
-   * What the learner has learned since the round began, or null if its move is too small or too large to be learning. The replica then
-   * follows that move. `magnitude` is the root mean square of the learner's `parameters`.
+   * Returns the learner's own change, `parameters` - replica. If the learner made no update, or the difference is too small or too large to
+   * come from training, this sets the replica to `parameters` and returns null. `magnitude` is the root mean square of `parameters`.
    */
   learned(parameters: Float32Array, magnitude: number, hasUpdated: boolean): Float32Array | null {
     for (const index of this.#blocks.critic) this.replica[index] = parameters[index]!
@@ -82,13 +89,19 @@ export class Inbox {
     return null
   }
 
-  /** Puts `sent` in the place of the learner's own change `due`. A group adds the mean of its members' steps, so each adds it `members` times. */
+  /**
+   * Replaces the learner's raw change `due` with `sent`, the weighted and quantised change that was published. A synchronous group applies
+   * the mean of its members' deltas, so `sent` is multiplied by the number of `members`.
+   */
   takeOwn(due: Float32Array, sent: Float32Array, members: number): void {
     for (const sum of [this.replica, this.pending]) arrayMaths().axpy(sum, members, sent)
     arrayMaths().axpy(this.pending, -1, due)
   }
 
-  /** Shows the guard what this peer has sent to the `present` peers. Returns the number of their changes that were bounded in the round. */
+  /**
+   * Records this peer's published change in the guard. `present` are the peers that it averages with. Returns the number of received
+   * changes that were clipped in this round.
+   */
   endRound(rounded: Rounded, sent: Float32Array | null, present: readonly PeerId[]): number {
     const clipped = this.#clipped
     this.guard.bound(this.guard.own, rounded)
@@ -98,14 +111,14 @@ export class Inbox {
     return clipped
   }
 
-  /** Adds a change, and moves halfway to its piece. Returns false if the sender is left out. */
+  /** Adds a received change, and moves the replica halfway to the message's piece. Returns false if the message is excluded. */
   takeChange(id: PeerId, sender: Sender, change: Change, round: Round): boolean {
     const { guard, replica } = this
     if (guard.bound(sender, change)) this.#clipped++
     const step = this.#blocks.add(this.#step.fill(0), change)
     const start = pieceStart(id, change.sequence, replica.length)
     const length = Math.min(change.piece.length, sender.isGuest ? this.pieceValues(round.peers) : replica.length)
-    // A piece is exact only in a message without a change, so that the replicas of paused peers become equal.
+    // A piece is float16, except in a message without a change. There it is float32, so that the replicas of paused peers become equal.
     const gap = pieceGap(replica, step, start, change.piece.subarray(0, length), change.count > 0)
     for (const index of this.#blocks.critic) {
       const at = (index - start + replica.length) % replica.length
@@ -118,7 +131,9 @@ export class Inbox {
     return true
   }
 
-  /** Moves by `weight` towards the whole snapshot of a peer that sends no changes. Returns false if the sender is left out. */
+  /**
+   * Moves the replica by `weight` towards the whole snapshot of a peer that sends no changes. Returns false if the snapshot is excluded.
+   */
   takeSnapshot(id: PeerId, sender: Sender, { parameters, normalisers }: Normalised, weight: number, round: Round): boolean {
     this.#step.set(parameters)
     sender.piece = Math.sqrt(arrayMaths().difference(this.#step, this.replica, weight) / parameters.length)
@@ -126,7 +141,9 @@ export class Inbox {
     return this.#take(id, sender, { parameters: this.#blocks.criticOf(parameters), normalisers }, round)
   }
 
-  /** Completes `#step` with the critic's, and takes it if the guard admits it. */
+  /**
+   * Writes the averaging step for the critic's last layer into `#step`, and applies `#step` if the guard admits it. Returns whether it did.
+   */
   #take(id: PeerId, sender: Sender, critic: Normalised, round: Round): boolean {
     const difference = differenceOf(this.#blocks.criticModel, critic, round.critic)
     if (!arrayMaths().allFinite(difference)) return false

@@ -1,67 +1,98 @@
-/** Limits of the gossip of changes. */
+/**
+ * Limits of the "gossip of changes", the averaging rule in which each peer publishes its parameter delta (its "change") once per round.
+ *
+ * A change is quantised in "blocks" of 64 values. Its message also carries a "piece", a contiguous range of the sender's parameters that
+ * corrects the drift from lost messages. A "step" is everything that one message adds to the receiver's parameters (its "replica"). A
+ * "guest" is an untrusted peer. Sizes and distances are root mean squares.
+ */
 
 /**
- * How gossip peers divide a rollout. Speeds are measured over at least `sampleMs`, and another peer's counts after `timedMs` of heartbeats.
- * It is believed within the factor `speedRatio` of this peer's. The division follows only changes beyond the factor `tolerance` that last
- * `steadyMs`, because a new size may restart episodes, and counts at most `mostPeers`.
+ * How peers divide a rollout in proportion to their speeds (divider.ts).
+ * - `sampleMs`: the shortest interval over which this peer measures its own speed.
+ * - `timedMs`: another peer's speed is used once its heartbeats span this long.
+ * - `speedRatio`: another peer's speed is clamped to within this factor of this peer's.
+ * - `tolerance`, `steadyMs`: a change of speed must exceed this factor for this long, because resizing a rollout may restart episodes.
+ * - `mostPeers`: the largest divisor of the rollout, unless the manifest gives one.
  */
 export const DIVISION = { sampleMs: 500, timedMs: 3_000, speedRatio: 4, tolerance: 1.25, steadyMs: 6_000, mostPeers: 64 }
 
 /**
- * Messages may take `cpuShare` of the CPU time that a peer gets. Until it is measured, a message is taken to cost `usualMs`, or a millisecond
- * for each `valuesPerMs` parameters. The measurement includes other work of the main thread, so it is believed within the factor `believed`.
- * A learner that waits for a core counts as having at least `leastCore` of one.
+ * The CPU budget for handling messages, which sets a minimum duration for a round.
+ * - `cpuShare`: the fraction of a peer's CPU time that messages may take.
+ * - `usualMs`, `valuesPerMs`: a message's estimated cost is `usualMs`, or 1 ms per `valuesPerMs` parameters if that is more.
+ * - `believed`: the measured cost is clamped to within this factor of the estimate, because it includes other work of the main thread.
+ * - `leastCore`: a learner that competes for the CPU is assumed to get at least this fraction of a core.
  */
 export const MESSAGE = { cpuShare: 0.1, usualMs: 2, valuesPerMs: 200_000, believed: 2, leastCore: 0.2 }
 
 /**
- * The bytes per millisecond that a peer sends: 2 Mbit/s at `first`, and at `most` 24 Mbit/s, which is within what receivers accept. The other
- * values are factors for one round. `firstRise` holds until the link is first congested.
+ * Congestion control of a peer's send rate, in bytes per millisecond. The rate starts at `first` (2 Mbit/s), and stays between `least` and
+ * `most` (24 Mbit/s, within the receivers' rate limit). A round that uses most of the rate multiplies it by `firstRise` until the link is
+ * first congested, and by `rise` afterwards. Congestion multiplies the rate by `fall`.
  */
 export const RATE = { least: 4, first: 250, most: 3_000, firstRise: 1.5, rise: 1.03, fall: 0.7 }
 
 /**
- * A peer with at most `mostNeighbours` repeats its requests for forwarding every `askedMs`, and a forwarder drops a request after
- * `forgottenMs`. Every `judgedMs`, by which time the authors have heard their last allowance, the forwarder changes it by the factor `rise`
- * or `fall`. A peer warns when a forwarder has cut `warnedRounds` of its changes short.
+ * Forwarding of changes between peers that have no direct connection (forwarding.ts).
+ * - `mostNeighbours`: a peer with more neighbours than this requests no forwarding.
+ * - `askedMs`, `forgottenMs`: how often a peer renews its request, and when a request that is not renewed expires.
+ * - `judgedMs`: how often a forwarder updates its rate limit per sender. By then, the senders have received the previous limit.
+ * - `rise`, `fall`, `leastBytesPerMs`: the factors by which an update changes the rate limit, and the lowest limit.
+ * - `warnedRounds`: a peer warns once a forwarder's limit has truncated this many of its changes.
  */
 export const FORWARDING = {
   ...{ mostNeighbours: 12, askedMs: 1_000, forgottenMs: 10_000, judgedMs: 2_000 },
   ...{ rise: 1.05, fall: 0.8, leastBytesPerMs: 0.2, warnedRounds: 50 },
 }
 
-/** A message has at least this share of the blocks. Below it, the statistics and the header would be most of a small model's message. */
+/**
+ * The smallest fraction of the blocks that a message holds on a slow link. With fewer blocks, the header and the normaliser statistics
+ * would make up most of a small model's message.
+ */
 export const LEAST_BLOCK_SHARE = 0.25
 
-/** The share of the parameters that all pieces of a round cover. It rises once replicas are more than one change apart. */
+/**
+ * The fraction of the parameters that all peers' pieces together cover in one round. The fraction rises from `usual` to `most` once the
+ * distance between replicas exceeds the size of one change.
+ */
 export const REPAIR = { usual: 0.25, most: 1 }
 
 /**
- * A piece moves a value by at most `ofSize` of this peer's own changes, or by the median sender's distance. A few values are often much
- * further apart than the rest, so a trusted piece may move them `ofDistanceIfTrusted` times that far. For the same reason, one piece that
- * agrees lowers its sender's distance only by the factor `fading`.
+ * How far a received piece may move one parameter: `ofSize` times the size of this peer's own changes, or the median sender's distance from
+ * this peer if that is more. A few parameters are often much further apart than the rest, so for a trusted sender that distance is
+ * multiplied by `ofDistanceIfTrusted`. For the same reason, one piece that matches this peer's values lowers the sender's estimated
+ * distance only by the factor `fading`.
  */
 export const PULL = { ofSize: 0.5, ofDistanceIfTrusted: 8, fading: 0.9 }
 
 /**
- * The further a normalised critic's last layer lies beyond this distance, the less it pulls. A sender whose own returns have not varied yet
- * has tiny units, in which its layer is huge. A step towards it would reach the learner in other units, and be overcorrected in every round.
+ * If the last layer of a sender's PopArt critic is further than this from this peer's, its averaging weight falls with the squared
+ * distance. A sender whose returns have not varied yet has a tiny return scale, which makes its normalised layer huge. A step towards that
+ * layer would reach the learner under a different scale, and be overcorrected in every round.
  */
 export const FAR_CRITIC = 1
 
 /**
- * A block is bounded at this multiple of the median sender's. An honest peer that is first to find a reward has about three. Over several
- * messages, a guest's whole steps may be `lasting` times as long as the median sender's. That limit is lifted while most senders are `far`
- * steps away. Liars can drive honest replicas about ten steps apart, and must not lift it that way.
+ * Limits on the size of a received change, as multiples of the median sender's.
+ * - `guest`, `trusted`: the largest scale of a block, by kind of sender. An honest peer that is first to find a reward reaches about 3.
+ * - `lasting`: a guest's steps are scaled down if their average norm over several messages exceeds this multiple.
+ * - `far`: `lasting` does not apply while most senders are more than this many usual steps away from this peer. Attackers can drive honest
+ *   replicas about ten steps apart, which must not be enough to lift the limit.
  */
 export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
 
 /**
- * A guest is left out while its drift is `driftTimes` the median sender's, or its opposition, a cosine, exceeds that sender's by
- * `opposition`. Drifts fade by `fading` with each message. Its messages beyond `countTimes` the median sender's are dropped, and that
- * count fades by `countFading` with each round. A slow sender's drift fades as if it sent every `roundsApart` rounds.
- * After `lasting` messages in a row, a guest no longer gets a part of the rollout, and after `warned` it is named. The median of
- * only three peers is uncertain, so they allow `driftTimesOfThree`. A guest that always pushes one way reaches a drift of 8.
+ * When a guest's changes are excluded (guard.ts). A sender's "drift" measures how consistently its steps point in one direction: about 1
+ * for noise, and 8 for a constant direction.
+ * - `driftTimes`: a guest is excluded while its drift exceeds this multiple of the median sender's.
+ * - `driftTimesOfThree`: replaces `driftTimes` with only three peers, whose median is uncertain.
+ * - `opposition`: a guest is excluded while its `Sender.opposition`, a negated cosine, exceeds the median sender's by this much.
+ * - `fading`: the decay per message of the sum of steps from which the drift is computed.
+ * - `roundsApart`: a slow sender's sum decays as if one message arrived per this many rounds.
+ * - `countTimes`: a guest's messages are dropped while its message count exceeds this multiple of the median sender's.
+ * - `countFading`: the decay of the message counts per round.
+ * - `lasting`: after this many consecutive excluded messages, a guest no longer counts when the rollout is divided.
+ * - `warned`: after this many consecutive excluded messages, a warning names the guest.
  */
 export const LEFT_OUT = {
   ...{ driftTimes: 1.4, opposition: 0.12, fading: 0.97, countTimes: 3, countFading: 0.9 },
@@ -69,26 +100,36 @@ export const LEFT_OUT = {
 }
 
 /**
- * The conflict above which an only guest is left out. A guest with the opposite reward passes 1 within
- * about 20 messages, and goes on to 10. Honest peers reach 3 once they have nothing left to learn, so each agreeing message adds `rise`.
- * The guest stays out for `leastLeftOut` messages, and while its replica is more than `farChanges` of this peer's changes away.
+ * When a guest is excluded if it is the only other sender. Its conflict score (`conflictOf` in guard.ts) must exceed a threshold that
+ * starts at `first`. A guest with a negated reward passes 1 within about 20 messages, and later reaches 10. Honest peers reach 3 once they
+ * have nothing left to learn, so each message without conflict raises the threshold by `rise`, up to `most`. The exclusion lasts for at
+ * least `leastLeftOut` messages, and while the guest's distance exceeds `farChanges` times the size of this peer's changes.
  */
 export const ONLY_GUEST = { first: 1, rise: 0.03, most: 4, leastLeftOut: 100, farChanges: 3 }
 
-/** The parameters by which a sender is judged. They give its drift to within a few percent, and take 2 KiB for each sender. */
+/**
+ * The number of randomly sampled parameters on which the direction of a sender's changes is tracked. The sample is accurate to a few
+ * percent, and takes 2 KiB per sender.
+ */
 export const SAMPLED_VALUES = 512
 
-/** The most senders over which a median is taken. Each takes a byte for every block. */
+/** The most senders over which a median is taken. Each sender costs one byte of memory per block. */
 export const CROWD = 64
 
-/** Until a peer has learned, its changes are taken to be this share of its parameters' size, as is usual in PPO's first iterations. */
+/**
+ * The assumed size of a peer's changes before its first update, relative to its parameters' size. This is typical of PPO's first
+ * iterations.
+ */
 export const FIRST_SIZE = 0.02
 
-/** The weight of the newest change in the running size of a peer's changes. */
+/** The weight of the newest change in the moving average of the size of a peer's changes. */
 export const SIZE_WEIGHT = 0.2
 
-/** A move of this many usual changes is no learning: a group's state or a training loop has replaced the parameters. */
+/**
+ * A change of more than this multiple of the usual size is not published. Such a jump does not come from training, but from a synchronous
+ * group or a custom training loop that has replaced the parameters.
+ */
 export const JUMP_TIMES = 30
 
-/** A change below this share of the parameters' size is only what float32 rounded when other peers' changes were added. */
+/** A change below this fraction of the parameters' size is only the float32 rounding error from adding other peers' changes. */
 export const FLOAT_NOISE = 1e-6

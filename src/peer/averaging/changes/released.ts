@@ -1,10 +1,13 @@
-/** Lets peers of version 0.5.0 and earlier, which cannot read changes, take part: the manifest's strategy exchanges snapshots with them. */
+/**
+ * Backward compatibility with "released peers": those of version 0.5.0 and earlier, which cannot read gossiped parameter deltas
+ * ("changes"). While such a peer is present, this peer also exchanges whole parameter snapshots with it, using the manifest's strategy.
+ */
 import { sendsChanges, sendsOnlySnapshots } from '../../membership/authors.ts'
 import type { Rule } from '../rule.ts'
 import type { SnapshotAveraging } from '../snapshots/snapshots.ts'
 import type { Changes } from './changes.ts'
 
-/** With `pairwise`, a peer averages itself and about two others in a round: the partner that it asks, and one that asks it. */
+/** The number of peers in a typical round's average with `pairwise`: this peer, the partner it proposes to, and one that proposes to it. */
 const PAIRWISE_PEERS = 3
 
 export function withReleasedPeers(changes: Changes, snapshots: SnapshotAveraging): Rule {

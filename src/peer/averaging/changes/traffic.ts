@@ -1,13 +1,17 @@
 /**
- * Fits a peer's messages to its link, and to those of its forwarders. The allowed rate rises while it is used up, and falls when the network reports a queue. With less room,
- * a peer first sends one bit instead of two, then only a part of the blocks, and then makes longer rounds.
+ * Congestion control for gossiped parameter deltas. It fits this peer's messages to its own uplink, and to the uplinks of the peers that
+ * forward them. The allowed rate rises while most of it is used, and falls when the network reports congestion. As bandwidth shrinks, a
+ * peer first quantises to one bit per value instead of two, then sends only some of the delta's blocks, and finally sends less often.
  */
 import { type Bits, blockBytes } from '../../../engines/wasm/kernels/bits.ts'
 import { valueBytes } from '../../../wire/change.ts'
 import { MAX_GOSSIP_FRAME_BYTES } from '../limits.ts'
 import { LEAST_BLOCK_SHARE, RATE } from './limits.ts'
 
-/** What a whole message would hold. `otherBytes` cannot be left out. */
+/**
+ * The contents of an untruncated message: the number of quantised `blocks` of the delta, the number of parameter values that are sent to
+ * correct drift (the "piece"), and `otherBytes` of overhead that cannot be left out.
+ */
 export interface Contents {
   readonly blocks: number
   readonly pieceValues: number
@@ -17,13 +21,13 @@ export interface Contents {
 export class Traffic {
   /** The time in which the link carries the smallest message to all receivers. */
   leastRoundMs = 0
-  /** The bytes per millisecond that the narrowest forwarder can carry for this peer. */
+  /** The bytes per millisecond that the slowest forwarder can carry for this peer. */
   forwardedBytesPerMs = Number.POSITIVE_INFINITY
-  /** Whether that limit cut the last message short. */
+  /** Whether `forwardedBytesPerMs` was too low for the whole of the last message, even at one bit per value. */
   isCutByForwarder = false
   #bytesPerMs: number = RATE.first
   #rise: number = RATE.firstRise
-  /** The rate that the last message used, or null once that message has been blamed for a queue. */
+  /** The last message's rate in bytes per millisecond. `congested` sets it to null, so that each message lowers the limit at most once. */
   #used: number | null = null
 
   congested(): void {
@@ -33,7 +37,10 @@ export class Traffic {
     this.#used = null
   }
 
-  /** The form of the message that ends a round of `ms`. `share` is the fraction of the blocks and of the piece that the message holds. */
+  /**
+   * Chooses the bits per value for the message that ends a round of `ms`, and updates the allowed rate. `share` is the fraction of `blocks`
+   * and of `pieceValues` that fits into the message.
+   */
   plan({ blocks, pieceValues, otherBytes }: Contents, receivers: number, ms: number): { readonly bits: Bits; readonly share: number } {
     const whole = (bits: Bits): number => blocks * blockBytes(bits) + valueBytes(blocks) * pieceValues
     const least = LEAST_BLOCK_SHARE * whole(1)

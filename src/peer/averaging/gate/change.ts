@@ -1,16 +1,17 @@
-/** The gate's checks of a change (wire/change.ts), as pure functions. */
+/** Pure functions with which gate.ts checks the shape and the order of a gossiped parameter delta, or "change" (wire/change.ts). */
 import { GrapevineError } from '../../../util/errors.ts'
 import { type Change, decodeChange } from '../../../wire/change.ts'
 import type { Author } from '../../membership/authors.ts'
 import type { Run } from '../../run/run.ts'
 import { LATE_CHANGES } from './limits.ts'
 
+/** The model's number of quantisation blocks, and the number of critic parameters that are sent outside the blocks. */
 export interface BlockCounts {
   readonly count: number
   readonly critic: { readonly length: number }
 }
 
-/** Null if no honest peer of this run could have sent `bytes`. */
+/** Decodes a change. Returns null if `bytes` are malformed or do not fit this run's model. No honest peer sends such a message. */
 export function openChange(bytes: Uint8Array, blocks: BlockCounts, run: Pick<Run, 'parameterCount' | 'normaliserSizes'>): Change | null {
   try {
     const change = decodeChange(bytes)
@@ -24,7 +25,10 @@ export function openChange(bytes: Uint8Array, blocks: BlockCounts, run: Pick<Run
   }
 }
 
-/** A sender's record after this change, or null if the change is repeated or very late. */
+/**
+ * Updates a sender's anti-replay window, or returns null if the change is a duplicate or too old. Bit i of `seen` is set if the message
+ * numbered `sequence` - i has arrived. `incarnation` rises each time the sender restarts.
+ */
 export function withChange(last: Author['change'], { incarnation, sequence }: Pick<Change, 'incarnation' | 'sequence'>): Author['change'] {
   if (last === null || incarnation > last.incarnation) return { incarnation, sequence, seen: 1 }
   const behind = last.sequence - sequence

@@ -14,6 +14,8 @@
  *
  * Every rejection has a code. It lowers the sender's trust score and is reported, unless the sender is not at fault, as when gossip
  * delivers frames out of order.
+ *
+ * Gossiped parameter deltas ("changes") pass step 1, the checks in change.ts, and the quota per IP address.
  */
 
 import { type Codec, payloadBytes } from '../../../average/codecs.ts'
@@ -65,15 +67,16 @@ export interface GateOptions extends FrameContext {
   readonly ownNorm: () => number
   /** Applies the quota of senders per IP address to trusted peers, and to private and loopback addresses too. */
   readonly strictQuotas: boolean
-  /** True if a caller drives the rounds in lock step. They then take no time, so byte rates are not limited. */
+  /** True if a simulation or another caller starts all peers' rounds itself. Rounds then take no time, so byte rates are not limited. */
   readonly driven: boolean
   /** Called for the sender of each accepted frame, which proves that it is in the run even before its first heartbeat arrives. */
   readonly onHeard: (author: Author) => void
   readonly catchUp: CatchingUp | null
 }
 
-/** What averaging needs of joining/catch-up.ts, so that a peer that is far behind pulls nobody back. */
+/** The part of joining/catch-up.ts that keeps a peer whose training is far behind from averaging its stale parameters into the others'. */
 export interface CatchingUp {
+  /** True while this peer does not average, because it is about to download a more advanced peer's parameters. */
   readonly isWaiting: boolean
   ignores(id: PeerId, message: Pick<Change, 'version' | 'incarnation'>, isExchange: boolean): boolean
 }
@@ -94,7 +97,10 @@ export class Gate {
     return 'ok' in author ? author : this.#judged(author, judgeFrame(id, bytes, this.#context(author)))
   }
 
-  /** Validates a change. Changes add up, so one that has been overtaken still counts, unless it is repeated or very late. */
+  /**
+   * Validates a gossiped parameter delta. Deltas are additive, so one that arrives out of order is accepted, unless it is repeated or very
+   * late.
+   */
   receiveChange(id: PeerId, bytes: Uint8Array, blocks: BlockCounts): Refused | { ok: true; author: Author; change: Change } {
     const author = this.#heard(id, bytes)
     if ('ok' in author) return author
@@ -146,7 +152,7 @@ export class Gate {
     return received
   }
 
-  /** Whether the quota per IP address allows data from this sender. If so, a guest now occupies one of its address's slots. */
+  /** Whether the quota per IP address allows data from this sender. If so, an untrusted sender now occupies one of its address's slots. */
   admits(id: PeerId): boolean {
     const { isGuest, strictQuotas, clock } = this.#options
     return !(strictQuotas || isGuest(id)) || this.#quota.admit(id, clock.now())
@@ -167,7 +173,7 @@ export class Gate {
     return this.#ifBehind(author, frame, draw !== undefined) ?? { ok: true, author, frame, parameters, distance, moments }
   }
 
-  /** Leaves out a sound message while its sender or this peer is far behind the other, which is no offence. */
+  /** Ignores a valid message, without penalising its sender, while either the sender or this peer is far behind in training. */
   #ifBehind(author: Author, message: Pick<Change, 'version' | 'incarnation'>, isExchange: boolean): Refused | null {
     return this.#options.catchUp?.ignores(author.id, message, isExchange) ? this.#late() : null
   }

@@ -33,5 +33,8 @@ export const QUOTA_MEMORY_MS = 60_000
  */
 export const TOLD_REFUSALS = { perSecond: 5, burst: 50 }
 
-/** A change that is this many behind its sender's newest is dropped, because the pieces have repaired most of its loss by then. */
+/**
+ * A gossiped parameter delta is dropped if it is this many messages older than its sender's newest. By then, the parameter ranges in the
+ * later messages have corrected most of the error from missing it.
+ */
 export const LATE_CHANGES = 8

@@ -22,7 +22,10 @@ export class FrameRates {
   readonly #floods = new KeyedGcra(FLOOD_BYTE_RATE, MAX_AUTHORS)
   readonly #total = new Gcra(TOTAL_FRAME_BYTE_RATE)
 
-  /** Returns null and counts the frame if it is within the limits. Otherwise returns the network's verdict, or `total` if no one sender is at fault. */
+  /**
+   * Counts a frame, and returns null if it is within the limits. Otherwise returns `excess` if the sender is flooding, `ignore` if the
+   * sender is over its own limit, or `total` if only all senders together are over theirs.
+   */
   over(author: PeerId, bytes: number, nowMs: number): 'ignore' | 'excess' | 'total' | null {
     const cost = Math.max(bytes, MIN_FRAME_COST_BYTES)
     if (this.#floods.take(author, nowMs, cost) > 0) return 'excess'
@@ -50,9 +53,9 @@ interface Origin {
 /**
  * Limits how many peers from one IP address this peer averages with, because identities are free but public addresses are not. It admits
  * MAX_AUTHORS_PER_ADDRESS senders per public IPv4 address (or IPv6 /64), and MAX_AUTHORS_PER_SUBNET per /24 (or /48), first come, first
- * served. A slot is freed once its sender has not been admitted for QUOTA_MEMORY_MS. Private and loopback addresses are free too, but their
- * owner is nearby, so they are exempt unless `strict` is set. If this peer has any public neighbours, all senders without a direct
- * connection to it count as one address.
+ * served. A slot is freed once its sender has not been admitted for QUOTA_MEMORY_MS. Private and loopback addresses cost nothing either,
+ * but their owner is nearby, so they are exempt unless `strict` is set. If this peer has any public neighbours, all senders without a
+ * direct connection to it count as one address.
  */
 export class MixQuota {
   readonly #options: QuotaOptions

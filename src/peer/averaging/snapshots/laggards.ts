@@ -39,7 +39,7 @@ const START: Sighting = { mix: 0, place: 0, norm: 0, frames: 0 }
 export class Laggards {
   readonly #sketch: (parameters: Float32Array) => Float32Array
   /** This peer's past trajectory, oldest point first. */
-  #way: readonly Waypoint[] = []
+  #trajectory: readonly Waypoint[] = []
   #mixes = 0
   /** The number of averaging steps that each sender has taken part in, least recently averaged sender first. */
   readonly #frames = new Map<PeerId, number>()
@@ -53,7 +53,7 @@ export class Laggards {
 
   /** The averaging steps whose trajectory points are kept, oldest first. */
   get kept(): readonly number[] {
-    return this.#way.map(({ mix }) => mix)
+    return this.#trajectory.map(({ mix }) => mix)
   }
 
   /**
@@ -63,7 +63,7 @@ export class Laggards {
   stood(mine: Float32Array, reach: number): void {
     const mix = ++this.#mixes
     const here = Number.isFinite(reach) ? [{ mix, sketch: this.#sketch(mine), reach }] : []
-    this.#way = [...this.#way.filter((place) => mix - place.mix < PLACE_DENSITY * strideOf(place.mix)), ...here]
+    this.#trajectory = [...this.#trajectory.filter((place) => mix - place.mix < PLACE_DENSITY * strideOf(place.mix)), ...here]
   }
 
   /** Records that these senders took part in the current averaging step. */
@@ -88,7 +88,7 @@ export class Laggards {
     const sketch = this.#sketch(theirs)
     let least = norm
     let nearest: number | null = null
-    for (const place of this.#way) {
+    for (const place of this.#trajectory) {
       const distance = Math.sqrt(squaredDistance(sketch, place.sketch))
       if (place.mix === this.#mixes || distance >= least || distance > place.reach) continue
       least = distance

@@ -66,7 +66,8 @@ export class OwnFrames {
     const { network, run, codec, incarnation, snapshots, compute, moves, frameBytes } = this.#context
     const snapshot = await snapshots.take()
     const { parameters, moments, version, ownNormalisers: normalisers } = snapshot
-    // Receivers of the gossip of changes take the critic's units from the frame's statistics, which are only this peer's own.
+    // In a run that gossips parameter deltas, receivers derive the critic's PopArt scale from the statistics in the frame. Those cover only
+    // this peer's own samples, so the critic is converted to their scale.
     const values = run.rule.kind === 'changes' ? copyFloats(parameters) : parameters
     if (values !== parameters) convertCritic(this.#context.learner.describe(), { ...snapshot, parameters: values }, normalisers)
     const sequence = ++this.sequence

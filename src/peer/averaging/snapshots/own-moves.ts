@@ -11,7 +11,6 @@ import type { TakenSnapshot } from '../../run/snapshots.ts'
 
 /** The replica after the last round's averaging step, plus any deltas added during the current round. */
 export interface LastMix {
-  /** [n] */
   readonly parameters: Float32Array
   /** When the snapshot for that averaging step was taken. It is -Infinity before the first step. */
   readonly takenAtMs: number

@@ -1,12 +1,14 @@
 /**
- * Adapts a running peer to the number of peers that it averaged with in the last RATE_MEMORY_ROUNDS rounds and that are still present.
+ * Scales a peer's learning rate and rollout size with the number of peers that it averaged with in the last RATE_MEMORY_ROUNDS rounds and
+ * that are still present.
  *
- * - Learning-rate multiplier: averaging N updates keeps the expected step but reduces its noise, so more peers allow a higher rate. It is
- *   sqrt(peers / from), between 1 and the manifest's cap. It falls immediately and rises slowly, so that neither churn nor fake peers
- *   destabilise it.
+ * - Learning-rate multiplier: averaging N updates keeps the expected step but reduces its noise, so more peers allow a higher rate. The
+ *   multiplier is sqrt(peers / rate.from), between 1 and the manifest's `rate.cap`. It falls immediately and rises slowly, so that neither
+ *   churn nor fake peers destabilise it.
  * - Rollout size: learn/sizes divides it by up to the manifest's `shrink`.
  *
- * Other peers count only while the replicas agree, and not while a run shares its replay only because that is faster.
+ * Nothing is scaled while the peers' parameters are too far apart (consensus.ts), or while this peer shares transitions under adaptive
+ * sharing, the mode in which peers fill each other's replay buffers for as long as that speeds up training.
  */
 
 import { RATE_RISE } from '../../../average/limits.ts'
@@ -23,7 +25,7 @@ interface ScalerOptions extends Pick<RuleContext, 'rounds' | 'isThere'> {
   readonly manifest: Parameters<typeof pooling>[0]
   readonly learner: Pick<Learner, 'setRateFactor' | 'setShrink'>
   readonly consensus: Pick<Consensus, 'together' | 'period'>
-  /** True if this peer currently uses only its own transitions, in a run that shares them while that is faster. */
+  /** True if the run shares transitions adaptively, but this peer currently uses only its own. */
   readonly collectsAlone: () => boolean
 }
 
@@ -43,7 +45,9 @@ export class Scaler {
     return this.#options.consensus.period * (this.#sharesForNow ? SHARING_PERIOD_TIMES : 1)
   }
 
-  /** Sets the initial rollout size. All `present` peers count, this one included, so that the first rollout is no longer than later ones. */
+  /**
+   * Sets the initial rollout size. All `present` peers count, this one included, so that the first rollout is no longer than later ones.
+   */
   async begin(present: number): Promise<void> {
     const { manifest, learner } = this.#options
     this.#told.shrink = shrinkFor(this.#counted(present), manifest.averaging.shrink ?? 1)
@@ -75,8 +79,8 @@ export class Scaler {
   }
 
   /**
-   * The averaging settings of a run that shares its replay only while that is faster are meant for peers that do not share. While peers do
-   * share, all make the same updates, and averaging only corrects drift.
+   * Whether the run shares transitions adaptively and this peer is sharing now. Such a run's averaging settings are tuned for peers that do
+   * not share. While peers do share, all make the same updates, and averaging only corrects drift.
    */
   get #sharesForNow(): boolean {
     return pooling(this.#options.manifest) === 'adaptive' && !this.#options.collectsAlone()

@@ -1,6 +1,7 @@
 /**
- * The rule that averages whole snapshots. It runs the manifest's strategy, and connects the parts that a strategy needs: encoding frames
- * (the messages that carry a peer's weights), choosing partners, clipping, and scaling the learning rate with the number of peers.
+ * The averaging rule in which peers exchange snapshots, which are whole copies of their parameters. It runs the manifest's strategy, and
+ * connects the parts that a strategy needs: encoding frames (the messages that carry a peer's weights), choosing partners, clipping, and
+ * scaling the learning rate with the number of peers.
  */
 
 import { type CodecModel, codecNamed, payloadBytes } from '../../../average/codecs.ts'
@@ -42,7 +43,10 @@ export class SnapshotAveraging implements Rule {
   readonly frames: OwnFrames
   /** Null before `start`, and if the strategy has no rounds. */
   strategy: RunningStrategy | null = null
-  /** Set while snapshots serve only the peers that cannot gossip changes (changes/released.ts). */
+  /**
+   * Set if the run gossips parameter deltas, and uses snapshots only for peers of older releases (changes/released.ts). `take` then handles
+   * received snapshots, and `leavesOut` is true for the peers that need none.
+   */
   diversion: { readonly take: ReturnType<StrategyContext['diverted']>; leavesOut(id: PeerId): boolean } | null = null
   takeIn: Rule['takeIn']
   readonly #clip: SelfCentredClip | null

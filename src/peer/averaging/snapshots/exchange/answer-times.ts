@@ -1,6 +1,6 @@
 /**
- * Tracks how long each partner takes to answer a proposed exchange. A partner is slow if its last answer took several times the median. An
- * exchange with a slow partner may run in parallel with another, so that a distant peer does not cost its partners any rounds.
+ * Tracks how long each partner takes to answer a proposal to exchange weights. A partner is slow if its last answer took several times the
+ * median. An exchange with a slow partner may run in parallel with another, so that a distant peer does not cost its partners any rounds.
  */
 import type { PeerId } from '../../../../ports/network.ts'
 import { setLatest } from '../../../../util/latest.ts'

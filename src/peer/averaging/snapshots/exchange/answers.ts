@@ -1,7 +1,7 @@
 /**
- * The responder's side of pairwise exchanges. It accepts a proposal if no other exchange is in progress, and queues a `patient` proposal
- * (one from the partner that the partner rule assigns for a round) until that round comes. On `commit` it moves its weights by its half of
- * the difference between the two peers, and answers later queries about the result.
+ * The responder's side of pairwise exchanges of weights (exchanges.ts describes the protocol). It accepts a proposal if no other exchange
+ * is in progress, and queues a `patient` proposal (one from the partner that the partner rule assigns for a round) until that round comes.
+ * On `commit` it moves its weights by its half of the difference between the two peers, and answers later queries about the result.
  */
 import type { PeerId } from '../../../../ports/network.ts'
 import { within } from '../../../../util/deadline.ts'
@@ -58,7 +58,7 @@ export class Answers {
         return this.#committed(peer, request.id, request.factor)
       case 'outcome':
         this.#breakOff(peer, request.id)
-        return this.#known(peer, request.id)
+        return this.#reportOutcome(peer, request.id)
       case 'settled':
         outcomes.settle(peer, request.settled)
         return { kind: 'ok' }
@@ -81,7 +81,7 @@ export class Answers {
       if (!context.expects(peer, request.frameBytes)) return this.#error('refused')
       const waits = patient && slots.with(peer) === null && turns.turnOf(draw) !== 'far'
       const ready = () => turns.turnOf(draw) !== 'soon'
-      if (this.#yields(peer, patient) && (!waits || ready())) this.#respond(peer, request)
+      if (this.#canAccept(peer, patient) && (!waits || ready())) this.#respond(peer, request)
       else if (!waits) {
         await this.#untilCrossed(peer, patient)
         return this.#error('busy')
@@ -107,10 +107,10 @@ export class Answers {
   }
 
   /** Whether a proposal from `peer` can be accepted now. */
-  #yields(peer: PeerId, patient: boolean): boolean {
+  #canAccept(peer: PeerId, patient: boolean): boolean {
     const { slots, context } = this.#parts
     const before = slots.with(peer)
-    if (before === null) return slots.isFree(this.#goesAside(peer, patient))
+    if (before === null) return slots.isFree(this.#usesSlowSlot(peer, patient))
     if (before.committed) return false
     // A peer that makes a new proposal has abandoned its previous one.
     if (before.role === 'responder') return true
@@ -121,7 +121,7 @@ export class Answers {
    * Whether the exchange uses the second slot, which is for slow partners. Pairs chosen by the partner rule never do, because they must
    * meet in order.
    */
-  #goesAside(peer: PeerId, patient: boolean): boolean {
+  #usesSlowSlot(peer: PeerId, patient: boolean): boolean {
     return !patient && this.#parts.times.isSlow(peer)
   }
 
@@ -129,7 +129,7 @@ export class Answers {
     const { context, slots, outcomes } = this.#parts
     const before = slots.with(peer)
     if (before !== null) slots.giveWay(before)
-    const aside = before?.aside ?? this.#goesAside(peer, patient)
+    const aside = before?.aside ?? this.#usesSlowSlot(peer, patient)
     context.authors.hear(peer, context.clock.now()).proposed = id
     outcomes.dropBefore(peer, id.incarnation)
     const exchange = slots.begin({ role: 'responder', partner: peer, id, draw, paired: patient, aside })
@@ -161,7 +161,7 @@ export class Answers {
         else this.#decide(exchange, theirs, Math.min(factor, theirs.factor))
       }
     }
-    return this.#known(peer, id)
+    return this.#reportOutcome(peer, id)
   }
 
   /** The commit point: applies this peer's half of the difference, and records the result for later queries. */
@@ -201,7 +201,7 @@ export class Answers {
     if (exchange !== null && !exchange.committed) slots.end(exchange)
   }
 
-  async #known(peer: PeerId, id: ExchangeId): Promise<ExchangeResponse> {
+  async #reportOutcome(peer: PeerId, id: ExchangeId): Promise<ExchangeResponse> {
     const { outcomes } = this.#parts
     const outcome = outcomes.get(peer, id)
     if (outcome === undefined) return this.#error(outcomes.mayHaveDropped(peer, id) ? 'forgotten' : 'gone')

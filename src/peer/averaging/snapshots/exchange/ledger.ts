@@ -16,7 +16,7 @@ export interface LedgerEntry {
   readonly role: 'initiator' | 'responder'
   /** Whether this peer applied its half. */
   readonly applied: boolean
-  /** Norm of this side's half. */
+  /** The norm of this peer's half of the difference. */
   readonly norm: number
   /** This peer's half of the difference. It is kept only in simulations, and only if it was applied. */
   readonly delta: Float32Array | null

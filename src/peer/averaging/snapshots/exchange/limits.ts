@@ -19,7 +19,7 @@ export const FRAME_BYTES_PER_WORK_SECOND = 8_388_608
 /** The number of byte ranges of a frame that are requested at once, so that the next ones are in flight while one is being read. */
 export const RANGES_AT_ONCE = 4
 
-/** How many times over a partner may request a frame's bytes: once, and once more to replace losses. */
+/** A partner may request at most this multiple of a frame's size: the frame itself, and one retransmission. */
 export const MAX_PULLS = 2
 
 /**

@@ -1,7 +1,7 @@
 /**
- * Orders the exchanges with the partners that the partner rule assigns in each round. A proposal for a round waits until this peer has
- * finished all earlier rounds, so that all peers meet their partners in the same order. A proposal that is too many rounds ahead is not
- * queued, because its turn would come too late.
+ * Orders the pairwise exchanges of weights with the partners that the partner rule assigns in each round. A proposal for a round waits
+ * until this peer has finished all earlier rounds, so that all peers meet their partners in the same order. A proposal that is too many
+ * rounds ahead is not queued, because its turn would come too late.
  */
 import type { PeerId } from '../../../../ports/network.ts'
 import { setLatest } from '../../../../util/latest.ts'

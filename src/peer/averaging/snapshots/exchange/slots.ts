@@ -22,7 +22,6 @@ export interface ExchangeName {
   readonly aside: boolean
 }
 
-/** An exchange under way. */
 export interface Exchange extends ExchangeName {
   readonly ended: PromiseWithResolvers<void>
   own: OwnFrame | null

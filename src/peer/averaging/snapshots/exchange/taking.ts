@@ -22,6 +22,7 @@ export interface Theirs {
   readonly half: Float32Array
   /** The norm of the whole difference, theirs - mine. */
   readonly norm: number
+  /** The clip factor in [0, 1] by which this peer wants to scale the difference. */
   readonly factor: number
   readonly moments: Moments | null
   readonly mixed: Mixed
@@ -75,7 +76,7 @@ export async function applyHalf(context: StrategyContext, factor: number, own: O
   const { half, norm, moments, mixed } = theirs
   const take = context.diverted()
   if (take !== null) {
-    // The gossip of changes bounds the partner's snapshot by itself.
+    // This run gossips parameter deltas, and the partner runs an older release. changes/inbox.ts clips and applies its whole snapshot.
     const parameters = own.mine.slice()
     arrayMaths().axpy(parameters, 2, half)
     own.release()

@@ -59,16 +59,16 @@ export const broadcast: Strategy = {
      * The senders whose next snapshot must wait because they were already averaged in this round. The window is one step short of a round,
      * since rounds vary in length.
      */
-    const hadTheirSay = () => lately.slice(0, Math.max(0, mixesPerRound - 2)).flat()
+    const alreadyAveraged = () => lately.slice(0, Math.max(0, mixesPerRound - 2)).flat()
     const mixAll = async (own: OwnFrame, within: boolean) => {
-      const options = { evenly: whole && cameEvenly(roundsAtMs), earlier: lately.flat(), except: hadTheirSay(), within }
+      const options = { evenly: whole && cameEvenly(roundsAtMs), earlier: lately.flat(), except: alreadyAveraged(), within }
       remember(await mix(context, own, options))
     }
     const remember = (mixed: readonly PeerId[]) => {
       lately = [mixed, ...lately].slice(0, mixesPerRound - 1)
     }
     const takeIn = async () => {
-      if (moved === null || !authors.hasPending(hadTheirSay())) return remember([])
+      if (moved === null || !authors.hasPending(alreadyAveraged())) return remember([])
       const own = await context.ownFrame()
       await mixAll({ ...own, moved: Math.max(moved, own.moved ?? 0) }, true)
     }

@@ -1,10 +1,10 @@
 /**
  * The `push-sum` strategy. Each peer holds a weight w, initially 1, and parameters z = x / w. Once per round it keeps half of (x, w), sends
- * the other half to the partner that the partner rule assigns, and adds each message r that has arrived: z += w_r / (w + w_r) (z_r - z), w
- * += w_r. The swarm's sums of x and w, including messages in transit, stay constant whatever the delays. Nothing is clipped, so the peers
- * must trust each other.
- * A message is resent until it is answered, and is accepted only once. If it is refused, its weight returns to the sender. [Kempe, Dobra,
- * Gehrke 2003]
+ * the other half to the partner that the partner rule assigns, and adds each message r that has arrived:
+ *   z += w_r / (w + w_r) (z_r - z);  w += w_r
+ * The swarm's sums of x and w, including messages in transit, stay constant whatever the delays. Nothing is clipped, so the peers must
+ * trust each other. A message is resent until it is answered, and is accepted only once. If it is refused, its weight returns to the
+ * sender. [Kempe, Dobra, Gehrke 2003]
  */
 
 import { GRAPH_RULE } from '../../../../average/partners/graph.ts'

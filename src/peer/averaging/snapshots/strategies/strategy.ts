@@ -60,13 +60,16 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   readonly robust: RobustRule
   /** The sorted ids of all live, participating peers, including this one. */
   view(): readonly PeerId[]
-  /** Whether `peer` needs no snapshots of this peer, because the two are in one synchronous group or exchange changes. */
+  /** Whether `peer` needs no snapshots of this peer, because the two are in one synchronous group or gossip parameter deltas instead. */
   isMate(peer: PeerId): boolean
   /** @deprecated Always false. Custom strategies of earlier releases may call it. */
   poolsWith(peer: PeerId): boolean
   /** @deprecated Always null. Custom strategies of earlier releases may call it. */
   boosted(): null
-  /** What takes received snapshots in place of `apply`, while the strategy serves only earlier releases. Null for a custom strategy. */
+  /**
+   * Returns the handler that gets received snapshots instead of `apply`, if the run gossips parameter deltas and uses snapshots only for
+   * peers of older releases. Otherwise returns null, as it always does for a custom strategy.
+   */
   diverted(): ((snapshot: Omit<Mixed, 'distance' | 'moments'> & { readonly parameters: Float32Array }) => void) | null
   /** The number of the current round, aligned with the other peers' round numbers. */
   epoch(): number
