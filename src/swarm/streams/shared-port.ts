@@ -25,13 +25,14 @@ export function sharePort(listener: Listener, handleWeb: WebDoor): void {
     const timeout = setTimeout(drop, HANDSHAKE_TIMEOUT_MS)
     socket.once('error', drop)
     socket.once('close', () => clearTimeout(timeout))
+    let first = Buffer.alloc(0)
     const route = () => {
       const bytes: Buffer | null = socket.read()
-      if (bytes === null) return void socket.once('readable', route)
-      const isWeb = HTTP.every((letter, i) => bytes.length <= i || bytes[i] === letter)
-      socket.unshift(bytes)
-      // On a slow link the first bytes may arrive one by one. Wait until there are enough to be sure.
-      if (isWeb && bytes.length < HTTP.length) return void socket.once('readable', route)
+      if (bytes !== null) first = Buffer.concat([first, bytes])
+      const isWeb = HTTP.every((letter, i) => first.length <= i || first[i] === letter)
+      // On a slow link the first bytes may arrive one by one. They are held here, because putting them back would raise `readable` at once.
+      if (isWeb && first.length < HTTP.length) return void socket.once('readable', route)
+      socket.unshift(first)
       clearTimeout(timeout)
       socket.removeListener('error', drop)
       if (isWeb) handleWeb(socket, libp2p)
