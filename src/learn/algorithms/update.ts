@@ -114,10 +114,26 @@ export class UpdateStep {
     return total
   }
 
-  /** Makes one optimiser step. If the gradient is not finite, changes nothing and returns false. */
-  apply(gradient: Arena): boolean {
-    const { maxGradientNorm = null, actorPeriod } = this.#settings
-    this.gradientNorm = this.#network.step(this.optimiser, this.#parameters, gradient, this.learningRate, maxGradientNorm, actorPeriod)
+  /**
+   * The norm to which the gradient of a gossip peer's `share` of a rollout is clipped, or null. The limit applies to what the share would add
+   * to one learner's gradient. A fragment with a rare event would otherwise be clipped where the whole rollout is not.
+   */
+  normLimit(share: number): number | null {
+    const { maxGradientNorm = null } = this.#settings
+    return maxGradientNorm === null ? null : maxGradientNorm / share
+  }
+
+  /** Makes one optimiser step. If the gradient is not finite, changes nothing and returns false. `share` is as in `normLimit`. */
+  apply(gradient: Arena, share = 1): boolean {
+    const { actorPeriod } = this.#settings
+    this.gradientNorm = this.#network.step(
+      this.optimiser,
+      this.#parameters,
+      gradient,
+      this.learningRate,
+      this.normLimit(share),
+      actorPeriod,
+    )
     const finite = Number.isFinite(this.gradientNorm)
     if (finite) this.iteration.updates++
     else this.skip('gradient')

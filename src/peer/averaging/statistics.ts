@@ -8,7 +8,15 @@
 import { tensorOf } from '../../average/changes.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import { noMoments, pooled, withCount } from '../../envs/wrappers/moments.ts'
-import { isCriticOutput, RAW_UNITS, rescaleCritic, VALUE_OPTIONS, type ValueUnits, valueUnits } from '../../envs/wrappers/values/units.ts'
+import {
+  isCentred,
+  isCriticOutput,
+  RAW_UNITS,
+  rescaleCritic,
+  VALUE_OPTIONS,
+  type ValueUnits,
+  valueUnits,
+} from '../../envs/wrappers/values/units.ts'
 import type { LearnerDescription } from '../../ports/learner.ts'
 import type { Normaliser, Replica } from '../../ports/replica.ts'
 import { GUEST_DEVIATIONS } from './limits.ts'
@@ -32,6 +40,11 @@ function unitsOf({ criticNormaliser: first }: Model, normalisers: readonly Norma
   return first === undefined ? RAW_UNITS : valueUnits(normalisers[first]!, normalisers[first + 1]!, { ...VALUE_OPTIONS, popArt: true })
 }
 
+/** Whether the critic that has these statistics predicts the return of centred rewards. */
+function centres({ criticNormaliser: first }: Model, normalisers: readonly Normaliser[]): boolean {
+  return first !== undefined && isCentred(normalisers[first]!)
+}
+
 /** Converts the critic of `from`, in place, to the units that the statistics `to` give. */
 export function convertCritic(model: Model, from: Normalised, to: readonly Normaliser[]): void {
   const [before, { mean, deviation }] = [unitsOf(model, from.normalisers), unitsOf(model, to)]
@@ -44,9 +57,11 @@ export function convertCritic(model: Model, from: Normalised, to: readonly Norma
  */
 export function differenceOf(model: Model, theirs: Normalised, mine: Normalised): Float32Array {
   const [their, my] = [unitsOf(model, theirs.normalisers), unitsOf(model, mine.normalisers)]
-  const unit = Math.max(their.deviation, my.deviation, Math.abs(their.mean - my.mean)) || 1
+  // If only one of the peers centres its rewards, the levels of their values cannot be compared.
+  const gap = centres(model, theirs.normalisers) === centres(model, mine.normalisers) ? their.mean - my.mean : 0
+  const unit = Math.max(their.deviation, my.deviation, Math.abs(gap)) || 1
   const difference = theirs.parameters.slice()
-  rescaleCritic(difference, model.slices, their.deviation / unit, (their.mean - my.mean) / unit)
+  rescaleCritic(difference, model.slices, their.deviation / unit, gap / unit)
   for (const slice of model.slices)
     arrayMaths().axpy(tensorOf(difference, slice), isCriticOutput(slice) ? -my.deviation / unit : -1, tensorOf(mine.parameters, slice))
   return difference
@@ -101,11 +116,15 @@ export function withCritics(
   own: readonly Normaliser[],
   senders: readonly { readonly normalisers: readonly Normaliser[]; readonly isGuest: boolean }[],
 ): readonly Normaliser[] {
+  // Once a trusted peer has stopped centring its rewards, every peer follows, and the statistics of centred values are outdated.
+  // Guests' statistics are dropped meanwhile, because liars could be the majority of those that remain.
+  const uncentred = senders.filter(({ normalisers, isGuest }) => !isGuest && !centres(model, normalisers))
+  const current = uncentred.length > 0 && senders.some(({ normalisers }) => centres(model, normalisers)) ? uncentred : senders
   return statistics.map((lasts, i) => {
     if (!isOfCritic(model, i)) return lasts
     // Statistics without samples have a mean of 0, which must not enter a median. An untrusted sender counts only once this peer has
     // samples of its own to compare with.
-    const heard = senders.filter(({ normalisers, isGuest }) => normalisers[i]!.count > 0 && (!isGuest || own[i]!.count > 0))
+    const heard = current.filter(({ normalisers, isGuest }) => normalisers[i]!.count > 0 && (!isGuest || own[i]!.count > 0))
     const given = heard.map(({ normalisers }) => withCount(normalisers[i]!, 1))
     const middle = heard.some(({ isGuest }) => isGuest) && medianOf(withCount(own[i]!, 1), given)
     const used = given.map((each, j) => (heard[j]!.isGuest && middle) || each)

@@ -5,7 +5,7 @@
 import { RunningMoments } from '../moments.ts'
 import { GUESSED_HORIZON_SIZE } from './released/horizon.ts'
 import { sampleSize } from './steps-left.ts'
-import { RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './units.ts'
+import { constantValue, isCentred, RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './units.ts'
 
 /** The learner's interface to the wrapper's statistics. */
 export class ValueNormaliser {
@@ -26,11 +26,40 @@ export class ValueNormaliser {
 
   /** Whether any peer has seen the lengths of episodes vary. */
   get lengthsVary(): boolean {
-    return this.moments[0].all().mean[STEP.lengthsVary]! > 0
+    return !isCentred(this.moments[0].all())
+  }
+
+  /** The share of all peers' recent steps that terminated an episode. */
+  get terminatedShare(): number {
+    return this.moments[0].all().mean[STEP.terminated]!
   }
 
   get hasTerminated(): boolean {
-    return this.moments[0].all().mean[STEP.terminated]! > 0
+    return this.terminatedShare > 0
+  }
+
+  /** The value of earning `reward` in every step, if episodes terminate as often as they have recently. */
+  constantValue(reward: number, gamma: number): number {
+    return constantValue(reward, gamma, this.terminatedShare)
+  }
+
+  /**
+   * Call this after other gossip peers' statistics were merged in. The values of centred and of whole rewards differ by a large constant, and
+   * must not be pooled. A peer that has stopped centring therefore drops the statistics of peers that still centre. A peer that learns from
+   * the others that lengths vary moves its values to their level. Returns the amount by which the values moved.
+   */
+  matchCentring(wasCentred: boolean): number {
+    const [steps, returns] = this.moments
+    if (isCentred(steps.others()) === wasCentred || returns.others().count === 0) return 0
+    if (!wasCentred) {
+      for (const moments of [steps, returns]) moments.setOthers([])
+      return 0
+    }
+    const amount = returns.others().mean[RETURN.value]! - returns.own().mean[RETURN.value]!
+    this.shift(amount)
+    // The next merge replaces the others' statistics, and must not bring the centring back.
+    steps.fade(steps.own().count)
+    return amount
   }
 
   /** Adds `amount` to the mean of this peer's own value targets. */

@@ -95,6 +95,8 @@ export class CriticReplay {
     const copies = { rewards: rewards.slice(), discounts: discounts.slice(), truncated: truncated.slice(), absent: absent?.slice() }
     const room = { values: values.slice(), nextValues: values.slice(), targets: values.slice() }
     const count = Math.min(REPLAY.mostDrawn, Math.ceil(1 / share))
+    // When centring ends, all values move to another level, which the `finals` of earlier rollouts lack.
+    if (centre === 0) this.#kept = this.#kept.filter((kept) => kept.centre === 0)
     this.#kept.unshift({ ...trajectory, ...copies, ...room, centre, rises, finals, observations: observations.slice() })
     this.#kept.splice(REPLAY.keptTimes * count)
     this.#drawn = this.#kept.slice()
@@ -124,7 +126,7 @@ export class CriticReplay {
    * Trains the critic as `estimate` found it, and writes it to `parameters`. That undoes the iteration's own updates of the critic, unless
    * the peer has several `shards`, whose other environments reach the critic only through those updates.
    */
-  learn(parameters: Arena, { share = 1, shards }: IterationSizes, { epochs, valueCoefficient, maxGradientNorm }: Hyperparameters): void {
+  learn(parameters: Arena, { share = 1, shards }: IterationSizes, { epochs, valueCoefficient }: Hyperparameters): void {
     if (this.#drawn.length === 0) return
     const network = this.#network
     const rows = Math.min(network.maxBatch, Math.ceil(Math.min(1, REPLAY.batchShare / share) * this.#kept[0]!.targets.length))
@@ -146,7 +148,7 @@ export class CriticReplay {
         network.read(this.#gradient, this.#room)
         network.write(this.#gradient, this.#room.fill(0, 0, this.#shared))
       }
-      network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, maxGradientNorm)
+      network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, this.#update.normLimit(share))
     }
     network.read(this.#parameters, this.#room)
     this.#ofHead.set(this.#room.subarray(this.#shared))
