@@ -5,7 +5,7 @@
  */
 import { execFile } from 'node:child_process'
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { scratchFolder } from '../../test/support/scratch.ts'
 import { inCheckout } from './measures/command.ts'
@@ -15,29 +15,28 @@ import type { Run, Study } from './runner/study.ts'
 /** The README's files, each with a text that only its code block has. */
 const PROGRAMS = { 'corridor.ts': '// corridor.ts', 'train.ts': '// train.ts', 'train.py': 'class Corridor(gym.Env)' }
 
-function readmeProject(before?: string): string {
+function readmeProject(): string {
   const folder = scratchFolder()
   const blocks = readFileSync(inCheckout('README.md'), 'utf8').split(/^```.*\n/m)
   for (const [name, text] of Object.entries(PROGRAMS)) writeFileSync(join(folder, name), blocks.find((block) => block.includes(text))!)
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}')
   mkdirSync(join(folder, 'node_modules'))
-  symlinkSync(resolve(inCheckout('dist', before)), join(folder, 'node_modules/grapevine-rl'))
+  symlinkSync(inCheckout('dist'), join(folder, 'node_modules/grapevine-rl'))
   return folder
 }
 
-export const study: Study<Run<'env' | 'steps' | 'python'> & { readonly before?: string }> = {
+export const study: Study<Run<'env' | 'steps' | 'python'>> = {
   setup: { steps: 100_000, python: 'python3' },
   tasks: {
     Corridor: { env: 'Corridor', steps: 10_000 },
     ...Object.fromEntries(['Hopper-v5', 'HalfCheetah-v5', 'Walker2d-v5', 'train.ts', 'train.py'].map((env) => [env, { env }])),
   },
-  sides: { before: { before: '' }, now: {} },
   seeds: { first: 1, count: 3 },
   figure: { name: 'seconds', better: 'lower' },
-  async measure({ env, steps, seed, python, before }) {
-    await useBuiltPackage(before)
+  async measure({ env, steps, seed, python }) {
+    await useBuiltPackage()
     const words = env in PROGRAMS ? [env] : [join(import.meta.dirname, 'python/call.py'), env, String(steps), String(seed)]
-    const cwd = readmeProject(before)
+    const cwd = readmeProject()
     const beganMs = performance.now()
     const { stdout } = await promisify(execFile)(env.endsWith('.ts') ? process.execPath : python, words, { cwd })
     return { figures: env in PROGRAMS ? { seconds: (performance.now() - beganMs) / 1_000 } : JSON.parse(stdout) }

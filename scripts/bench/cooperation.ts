@@ -19,17 +19,20 @@ import type { Row, Run, Study } from './runner/study.ts'
 
 const LOOK_MS = 250
 const LISTEN = '/ip4/10.77.0.1/tcp/4001'
-const THRESHOLD = -8
+const THRESHOLD = -5
 
 /** The evaluations in the final return, and the seconds between two points of the picture. */
 const LAST_EVALUATIONS = 8
-const PLOTTED_SECONDS = 4
+const PLOTTED_SECONDS = 16
+
+/** A swarm makes this many times the steps of one peer, so that it can still reach the return if it learns less from each step. */
+const SWARM_STEPS = 2
 
 const LABELS: Readonly<Record<string, string>> = { one: 'one peer', gossip: 'four peers, gossip', group: 'four peers, a group' }
 
 export const study: Study<DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'episodes' | 'threshold'>> = {
   setup: {
-    ...{ algo: 'ppo', env: 'gym:Reacher-v5', peers: 4, steps: 20_000, evalEvery: 256, episodes: 8 },
+    ...{ algo: 'ppo', env: 'gym:Reacher-v5', peers: 4, steps: 64_000, evalEvery: 512, episodes: 8 },
     flags: { 'set.horizonOpen': 'true' },
   },
   tasks: {
@@ -45,23 +48,25 @@ export const study: Study<DaemonRun & Run<'algo' | 'steps' | 'evalEvery' | 'epis
   },
   defaultTasks: ['paced'],
   sides: { one: { peers: 1 }, gossip: { address: LISTEN, flags: { listen: LISTEN } }, group: { flags: { listen: LISTEN } } },
-  seeds: { first: 1, count: 5 },
+  seeds: { first: 1, count: 3 },
   figure: { name: 'seconds', better: 'lower' },
   async measure(run) {
     const flags = { algo: run.algo, 'eval-every': String(run.evalEvery / run.peers), ...run.flags }
     const programs = { launcher: inCheckout('scripts/bench/measures/recorder.ts'), joiner: inCheckout(BUILT) }
     const daemons = { ...run, ...programs, flags, suffixes: Array(run.peers).fill(['--cores=1']) }
+    const times = run.peers === 1 ? 1 : SWARM_STEPS
     const startedMs = Date.now()
     const { replicas, beganMs, ...figures } = await withBridge(run.peers, (prefixes) =>
-      withDaemons({ ...daemons, prefixes }, (all) => watch(all, run.steps)),
+      withDaemons({ ...daemons, prefixes }, (all) => watch(all, times * run.steps)),
     )
     const cell = cellOf({ ...run, flags: {}, greedy: true })
     const evaluate = await evaluatorFor(await planHere(cell), cell)
     const curve = replicas.map((replica, i) => [(replica.atMs - beganMs) / 1_000, evaluate(replica, i)] as const)
-    const finalReturn = mean(curve.slice(-LAST_EVALUATIONS).map(([, value]) => value))
+    const returnAt = (end: number): number => mean(curve.flatMap(([at, value]) => (at <= end ? value : [])).slice(-LAST_EVALUATIONS))
+    const [atEqualSteps, finalReturn] = [returnAt(figures.allSeconds / times), returnAt(figures.allSeconds)]
     const returns = new Sustained(run.threshold!)
     const [seconds = Infinity] = curve.find(([at, value]) => returns.add(at, value)) ?? []
-    return { figures: { seconds, finalReturn, startSeconds: (beganMs - startedMs) / 1_000, ...figures }, curve }
+    return { figures: { seconds, atEqualSteps, finalReturn, startSeconds: (beganMs - startedMs) / 1_000, ...figures }, curve }
   },
   overall: (rows) => ({
     text: '',

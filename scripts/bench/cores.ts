@@ -27,12 +27,9 @@ const RATIOS = [
   ['two-cores', 'two-runs'],
   ['one-core', ALLOWED],
   ['one-core', 'unevaluated'],
-  ['one-core', 'before-one-core'],
-  ['before-two-cores', 'two-runs'],
-  ['two-cores', 'before-two-cores'],
 ] as const
 
-const RETURNS = ['two-runs', 'two-cores', 'before-two-cores']
+const RETURNS = ['two-runs', 'two-cores']
 
 export const study: Study<CoresRun> = {
   setup: { script: 'cores/run.py', python: 'python3', algo: 'ppo', episodes: 4, limit: 3_600, cores: ['0'], flags: {} },
@@ -57,10 +54,8 @@ export const study: Study<CoresRun> = {
     'two-cores': { cores: ['0,1'] },
     // On the other core, so that `--jobs 2` runs it beside `one-core`, and the machine's drift affects both alike.
     unevaluated: { cores: ['1'], flags: { eval_every: '0' } },
-    'before-one-core': { before: '' },
-    'before-two-cores': { before: '', cores: ['0,1'] },
   },
-  defaultSides: ['two-runs', 'two-cores', 'before-two-cores'],
+  defaultSides: ['two-runs', 'two-cores'],
   seeds: { first: 1, count: 5 },
   figure: { name: 'stepsPerSecond', better: 'higher' },
   async measure(run) {

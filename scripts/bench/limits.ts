@@ -6,20 +6,19 @@ import { scratchFolder } from '../../test/support/scratch.ts'
 import { BUILT, inCheckout, wordsOf } from './measures/command.ts'
 import type { Run, Study } from './runner/study.ts'
 
-export const study: Study<Run<'env' | 'flags'> & { readonly before?: string }> = {
+export const study: Study<Run<'env' | 'flags'>> = {
   setup: { env: join(import.meta.dirname, 'tasks/sign.ts'), flags: { cores: '1' } },
   sides: {
     alone: { flags: { until: 'plateau' } },
     steps: { flags: { until: 'plateau,steps=5M' } },
     hours: { flags: { until: 'plateau,minutes=480' } },
-    'steps-before': { before: '', flags: { until: 'plateau,steps=5M' } },
   },
   seeds: { first: 1, count: 5 },
   figure: { name: 'steps', better: 'lower' },
   isLight: true,
-  async measure({ env, seed, flags, before }) {
+  async measure({ env, seed, flags }) {
     const words = wordsOf({ env, seed: String(seed), 'data-dir': scratchFolder(), ...flags })
-    const { stdout } = await promisify(execFile)(process.execPath, [inCheckout(BUILT, before), 'start', '--json', ...words])
+    const { stdout } = await promisify(execFile)(process.execPath, [inCheckout(BUILT), 'start', '--json', ...words])
     const events = stdout.trimEnd().split('\n')
     const { steps, mean } = events.map((line) => JSON.parse(line)).find(({ event }) => event === 'summary')
     return { figures: { steps, return: mean } }

@@ -15,7 +15,6 @@ interface LoopRun extends Run<'peers' | 'steps' | 'python'> {
   readonly task: string
   readonly rate: number
   readonly threshold: number
-  readonly before?: string
 }
 
 export const study: Study<LoopRun> = {
@@ -30,14 +29,13 @@ export const study: Study<LoopRun> = {
     alone: { peers: 1 },
     'half-rate': { peers: 1, rate: 0.5 },
     'double-rate': { peers: 1, rate: 2 },
-    before: { before: '' },
     swarm: {},
   },
   peers: [4],
   seeds: { first: 1, count: 3 },
   figure: { name: 'finalReturn', better: 'higher' },
-  async measure({ task, steps, seed, peers, rate, python, threshold, before }) {
-    await useBuiltPackage(before)
+  async measure({ task, steps, seed, peers, rate, python, threshold }) {
+    await useBuiltPackage()
     const start = (own: number, ...join: string[]) => requirePython(python, 'python/study.py', [task, own, steps, rate, ...join])
     const creator = await (peers === 1 ? start(seed) : start(1_000 * seed, 'start'))
     // The environments of a process take the seeds that follow its own.

@@ -12,7 +12,6 @@
  *   thin      eight peers at 5 Mbit/s and 50 ms
  *   sybil     eight honest guests beside two liars of that kind, and likewise for the other kinds of `--hostile`
  *   replay    four peers that share their replay, at four times the pace; it needs `--algo sac` or `--algo apex`
- *   before    eight peers of another checkout
  */
 
 import { ATTACK_KINDS } from '../../src/sim/hostile/kinds.ts'
@@ -82,7 +81,6 @@ export const study: Study<WorthRun> = {
     partition: { ...EIGHT, flags: { scenario: JSON.stringify([PARTITION]) } },
     thin: { ...EIGHT, flags: { bandwidth: '5Mbit/s', latency: '50ms' } },
     ...Object.fromEntries(ATTACK_KINDS.map((kind) => [kind, { ...EIGHT, liars: 2, flags: { hostile: `2:${kind}` } }])),
-    before: { ...EIGHT, before: '' },
     '16S': { peers: 1, times: 16 },
     '32S': { peers: 1, times: 32 },
     'thirty-two': { peers: 32, times: 32 },

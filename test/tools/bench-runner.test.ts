@@ -46,15 +46,6 @@ test('a flag is used or refused', () => {
   assert.throws(() => plan('--vary period'), /--vary takes NAME=VALUE/)
 })
 
-test('only the sides of another checkout take --before, and they need it', () => {
-  const study = { ...STUDY, sides: { old: { before: '' }, now: {} } }
-  const folders = (...args: string[]) => planStudy(study, args).rows.map(({ runs }) => runs[0]!.before)
-  assert.deepEqual(folders('--before', 'other'), ['other', undefined])
-  assert.deepEqual(folders(), [undefined])
-  assert.throws(() => folders('--sides', 'old'), /give its folder with --before/)
-  assert.throws(() => plan('--before other'), /no use for --before/)
-})
-
 test('a study resumes after a failure and a torn line, and reuses only the same runs', async () => {
   const file = join(scratchFolder(), 'results.jsonl')
   let made: string[] = []

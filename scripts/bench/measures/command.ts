@@ -8,9 +8,9 @@ export const LAUNCHER = join(import.meta.dirname, '../../../src/cli/grapevine.cj
 /** The command that `npm run build` makes in a checkout. It starts sooner than the sources do. */
 export const BUILT = 'dist/lib/cli/grapevine.cjs'
 
-/** A file of this checkout, or the same file of the checkout `before`. */
-export function inCheckout(path: string, before?: string): string {
-  return join(before || join(import.meta.dirname, '../../..'), path)
+/** A file of this checkout. */
+export function inCheckout(path: string): string {
+  return join(import.meta.dirname, '../../..', path)
 }
 
 export function wordsOf(flags: Flags): string[] {

@@ -19,7 +19,7 @@ const WARM_UP = 0.2
 /** The distance between the seeds of programs side by side: more than any study has seeds. */
 const SEED_STRIDE = 1_000
 
-/** Where Python caches compiled modules, so that runs start quickly and write nothing into another checkout. */
+/** Where Python caches compiled modules, so that runs start quickly and write nothing into the checkout. */
 const BYTECODE = join(import.meta.dirname, '../../../node_modules/.cache/bench-bytecode')
 
 export interface PinnedRun extends Run<'env' | 'steps' | 'python'> {
@@ -27,7 +27,6 @@ export interface PinnedRun extends Run<'env' | 'steps' | 'python'> {
   readonly script: string
   /** One program runs for each entry, all at once, on those cores as taskset lists them. */
   readonly cores: readonly string[]
-  readonly before?: string
 }
 
 /** Seconds are those of the machine's monotonic clock, which all processes share. */
@@ -42,7 +41,7 @@ const nowSeconds = () => Number(process.hrtime.bigint()) / 1e9
 
 /** The rate and memory are sums over the programs, and their own figures are means. */
 export async function pinned(run: PinnedRun) {
-  await useBuiltPackage(run.before)
+  await useBuiltPackage()
   const readings: (readonly [seconds: number, megabytes: number])[] = []
   const watch = setInterval(() => readings.push([nowSeconds(), proportionalMegabytes(descendants())]), LOOK_MS)
   const running = run.cores.map((cores, i) => reportOf({ ...run, seed: run.seed + i * SEED_STRIDE }, cores))

@@ -4,7 +4,6 @@
  *   --tasks A,B  --sides A,B  --peers 1,8   which rows to run
  *   --seeds N  --seed FIRST                 which seeds
  *   --results FILE                          keeps finished runs, so that the same command resumes; use a new file after changing the code
- *   --before FOLDER,FOLDER                  adds the sides that run other checkouts, where the study has any
  *   --jobs N                                runs at a time (1); more than one disturbs measured times
  *   --svg FILE                              plots the curves, where the study has any
  *
@@ -14,7 +13,6 @@
  *   --alone NAME=VALUE  --together NAME=VALUE   a flag for one peer, or for several: period=5, set.learningRate=0.001
  *   --vary NAME=A,B  --tries N                  repeats each task with every combination of such flags, or with N random ones
  */
-import { basename } from 'node:path'
 import { parseArgs } from 'node:util'
 import { combinations } from '../../../src/sim/compare/grid.ts'
 import { seededRandom } from '../../../src/util/random.ts'
@@ -24,7 +22,7 @@ import type { Flags, Run, Setup, Study } from './study.ts'
 const TEXT = { type: 'string' } as const
 const TEXTS = { type: 'string', multiple: true } as const
 const OPTIONS = {
-  ...{ tasks: TEXT, sides: TEXT, peers: TEXT, seeds: TEXT, seed: TEXT, results: TEXT, jobs: TEXT, svg: TEXT, tries: TEXT, before: TEXT },
+  ...{ tasks: TEXT, sides: TEXT, peers: TEXT, seeds: TEXT, seed: TEXT, results: TEXT, jobs: TEXT, svg: TEXT, tries: TEXT },
   ...{ algo: TEXT, env: TEXT, steps: TEXT, horizon: TEXT, 'eval-every': TEXT, episodes: TEXT, threshold: TEXT, limit: TEXT, python: TEXT },
   fastest: { type: 'boolean' },
   ...{ preset: TEXT, set: TEXTS, alone: TEXTS, together: TEXTS, vary: TEXTS },
@@ -71,21 +69,9 @@ function selected(kind: 'task' | 'side', all: Study['tasks'], names: readonly st
 function sidesOf(study: Study, values: Values): readonly Part[] {
   if (values.peers !== undefined && study.peers === undefined) throw unused('peers')
   const counts = values.peers?.split(',').map((text) => integer('peers', text)) ?? study.peers
-  return withBefore(study, values).flatMap(([name, side]): Part[] =>
+  return selected('side', study.sides, values.sides?.split(',') ?? study.defaultSides).flatMap(([name, side]): Part[] =>
     counts === undefined || 'peers' in side ? [[name, side]] : counts.map((peers) => [`${name} peers=${peers}`.trim(), { ...side, peers }]),
   )
-}
-
-/** The selected sides. Those of another checkout get its folder, and are left out by default where there is none. */
-function withBefore(study: Study, { sides, before }: Values): readonly Part[] {
-  if (before !== undefined && !Object.values(study.sides ?? {}).some((side) => 'before' in side)) throw unused('before')
-  return selected('side', study.sides, sides?.split(',') ?? study.defaultSides).flatMap(([name, side]): Part[] => {
-    if (!('before' in side)) return [[name, side]]
-    if (before !== undefined)
-      return before.split(',').map((folder) => [folder === before ? name : basename(folder), { ...side, before: folder }])
-    if (sides === undefined) return []
-    throw new Misuse(`The side ${name} runs another checkout; give its folder with --before`)
-  })
 }
 
 function variations({ vary = [], tries }: Values): readonly Flags[] {

@@ -18,8 +18,6 @@ export interface Setup {
   readonly limit: number
   readonly python: string
   readonly fastest: boolean
-  /** Another checkout, built, that runs in place of this one. A side sets it to '', and then runs only with --before. */
-  readonly before: string
   readonly flags: Flags
 }
 

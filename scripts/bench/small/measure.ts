@@ -1,4 +1,4 @@
-/** One run of a small task, planned as `grapevine start` plans it, by the sources in any folder from version 0.3.0 on. */
+/** One run of a small task, planned as `grapevine start` plans it, by these sources or by a patched copy of them. */
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
