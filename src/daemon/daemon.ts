@@ -249,7 +249,7 @@ class Daemon implements PeerDaemon {
       observing: settings.observe,
       evaluation,
       adopted: joined,
-      onUsurped: () => this.#fail(identityInUse(), 'identity in use'),
+      onIdentityTaken: () => this.#fail(identityInUse(), 'identity in use'),
       onLearning: (isLearning) => awake.keep(isLearning),
       emit: this.#emit,
     })

@@ -8,7 +8,7 @@ import type { Socket } from 'node:net'
 import { readTabPage, type TabFile } from '../platform/browser/files.ts'
 import { tabPath } from '../platform/browser/path.ts'
 import { TabSocket } from '../platform/node/tab-socket.ts'
-import type { WebDoor } from '../swarm/streams/shared-port.ts'
+import type { HttpHandler } from '../swarm/streams/shared-port.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
 import type { AccessControl } from './control/keeping-out.ts'
@@ -26,7 +26,7 @@ const HEADERS: Readonly<Record<string, string>> = {
 
 export interface Tabs {
   /** Handles the HTTP connections that arrive on the swarm's port. */
-  readonly door: WebDoor
+  readonly door: HttpHandler
   /** Lets tabs join `run` from now on. */
   open(run: string): void
   close(): void

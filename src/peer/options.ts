@@ -80,7 +80,7 @@ export interface PeerOptions {
   /** The snapshot that was adopted when joining, and the heartbeats received meanwhile. */
   readonly adopted?: Pick<Adopted, 'source' | 'heard'> | null
   /** Called if a process that started later uses this peer's identity, so that other peers ignore this one. It may be called repeatedly. */
-  readonly onUsurped?: () => void
+  readonly onIdentityTaken?: () => void
   /** Called with true when training starts or resumes, and with false when it is paused. */
   readonly onLearning?: (isLearning: boolean) => void
   readonly emit: (event: PeerEvent) => void

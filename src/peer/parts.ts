@@ -2,7 +2,7 @@
 import { evaluationWorkers } from '../learn/evaluate/workers.ts'
 import { messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'
-import { TOLD_REFUSALS } from './averaging/gate/limits.ts'
+import { REPORTED_REFUSALS } from './averaging/gate/limits.ts'
 import { EvaluationBudget } from './evaluating/budget.ts'
 import { Evaluations } from './evaluations.ts'
 import { Authors } from './membership/authors.ts'
@@ -21,7 +21,7 @@ export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, sign
   const scope = trustScope(run.manifest, trust !== false, credential?.secret != null)
   const trusted = new TrustedPeers(authors, scope, trust === 'loopback' ? ports.network : null)
   const snapshots = new Snapshots(learner, ports.clock)
-  const refusalEvents = new Gcra(TOLD_REFUSALS)
+  const refusalEvents = new Gcra(REPORTED_REFUSALS)
   let hasLearnerFailed = false
   learner.failed.catch(() => {
     hasLearnerFailed = true

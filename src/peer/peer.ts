@@ -36,15 +36,15 @@ import { searchOf } from './search/search.ts'
 import { sharingOf } from './sharing/sharing.ts'
 import { Stats } from './stats.ts'
 import { Training } from './training.ts'
-import type { Way, WayContext } from './way.ts'
+import type { CooperationMode, WayContext } from './way.ts'
 
 /** The ways of cooperating besides parameter averaging. Each factory returns null in a run that does not use its way. */
-const WAYS: readonly ((context: WayContext) => Way | null)[] = [releasedFieldsOf, sharingOf, gradientsOf, searchOf]
+const WAYS: readonly ((context: WayContext) => CooperationMode | null)[] = [releasedFieldsOf, sharingOf, gradientsOf, searchOf]
 
 export class Peer {
   readonly run: Run
   /** Parameter averaging, and the other ways of cooperating that the run uses. */
-  readonly ways: readonly Way[]
+  readonly ways: readonly CooperationMode[]
   readonly swarmSteps: SwarmSteps
   readonly solved: Solved
   /** Detects when the run reaches its target success rate, as `solved` does for the return threshold. */
@@ -102,7 +102,7 @@ export class Peer {
       },
       onBeacon: (author, beacon) => catchUp?.hear(author, beacon),
       onDisconnected: (peer) => this.#stateServer.forget(peer),
-      onUsurped: () => options.onUsurped?.(),
+      onIdentityTaken: () => options.onIdentityTaken?.(),
     })
     this.averaging = new Averaging({
       ...context,
@@ -217,7 +217,7 @@ export class Peer {
   }
 
   /** This peer's way of cooperating of the given class, for a caller that drives or inspects it. */
-  way<Kind extends Way>(kind: new (...parameters: never[]) => Kind): Kind | undefined {
+  way<Kind extends CooperationMode>(kind: new (...parameters: never[]) => Kind): Kind | undefined {
     return this.ways.find((way): way is Kind => way instanceof kind)
   }
 

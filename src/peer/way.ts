@@ -21,7 +21,7 @@ export interface WayContext extends PeerContext, Pick<Averaging, 'view' | 'admit
   readonly driven: boolean
 }
 
-export interface Way {
+export interface CooperationMode {
   /** Starts serving other peers' requests. */
   start?(): void
   /** Runs the background loop until the peer stops. */

@@ -40,7 +40,7 @@ export const START_GAP_MS = 125
 export const STEP_LIMIT_MS = 600_000
 
 /**
- * A simulated connection that carries no data is closed after this many milliseconds, like the real network's (GONE_LOOKS in
+ * A simulated connection that carries no data is closed after this many milliseconds, like the real network's (GONE_CHECKS in
  * swarm/links/limits.ts).
  */
 export const KEEP_ALIVE_MS = 20_000

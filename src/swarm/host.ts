@@ -43,7 +43,7 @@ import { Refusals } from './refusals.ts'
 import { openChannel } from './streams/channels.ts'
 import { RequestRates } from './streams/request-rates.ts'
 import { request, type Served, serve } from './streams/requests.ts'
-import type { WebDoor } from './streams/shared-port.ts'
+import type { HttpHandler } from './streams/shared-port.ts'
 import { CountedTcp } from './streams/transport.ts'
 
 export interface SwarmOptions {
@@ -62,7 +62,7 @@ export interface SwarmOptions {
   /** The 32-byte key of a private swarm, whose peers can connect only to peers with the same key. Null if the swarm is not private. */
   readonly swarmKey?: Uint8Array | null
   /** Handles browsers that connect to the libp2p port. If null or absent, they are refused. */
-  readonly web?: WebDoor | null
+  readonly web?: HttpHandler | null
   /** Creates WebRTC links for a peer that cannot be dialled, such as a browser tab. Null or absent for a peer that can be dialled. */
   readonly lines?: Lines | null
   /**

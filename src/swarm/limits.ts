@@ -88,7 +88,7 @@ export const HANDSHAKE_TIMEOUT_MS = 5_000
 export const CLOSE_TIMEOUT_MS = 300
 
 /**
- * Milliseconds of inactivity after which a socket is always closed. This is longer than a stalled peer is tolerated (STILL_LOOKS in
+ * Milliseconds of inactivity after which a socket is always closed. This is longer than a stalled peer is tolerated (STILL_CHECKS in
  * links/limits.ts).
  */
 export const SOCKET_SILENCE_MS = 120_000

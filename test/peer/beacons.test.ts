@@ -6,11 +6,11 @@ import { Beacons, type BeaconsOptions } from '../../src/peer/membership/beacons.
 import { VirtualClock } from '../../src/sim/clock.ts'
 
 /** A peer without jitter whose rounds take so long, and that has just heard so many others. */
-function setting(roundMs: number, others: number, isCalm = true) {
+function setting(roundMs: number, others: number, hasSlowHeartbeats = true) {
   const [clock, authors, stopping] = [new VirtualClock(), new Authors(), new AbortController()]
   const sentAtMs: number[] = []
   const beacons = new Beacons({
-    ...{ clock, authors, signal: stopping.signal, isCalm, random: { uniform: () => 0.5 }, run: { id: 'run' } },
+    ...{ clock, authors, signal: stopping.signal, hasSlowHeartbeats, random: { uniform: () => 0.5 }, run: { id: 'run' } },
     ...{ network: { publish: async () => sentAtMs.push(clock.now()) }, onPublished() {}, onState() {}, onFailure: assert.ifError },
     ownRounds: () => Math.floor(clock.now() / roundMs),
   } as unknown as BeaconsOptions)
@@ -33,7 +33,7 @@ test('a newcomer that goes on hearing of others sends its second beacon when the
   assert.deepEqual(sentAtMs, [0, 30_000, 60_000])
 })
 
-for (const [what, roundMs, others, isCalm, apartMs] of [
+for (const [what, roundMs, others, hasSlowHeartbeats, apartMs] of [
   ['quick rounds of 40 peers', 200, 39, true, 4_000],
   ['rounds of 5 s of 40 peers', 5_000, 39, true, 10_000],
   ['rounds of an hour of 40 peers', 3_600_000, 39, true, 15_000],
@@ -41,7 +41,7 @@ for (const [what, roundMs, others, isCalm, apartMs] of [
   ['rounds of an hour in a run that released peers can join', 3_600_000, 39, false, 2_000],
 ] as const) {
   test(`with ${what} beacons are ${apartMs} ms apart`, async () => {
-    const { clock, sentAtMs, stop } = setting(roundMs, others, isCalm)
+    const { clock, sentAtMs, stop } = setting(roundMs, others, hasSlowHeartbeats)
     await clock.run(2.5 * apartMs)
     stop()
     assert.deepEqual(sentAtMs, [0, apartMs, 2 * apartMs])

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { FRAME_BYTE_RATE, MIN_FRAME_COST_BYTES, TOLD_REFUSALS } from '../../src/peer/averaging/gate/limits.ts'
+import { FRAME_BYTE_RATE, MIN_FRAME_COST_BYTES, REPORTED_REFUSALS } from '../../src/peer/averaging/gate/limits.ts'
 import { parameterDigest } from '../../src/util/sha256.ts'
 import { encodeBeacon } from '../../src/wire/beacon.ts'
 import { encodeFrame } from '../../src/wire/frame.ts'
@@ -137,7 +137,7 @@ describe('a hostile peer', () => {
     await send(values, { sequence: 1 })
     const { refused_rate_limited: dropped } = victim.peer.counters()
     assert.ok(dropped !== undefined && dropped >= 600 && dropped <= 1_200, String(dropped))
-    assert.ok(victim.of('refused').length <= TOLD_REFUSALS.burst + 3 * TOLD_REFUSALS.perSecond)
+    assert.ok(victim.of('refused').length <= REPORTED_REFUSALS.burst + 3 * REPORTED_REFUSALS.perSecond)
     assert.equal(victim.of('mix').length, 1)
     assert.match(await digest(), /^[0-9a-f]{64}$/)
     await end()

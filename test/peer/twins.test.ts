@@ -15,7 +15,7 @@ const beacon = (incarnation: number, sequence: number) =>
 test('one that began later has taken our place; what we said before, and noise, has not', () => {
   let usurped = 0
   const authors = new Authors()
-  const options = { network: { id: 'me' }, clock: { now: () => 0 }, authors, incarnation: 10, onUsurped: () => usurped++ }
+  const options = { network: { id: 'me' }, clock: { now: () => 0 }, authors, incarnation: 10, onIdentityTaken: () => usurped++ }
   const beacons = new Beacons(options as unknown as BeaconsOptions)
   for (const [bytes, expected] of [
     [beacon(9, 1_000), 0],

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualClock } from '../../src/sim/clock.ts'
-import { GONE_LOOKS, KNOCK_MS, LOOK_MS, SILENT_LOOKS, STILL_LOOKS } from '../../src/swarm/links/limits.ts'
+import { GONE_CHECKS, KNOCK_MS, LOOK_MS, SILENT_CHECKS, STILL_CHECKS } from '../../src/swarm/links/limits.ts'
 import { watchSilence } from '../../src/swarm/links/silence.ts'
 import { quiet } from './support.ts'
 
@@ -102,15 +102,15 @@ test('of twenty connections a quiet one is pinged after five seconds, and replac
 
 test('where nobody is, a connection ends after 20 s, and where the machine is and not the peer, after 90 s', async () => {
   for (const [fault, looks] of [
-    ['gap', GONE_LOOKS],
-    ['still', STILL_LOOKS],
+    ['gap', GONE_CHECKS],
+    ['still', STILL_CHECKS],
   ] as const) {
     const { clock, log, state, stop } = setting()
     await clock.run(10_500)
     state[fault] = true
     await clock.run((looks - 2) * LOOK_MS)
     assert.deepEqual(log, [])
-    await clock.run((SILENT_LOOKS + 2) * LOOK_MS)
+    await clock.run((SILENT_CHECKS + 2) * LOOK_MS)
     assert.deepEqual(log, ['first ended'])
     stop()
   }

@@ -16,12 +16,12 @@ import type { Exchange } from '../group/exchange.ts'
 import { Group, type StateSummary } from '../group/group.ts'
 import { DEADLINE, GATHERING, MAX_PARAMETERS, PATIENCE, STATE_BYTES_PER_PARAMETER } from '../group/limits.ts'
 import { keepReplaced } from '../run/replaced.ts'
-import type { Way, WayContext } from '../way.ts'
+import type { CooperationMode, WayContext } from '../way.ts'
 import { GroupChoice } from './choice.ts'
 import { agreeOnState, learnInGroup, mixOutsiders } from './iteration.ts'
 import { Times } from './times.ts'
 
-export function gradientsOf(context: WayContext): Way | null {
+export function gradientsOf(context: WayContext): CooperationMode | null {
   if (context.run.cooperation.way !== 'gradients') return null
   const gradients = whyNever(context)
   return gradients === null ? new GradientAveraging(context) : { facts: () => ({ gradients }) }

@@ -17,7 +17,7 @@ import { turns } from '../../util/turns.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Plan } from '../../wire/group/messages.ts'
 import type { Beside } from '../averaging/beside.ts'
 import { tellMixed } from '../averaging/rule.ts'
-import type { Way, WayContext } from '../way.ts'
+import type { CooperationMode, WayContext } from '../way.ts'
 import { Exchange } from './exchange.ts'
 import { requestToJoin } from './join-request.ts'
 import { DEADLINE, JOIN_REQUEST_AGAIN_MS, LOOK_PERIOD_MS } from './limits.ts'
@@ -28,7 +28,7 @@ import { outranks } from './prospect.ts'
 
 export type StateSummary = Pick<MemberStatus, 'digest' | 'steps' | 'scheduleAt' | 'aloneMs' | 'growth'>
 
-export abstract class Group implements Way, Beside {
+export abstract class Group implements CooperationMode, Beside {
   protected readonly options: WayContext
   protected readonly mailbox: Mailbox
   protected readonly presence: Presence

@@ -13,7 +13,7 @@ import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeReplica } from '../../wire/replica.ts'
 import type { Offer } from '../../wire/state.ts'
-import type { Mark } from '../membership/standings.ts'
+import type { ReplicaProgress } from '../membership/standings.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { downloadBody, downloadManifest, freezeMs, requestOffer } from './download.ts'
 import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES, RESET_RETRIES } from './limits.ts'
@@ -36,12 +36,12 @@ export interface Adopted {
   /** SHA-256 (hex) of the parameters that the learner now holds. */
   readonly digest: string
   /** The snapshot's sketch. `judged` is true if there were other peers' heartbeats to compare it with. */
-  readonly source: SketchedSnapshot & Mark & { readonly judged: boolean }
+  readonly source: SketchedSnapshot & ReplicaProgress & { readonly judged: boolean }
   /** The latest heartbeat from each peer that was heard during the download. */
   readonly heard: ReadonlyMap<PeerId, Uint8Array>
 }
 
-export interface Downloaded extends SketchedSnapshot, Mark {
+export interface Downloaded extends SketchedSnapshot, ReplicaProgress {
   readonly replica: Replica
 }
 

@@ -16,9 +16,9 @@ import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { BEHIND } from '../membership/limits.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
-import { type Mark, type Standings, standingOf } from '../membership/standings.ts'
+import { type ReplicaProgress, type Standings, standingOf } from '../membership/standings.ts'
 import { keepReplaced } from '../run/replaced.ts'
-import type { Way } from '../way.ts'
+import type { CooperationMode } from '../way.ts'
 import { type Downloaded, download, maxBodyBytes } from './adopt.ts'
 import { freezeMs, requestOffer } from './download.ts'
 import { CATCH_UP, JOIN_TIMEOUT_MS } from './limits.ts'
@@ -35,7 +35,7 @@ interface CatchUpOptions extends PeerContext {
   readonly onReplaced: () => Promise<void>
 }
 
-export class CatchUp implements Way {
+export class CatchUp implements CooperationMode {
   readonly #options: CatchUpOptions
   readonly #standings: Standings
   /** The trusted peers that were ahead when they were last heard. */
@@ -57,7 +57,7 @@ export class CatchUp implements Way {
   }
 
   /** Call when this peer has copied the replica of `id`, or with `wasServed`, when `id` has copied this peer's. */
-  copied(id: PeerId, { version, learnedSteps }: Mark, wasServed = false): void {
+  copied(id: PeerId, { version, learnedSteps }: ReplicaProgress, wasServed = false): void {
     const mark = { version, learnedSteps }
     this.#standings.level(id, [mark, mark], this.#options.clock.now(), wasServed)
   }

@@ -37,14 +37,14 @@ import { paceAfter } from './totals.ts'
 export interface BeaconsOptions extends PeerContext {
   readonly sketcher: Sketcher
   /** True if peers report missing partners (missing.ts), which allows less frequent heartbeats. */
-  readonly isCalm: boolean
+  readonly hasSlowHeartbeats: boolean
   /** The number of this peer's last averaging round, aligned with the other peers' round numbers. */
   readonly epoch: () => number
   /** The number of averaging rounds that this peer has made itself. Unlike `epoch`, this count is not aligned with other peers. */
   readonly ownRounds: () => number
   readonly onState: (author: Author, state: PeerState) => void
   /** Called if a process that started later uses this peer's identity. Other peers then accept only that process's messages. */
-  readonly onUsurped: () => void
+  readonly onIdentityTaken: () => void
   /** Called for each new heartbeat of another peer. */
   readonly onBeacon?: (author: Author, beacon: Beacon) => void
   /** Called for each heartbeat that this peer publishes. */
@@ -85,7 +85,7 @@ export class Beacons {
 
   /**
    * Waits for one heartbeat period, and longer if more peers are discovered meanwhile. Otherwise a newcomer, which knows few peers, would
-   * send as often as in a small swarm. [RFC 3550, section 6.3.6] With `isCalm`, it also waits for a few averaging rounds, up to a limit,
+   * send as often as in a small swarm. [RFC 3550, section 6.3.6] With `hasSlowHeartbeats`, it also waits for a few averaging rounds, up to a limit,
    * because there is nothing new to report before they finish.
    */
   async #pause(signal: AbortSignal): Promise<void> {
@@ -156,9 +156,9 @@ export class Beacons {
    * a process that started later with the same key.
    */
   #ofOurKey(bytes: Uint8Array): Verdict {
-    const { incarnation, onUsurped } = this.#options
+    const { incarnation, onIdentityTaken } = this.#options
     try {
-      if (isNewer(decodeBeacon(bytes), { incarnation, sequence: this.#sequence })) onUsurped()
+      if (isNewer(decodeBeacon(bytes), { incarnation, sequence: this.#sequence })) onIdentityTaken()
     } catch {
       // An invalid heartbeat is no evidence of another process with this key.
     }
@@ -191,14 +191,17 @@ export class Beacons {
 
   /** Time between two beacons, before jitter. */
   get periodMs(): number {
-    const { authors, isCalm } = this.#options
-    return Math.max(BEACON_PERIOD_MS, (isCalm ? CALM_BEACON_PERIOD_PER_PEER_MS : BEACON_PERIOD_PER_PEER_MS) * (authors.aliveCount + 1))
+    const { authors, hasSlowHeartbeats } = this.#options
+    return Math.max(
+      BEACON_PERIOD_MS,
+      (hasSlowHeartbeats ? CALM_BEACON_PERIOD_PER_PEER_MS : BEACON_PERIOD_PER_PEER_MS) * (authors.aliveCount + 1),
+    )
   }
 
   /** The longest time between two heartbeats, which applies while a peer makes no rounds. */
   get longestMs(): number {
-    const { authors, isCalm } = this.#options
-    return Math.max(this.periodMs, isCalm ? Math.min(CALM_LONGEST_MS, CALM_LONGEST_PER_PEER_MS * (authors.aliveCount + 1)) : 0)
+    const { authors, hasSlowHeartbeats } = this.#options
+    return Math.max(this.periodMs, hasSlowHeartbeats ? Math.min(CALM_LONGEST_MS, CALM_LONGEST_PER_PEER_MS * (authors.aliveCount + 1)) : 0)
   }
 
   async #publish(): Promise<void> {

@@ -20,7 +20,7 @@ import {
   CREDENTIAL_REPEATS,
   GREETING_DELAY_MS,
   MAX_AUTHORS,
-  MAX_WRONG_SECRETS_TOLD,
+  MAX_WRONG_SECRETS_REPORTED,
   REQUEST_TIMEOUT_MS,
   TOTAL_BEACON_RATE,
 } from './limits.ts'
@@ -127,7 +127,7 @@ export class Credentials {
 
   /** Warns that `author` has a different secret. Neither peer can know which of the two secrets is the creator's. */
   #tellWrong(author: PeerId): void {
-    if (this.#toldWrong.has(author) || this.#toldWrong.size >= MAX_WRONG_SECRETS_TOLD) return
+    if (this.#toldWrong.has(author) || this.#toldWrong.size >= MAX_WRONG_SECRETS_REPORTED) return
     this.#toldWrong.add(author)
     const message = `This peer and peer ${shortId(author)} have different secrets for this run, so they are untrusted peers to each other and only average. The one whose invite token was wrong should join again with the token that grapevine invite prints on the run's creator.`
     this.#context.emit({ event: 'warning', code: 'wrong_secret', message })

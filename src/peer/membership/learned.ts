@@ -8,7 +8,7 @@ import type { PeerId } from '../../ports/network.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import type { Run } from '../run/run.ts'
 import type { Snapshots } from '../run/snapshots.ts'
-import { type Mark, type Standing, Standings, standingOf } from './standings.ts'
+import { type ReplicaProgress, type Standing, Standings, standingOf } from './standings.ts'
 
 export class Learned {
   readonly standings: Standings
@@ -38,7 +38,7 @@ export class Learned {
     this.#othersSteps = Math.round(steps) - this.#run.learner.progress().steps
   }
 
-  get mark(): Mark {
+  get mark(): ReplicaProgress {
     return { version: Math.max(this.reachedVersion, this.#snapshots.version), learnedSteps: this.steps }
   }
 
@@ -64,6 +64,6 @@ export function storedLearned({ facts, state }: Pick<Checkpoint, 'facts' | 'stat
  * Whether the replica of peer `id`, with the progress `theirs`, is ahead of, level with or behind a checkpoint. `period` is the number of
  * updates between averaging rounds, or 0 if any gap counts.
  */
-export function standingBeside({ version, learned }: Checkpoint['facts'], id: PeerId, theirs: Mark, period: number): Standing {
+export function standingBeside({ version, learned }: Checkpoint['facts'], id: PeerId, theirs: ReplicaProgress, period: number): Standing {
   return standingOf([{ version, learnedSteps: learned?.steps }, theirs], learned?.together[id] ?? null, period)
 }

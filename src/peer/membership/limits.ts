@@ -190,7 +190,7 @@ export const CREDENTIAL_RATE = { perSecond: 10, burst: 60 }
 /**
  * The most peers with a different secret that are warned about. Any peer can trigger that warning, and a few are enough to make the point.
  */
-export const MAX_WRONG_SECRETS_TOLD = 3
+export const MAX_WRONG_SECRETS_REPORTED = 3
 
 /**
  * The decay per heartbeat of the sums from which a peer's speed is estimated. About five heartbeats count, which is needed because steps

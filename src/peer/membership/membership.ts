@@ -19,7 +19,7 @@ import { distinctNames } from './names.ts'
 import { Redialler } from './redial.ts'
 import { Relayed } from './relayed.ts'
 
-interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 'ownRounds' | 'onUsurped' | 'onBeacon'> {
+interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 'ownRounds' | 'onIdentityTaken' | 'onBeacon'> {
   /** Addresses to keep trying besides those that others announce. */
   readonly knownAddresses: readonly string[]
   /** If absent, this peer neither sends nor reads credentials. */
@@ -54,7 +54,7 @@ export class Membership {
       : null
     this.beacons = new Beacons({
       ...options,
-      isCalm: isLarge,
+      hasSlowHeartbeats: isLarge,
       sketcher: new Sketcher(options.run.id, options.run.initial),
       onState: (author, state) => this.#onState(author, state),
       onPublished: (bytes) => {

@@ -15,14 +15,14 @@ import { BEACON_PERIOD_MS, BEHIND, MAX_AUTHORS } from './limits.ts'
 export type Standing = 'ahead' | 'level' | 'behind'
 
 /** A replica's training progress: its update count (`version`), and the environment steps that it has learned from. */
-export interface Mark {
+export interface ReplicaProgress {
   readonly version: number
   readonly learnedSteps?: number | undefined
 }
 
-export type Marks = readonly [mine: Mark, theirs: Mark]
+export type Marks = readonly [mine: ReplicaProgress, theirs: ReplicaProgress]
 
-type Heartbeat = Mark & Pick<Beacon, 'incarnation' | 'sequence' | 'clockMs'>
+type Heartbeat = ReplicaProgress & Pick<Beacon, 'incarnation' | 'sequence' | 'clockMs'>
 
 interface Pair {
   /** The progress of both replicas when they were last known to be in sync, or null if they never were. */
@@ -46,7 +46,7 @@ interface Pair {
  */
 export function standingOf(now: Marks, together: Marks | null, period: number): Standing {
   const inSteps = [...now, ...(together ?? [])].every(({ learnedSteps }) => learnedSteps !== undefined)
-  const progressOf = (mark: Mark | undefined): number => (inSteps ? mark?.learnedSteps : mark?.version) ?? 0
+  const progressOf = (mark: ReplicaProgress | undefined): number => (inSteps ? mark?.learnedSteps : mark?.version) ?? 0
   const [leader, other] = progressOf(now[1]) > progressOf(now[0]) ? ([1, 0] as const) : ([0, 1] as const)
   const gain = (side: 0 | 1): number => progressOf(now[side]) - progressOf(together?.[side])
   const perPeriod = (period * progressOf(now[leader])) / Math.max(1, now[leader].version)
@@ -79,7 +79,7 @@ export class Standings {
   }
 
   /** Records a heartbeat of peer `id`. A gap of more than `silenceMs` means that the peers have been out of contact. */
-  hear(id: PeerId, mine: Mark, heartbeat: Heartbeat, nowMs: number, silenceMs: number): void {
+  hear(id: PeerId, mine: ReplicaProgress, heartbeat: Heartbeat, nowMs: number, silenceMs: number): void {
     const pair = this.#pairs.get(id) ?? this.level(id, null, Number.NEGATIVE_INFINITY)
     const marks: Marks = [mine, { version: heartbeat.version, learnedSteps: heartbeat.learnedSteps }]
     const [myMs, theirMs] = [nowMs - pair.heardAtMs, pair.last ? msBetween(pair.last, heartbeat) : 0]
@@ -101,7 +101,7 @@ export class Standings {
    * The data for a checkpoint: for each of the most recent peers, the progress of both replicas when they were last in sync. A peer that is
    * in sync and was heard after `sinceMs` is assumed to have this peer's current progress, `mine`.
    */
-  saved(mine: Mark, sinceMs: number): Record<PeerId, Marks> {
+  saved(mine: ReplicaProgress, sinceMs: number): Record<PeerId, Marks> {
     const entries = [...this.#pairs].flatMap(([id, { together, apartMs, heardAtMs }]): [PeerId, Marks][] =>
       together === null ? [] : [[id, apartMs === 0 && heardAtMs > sinceMs ? [mine, mine] : together]],
     )

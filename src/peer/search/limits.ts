@@ -10,7 +10,7 @@
 export const LOOK_MS = 2_000
 
 /** An unchanged claim is published again after this many periods of LOOK_MS, for peers that missed it. */
-export const LOOKS_PER_CLAIM = 15
+export const CHECKS_PER_CLAIM = 15
 
 /**
  * How many times a claim is repeated after a peer joins, because at first the newcomer may not be known to subscribe to claims, and would

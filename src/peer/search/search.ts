@@ -7,9 +7,9 @@
 import type { PeerId } from '../../ports/network.ts'
 import type { CandidateState, Copy, SearchProgress, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
-import type { Way, WayContext } from '../way.ts'
+import type { CooperationMode, WayContext } from '../way.ts'
 import { Claims } from './claims.ts'
-import { CLAIM_GAP_MS, CLAIM_REPEATS, LOOK_MS, LOOKS_PER_CLAIM } from './limits.ts'
+import { CHECKS_PER_CLAIM, CLAIM_GAP_MS, CLAIM_REPEATS, LOOK_MS } from './limits.ts'
 import { Selection } from './selection.ts'
 import { CandidateServer } from './transfer.ts'
 
@@ -19,7 +19,7 @@ export function searchOf(context: WayContext): Search | null {
   return manifest.search === undefined ? null : new Search(context, manifest.search, manifest.algorithm.horizonSteps)
 }
 
-export class Search implements Way {
+export class Search implements CooperationMode {
   readonly #context: WayContext
   readonly #space: SearchSpace
   readonly #claims: Claims
@@ -57,7 +57,7 @@ export class Search implements Way {
       for (let looks = 1; ; looks++) {
         await clock.sleep(LOOK_MS, signal)
         this.#poll()
-        if (this.#repeats-- > 0 || looks % LOOKS_PER_CLAIM === 0) this.#share()
+        if (this.#repeats-- > 0 || looks % CHECKS_PER_CLAIM === 0) this.#share()
       }
     } finally {
       release()

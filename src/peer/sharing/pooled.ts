@@ -14,7 +14,7 @@ import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { follow } from '../../util/abort.ts'
 import { REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
-import type { Way } from '../way.ts'
+import type { CooperationMode } from '../way.ts'
 import { SharingBackoff } from './backoff.ts'
 import {
   COLLECTORS_PERIOD_MS,
@@ -39,7 +39,7 @@ import { Pulls } from './pulls.ts'
  */
 type Counts = Readonly<Record<'atMs' | 'updates' | 'steps' | 'taken' | 'given', number>>
 
-export class PooledSharing implements Way {
+export class PooledSharing implements CooperationMode {
   readonly #options: SharingOptions
   readonly #offers: Offers
   readonly #pulls: Pulls

@@ -3,13 +3,13 @@
  * peers.
  */
 import { HOLDING_PERIOD_MS, REQUEST_TIMEOUT_MS } from '../membership/limits.ts'
-import type { Way } from '../way.ts'
+import type { CooperationMode } from '../way.ts'
 import { EXPERIENCE_PACE, EXPERIENCE_PERIOD_UPDATES, EXPERIENCE_PULLS, EXPERIENCE_REQUEST_RATE } from './limits.ts'
 import { Offers } from './offers.ts'
 import type { SharingOptions } from './options.ts'
 import { Pulls } from './pulls.ts'
 
-export class SampledSharing implements Way {
+export class SampledSharing implements CooperationMode {
   readonly #options: SharingOptions
   readonly #offers: Offers
   readonly #pulls: Pulls

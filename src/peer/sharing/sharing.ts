@@ -3,11 +3,11 @@
  * waits for shared experience.
  */
 import { aloneWarning } from '../../cooperation/texts.ts'
-import type { Way, WayContext } from '../way.ts'
+import type { CooperationMode, WayContext } from '../way.ts'
 import { PooledSharing } from './pooled.ts'
 import { SampledSharing } from './sampled.ts'
 
-export function sharingOf(context: WayContext): Way | null {
+export function sharingOf(context: WayContext): CooperationMode | null {
   const { run, learner, trusted, observing, emit } = context
   const isPooled = run.cooperation.way === 'rollouts'
   // A peer that can never trust another neither serves nor requests transitions.

@@ -126,7 +126,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     // A tab does not hold the run's secret, with which peers prove that they can be trusted. It only forwards other peers' proofs.
     credential: { secret: null, name: null },
     adopted,
-    onUsurped: () => leave('While this tab slept, another one replaced it; reload the page to take part as one more peer.'),
+    onIdentityTaken: () => leave('While this tab slept, another one replaced it; reload the page to take part as one more peer.'),
     emit,
   })
   const startedAtMs = clock.now()

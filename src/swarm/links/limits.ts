@@ -6,33 +6,33 @@
 export const LOOK_MS = 1_000
 
 /** The number of checks between pings on an active connection. The fastest reply gives the link's round-trip time (gossip/outboxes.ts). */
-export const LOOKS_PER_PING = 5
+export const CHECKS_PER_PING = 5
 
 /**
- * A connection without new data is pinged after (open connections / CONNECTIONS_PER_LOOK) checks, so that the total ping rate does not grow
- * with the number of connections. The wait is at most MOST_PATIENT_LOOKS checks, so that a connection still recovers within 5 s after a 5 s
+ * A connection without new data is pinged after (open connections / CONNECTIONS_PER_CHECK) checks, so that the total ping rate does not grow
+ * with the number of connections. The wait is at most MOST_PATIENT_CHECKS checks, so that a connection still recovers within 5 s after a 5 s
  * outage.
  */
-export const CONNECTIONS_PER_LOOK = 4
-export const MOST_PATIENT_LOOKS = 5
+export const CONNECTIONS_PER_CHECK = 4
+export const MOST_PATIENT_CHECKS = 5
 
 /**
  * A connection counts as silent after this many checks without data, counted from its ping. Even a congested link replies by the second
  * check.
  */
-export const SILENT_LOOKS = 3
+export const SILENT_CHECKS = 3
 
 /**
  * A connection is closed after this many checks without data, if the peer's machine does not accept a new connection either. Normal
  * redialling then takes over.
  */
-export const GONE_LOOKS = 20
+export const GONE_CHECKS = 20
 
 /**
- * A connection is closed after this many checks without data, instead of GONE_LOOKS, if the peer's machine accepts connections but the peer
+ * A connection is closed after this many checks without data, instead of GONE_CHECKS, if the peer's machine accepts connections but the peer
  * does not respond. A process can stall for up to a minute and then resume.
  */
-export const STILL_LOOKS = 90
+export const STILL_CHECKS = 90
 
 /**
  * Milliseconds for opening a new TCP connection to a silent peer, enough for two SYN attempts. The next try starts immediately, so that the
@@ -105,7 +105,7 @@ export const MEETING_LOOK_MS = 5_000
 export const MEETING_WAIT_MS = 20_000
 
 /** The number of WebRTC links at which a tab stops making offers. It still accepts offers from other tabs. */
-export const MAX_LINES = 4
+export const MAX_TAB_LINKS = 4
 
 /** The largest signalling message, in bytes. A browser with many network interfaces sends about 3 kB. */
 export const MAX_MEETING_BYTES = 16_384

@@ -19,7 +19,7 @@ import type { Dials } from '../libp2p-internals.ts'
 import { MAX_CONNECTIONS } from '../limits.ts'
 import { inTime, Operation, slept } from '../operation.ts'
 import { type RequestContext, request } from '../streams/requests.ts'
-import { MAX_LINES, MAX_MEETING_BYTES, MEETING_LOOK_MS, MEETING_MS, MEETING_RATE, MEETING_WAIT_MS } from './limits.ts'
+import { MAX_MEETING_BYTES, MAX_TAB_LINKS, MEETING_LOOK_MS, MEETING_MS, MEETING_RATE, MEETING_WAIT_MS } from './limits.ts'
 
 export const MEETING_PROTOCOL = '/grapevine/meeting/1'
 
@@ -74,7 +74,9 @@ export class Meetings {
     if (lines === null) return
     while (await slept(context.clock, MEETING_LOOK_MS, context.stopping)) {
       for (const { id } of context.admission.peers()) {
-        if (context.node.getConnections().filter(({ remoteAddr }) => remoteAddr.toString().startsWith(WEBRTC_PREFIX)).length >= MAX_LINES)
+        if (
+          context.node.getConnections().filter(({ remoteAddr }) => remoteAddr.toString().startsWith(WEBRTC_PREFIX)).length >= MAX_TAB_LINKS
+        )
           break
         await this.#meet(context, lines, id).catch((error: unknown) => logFailure(context, id, error))
       }

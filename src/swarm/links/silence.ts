@@ -1,26 +1,26 @@
 /**
  * Detects connections on which no more data arrives. Every connection is checked periodically (a "look"). If no new byte has arrived, it is
  * pinged, one ping at a time, with a multiplexer frame that needs no stream. A peer with many connections waits a few checks before pinging
- * (CONNECTIONS_PER_LOOK). After SILENT_LOOKS checks without a reply, a second connection to the peer is attempted:
+ * (CONNECTIONS_PER_CHECK). After SILENT_CHECKS checks without a reply, a second connection to the peer is attempted:
  * - If the peer responds on the new connection, that replaces the silent one. After an outage, TCP's backoff would otherwise delay
  *   retransmission for about as long as the outage lasted.
  * - If the machine accepts the connection but the peer does not respond, the peer is stalled. Both connections are kept for up to
- *   STILL_LOOKS.
- * - If nothing accepts the connection, the silent one is closed after GONE_LOOKS.
+ *   STILL_CHECKS.
+ * - If nothing accepts the connection, the silent one is closed after GONE_CHECKS.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
 import { follow } from '../../util/abort.ts'
 import { slept } from '../operation.ts'
 import {
-  CONNECTIONS_PER_LOOK,
-  GONE_LOOKS,
+  CHECKS_PER_PING,
+  CONNECTIONS_PER_CHECK,
+  GONE_CHECKS,
   LAST_WORD_MS,
   LOOK_MS,
-  LOOKS_PER_PING,
-  MOST_PATIENT_LOOKS,
-  SILENT_LOOKS,
-  STILL_LOOKS,
+  MOST_PATIENT_CHECKS,
+  SILENT_CHECKS,
+  STILL_CHECKS,
 } from './limits.ts'
 
 /** The operations on connections that the watcher needs. `L` is libp2p's connection type, or a test's substitute. */
@@ -62,7 +62,7 @@ export async function watchSilence<L extends object>(context: SilenceContext<L>,
       state.search?.abort()
       states.delete(connection)
     }
-    const patience = Math.min(MOST_PATIENT_LOOKS, Math.max(1, Math.floor(connections.size / CONNECTIONS_PER_LOOK)))
+    const patience = Math.min(MOST_PATIENT_CHECKS, Math.max(1, Math.floor(connections.size / CONNECTIONS_PER_CHECK)))
     for (const connection of connections) {
       const state = states.get(connection) ?? {
         checks: 0,
@@ -85,11 +85,11 @@ function check<L>(context: SilenceContext<L>, connection: L, state: Liveness, pa
   const isQuiet = bytes === state.bytes
   state.bytes = bytes
   state.quiet = isQuiet ? state.quiet + 1 : 0
-  if (isQuiet ? state.quiet >= patience : state.checks++ % (LOOKS_PER_PING * patience) === 0) ping(context, connection, state)
+  if (isQuiet ? state.quiet >= patience : state.checks++ % (CHECKS_PER_PING * patience) === 0) ping(context, connection, state)
   state.unanswered = state.quiet >= patience ? state.unanswered + 1 : 0
   if (!isQuiet) state.search?.abort()
-  else if (state.quiet >= (state.isStalled ? STILL_LOOKS : GONE_LOOKS)) context.end(connection, new Error('silent'))
-  else if (state.unanswered >= SILENT_LOOKS && state.search === null) void search(context, connection, state, signal)
+  else if (state.quiet >= (state.isStalled ? STILL_CHECKS : GONE_CHECKS)) context.end(connection, new Error('silent'))
+  else if (state.unanswered >= SILENT_CHECKS && state.search === null) void search(context, connection, state, signal)
 }
 
 function ping<L>(context: SilenceContext<L>, connection: L, state: Liveness): void {

@@ -11,11 +11,11 @@ import { HANDSHAKE_TIMEOUT_MS } from '../limits.ts'
  * Handles each connection that starts with HTTP. After a WebSocket upgrade, it passes the WebSocket's inner stream to `accept`, which hands
  * it to libp2p.
  */
-export type WebDoor = (socket: Socket, accept: (inside: Socket) => void) => void
+export type HttpHandler = (socket: Socket, accept: (inside: Socket) => void) => void
 
 const HTTP = [...'GET '].map((letter) => letter.charCodeAt(0))
 
-export function sharePort(listener: Listener, handleWeb: WebDoor): void {
+export function sharePort(listener: Listener, handleWeb: HttpHandler): void {
   const server = serverOf(listener)
   const [libp2p] = server.listeners('connection') as ((socket: Socket) => void)[]
   if (libp2p === undefined) throw new Error('a listener of libp2p without connections')

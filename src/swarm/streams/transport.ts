@@ -18,7 +18,7 @@ import { networkOf } from '../../util/addresses/address-range.ts'
 import { messageOf } from '../../util/errors.ts'
 import { makeInbound, type SocketConnection, socketConnectionOf } from '../libp2p-internals.ts'
 import { LISTEN_BACKLOG, SOCKET_SILENCE_MS, STREAM_WINDOW_BYTES } from '../limits.ts'
-import { sharePort, type WebDoor } from './shared-port.ts'
+import { type HttpHandler, sharePort } from './shared-port.ts'
 
 /** A failed dial. `heard` is the number of bytes received from the other side, or null if no TCP connection was made. */
 export class TransportDialError extends Error {
@@ -34,7 +34,7 @@ export class TransportDialError extends Error {
 type SocketBytes = Pick<Socket, 'bytesRead' | 'bytesWritten'>
 
 export class CountedTcp {
-  readonly #web: WebDoor | null
+  readonly #web: HttpHandler | null
   readonly #open = new Set<SocketBytes>()
   /** The local port from which public addresses are dialled. It is 0 before the first such dial. */
   #punchPort = 0
@@ -42,7 +42,7 @@ export class CountedTcp {
   #closedOut = 0
 
   /** `web` handles connections that start with HTTP. If it is null, they are refused. */
-  constructor(web: WebDoor | null = null) {
+  constructor(web: HttpHandler | null = null) {
     this.#web = web
   }
 

@@ -7,7 +7,7 @@ import { after, before, describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Page } from 'playwright-core'
 import type { PeerEvent } from '../../../src/observe/events.ts'
-import { GONE_LOOKS, LOOK_MS, MOST_PATIENT_LOOKS } from '../../../src/swarm/links/limits.ts'
+import { GONE_CHECKS, LOOK_MS, MOST_PATIENT_CHECKS } from '../../../src/swarm/links/limits.ts'
 import { type Browser, launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { TestDaemon } from '../../support/daemon.ts'
 import { mixesOf, statusWhere } from '../../support/tab.ts'
@@ -22,7 +22,7 @@ const PACE = { stepsPerSecond: 500 }
 const START_MS = 60_000
 const WAIT_MS = 120_000
 /** Until the daemons have given up its connections, as they do with a phone that is looked at again after a message. */
-const FROZEN_MS = (MOST_PATIENT_LOOKS + GONE_LOOKS + 1) * LOOK_MS
+const FROZEN_MS = (MOST_PATIENT_CHECKS + GONE_CHECKS + 1) * LOOK_MS
 
 /** An address of this machine that browsers take for another one's, where it has any: pages from there are no secure context. */
 const HOST =

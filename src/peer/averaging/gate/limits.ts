@@ -31,7 +31,7 @@ export const QUOTA_MEMORY_MS = 60_000
  * The rate limit for `refused` events, so that a flood of bad messages does not become a flood of events. The counters still count every
  * rejection.
  */
-export const TOLD_REFUSALS = { perSecond: 5, burst: 50 }
+export const REPORTED_REFUSALS = { perSecond: 5, burst: 50 }
 
 /**
  * A gossiped parameter delta is dropped if it is this many messages older than its sender's newest. By then, the parameter ranges in the
