@@ -3,6 +3,10 @@
  * run's time allows. Evaluations run one at a time on a copy of the replica, each with new episodes, so they cost the learner only a
  * snapshot. If they take longer than the interval, some are skipped. Each evaluated policy is compared with the best one so far
  * (evaluating/best.ts), and some are compared with baselines, which take random or constant actions (evaluating/baselines.ts).
+ *
+ * ASKED is the plan of evaluations that the user asked for, and a plan's `mostLength` is its step limit per episode. The learner is
+ * `holding` while paused. With `waitsForEnd`, the only evaluation runs after the training environments have closed. An `ordered`
+ * environment plays a fixed sequence of episodes, and a policy `needsSampling` if only its sampled actions beat the baselines.
  */
 
 import { infoMetrics } from '../envs/infos/metrics.ts'

@@ -1,6 +1,8 @@
 /**
  * Saves what a peer needs to resume after any kind of exit: its learner's checkpoints, and other peers' addresses. A failed write, as on a
  * full disk, is reported as a warning and retried at the next interval; it does not end the run.
+ *
+ * A checkpoint's `facts` are its metadata, in which `version` is the update count. `sealTensors` encodes a file with a checksum.
  */
 
 import { hasTrials } from '../envs/trials/option.ts'
@@ -32,11 +34,15 @@ export interface KeeperOptions {
   readonly run: Run
   readonly ports: Pick<PeerPorts, 'clock' | 'storage' | 'workers' | 'network'>
   readonly settings: Pick<PeerSettings, 'checkpointMs' | 'checkpointReplay'>
+  /** A number that rises at each restart of this peer. */
   readonly incarnation: number
   /** True if evaluations choose the best policy. */
   readonly evaluates?: boolean
+  /** The addresses of other peers, through which this one can rejoin. */
   readonly addresses: () => readonly string[]
+  /** The environment steps that each other peer is known to have made. */
   readonly othersSteps?: () => StepsByPeer
+  /** How many steps, of all peers, the weights have learned from. A resumed peer uses that to tell whether it has fallen behind. */
   readonly learned?: () => CheckpointFacts['learned']
   /** The run's elapsed time, for schedules that follow the clock. Absent or null if the run has none. */
   readonly runClock?: { readonly elapsedMs: number } | null
@@ -62,6 +68,7 @@ export class Keeper implements BestStore {
   readonly #writer: CheckpointWriter
   readonly #ending = new AbortController()
   #loop: Promise<void> | null = null
+  /** The addresses that were saved last. */
   #known = ''
   /** The update and step counts of the last checkpoint. */
   #saved = { version: -1, steps: -1 }
@@ -98,6 +105,7 @@ export class Keeper implements BestStore {
   async saveFinished(): Promise<void> {
     if (this.#ending.signal.aborted) return
     const { run, settings } = this.#options
+    // `settle` ends training for good. It waits this long for the current iteration, and otherwise discards that iteration's steps.
     await run.learner.settle?.(keepsReplay(run, settings) ? SETTLE_MS.finishedWithReplay : SETTLE_MS.usual)
     await this.checkpoint()
     this.#isFinished = this.#saved.steps === run.learner.progress().steps
@@ -209,6 +217,7 @@ export class Keeper implements BestStore {
       // Read the returns before `sealTensors`, which transfers the state's buffers to another thread.
       const returns = isMostlyLuck(run.manifest) ? savedReturns(state) : null
       const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
+      // The last argument is the margin within which two mean returns count as equal when the best checkpoint is chosen.
       const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
       this.#saved = { version, steps }
       this.#hasReplay = hasReplay

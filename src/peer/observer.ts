@@ -4,6 +4,8 @@
  * other peers send in their heartbeats. It never sends parameters, so it affects no other replica, and costs other peers only an occasional
  * download. Its heartbeats mark it as an observer, so that others do not average with it. A failed download is counted, and the next peer
  * is tried. If no peer can serve a snapshot, the observer keeps its current replica.
+ *
+ * An `Author` is this peer's record of another peer, and `beacons` are the latest heartbeats.
  */
 
 import { Sketcher } from '../average/sketch.ts'
@@ -63,6 +65,7 @@ export class Observer {
     }
   }
 
+  /** The connected training peers whose weights this peer may copy, except those that are muted for sending invalid messages. */
   #inRandomOrder(): readonly Author[] {
     const { authors, clock, network, random, trusted } = this.#context
     const connected = new Set(network.peers().map(({ id }) => id))
@@ -91,6 +94,7 @@ export class Observer {
     await run.learner.adopt(replica)
     this.#counts.snapshotsFollowed++
     const distance = ownNorm === 0 ? null : norm / ownNorm
+    // Reports the copy as a `mix` event, as if it were an averaging step.
     tellMixed({ author, version, distance, bytes: offer.bodyBytes, receivedAtMs }, OBSERVING, this.#context)
     return true
   }

@@ -27,7 +27,9 @@ export interface EvaluationChoice {
 }
 
 export interface PeerOptions {
+  /** A number that rises at each restart of this peer. */
   readonly incarnation: number
+  /** The least time between two averaging rounds. */
   readonly minPeriodMs: number
   /** Whether this peer may average gradients. The default is true. */
   readonly averageGradients?: boolean | undefined
@@ -53,6 +55,7 @@ export interface PeerOptions {
   readonly waitForPeers: number
   /** Who is trusted without proof. If false, only peers that prove the secret in `credential` are trusted. */
   readonly trust?: Granted
+  /** What this peer presents to others, including its proof of the run's secret if it has that secret. */
   readonly credential?: OwnCredential
   /** Applies the quota of senders per IP address to private and loopback addresses too. */
   readonly strictQuotas?: boolean
@@ -72,7 +75,7 @@ export interface PeerOptions {
   readonly view?: () => readonly PeerId[]
   /**
    * Keeps the parameter changes of pairwise exchanges that only one side applied. Such exchanges shift the swarm's mean parameters, and the
-   * kept changes let a caller check that `ledger` accounts for that shift.
+   * kept changes let a caller check that the averaging's own record (`ledger`) accounts for that shift.
    */
   readonly keepDeltas?: boolean
   /** If true, the peer only copies other peers' snapshots, and neither trains nor averages. */

@@ -1,4 +1,8 @@
-/** Builds two parts of a `Peer` (peer.ts) from its options: the context that all its components share, and its evaluations. */
+/**
+ * Builds two parts of a `Peer` (peer.ts) from its options: the context that all its components share, and its evaluations.
+ *
+ * A peer's `incarnation` rises at each restart.
+ */
 import { evaluationWorkers } from '../learn/evaluate/workers.ts'
 import { messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'
@@ -17,10 +21,13 @@ import { Snapshots } from './run/snapshots.ts'
 export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, signal: AbortSignal): PeerContext {
   const { learner } = run
   const { incarnation, emit, trust, credential, observing = false } = options
+  // The records of all other peers. The callback reports a peer that is muted for sending too many invalid messages.
   const authors = new Authors((author) => emit(muted(author)))
+  // Whom this peer can trust: all peers, those that prove the run's secret, or none.
   const scope = trustScope(run.manifest, trust !== false, credential?.secret != null)
   const trusted = new TrustedPeers(authors, scope, trust === 'loopback' ? ports.network : null)
   const snapshots = new Snapshots(learner, ports.clock)
+  // A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait.
   const refusalEvents = new Gcra(REPORTED_REFUSALS)
   let hasLearnerFailed = false
   learner.failed.catch(() => {
@@ -31,6 +38,7 @@ export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, sign
     ...{ run, learner, authors, incarnation, observing, signal, emit },
     compute: ports.workers.compute,
     snapshots,
+    // Counts the steps, of all peers, that the replica has learned from.
     learned: new Learned(run, snapshots),
     trusted,
     isGuest: (id) => options.isGuest?.(id) === true || !trusted.has(id),

@@ -1,8 +1,11 @@
 /**
  * One peer: a replica that learns and cooperates with others. It reaches the world only through ports (interfaces for the network, clock,
- * storage and workers), so the same code runs in the daemon and, on virtual time, in the simulator.
+ * storage and workers), so the same code runs in a real process and, on virtual time, in the simulator.
  *
  * `start` announces the peer and begins to learn; `stop` announces its departure and ends every loop.
+ *
+ * `driven` means that a simulation runs the peers in lock step. An `author` is this peer's record of another peer, and its `beacon` is that
+ * peer's latest heartbeat.
  */
 
 import { chooseCooperation } from '../cooperation/choose.ts'
@@ -45,6 +48,7 @@ export class Peer {
   readonly run: Run
   /** Parameter averaging, and the other ways of cooperating that the run uses. */
   readonly ways: readonly CooperationMode[]
+  /** Counts the environment steps of all peers. */
   readonly swarmSteps: SwarmSteps
   readonly solved: Solved
   /** Detects when the run reaches its target success rate, as `solved` does for the return threshold. */
@@ -114,6 +118,7 @@ export class Peer {
       driven,
       view: options.view,
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
+      // The gradient-averaging group, through which a member applies the changes of peers outside it.
       beside: () => this.way(GradientAveraging) ?? null,
       onHeard: (author) => this.membership.met(author),
       unreached: (id) => this.membership.unreached(id),
@@ -132,6 +137,7 @@ export class Peer {
     this.#observer = observing ? new Observer(context) : null
     this.#stateServer = new StateServer({
       ...context,
+      // `true` says that the other peer copied this one's replica, and not the reverse.
       onServed: (id, mark) => catchUp?.copied(id, mark, true),
     })
     this.evaluations = evaluation == null ? null : evaluationsOf(context, evaluation)
@@ -230,6 +236,7 @@ export class Peer {
   learned(): NonNullable<Run['learned']> {
     const { learned, clock } = this.#context
     const sinceMs = clock.now() - BEHIND.silentHeartbeats * this.membership.beacons.longestMs
+    // `lostSteps` were lost in crashes. `together` holds the progress at which this peer was last in sync with each other peer.
     return { steps: learned.steps, lostSteps: learned.lostSteps, together: learned.standings.saved(learned.mark, sinceMs) }
   }
 
@@ -255,6 +262,7 @@ export class Peer {
     return this.#context.snapshots.recent(maxAgeMs)
   }
 
+  /** How far the peers' weights are apart, as estimated from their heartbeats. */
   consensusDistance(): number | null {
     // The candidates of a search are meant to differ, so their distance is not reported.
     return this.run.manifest.search === undefined

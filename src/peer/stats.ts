@@ -10,6 +10,7 @@ interface StatsOptions extends PeerContext {
   /** The number of other live peers that train and average. */
   readonly peers: () => number
   readonly othersSteps: () => StepsByPeer
+  /** How far the peers' weights are apart, or null if that is unknown. */
   readonly consensusDistance: () => number | null
 }
 
@@ -33,6 +34,7 @@ export class Stats {
     }
   }
 
+  /** Emits the event now. */
   tell(): void {
     const { learner, clock, network, peers, consensusDistance, emit } = this.#options
     const progress = learner.progress()
@@ -53,6 +55,7 @@ export class Stats {
     })
   }
 
+  /** The totals of all peers, from this peer's records of them (`authors`). The steps that it lost in crashes (`lostSteps`) count too. */
   swarm(): SwarmTotals {
     const { learner, authors, clock, othersSteps, learned } = this.#options
     const { steps, totalSteps = 0 } = learner.progress()

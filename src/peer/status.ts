@@ -1,4 +1,9 @@
-/** Builds a peer's status report (its progress, the other peers and its counters) as one plain, cloneable value. */
+/**
+ * Builds a peer's status report (its progress, the other peers and its counters) as one plain, cloneable value.
+ *
+ * An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat. A `mix` is one averaging step with
+ * another peer, and a `way` is a way of cooperating, such as gradient averaging or shared `rollouts`.
+ */
 
 import { graphNamed } from '../average/partners/graph.ts'
 import { sizeOfGraph } from '../average/partners/graph-text.ts'
@@ -93,12 +98,14 @@ function cooperationStatus(peer: Peer): Partial<PeerStatus> {
     reason: now.reason,
     ...fields,
   }
+  // The `forecast` tells the user what one more peer would gain. `collecting` is the share of time spent stepping environments.
   const { times, peers = 1 } = fields.group ?? {}
   if (times) return { ...status, forecast: oneMoreText(times.soonerWithOneMore, peers, 'exchanges would take most of what it saves') }
   if (ofRun.way === 'rollouts' && now.way !== ofRun.way) return { ...status, forecast: aloneForecastText(now.reason) }
   return collecting === undefined ? status : { ...status, collecting, forecast: forecastText(collecting, 1 + peer.trusted.alive().length) }
 }
 
+/** A peer's score, which falls with each invalid message that it sends. It is unrelated to `trusted`. */
 function trustOf({ trust, refusals }: Author, nowMs: number) {
   const { score, muted } = trustAt(trust, nowMs)
   return { trust: score, muted, causes: Object.fromEntries(refusals) }

@@ -1,6 +1,8 @@
 /**
  * Controls when a peer trains: once enough other peers are alive, and not while it is paused. An observer never trains. It also emits the
  * `solved` event, once.
+ *
+ * `learner.hold` pauses the learner, which is then `holding`.
  */
 import type { PeerContext } from './membership/context.ts'
 import type { Solved } from './membership/solved.ts'
@@ -8,6 +10,7 @@ import type { Solved } from './membership/solved.ts'
 interface TrainingOptions extends PeerContext {
   /** Whether enough other peers are alive for training to start. */
   readonly isReady: () => boolean
+  /** Called with true when training starts or resumes, and with false when it is paused. */
   readonly onLearning: ((isLearning: boolean) => void) | undefined
 }
 
@@ -40,6 +43,7 @@ export class Training {
         steps,
         seconds: (clock.now() - this.#startedAtMs) / 1_000,
         returnMean,
+        // `pooled` means that the episodes of several peers were counted together.
         ...(solved.isPooled && { pooled: true }),
       })
     })

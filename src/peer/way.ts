@@ -1,6 +1,8 @@
 /**
  * The lifecycle of a way of cooperating with other peers, such as parameter averaging, gradient averaging or shared experience. A peer
  * calls `start`, `run` and `arrive` in this order, and stops the way by aborting its context's signal.
+ *
+ * `view()` lists the live peers, including this one. `admits` applies the quota of senders per IP address.
  */
 
 import type { Facts } from '../cooperation/types.ts'

@@ -2,6 +2,9 @@
  * Implements the `Network` interface with libp2p: TCP, Noise, yamux and gossipsub. `createSwarm` opens nothing, and `start` begins
  * listening. `stop` closes all connections within a second, and leaves no socket, stream or timer behind. A network can be started and
  * stopped only once.
+ *
+ * The work is delegated: `Admission` checks and lists the connected peers, `Traversal` gets through NATs, `Introductions` passes addresses
+ * to neighbours, `Meetings` connects browser tabs by WebRTC, and `Room` closes surplus connections, sparing peers that recently `spoke`.
  */
 
 import { setMaxListeners } from 'node:events'

@@ -37,6 +37,7 @@ export interface NodeParts extends Relaying {
   readonly privateKey: Ed25519PrivateKey
   /** The 32-byte key of a private swarm, or null. */
   readonly swarmKey: Uint8Array | null
+  /** False for a peer that is banned here, or is not on the allow-list. */
   readonly admits: (peer: string) => boolean
   readonly clock: Clock
   /** Called with a code for every connection that is refused, or closed because of invalid data. */
@@ -133,6 +134,7 @@ export async function createNode(parts: NodeParts): Promise<Node> {
       ping: ping({ maxInboundStreams: limits.MAX_PINGS }),
       gossip: parts.gossip,
       ...(await relayServices(parts)),
+      // Not a real service: it captures libp2p's components, including the timer that `stopNode` must cancel.
       leftovers: (components: Components): Leftovers => {
         parts.onComponents(components)
         return leftoversOf(components)

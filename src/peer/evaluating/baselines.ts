@@ -16,6 +16,7 @@ export interface Baselines {
   /** The returns of the best constant action. `constants` is the number of constant actions that were tried. */
   readonly constant: Sample
   readonly constants: number
+  /** True if every possible constant action was tried. */
   readonly hasAllConstants: boolean
 }
 
@@ -38,6 +39,7 @@ export interface Verdict {
   readonly learned: boolean | null
 }
 
+/** The constant actions that were played. `areAll` is true if no other is possible. */
 export interface Constants {
   readonly tried: readonly Baseline[]
   readonly areAll: boolean
@@ -137,6 +139,7 @@ export async function judge<Policy>(
   const needsSampling = !isWon && sampled !== null && (samplesBetter || score(greedy).cut > 0) && (await beatsAll(sampled))
   const baselines = { random: score('random'), constant: score(ranked(tried)[0]!), constants: tried.length, hasAllConstants: areAll }
   if (baselines.random.count === 0 || baselines.constant.count === 0) return unjudged(score(greedy))
+  // The verdict stays unknown if a cut episode, whose return so far is not negative, might still have ended well.
   const isOpen = isUnsure(score(greedy), baselines) || contest.outcomesOf(greedy).some(({ isCut, value }) => isCut && value >= 0)
   return {
     ...{ greedy: score(greedy), sampled: samplesBetter || needsSampling ? score(sampled!) : null, needsSampling, baselines },
@@ -147,6 +150,7 @@ export async function judge<Policy>(
 /** Every combination of the discrete actions and of a few levels of the continuous ones, or null if there are too many. */
 function gridOf({ choices, continuous }: EvaluatorFacts): readonly Baseline[] | null {
   const levels = levelsOf(continuous === 1 && choices.length === 0 ? CONSTANTS.levels : 3)
+  // `choices` has the size of each discrete action component, and `continuous` counts the continuous ones.
   let grid: number[][] = [[]]
   for (const count of [...Array<null>(continuous).fill(null), ...choices]) {
     if (grid.length * (count ?? levels.length) > CONSTANTS.most) return null

@@ -2,6 +2,8 @@
  * Chooses a peer's best policy. The best policy so far (the holder) and a newer one (the challenger) play the same new episodes, so a lucky
  * stored score decides nothing. During training the challenger must be significantly better, because replacing the holder at every tie
  * would follow a slow decline in return. At the end of the run, the final policy is kept unless the holder is significantly better.
+ *
+ * `mayGoOn` says whether there is time for another round of episodes.
  */
 import type { Evaluated } from '../../store/checkpoint-file.ts'
 import type { Patience } from './contest.ts'
@@ -49,6 +51,7 @@ export class BestPolicy {
     return holder === null || holder.replica.parameters.every((value, i) => value === parameters[i]) ? policy : holder
   }
 
+  /** Stores `policy` as the best. `lastVersion` is the update count of the run's final policy, once the two have been compared. */
   async #keep(policy: Policy, contest: PolicyContest, settled: Pick<Evaluated, 'lastVersion'>): Promise<void> {
     const episodes = contest.outcomesOf(policy).length
     if (episodes === 0) return

@@ -58,6 +58,7 @@ export class EvaluationBudget {
     return this.#allowedMs - (this.#spentMs || START_MS)
   }
 
+  /** True if evaluations are granted time in advance, so that they can start as soon as the run does. */
   get beginsEarly(): boolean {
     return this.#allowance.advanceMs > 0
   }
@@ -72,6 +73,7 @@ export class EvaluationBudget {
     return lengthMean ?? (episodes > 0 ? steps / episodes : null)
   }
 
+  /** The usual time for the final evaluation and its comparisons. */
   get finalMs(): number {
     return Math.max(FINAL_TIME.leastMs, FINAL_TIME.share * this.elapsedMs)
   }
@@ -91,6 +93,7 @@ export class EvaluationBudget {
    * `slowFinalMs`.
    */
   final(): { readonly plan: EvaluationPlan; readonly mostMs: number } | null {
+    // `players` is about how many policies and baselines share the time.
     const { players } = SLOW_FINAL_TIME
     const limitMs = this.slowFinalMs
     const plan = this.plan(this.finalMs / 4, limitMs / players)
@@ -158,6 +161,7 @@ export class EvaluationBudget {
     this.#episodeMs = Math.max(ACTING_MS, ms / episodes)
   }
 
+  /** Runs `work`, and charges its duration to the budget. */
   async spend(work: () => Promise<void>): Promise<void> {
     const beganAtMs = this.#clock.now()
     try {

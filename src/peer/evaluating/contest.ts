@@ -89,6 +89,7 @@ export class Contest<Player> {
       if (gains.length === 0 || isGain(gainsOf(ofRival, ofOwn))) return false
       const msOf = (player: Player, { ms }: Round): number => (this.#rounds.get(player)!.length > rounds ? 0 : ms)
       const nextMs = msOf(own, ofOwn) + msOf(rival, ofRival)
+      // CONTEST gives the most episodes for a comparison in each state.
       if (episodes >= CONTEST[state] || !mayGoOn({ state, rounds, episodes, nextMs })) return state === 'won'
     }
   }

@@ -25,6 +25,7 @@ export async function untilPlateau(context: PeerContext, evaluations: Evaluation
   signal.addEventListener('abort', () => found.reject(signal.reason), { once: true })
   network.serve(protocol, TIME_BYTES, async (peer, bytes) => {
     const leftMs = new Reader(bytes, (problem) => new GrapevineError('bad_message', 'peer', `An end was refused: ${problem}.`)).u53()
+    // Only a peer that is trusted to tell this one the run's time may end the run.
     if (trusted.may(peer, 'give', 'time')) found.resolve(leftMs)
     return new Uint8Array()
   })
@@ -46,6 +47,7 @@ export async function untilPlateau(context: PeerContext, evaluations: Evaluation
         .request(id, protocol, writer.bytes, { maxResponseBytes: 0, timeoutMs: REQUEST_TIMEOUT_MS, signal })
         .catch(() => told.delete(id))
     }
+    // The argument is the fraction of the annealing that will be over after this step.
     await learner.shortenSchedules(Math.min(1, 1 - (leftMs - STEP_MS) / annealingMs))
     await clock.sleep(STEP_MS, signal)
   }

@@ -5,6 +5,8 @@
  *
  *     const played = await referee.evaluate(last, plan, retryMs)
  *     if (await referee.contestAfter(last, played, retryMs).wins(earlier, last, patience)) keep(earlier)
+ *
+ * A plan's `mostLength` is that step limit, and an outcome's `value` is the episode's return.
  */
 import { EVALUATION_EPISODE_STEPS, EVALUATION_EPISODES } from '../../learn/limits.ts'
 import type { Clock } from '../../ports/clock.ts'
@@ -46,9 +48,10 @@ interface RefereeOptions {
 }
 
 export class Referee {
-  /** What determines the environment's episodes. Null until the first evaluation has finished. */
+  /** What determines the environment's episodes, such as its seed or a fixed order. Null until the first evaluation has finished. */
   seeding: Seeding | null = null
   readonly #options: RefereeOptions
+  /** The number of evaluations so far. */
   #made = 0
   /**
    * The fixed number of episodes per evaluation in an `ordered` environment. Means over different parts of its sequence could not be
@@ -82,15 +85,17 @@ export class Referee {
       // episodes.
       const earlier = this.seeding === 'ordered' && round > 0 ? episodes : 0
       const plan = { episodes: earlier + episodes, mostLength: lengths.get(player) ?? played.plan.mostLength }
+      // A player without weights is a baseline: random actions, or a constant action.
       if (typeof player !== 'object' || !('replica' in player)) {
         const { outcomes } = await this.#play(opener, seed, { ...plan, baseline: player })
         // A constant action may never end its episode, so a baseline's episode counts as complete at the step limit that the policy had.
         return outcomes.slice(earlier).map((outcome) => outcome && { ...outcome, isCut: false })
       }
       const first = await this.#play(player, seed, plan)
-      // An episode that hit the step limit is retried only if its return is still 0. Otherwise the comparison uses the sign of that return.
-      const isOpen = round === 0 && !hasCut(played) && first.outcomes.some((outcome) => outcome?.isCut && outcome.value === 0)
-      const whole = isOpen ? await this.#retryWithHigherLimit(player, first, episodes, retryMs) : first
+      // A contest assumes that a cut episode would have kept gaining if its return so far is positive, and kept losing if it is negative.
+      // A return of 0 shows neither, so the first round is then repeated with a higher limit, provided that `opener` finished its episodes.
+      const needsHigherLimit = round === 0 && !hasCut(played) && first.outcomes.some((outcome) => outcome?.isCut && outcome.value === 0)
+      const whole = needsHigherLimit ? await this.#retryWithHigherLimit(player, first, episodes, retryMs) : first
       lengths.set(player, whole.plan.mostLength)
       return whole.outcomes.slice(earlier)
     }
@@ -120,6 +125,7 @@ export class Referee {
     const [beganAtMs, inOrder] = [clock.now(), this.seeding === 'ordered']
     const returns = await evaluator.evaluate(replica, seed, { ...plan, samples, inOrder })
     const ms = clock.now() - beganAtMs - (inOrder ? 0 : (returns.startMs ?? 0))
+    // If `stochastic` is set, the episodes were also played with sampled actions, and only the greedy half of the time counts.
     return { ...returns, seed, plan, ms: ms / (returns.stochastic === null ? 1 : 2) }
   }
 }

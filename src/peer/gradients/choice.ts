@@ -1,6 +1,8 @@
 /**
  * Decides whether this peer should be in a gradient-averaging group, by passing its measurements to `againstGroup`. Backoff keeps the
  * peer from repeatedly joining and leaving.
+ *
+ * `driven` means that a simulation runs the peers in lock step.
  */
 import { againstGroup } from '../../cooperation/choose.ts'
 import { withBestGrowth } from '../../cooperation/group-growth.ts'
@@ -18,6 +20,7 @@ export class GroupChoice {
   readonly #options: WayContext
   readonly #presence: Presence
   readonly #times: Times
+  /** Since when, and for how many iterations, the group has not been worthwhile. Null while it is. */
   #poor: { readonly sinceMs: number; iterations: number } | null = null
   #stopped: { readonly reason: Reason; readonly untilMs: number; readonly steps: number } | null = null
   #wantedGrowth = 1
@@ -43,6 +46,7 @@ export class GroupChoice {
     const [ownMs, othersMs] = [this.#times.iterationMs, this.#presence.iterationMs(others)]
     if (ownMs === null || link === null || othersMs.length === 0) return null
     const { stated, next, overlap } = this.#times
+    // True if the alternative to a group is the gossip of weight changes, and not the averaging of whole snapshots.
     const gossips = this.#options.run.rule.kind === 'changes'
     return withBestGrowth({ ...stated, values, link, ownMs, othersMs, overlap, gossips }, next, this.#wantedGrowth)
   }
@@ -55,6 +59,7 @@ export class GroupChoice {
     const { growing } = this.#times.next
     if (growing === undefined || this.#options.driven) return undefined
     this.#wantedGrowth = this.factsWith(others)?.growth ?? this.#wantedGrowth
+    // `room` is the multiple of the usual rollout that this learner has room for.
     return { wanted: this.#wantedGrowth, room: growing.room }
   }
 

@@ -3,6 +3,9 @@
  * that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts). An
  * iteration is one rollout and its updates. In the code, `cards` are the statuses that the members exchange before each iteration, and
  * `driven` means that a simulation runs the peers in lock step.
+ *
+ * `view()` lists the live peers, including this one. A learner is `holding` while it is paused. An `author` is this peer's record of
+ * another peer, and its `beacon` is that peer's latest heartbeat.
  */
 import { agreedGrowth } from '../../cooperation/group-growth.ts'
 import { groupMs, soonerWithOneMore, speedupOf, transferMs } from '../../cooperation/group-time.ts'
@@ -189,6 +192,7 @@ export class GradientAveraging extends Group {
     this.#resize()
     const claimedMs = Math.max(this.#times.groupMs ?? 0, ...cards.map(({ share, iterationMs }) => share * iterationMs))
     const ms = this.#times.scale(agreedGrowth(cards)) * Math.min(claimedMs, DEADLINE.timesAlone * this.iterationMs)
+    // `tag.digest` is the hash of the state that the group starts from. Members with another hash must copy that state.
     const lacking = cards.filter(({ digest }) => digest !== tag.digest).length
     const copyMs = lacking && transferMs(STATE_BYTES_PER_PARAMETER * this.options.run.parameterCount, lacking, exchange.link)
     exchange.deadlineMs = DEADLINE.iterations * ms + copyMs + (isNew ? DEADLINE.firstMs : DEADLINE.leastMs)
@@ -206,6 +210,7 @@ export class GradientAveraging extends Group {
     let expectedMs = this.#setDeadline(exchange)
     if (cardOf(network.id)!.digest !== tag.digest) {
       this.#counts.groupCopies++
+      // `learned.steps` counts the steps of all peers that the weights have learned from, so it is copied with them.
       this.options.learned.steps = this.options.authors.get(source)?.beacon?.learnedSteps ?? this.options.learned.steps
       // Save the replica that is about to be replaced. The write is not awaited, so that the group does not wait for the disk.
       if (isNew && !driven) keepReplaced(await this.options.snapshots.take(), this.options.run, this.options).catch(this.options.onFailure)
@@ -216,6 +221,7 @@ export class GradientAveraging extends Group {
       expectedMs = this.#setDeadline(exchange)
       this.#times.restart()
     }
+    // `mixes` marks a member that holds a parameter change from peers outside the group.
     if (cards.some(({ mixes }) => mixes)) await mixOutsiders(this.options, exchange, this.takeOutside())
     const made = await learnInGroup(this.options, exchange, PATIENCE.iterations * expectedMs + PATIENCE.leastMs)
     if (made === null) return false
@@ -233,7 +239,9 @@ export class GradientAveraging extends Group {
     this.#counts.groupAheadMs += ahead
     this.#counts.groupAllReduces += allReduceMs.length
     for (const [i, ms] of allReduceMs.entries()) this.#counts[i === 0 ? 'groupFirstMs' : 'groupLaterMs'] += ms
+    // Adds this member's share of the squared distance that the parameters moved, which bounds the changes from outside peers.
     this.ownSquares += stateDigest.movedSquares * this.share
+    // Only an iteration with the same members as the previous one is timed.
     if (exchange.isSteady && !driven) {
       this.#times.together(spent, ownSteps, allSteps)
       this.#choice.judge(exchange.otherMembers)

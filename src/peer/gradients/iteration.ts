@@ -1,6 +1,9 @@
 /**
  * One member's side of an iteration of gradient averaging. It first synchronises its state with the other members, and then runs the
  * learner's iteration, which calls the all-reduces.
+ *
+ * In the iteration's plan, `cards` are the members' statuses. Each has a hash (`digest`) of that member's training state, and `tag.digest`
+ * is the hash of the state that all must start from. `exchange.total` is the all-reduce.
  */
 import { agreedGrowth } from '../../cooperation/group-growth.ts'
 import type { StateDigest } from '../../ports/group.ts'
@@ -53,10 +56,12 @@ export async function learnInGroup(
 ): Promise<{ readonly stateDigest: StateDigest; readonly allReduceMs: readonly number[] } | null> {
   const { cards } = exchange.plan
   const rank = cards.findIndex(({ id }) => id === network.id)
+  // All members use the furthest position that any has reached in the hyperparameter schedules.
   const scheduleAt = Math.max(...cards.map((card) => card.scheduleAt))
   const allReduceMs: number[] = []
   if (signal.aborted) return null
   if (learner.hurry) void exchange.isAwaited(patienceMs).then((isLate) => isLate && learner.hurry!())
+  // `share` is this member's fraction of the rollout, and `growth` is the factor by which the group enlarges its minibatches.
   const answer = await learner.inGroup!(
     { kind: 'begin', rank, share: cards[rank]!.share, scheduleAt, growth: agreedGrowth(cards) },
     async (own) => {

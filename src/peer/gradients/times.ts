@@ -3,6 +3,8 @@
  * environment's measured step time. Later ones come from the learner's progress while it trains alone, or from the duration of each stage
  * in a gradient-averaging group. All times are scaled to the iteration size in the manifest (`stated`), so that they stay comparable while
  * rollouts grow.
+ *
+ * A learner is `holding` while it is paused. `throttledMs` is the time of an iteration at the learner's step rate limit.
  */
 import { grownSteps } from '../../cooperation/group-growth.ts'
 import { TIMING_NOISE } from '../../cooperation/limits.ts'
@@ -30,6 +32,7 @@ export class Times {
   readonly #leastMs: number
   /** The time that the updates of a whole iteration would take this peer. Null until it has been in a group. */
   #updatingMs: number | null = null
+  /** The time and the step count at which the current measurement began. */
   #mark: { readonly atMs: number; readonly steps: number } | null = null
   /** The last three iteration times that were measured outside a group, and the duration of all such measurements. */
   #samples: readonly number[] = []

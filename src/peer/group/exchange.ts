@@ -5,6 +5,9 @@
  *
  * A member is dropped for the rest of the iteration if it misses a deadline, disconnects, or continues without this peer. A malformed or
  * non-finite contribution is left out, even if it is this peer's own.
+ *
+ * The plan's `cards` are the members' statuses. A contribution has `values`, such as a gradient, and `sums`, which are statistics to add
+ * up. With `inHalves`, the values travel as float16.
  */
 
 import { allReduceOf, type Link } from '../../cooperation/group-time.ts'
@@ -40,6 +43,7 @@ export class Exchange {
   readonly #members: readonly PeerId[]
   /** The worst latency and bandwidth that any member has measured. */
   readonly link: Link
+  /** The sequence number of this peer's next contribution, which messages carry as `exchange`. */
   #number = 0
 
   constructor(options: ExchangeOptions) {
@@ -193,6 +197,7 @@ export class Exchange {
   #hasParted(peer: PeerId): boolean {
     const { mailbox, before, plan } = this.#options
     const { isBroken, messages } = mailbox.of(peer)
+    // `parted` says that the sender continues without this peer. `roll` carries the sender's status for the next iteration.
     const saysSo = (message: Message) => {
       if (!('tag' in message)) return false
       if (sameTag(message.tag, plan.tag)) return message.kind === 'parted' || message.kind === 'roll'

@@ -1,6 +1,9 @@
 /**
  * A newcomer's side of joining a gradient-averaging group (group.ts). The newcomer sends every member a join request (`knock`) with its
  * status (`card`), and waits for a `welcome` message with the plan of the next iteration.
+ *
+ * A status has a random `serial` that identifies it, and lists the directly connected peers in `reaches`. `view()` lists the live peers,
+ * including this one.
  */
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Message, type Plan } from '../../wire/group/messages.ts'
@@ -49,6 +52,7 @@ export async function requestToJoin(
   }
   const isOver = (): boolean => {
     for (const id of asked) plan ??= mailbox.take(id, isWelcome)?.plan ?? null
+    // `prospect` gives the best group to join at present, and all the `peers` that are expected to be in it.
     const now = plan === null ? presence.prospect([status.id]) : null
     if (!now?.group?.some((id) => group.includes(id))) return true
     ask(now.group, now.peers)
@@ -57,6 +61,7 @@ export async function requestToJoin(
 
   const isInTime = await mailbox.until(isOver, ms)
   expected.clear()
+  // A null `card` withdraws the request from the peers that did not end up in this peer's group.
   const members = plan?.cards.map(({ id }) => id) ?? []
   mailbox.send(
     [...asked].filter((id) => !members.includes(id)),

@@ -1,4 +1,8 @@
-/** Limits of a group of trusted peers that train in step (group.ts). */
+/**
+ * Limits of a group of trusted peers that train in step (group.ts).
+ *
+ * An iteration is one rollout, of which each member collects a share, and the updates on it.
+ */
 
 /** A group's state has three float32 for each parameter: its value and the optimiser's two moments. */
 export const STATE_BYTES_PER_PARAMETER = 12

@@ -1,6 +1,8 @@
 /**
  * Sends and buffers the messages of a group of peers that train in step (group.ts), over long-lived streams. It accepts messages only from
  * mutually trusted peers, and every wait has a deadline. In the messages, `knock` is a join request and `card` is the sender's status.
+ *
+ * In `trusted.may`, 'give' asks whether the other peer may send to this one, and 'get' whether it may receive from this one.
  */
 import type { Channel, PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
@@ -36,6 +38,7 @@ export class Mailbox {
   refused = 0
   readonly #options: MailboxOptions
   readonly #boxes = new Map<PeerId, Box>()
+  /** For each peer, the serial number of the `probe` message whose `echo` is awaited. */
   readonly #echoes = new Map<PeerId, number>()
   readonly #waiters = new Set<() => void>()
   #channel: Channel | null = null
@@ -48,6 +51,7 @@ export class Mailbox {
   open(isMember: (peer: PeerId) => boolean): void {
     const { network, run, trusted, signal } = this.#options
     this.#channel = network.channel!(groupProtocol(run.id), {
+      // Room for a header, the statistics that members add up (SUMS_BYTES), the normalisers, and the weights with their optimiser state.
       maxBytes: MAX_HEADER_BYTES + SUMS_BYTES + normaliserBytes(run.normaliserSizes) + STATE_BYTES_PER_PARAMETER * run.parameterCount,
       admits: (peer) => trusted.may(peer, 'give', 'group'),
       needs: (peer) => isMember(peer) || this.joinRequests.has(peer),
@@ -95,6 +99,7 @@ export class Mailbox {
     return done
   }
 
+  /** Makes every pending `until` check its condition again. */
   wake(): void {
     for (const waiter of this.#waiters) waiter()
   }
@@ -128,6 +133,7 @@ export class Mailbox {
   }
 
   #takeJoinRequest(peer: PeerId, card: MemberStatus | null): void {
+    // A request without a status withdraws the earlier one.
     if (card === null) this.joinRequests.delete(peer)
     else this.joinRequests.set(peer, card)
   }

@@ -1,4 +1,9 @@
-/** Encodes and decodes the numbers in an all-reduce contribution or a group's state, as a message body. */
+/**
+ * Encodes and decodes the numbers in an all-reduce contribution or a group's state, as a message body.
+ *
+ * The body has `sums` (statistics, as float64) followed by `values` (such as a gradient). In the header, `sums` is only their count, and
+ * the kind `part` is a contribution.
+ */
 
 import { FORMATS } from '../../average/formats.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'

@@ -1,6 +1,9 @@
 /**
  * Plans the next iteration of a gradient-averaging group from its peers' statuses (`cards`): its members, their shares of the rollout, and
  * whose state they start from. The function is pure, so members that received the same statuses compute the same plan.
+ *
+ * In a status, `serial` is a random number that identifies it, `digest` is a hash of the peer's training state, and `reaches` lists the
+ * peers with which it can form a group.
  */
 import { digestOf } from '../../util/digest.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Plan } from '../../wire/group/messages.ts'
@@ -24,8 +27,10 @@ export function nextPlan(reports: readonly StatusReport[], last: Plan | null): P
   // A newcomer repeats its request when it reaches more peers. Members may hold different copies, so all use the first member's.
   const { newcomers } = heard.find(({ card }) => card === members[0])!
   const all = byId(connected(members, byId(newcomers.filter(isKnownToAll))))
+  // True if the members differ from those of the last iteration.
   const isNew = all.length > members.length || all.length !== last?.cards.length
   const source = sourceOf(members, all)
+  // The tag identifies this iteration in the members' messages.
   const tag = {
     iteration: (last?.tag.iteration ?? 0) + 1,
     members: digestOf(Float64Array.from(all, ({ serial }) => serial)),

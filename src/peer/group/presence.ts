@@ -1,6 +1,10 @@
 /**
  * Tracks, from gossip, which trusted peers can be in a group that trains in step (group.ts), how fast they are, and which groups they form.
  * It also measures the links to them.
+ *
+ * `driven` means that a simulation runs the peers in lock step. `view()` lists the live peers, including this one. An `author` is this
+ * peer's record of another peer, and its `beacon` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks whether that peer
+ * may send such data to this one.
  */
 import type { Link } from '../../cooperation/group-time.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
@@ -17,6 +21,7 @@ export class Presence {
   link: Link | null = null
   readonly #options: WayContext
   readonly #mailbox: Mailbox
+  /** The name of this peer's compute engine. Only peers with the same one make bit-identical updates, and can share a group. */
   readonly #engine: string
   readonly #topic: string
   readonly #heard = new Map<PeerId, Message<'presence'> & { readonly atMs: number }>()
@@ -75,6 +80,7 @@ export class Presence {
     return this.prospect(own).group
   }
 
+  /** Like `otherGroup`, but also lists the other peers that are expected to join that group. */
   prospect(own: readonly PeerId[]): Prospect {
     return prospectOf(own, new Map(this.peers().map((id) => [id, this.#heard.get(id)!.members])))
   }

@@ -2,6 +2,8 @@
  * Copies a source peer's snapshot into this peer's learner. The snapshot is requested, downloaded, verified, and compared with the sketches
  * (small random projections of the weights) in other peers' heartbeats. If a source peer fails, the next one is tried. A snapshot near the
  * rest of the swarm is preferred to one that is far from it.
+ *
+ * A snapshot's `version` is its update count. An offer is the source peer's description of a snapshot: its size and digests.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
@@ -47,7 +49,7 @@ export interface Downloaded extends SketchedSnapshot, ReplicaProgress {
 
 /**
  * Adopts a complete snapshot from one source peer. It tries `first`, the peer that sent the manifest; then other connected peers; then
- * `addresses`; then peers known from heartbeats. Every peer but `first` must pass `mayGive`.
+ * `addresses`; then peers known from heartbeats. Every peer but `first` must pass the trust check `mayGive`.
  */
 export async function adoptFrom(
   first: PeerId,
@@ -75,9 +77,12 @@ export async function adoptFrom(
   let isPromising = false
   let resets = 0
   const check = new SourceCheck(run, ports)
+  // The user asked to join this run, so a peer that has no means of trusting anybody may still copy from any peer in it.
+  const isRequestedByUser = true
   const asked = new Set<PeerId>()
   const dialled = new Set<string>()
   const nextAddress = () => [...addresses, ...check.addresses(asked)].find((address) => !dialled.has(address))
+  /** The first snapshot that was far from the swarm's weights. It is adopted only if no better one is found. */
   let far: Downloaded | null = null
   // Allow for two snapshots, because a busy source peer must first serve another joiner.
   const limitMs = JOIN_TIMEOUT_MS + 2 * freezeMs(maxBodyBytes(run))
@@ -89,7 +94,7 @@ export async function adoptFrom(
         asked.add(from)
         const snapshot = await attempt(async () => {
           if (from !== first) await requireSameRun(from, run, ports, inTime)
-          if (from !== first && !(await mayGive(from, true, inTime))) throw notTrusted(from)
+          if (from !== first && !(await mayGive(from, isRequestedByUser, inTime))) throw notTrusted(from)
           const offer = await requestOffer(ports, from, maxBodyBytes(run), inTime, BUSY_PATIENCE_MS)
           return download(from, offer, run, ports, signal, check.sketcher)
         })

@@ -27,10 +27,13 @@ export function agreedBy(
     String(newRun.cooperation.changed) === 'partner' &&
     partner === resolveAveraging({ ...newRun, strategy: 'auto', partner: null }, model, self).partner
   const request = isUnchanged ? { ...newRun.cooperation, changed: [] } : newRun.cooperation
+  // `facts.changes` is set if the algorithm can gossip weight changes. `givesUp` names the user's settings that rule that out.
   const givesUp = facts.changes && strategy !== 'none' ? againstChanges(request, strategy, partner) : undefined
   const changes = givesUp?.length === 0 && facts.changes
+  // Set if gossip was asked for, but the run's strategy does not broadcast. If `auto` chose that strategy, the model is too large.
   const direct = request.gossip && !changes && strategy !== 'broadcast' && { direct: { strategy, isTooLarge: newRun.strategy === 'auto' } }
   const cooperation: Cooperation = { ...chooseCooperation(request, facts), ...direct, ...(givesUp && !changes && { givesUp }) }
+  // `shrink` lets each peer's rollouts and batches get smaller as the swarm grows; 1 keeps their size.
   const shrink = newRun.shrink ?? (!changes && takesPresetShrink(request) ? newRun.presetShrink : undefined) ?? 1
   const agreed = {
     protocol: PROTOCOL_VERSION,
@@ -44,7 +47,9 @@ export function agreedBy(
       ...(newRun.periodTarget === null ? {} : { periodTarget: newRun.periodTarget }),
       ...(newRun.rate === null ? {} : { rate: newRun.rate }),
       ...(shrink === 1 ? {} : { shrink }),
+      // The fields that record what peers exchange, whether they may form groups, and whether each may lower its `n_steps`.
       ...markersOf({ kind: changes ? 'changes' : 'snapshots', groups: allowsGroups(request, cooperation), shortens: false, ...changes }),
+      // Above `stretch` peers, averaging rounds get longer.
       ...(stretch === undefined ? {} : { stretch }),
       ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),
       ...(isPlainAveraging(newRun.outer) ? {} : { outer: newRun.outer }),

@@ -5,6 +5,10 @@
  *
  * The replica of a guest (an untrusted peer) is never copied; guests catch up by averaging. membership/standings.ts decides who is ahead. A
  * replica's `version` is its update count.
+ *
+ * An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat. A peer's `incarnation` rises at each
+ * restart. `learned.mark` is this replica's progress: its version, and the steps that it has learned from. A `standing` says whether the
+ * other peer is ahead or behind, counted from when both were last in sync (`together`). `level` records such a moment.
  */
 
 import { Sketcher } from '../../average/sketch.ts'
@@ -30,6 +34,7 @@ interface CatchUpOptions extends PeerContext {
   readonly isInGroup: () => boolean
   /** The longest time between two heartbeats of a live peer. */
   readonly heartbeatMs: () => number
+  /** Runs `work` while the learner is paused. */
   readonly whileHeld: (work: () => Promise<void>) => Promise<void>
   /** Called after the replica has been replaced, before training continues. */
   readonly onReplaced: () => Promise<void>
@@ -158,6 +163,7 @@ export class CatchUp implements CooperationMode {
     const { run, learner, learned, snapshots, authors, isGuest, whileHeld, onReplaced, emit } = this.#options
     const { from, version, replica } = snapshot
     const witnesses = new Map([...authors.beacons()].filter(([id]) => this.#isAhead(id) && !isGuest(id)))
+    // Refuse weights that are far from those of the other trusted peers that are ahead, and stop counting their source as ahead.
     if (judgeSource(snapshot, witnesses, run.initial) === 'far') {
       emit({ event: 'warning', code: FAR_SOURCE, message: farSource(from, 'not taken') })
       return void this.#standings.level(from, [learned.mark, learned.mark], this.#options.clock.now())

@@ -1,6 +1,8 @@
 /**
  * Checks whether this peer can take part in a run, before anything is allocated. It throws `cannot_join` (fault local) for the first
  * manifest field that it cannot satisfy, with a one-sentence reason and the name in `field`.
+ *
+ * The manifest holds the settings that all peers of a run share. A `program` is a user's own training loop.
  */
 
 import { ROBUST_RULES } from '../../average/combine.ts'
@@ -132,6 +134,7 @@ function checkExperience(manifest: Manifest, trust: boolean): void {
 function checkBridged({ environment }: Manifest, settings: Own, stored: boolean): void {
   const { allowPython, environmentOptions } = settings
   try {
+    // Throws `unnamed` if the manifest refers to something that may be loaded only if this machine's user names it too.
     requireNamed(environment, environmentOptions, stored)
   } catch (error) {
     const reason = messageOf(error).replace(/\.$/, '')
@@ -178,6 +181,7 @@ function checkNetwork(manifest: Manifest, settings: Own, stored: boolean): void 
   }
   checkMemory(manifest, settings, stored)
   const { environment } = manifest
+  // The run's environment options, with those that each machine may choose for itself.
   const options = optionsHere(environment, settings.environmentOptions)
   const fault = ofEnvironment(() => networkFault(manifest, environment.id, asTrained(environment, options)))
   if (fault !== null) throw cannotJoin('network', fault)
@@ -188,6 +192,7 @@ function checkMemory(manifest: RunManifest, settings: Own, stored: boolean): voi
   if (fault !== null) throw cannotJoin('network', fault)
 }
 
+/** Runs `check`, and turns anything that it throws into `cannot_join` for the environment. */
 function ofEnvironment(check: () => string | null): string | null {
   try {
     return check()

@@ -61,6 +61,7 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
   const facts = {
     times: newRun.times,
     periodWork: samplesPerPeriod(newRun, hyperparameters) * parameterCount,
+    // Only an algorithm whose rollouts can shrink as the swarm grows gossips weight changes. With `shortens`, peers may lower `n_steps`.
     changes: algorithmNamed(algorithm).shrinks && newRun.search === undefined ? { shortens: !isDivisible } : undefined,
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
@@ -98,6 +99,10 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
   return { plan: asRead(asWritten(withProtocol(withSpaces(plan, newRun)))), cooperation }
 }
 
+/**
+ * The facts that the algorithm needs beside its hyperparameters. `revision` selects newer behaviour of PPO's defaults, `pretrained` skips
+ * the random steps before `learningStarts`, and `freeInstances` allows more environment instances than the single one stated.
+ */
 function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameters'], { heads }: NetworkSpec): Circumstances {
   const { environment, source, given, survey } = newRun
   const hasSameOutputs = source?.network.heads.every(({ name }) => heads.some((head) => head.name === name))
@@ -118,6 +123,7 @@ function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameter
  */
 function withSpaces(plan: RunPlan, { environment: id, environmentOptions: options }: NewRun): RunPlan {
   if (sourceOf(id).kind === 'builtin') return plan
+  // `reordered`: the parts follow the order of the run's initial policy. `rounded`: integer actions are learned as continuous ones.
   const spaces = {
     ...probeSpaces(id, options).spaces,
     ...(PART_ORDER in options && { reordered: true as const }),
@@ -139,7 +145,8 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   const random = settings.deterministic ? seededRandom(newRun.seed, 'founding') : ports.random
   const { plan, cooperation } = explainRun(newRun, random, ports.network.id, settings)
   requireFits(plan, settings, ports.workers.memoryBytes)
-  const own = learnerSettings(plan, settings, ports.network.id, false)
+  const joined = false
+  const own = learnerSettings(plan, settings, ports.network.id, joined)
   const learner = await ports.workers.learner(ports.withDemonstrations ? await ports.withDemonstrations(own, null) : own)
   checkExperienceFits(learner)
   const first = await learner.snapshot()
@@ -148,7 +155,7 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   // Use the decoded manifest, so that the creator sees exactly what other peers will read.
   const manifest = decodeManifest(manifestBytes) as Manifest
   return {
-    ...runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, false, first),
+    ...runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, joined, first),
     cooperation,
     choice: choiceText(newRun, plan),
   }

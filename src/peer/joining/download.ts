@@ -3,6 +3,8 @@
  * verifying each chunk on arrival. A dishonest or failing peer causes a GrapevineError within a deadline, and unverified data is never
  * returned. The source peer first sends an offer, with the size and digests of the encoded snapshot (the body). The joiner then requests
  * the body in byte ranges.
+ *
+ * In an offer or a request, the field `body` is the digest that identifies the body.
  */
 import { pipe } from 'it-pipe'
 import type { Clock } from '../../ports/clock.ts'
@@ -228,6 +230,7 @@ async function* verified(chunks: AsyncIterable<Uint8Array>, offer: Offer, peer: 
   }
 }
 
+/** Sends one request. `workMs` is the extra time that the source peer may compute before it answers. */
 async function ask(
   ports: DownloadPorts,
   peer: PeerId,

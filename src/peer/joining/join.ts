@@ -9,6 +9,9 @@
  * - `no_run`: the peer is not in a run yet.
  * - `cannot_join`: this peer cannot satisfy a manifest field, which the error names.
  * - `no_donor`: no peer could serve a snapshot.
+ *
+ * The manifest holds the settings that all peers of a run share. A `program` is a user's own training loop. `mayGive` checks whether a peer
+ * is trusted enough to copy its weights. A run's `learned` counts the steps that its weights have learned from.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'

@@ -1,6 +1,8 @@
 /**
  * Limits of creating and joining runs and of snapshot downloads. A joiner downloads a snapshot (a copy of the weights) from a peer of the
  * run, called its source peer.
+ *
+ * The manifest holds the settings that all peers of a run share.
  */
 
 /** A source peer copies ("freezes") its weights for each joiner, and keeps that copy for this long after the joiner's last request. */
@@ -39,8 +41,8 @@ export const CATCH_UP_TIMEOUT_MS = 5_000
 export const JOIN_TIMEOUT_MS = 30_000
 
 /**
- * The most peers whose heartbeats a joiner keeps to check its source peer's snapshot against. A few dishonest peers cannot shift the median
- * of this many.
+ * The most peers whose heartbeats ("beacons") a joiner keeps to check its source peer's snapshot against. A few dishonest peers cannot
+ * shift the median of this many.
  */
 export const MAX_BEACONS_COMPARED = 64
 
@@ -90,8 +92,8 @@ export const RESET_RETRIES = 2
 export const BYTES_PER_PARAMETER = 48
 
 /**
- * The memory per parameter in the daemon of a custom training loop, which also keeps the loop's last values and its pending deltas. 70 to
- * 100 bytes were measured.
+ * The memory per parameter if a user's own training loop (a "program") does the learning. The Grapevine process that runs beside the loop
+ * also keeps the loop's last weights, and the changes that the loop has yet to apply. 70 to 100 bytes were measured.
  */
 export const BYTES_PER_PROGRAM_PARAMETER = 100
 

@@ -1,4 +1,9 @@
-/** Estimates the memory that a peer of a run needs, and builds the messages for when `--max-memory` allows less. */
+/**
+ * Estimates the memory that a peer of a run needs, and builds the messages for when `--max-memory` allows less.
+ *
+ * A `program` is a user's own training loop. `memoryLimitBytes` is that flag's value, or null if it was not given, and `maxMemoryBytes`
+ * falls back to the default.
+ */
 
 import { layout } from '../../engines/layout/layout.ts'
 import { programSlices } from '../../engines/layout/slices.ts'
@@ -46,6 +51,7 @@ export function memoryWarning(manifest: RunManifest, limitBytes: number | null):
 function memoryNeed(manifest: RunManifest): MemoryNeed {
   const slices = manifest.program ? programSlices(manifest.program) : layout(manifest.network).slices
   const parameterCount = slices.reduce((sum, { length }) => sum + length, 0)
+  // The optimiser's moments need extra copies if peers send them to each other.
   const travelling = manifest.averaging.moments === 'averaged' ? BYTES_OF_TRAVELLING_MOMENTS : 0
   const bytes = parameterCount * (manifest.program ? BYTES_PER_PROGRAM_PARAMETER : BYTES_PER_PARAMETER + travelling)
   return {

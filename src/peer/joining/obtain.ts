@@ -1,4 +1,9 @@
-/** Obtains a daemon's run by creating, joining or resuming one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do. */
+/**
+ * Obtains this peer's run by creating, joining or resuming one, as its settings say. Fails as `createRun`, `joinRun` and `resumeRun` do.
+ *
+ * A `program` is a user's own training loop. `proposed` holds the settings that a process of a cluster job expects the run to have. A
+ * `standing` says whether the other peer's weights are ahead of the stored ones or behind them.
+ */
 
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
 import { inIntegersOf } from '../../learn/defaults/inherited-integers.ts'
@@ -43,6 +48,7 @@ interface Obtaining {
   readonly folder: string
   /** Reads the file given to `--init-from`. */
   readonly readWeights: (path: string, warn: (message: string) => void) => Promise<InitialWeights>
+  /** Measures the speed of a new run's environment. */
   readonly timeTask: TimeTask
   readonly signal: AbortSignal
   readonly warn: (code: string, message: string) => void
@@ -89,6 +95,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     if (weights !== null) {
       const manifest = requireOwn(run.manifest)
       const { spaces } = manifest.environment
+      // Clears the weights of inputs that never varied, and adapts the last layer to this run's integer actions and action ranges.
       const converted = inUnitsOf(inIntegersOf(withoutConstantInputs(weights), spaces?.integers), manifest, spaces)
       await initialiseFrom(run, inheritedWeights(converted, manifest.wrappers, newRun.logStdInit), settings.initFrom ?? '', warn)
     }
@@ -130,6 +137,7 @@ type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'war
 function isContinued({ manifestBytes }: Checkpoint, settings: PeerSettings): boolean {
   const { run, rendezvous, continues } = settings
   if ('proposed' in run) return false
+  // `continues` is true if the settings ask to continue a stored run where there is one.
   if (continues || rendezvous === undefined || !('newRun' in run || 'program' in run)) return continues
   const manifest = decodeManifest(manifestBytes)
   try {
@@ -220,6 +228,7 @@ async function storedCheckpoint(storage: Storage, folder: string, settings: Peer
   }
 }
 
+/** The warning that the data folder also holds another run, with the command that resumes it. */
 async function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, settings: PeerSettings, storage: Storage): Promise<string> {
   const manifest = decodeManifest(manifestBytes)
   const task = taskOf(manifest)

@@ -1,6 +1,8 @@
 /**
  * The serving side of download.ts, for any protocol: creates the offer (size and digests) for the bytes to be downloaded, called the body,
  * and answers requests for ranges of them.
+ *
+ * In an offer or a request, the field `body` is the digest that identifies those bytes.
  */
 
 import type { Replica } from '../../ports/replica.ts'

@@ -15,7 +15,9 @@ import { requestCredential } from '../membership/credentials.ts'
 import { type Granted, TrustedPeers, trustScope } from '../membership/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 
+/** Who is trusted without proof: all peers (true), none (false), or only those on this machine (`loopback`). */
 export async function grantedTrust(settings: PeerSettings, run: string, storage: Storage): Promise<Granted> {
+  // `trustGiven` is the flag `--trust`. `trust` is also true with a swarm key, an allow-list, or only loopback addresses.
   if (!settings.trust) return false
   if (settings.trustGiven === true || settings.swarmKey !== null || settings.allow !== null) return true
   const [{ open }, addresses] = await Promise.all([loadRunAccess(storage, run), loadAddresses(storage, run)])
@@ -45,12 +47,13 @@ export type MayGiveReplica = (peer: PeerId, isNamed: boolean, signal: AbortSigna
 export function replicaRule(run: Run, { network }: PeerPorts, granted: Granted, secret: Uint8Array | null): MayGiveReplica {
   const scope = trustScope(run.manifest, granted !== false, secret !== null)
   const trusted = new TrustedPeers(new Authors(), scope, granted === 'loopback' ? network : null)
-  return async (author, isNamed, signal) => {
-    if (secret !== null && !trusted.has(author)) {
-      const bytes = await requestCredential(network, author, Uint8Array.of(0), signal)
-      const { proof, ...shown } = decodeCredential(bytes, { run: run.id, author, secret })
-      trusted.note(author, { ...shown, proved: proof === 'right' })
+  return async (peer, isNamed, signal) => {
+    if (secret !== null && !trusted.has(peer)) {
+      const bytes = await requestCredential(network, peer, Uint8Array.of(0), signal)
+      const { proof, ...shown } = decodeCredential(bytes, { run: run.id, author: peer, secret })
+      trusted.note(peer, { ...shown, proved: proof === 'right' })
     }
-    return trusted.may(author, 'give', isNamed ? 'requested replica' : 'replica')
+    // A `replica` must come from a trusted peer. A `requested replica` may come from any, if this peer has no means of trusting anybody.
+    return trusted.may(peer, 'give', isNamed ? 'requested replica' : 'replica')
   }
 }

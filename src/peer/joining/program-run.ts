@@ -36,7 +36,8 @@ export function explainProgramRun(
 
 export async function createProgramRun(newRun: NewProgramRun, ports: PeerPorts): Promise<Run> {
   const { plan, cooperation } = explainProgramRun(newRun, ports.random, ports.network.id)
-  return { ...(await programRun(encodeManifest(plan), plan, ports, false)), cooperation }
+  const joined = false
+  return { ...(await programRun(encodeManifest(plan), plan, ports, joined)), cooperation }
 }
 
 /**
@@ -65,6 +66,7 @@ export function checkProgram({ program: theirs }: ProgramManifest, offer: Progra
   }
   if (String(theirs.normalisers) !== String(ours.normalisers))
     throw cannotJoin('normalisers', `its normalisers have [${theirs.normalisers}] values there and [${ours.normalisers}] here`)
+  // `essential` is a digest of the settings that all loops must share. `essentialAlike` covers other spellings, such as 10 for 10.0.
   if (theirs.essential !== ours.essential && offer.essentialAlike?.includes(theirs.essential) !== true)
     throw cannotJoin('essential', 'the settings that the training loop marks as essential differ there and here; give the same')
 }

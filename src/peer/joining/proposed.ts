@@ -1,6 +1,8 @@
 /**
  * Checks whether an existing run matches this peer's settings for a new run. The processes of a cluster job are all started with such
  * settings and meet at one address (a rendezvous), where one creates the run and the others join it.
+ *
+ * A `program` is a user's own training loop.
  */
 
 import { experienceOf, needsTrust, pooling } from '../../cooperation/manifest.ts'
@@ -70,6 +72,7 @@ function planOf(proposed: ProposedRun, { averaging }: RunManifest, settings: Own
 function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: Own): Readonly<Record<string, boolean>> {
   const { cooperation, presetShrink } = 'program' in proposed ? proposed.program : proposed.newRun
   const { outer, shrink = presetShrink } = manifest.averaging
+  // With these values, the creator decides from the environment's measured speed whether peers share experience.
   const isTimed = cooperation.share === 'auto' || cooperation.share === 'adaptive'
   // In an on-policy run stored by an older version, `--share-experience all` also set the averaging period and the rule for scaling the
   // learning rate.

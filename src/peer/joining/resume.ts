@@ -53,11 +53,13 @@ export async function resumeRun(
   const fetched = await leadingFetched(storage, facts)
   if (fetched !== undefined) await run.learner.adopt(savedSnapshot(fetched.state, {}))
   const rule = replicaRule(run, ports, await grantedTrust(settings, run.id, storage), await knownSecret(settings.run, run.id, storage))
+  // `source` is the peer that this one once joined through. It counts as chosen by the user, as the `given` addresses do.
   const { source } = await loadRunAccess(storage, run.id)
   const mayGive = (peer: PeerId, address: string, inTime: AbortSignal) => rule(peer, peer === source || given.includes(address), inTime)
   const addresses = [...new Set([...given, ...(await loadAddresses(storage, run.id))])]
   const resumedAtMs = Math.max(savedRunMs(state), savedRunMs(fetched?.state ?? {}))
   const joined = await adoptNewer(addresses, fetched?.facts ?? facts, run, ports, signal, warn, mayGive)
+  // `steps` counts the steps of all peers that the weights have learned from, and `lostSteps` those that this peer lost in crashes.
   const stored = storedLearned(fetched ?? { facts, state })
   const learned = { ...stored, steps: joined?.steps ?? stored.steps, lostSteps: facts.learned?.lostSteps ?? 0 }
   return { run: { ...run, resumedAtMs, learned }, joined }

@@ -32,6 +32,7 @@ function wasTurnedAway(error: unknown): boolean {
  */
 export function isAnswer(error: unknown): boolean {
   if (!(error instanceof GrapevineError) || (error.code !== 'refused' && error.code !== 'timeout')) return true
+  // A dial's error has `heardBytes` (the bytes received), `waitedMs` or `inHandshake` only if the connection was accepted.
   const { heardBytes, waitedMs, inHandshake, cause } = error.data
   const isDeniedByRelay = String(cause).includes('PERMISSION_DENIED')
   return error.fault !== 'network' || (heardBytes ?? waitedMs ?? inHandshake) !== undefined || isDeniedByRelay

@@ -33,6 +33,7 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
       ? null
       : `${[...clauses, ...fileClauses({ changed: files, missing: [], extra: [] })].join('; ')}; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
   }
+  // The environment's arguments as this machine's user gave them.
   const typed = settings.environmentOptions
   // Two kinds of argument are not compared: ranges to sample from, which each peer may choose, and defaults that the run does not list.
   const isDefault = (name: string) => typed[name] === (name === 'maxEpisodeSteps' ? here.maxEpisodeSteps : here.options?.[name]?.initial)
@@ -63,11 +64,13 @@ function codeFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandS
     const clauses = fileClauses(difference)
     const what = `the files of environment ${id} ${stored ? 'have changed since this run was created' : 'are not the same here'}`
     if (clauses.length > 0) return `${what}: ${clauses.join(', and ')}; ${advice(difference, files, listing?.files, stored)}${restart}`
+    // `named` is the file given to `--env`. If it was among the compared files, the version need not be compared too.
     if (listing?.named != null) return null
   }
   if (hasVersion(here, version)) return null
   const versions = `environment ${id} is version ${version} there and ${here.version} here`
   if (module === undefined) return versions
+  // The wording depends on whether the user came from the command line, TypeScript or Python.
   const what = byCaller({
     shell: `${module.file}, or a file that it imports,`,
     typescript: lentName(module.file) === null ? `${module.file}, or a file that it imports,` : `the code of ${module.file}`,

@@ -1,5 +1,5 @@
 /**
- * Obtains a daemon's copy of the run's secret, with which invited peers prove to each other that they may be trusted. The creator generates
+ * Obtains a peer's copy of the run's secret, with which invited peers prove to each other that they may be trusted. The creator generates
  * it, a joiner takes it from the invite token, and both store it in the data folder. A peer has no secret if it joined by a plain address,
  * or if the run predates secrets.
  */

@@ -2,6 +2,8 @@
  * Checks whether a source peer's snapshot is close to the rest of the swarm. While it joins, a peer receives heartbeats with sketches
  * (small random projections) of their senders' replicas, which reveal a snapshot that is far from all of them. Only the latest heartbeat
  * from each of at most MAX_BEACONS_COMPARED senders is kept.
+ *
+ * In the code, a heartbeat is a `beacon`, its sender is an `author`, and `version` is a replica's update count.
  */
 import { isFarFrom, Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent } from '../../observe/events.ts'

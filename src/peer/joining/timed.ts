@@ -12,8 +12,10 @@ export type TimeTask = (newRun: NewRun, settings: PeerSettings) => Promise<TaskT
 export async function withTimes(settings: PeerSettings, timeTask: TimeTask): Promise<PeerSettings> {
   const { run, listen, mdns, hosts, rendezvous } = settings
   if (!('newRun' in run) || run.newRun.times !== undefined) return settings
+  // Timings are needed only if some way of cooperating would be rejected for lack of them.
   if (!Object.values(chooseCooperation(run.newRun.cooperation, {}).rejected ?? {}).includes('not_timed')) return settings
   const times = await timeTask(run.newRun, settings)
+  // The kind of network that is expected between the peers, unless all are on this machine.
   const link = mdns || hosts !== undefined || rendezvous !== undefined ? 'lan' : 'internet'
   return { ...settings, run: { newRun: { ...run.newRun, times: times === null || listen.every(isLoopback) ? times : { ...times, link } } } }
 }

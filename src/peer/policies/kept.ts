@@ -33,7 +33,9 @@ export interface KeptOptions {
   readonly ports: Pick<PeerPorts, 'network' | 'clock' | 'storage'>
   /** Run id, hex. */
   readonly run: string
+  /** The manifest and the sizes that a fetched policy must match. */
   readonly shape: PolicyShape
+  /** The stored list of trusted peers. */
   readonly roster: Roster
   /**
    * This peer's encoded credential (its proof of the run's secret), to send with each request. It is empty if the other peers already get
@@ -129,6 +131,7 @@ export class KeptPolicies {
     const known = this.#peers.get(id)
     if (known !== undefined) this.#peers.set(id, { ...known, fetchedAtUnixSeconds: ports.clock.unixSeconds() })
     await this.#save()
+    // A rival is the peer's earlier best policy, which has not been compared with the one just fetched.
     if (hasRival) await this.#store(id, RIVAL, rivalName(run, id))
   }
 

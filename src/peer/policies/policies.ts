@@ -2,6 +2,9 @@
  * Collects the best policy of each trusted peer, so that `--of swarm` can later choose among them. A running peer serves its own best
  * policy to trusted peers, and stores theirs. It fetches them soon after a peer joins, every minute, on request, and when either peer
  * stops. Its data folder therefore has them after all peers have stopped, in whatever order.
+ *
+ * An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks
+ * whether that peer may send such data to this one.
  */
 import { savedCandidates } from '../../learn/search/saved.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -24,6 +27,7 @@ import { PolicyServer } from './server.ts'
 export interface SwarmPoliciesOptions {
   readonly peer: Pick<Peer, 'run' | 'trusted' | 'authors' | 'recentSnapshot'>
   readonly ports: PeerPorts
+  /** The run's secret, with which a requester can prove that it was invited. Null if this peer does not have it. */
   readonly secret: Uint8Array | null
   /** The stored list of trusted peers, with this peer's current name and swarm key. */
   readonly roster: Roster
@@ -100,6 +104,7 @@ export class SwarmPolicies {
     return peer.trusted.alive().filter((id) => direct.has(id))
   }
 
+  /** Stores the names and addresses of the trusted peers that are alive. */
   #note(): void {
     const { peer, ports } = this.#options
     const { trusted, authors } = peer

@@ -1,4 +1,8 @@
-/** Serves this peer's policies to trusted peers (protocol.ts). It holds one copy of each, which all concurrent downloads share. */
+/**
+ * Serves this peer's policies to trusted peers (protocol.ts). It holds one copy of each, which all concurrent downloads share.
+ *
+ * In `trusted.may`, 'give' asks whether the other peer may send to this one, and 'get' whether it may receive from this one.
+ */
 
 import type { PeerId } from '../../ports/network.ts'
 import { type Checkpoint, checkpointFile } from '../../store/checkpoint-file.ts'
@@ -16,6 +20,7 @@ export interface PolicyServerOptions {
   readonly ports: Pick<PeerPorts, 'network' | 'clock' | 'workers'>
   /** Run id, hex. */
   readonly run: string
+  /** The run's secret, with which a requester can prove that it was invited. Null if this peer does not have it. */
   readonly secret: Uint8Array | null
   readonly trusted: TrustedPeers
   /** Returns the policy to serve for a BEST request and, if there is one, an earlier policy that may be better, for a RIVAL request. */
@@ -28,6 +33,7 @@ const REFUSED = refusal('refused')
 
 export class PolicyServer {
   readonly #options: PolicyServerOptions
+  /** The encoded policies, in the order of `best`. They are reused until `#keptUntilMs`. */
   #held: Promise<Offered[]> | null = null
   #keptUntilMs = 0
 
@@ -57,6 +63,7 @@ export class PolicyServer {
     return answerDownload(held ?? [], request, () => this.#keep())
   }
 
+  /** Whether `credential` proves that its sender, `author`, has the run's secret. */
   #proves(author: PeerId, credential: Uint8Array): boolean {
     const { run, secret } = this.#options
     return credential.length > 0 && decodeCredential(credential, { run, author, secret }).proof === 'right'
@@ -67,7 +74,7 @@ export class PolicyServer {
       this.#keptUntilMs = Number.POSITIVE_INFINITY
       this.#held = this.#options
         .best()
-        .then((all) => Promise.all(all.map((one) => this.#seal(one))))
+        .then((all) => Promise.all(all.map((one) => this.#encodeForDownload(one))))
         .finally(() => this.#keep())
     }
     const held = (await this.#held)[index]
@@ -78,8 +85,10 @@ export class PolicyServer {
     this.#keptUntilMs = this.#options.ports.clock.now() + OFFER_KEPT_MS
   }
 
-  async #seal(best: Checkpoint): Promise<Offered> {
+  /** Encodes the parts of `best` that are needed to act as a safetensors file, with the offer (size and digests) for its download. */
+  async #encodeForDownload(best: Checkpoint): Promise<Offered> {
     const { compute } = this.#options.ports.workers
+    // Copied first, because `sealTensors` may transfer the arrays to another thread.
     const parameters = (best.state.parameters as Float32Array).slice()
     const body = await compute.sealTensors(checkpointFile({ ...best, state: actingState(best.state) }))
     return offered(compute, body, { ...best.facts, parameters })

@@ -12,6 +12,7 @@ const ENDING = 'safetensors'
 /** Saves `replica`, and returns the file's name in the data folder. Only the last KEPT_CHECKPOINTS such files of a run are kept. */
 export async function keepReplaced(replica: Replica, run: Run, { storage, network, clock, workers }: PeerPorts): Promise<string> {
   const { steps, updates, episodes, returnMean } = run.learner.progress()
+  // The checkpoint's metadata. `version` is the update count. `incarnation`, which rises at each restart, is not recorded here.
   const facts = {
     run: run.id,
     peer: network.id,

@@ -55,7 +55,9 @@ export interface Run {
    * knows them all.
    */
   readonly cooperation: Cooperation
+  /** Whether peers exchange weight changes or whole snapshots, and whether they may form groups. */
   readonly rule: AveragingRule
+  /** The text that tells the user which algorithm and preset were chosen. Only the process that created the run has it. */
   readonly choice?: ChoiceText
   /** Null if a custom training loop, which has its own environment, does the learning. */
   readonly environment: EnvironmentSpec | null
@@ -124,6 +126,7 @@ export function learnerSettings(
   const { id, opponent } = manifest.environment
   const options = asTrained(manifest.environment, optionsHere(manifest.environment, settings.environmentOptions))
   const experience = experienceOf(manifest)
+  // The number of peers that are expected to take part, if it is known.
   const members = settings.plannedPeers ?? ('newRun' in settings.run ? settings.run.newRun.expect : undefined)
   return {
     modules: settings.modules,

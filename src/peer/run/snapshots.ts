@@ -38,6 +38,7 @@ export class Snapshots {
     return this.#othersUpdates + this.#learner.progress().updates
   }
 
+  /** Raises the replica's update count to `version`, without changing its weights. */
   raiseVersion(version: number): Promise<void> {
     this.#othersUpdates += version - this.version
     return this.#learner.raiseVersion(version)
@@ -74,6 +75,7 @@ export class Snapshots {
   }
 
   #recycle(snapshot: TakenSnapshot): void {
+    // `giveBack` returns the array to the pool from which `reuseFloats` takes it.
     if (!this.#shared.has(snapshot)) giveBack(snapshot.parameters)
   }
 

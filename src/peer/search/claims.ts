@@ -2,6 +2,9 @@
  * Publishes and receives claims: gossiped reports of each trusted peer's candidates in a hyperparameter search (`members` in the code) and
  * their scores. A claim is never taken on trust; it only nominates a candidate for local evaluation. Reported hyperparameters are clamped
  * to the search space.
+ *
+ * A claim's `author` is its sender, and its `values` are hyperparameters. `trusted.may(id, 'give', kind)` asks whether that peer may send
+ * such data to this one.
  */
 import { withinSpace } from '../../learn/search/space.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
@@ -17,6 +20,7 @@ export class Claims {
   readonly #context: PeerContext
   readonly #space: SearchSpace
   readonly #heard = new Map<PeerId, Claim>()
+  /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
   readonly #rate = new KeyedGcra(CLAIM_RATE, MAX_AUTHORS)
   /** The records of one candidate copying another, from this peer and the others, keyed so that duplicates collapse. */
   readonly #copies = new Map<string, Copy>()
@@ -77,6 +81,7 @@ export class Claims {
     // An untrusted peer's claim is still forwarded, because other peers may trust it.
     if (!trusted.may(author, 'give', 'member')) return 'accept'
     const before = this.#heard.get(author)
+    // Ignore an old claim. `incarnation` rises at each restart of the sender, and `sequence` with each of its claims.
     if (before !== undefined && (claim.incarnation - before.incarnation || claim.sequence - before.sequence) <= 0) return 'ignore'
     if (before === undefined && this.#heard.size >= MAX_CLAIMANTS) {
       for (const id of this.#heard.keys()) if (authors.get(id)?.state !== 'alive') this.#heard.delete(id)

@@ -2,6 +2,9 @@
  * A peer's part in a hyperparameter search. The candidates (`members` in the code) live in the peer's learner (learn/search/population.ts).
  * This class tells the learner the number of trusted peers, and emits the candidates' events. It offers the candidates to other peers for
  * download, and has the learner evaluate other peers' candidates that report a higher score. The learner never waits for any of this.
+ *
+ * A claim is the message in which a peer reports its candidates' scores. `trusted.may(id, 'give', kind)` asks whether that peer may send
+ * such data to this one.
  */
 
 import type { PeerId } from '../../ports/network.ts'
@@ -31,6 +34,7 @@ export class Search implements CooperationMode {
   readonly #offered = new Map<number, string>()
   /** The number of peers last sent to the learner, or 0 if none has been sent yet. */
   #peers = 0
+  /** How many more times the claim is repeated for a peer that has just joined. */
   #repeats = 0
   /** The number of the learner's events that have been emitted. */
   #emitted: number
@@ -121,6 +125,7 @@ export class Search implements CooperationMode {
   async #offerAndClaim(): Promise<void> {
     const { learner, authors, clock, signal } = this.#context
     const members = this.#own?.members
+    // `authors` are the records of the other peers.
     if (members === undefined || authors.aliveCount === 0) return
     for (const number of new Set([...this.#offered.keys(), ...members.map(({ member }) => member)])) {
       const member = members.find((own) => own.member === number)

@@ -2,6 +2,8 @@
  * Selection between the peers of a hyperparameter search. If other peers' claims (their reported scores) show that a local candidate
  * (`member` in the code) is behind, a better candidate is downloaded and the learner evaluates it. The learner keeps training during the
  * download. A peer whose claim proves false is excluded for a while: its candidates are neither copied nor used for ranking.
+ *
+ * A learner is `holding` while it is paused.
  */
 import { nominees, turnSteps } from '../../learn/search/rule.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -44,6 +46,7 @@ export class Selection {
     }
   }
 
+  /** The next local candidate to check, with the `other` candidate that claims to be better. Null if there is none. */
   #next() {
     const { learner, network, random } = this.#context
     const { search, holding, steps } = learner.progress()
@@ -52,6 +55,7 @@ export class Selection {
     const all = [...search.members.map((member) => ({ ...member, peer: network.id })), ...remote]
     for (const [i, { member, scores, isDue }] of search.members.entries()) {
       const own = scores.at(-1)
+      // `isDue` means that the latest score was earned with the current hyperparameters, and late enough in the run to be judged.
       if (!isDue || own === undefined) continue
       if (this.#asked.get(member)?.steps !== own.steps) this.#asked.set(member, { steps: own.steps, peers: [] })
       const { peers } = this.#asked.get(member)!
@@ -79,6 +83,7 @@ export class Selection {
 
   #bar(peer: PeerId): void {
     const times = this.#barred.get(peer)?.times ?? 0
+    // `turnSteps` gives the steps between two scores of a candidate.
     const barredSteps = (BARRED_SELECTIONS << Math.min(times, MOST_DOUBLINGS)) * turnSteps(this.#horizonSteps, 1)
     this.counters.searchClaimsFailed++
     this.#barred.set(peer, { untilSteps: this.#context.learner.progress().steps + barredSteps, times: times + 1 })

@@ -1,6 +1,8 @@
 /**
  * Stops sharing transitions once `chooseCooperation` has found that sharing did not help in several time windows in a row, and retries
  * later. The caller measures the windows.
+ *
+ * The way `rollouts` means that sharing is worthwhile. `collecting` is the share of the learner's time spent stepping environments.
  */
 import { chooseCooperation } from '../../cooperation/choose.ts'
 import { BACKOFF_MS } from '../../cooperation/limits.ts'
@@ -21,6 +23,7 @@ export class SharingBackoff {
   /** Judges one time window. `asked` is true if another peer fetched transitions from this one during it. */
   judge({ asked, ...window }: SharingWindow & { readonly asked: boolean }): void {
     const isSharing = this.against === null
+    // While sharing is off, the step counts are placeholders, and only `collecting` shows whether updates are too slow for a retry.
     const facts = { window: isSharing ? window : { ownSteps: 1, othersSteps: 0, collecting: window.collecting } }
     const { way, reason } = chooseCooperation({ way: 'rollouts', reason: 'manifest' }, facts)
     // Retry as soon as another peer starts asking for our transitions, so that all peers retry together.

@@ -1,6 +1,8 @@
 /**
  * The sending side of shared experience. It keeps the learner's latest batches ("offers") already encoded, so that a request costs only the
  * sending of its response.
+ *
+ * An offer is numbered by `incarnation`, which rises at each restart of this peer, and then by `sequence`.
  */
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -41,6 +43,7 @@ export class Offers {
   readonly counts = { experienceOut: 0, experienceWithheld: 0 }
   readonly #options: SharingOptions
   readonly #limits: OfferLimits
+  /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
   readonly #asked: KeyedGcra
   /** The kept offers, newest last. */
   #offers: readonly Offer[] = []
@@ -94,6 +97,7 @@ export class Offers {
       const unknown = error instanceof GrapevineError && error.code === 'unknown_request'
       return encodeExperienceResponse({ kind: 'error', code: unknown ? 'unknown_request' : 'refused' }, format)
     }
+    // Refuse a peer that may not receive this one's experience, or that asks too often.
     if (!trusted.may(peer, 'get', 'experience') || this.#asked.take(peer, clock.now()) > 0)
       return encodeExperienceResponse({ kind: 'error', code: 'refused' }, format)
     if (waitMs > 0 && !signal.aborted && this.#due(request).length === 0) await within(clock, waitMs, this.#next.promise)

@@ -7,6 +7,7 @@ export interface SharingOptions extends WayContext {
   readonly format: ExperienceFormat
 }
 
+/** Experience with action masks has a protocol of its own. */
 export function protocolOf(format: ExperienceFormat): string {
   return format.masked === true ? MASKED_EXPERIENCE_PROTOCOL : EXPERIENCE_PROTOCOL
 }

@@ -4,6 +4,10 @@
  * collected since the last, so a slow link or a busy machine delays parts by one round trip without building up a queue. A request's
  * timeout adapts to recent response times, so a lost request costs only a few parts' time. Unless the run always shares, parts are
  * fetched only while that speeds up training (backoff.ts). Untrusted peers are neither asked nor answered.
+ *
+ * The way of cooperating `rollouts` means that parts are shared. A learner is `holding` while it is paused. `view()` lists the live peers,
+ * including this one. An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat. `trusted.may(id,
+ * 'give', kind)` asks whether that peer may send such data to this one.
  */
 
 import { chooseCooperation } from '../../cooperation/choose.ts'
@@ -84,6 +88,7 @@ export class PooledSharing implements CooperationMode {
   /** Offers each part that the learner makes. */
   async #passOn(): Promise<void> {
     const { learner, clock, signal } = this.#options
+    // This peer steps `widening` times the run's number of environments.
     const { workers = 1, widening = 1 } = learner.describe().machine ?? {}
     const atOnce = workers > 1 ? PARTS_AT_ONCE * widening : 1
     while (!signal.aborted) {

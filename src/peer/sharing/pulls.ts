@@ -2,6 +2,9 @@
  * The receiving side of shared experience. It requests a peer's next batches ("offers"), validates them, and passes them to the learner. A
  * response that violates the protocol is rejected as `bad_experience`, and one with impossible rewards as `implausible_experience`. Both
  * lower the sender's trust score, and a peer that is muted for a low score is not asked.
+ *
+ * An `Author` is this peer's record of a sender, whose `experience` is the number of the last offer received. `view()` lists the live
+ * peers, including this one. `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
  */
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -18,6 +21,7 @@ import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
 import { type Author, isNewer } from '../membership/authors.ts'
 import { protocolOf, type SharingOptions } from './options.ts'
 
+/** The number before any offer. `incarnation` rises at each restart of the sender, and `sequence` with each offer. */
 const NONE: OfferNumber = { incarnation: 0, sequence: 0 }
 
 /** Receives validated experience. If it returns a promise, the fetch waits for it. */
@@ -85,6 +89,7 @@ export class Pulls {
     if (answer.kind !== 'experience') return answer.kind === 'nothing'
     if (!equalBytes(answer.runPrefix, run.prefix) || !isNewer(answer.number, author.experience)) return this.#refuse(peer, 'bad_experience')
     author.experience = answer.number
+    // `admits` applies the quota of senders per IP address.
     if (!admits(peer)) return this.#refuse(peer, 'quota')
     await use(answer.experience)
     return true

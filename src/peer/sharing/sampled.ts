@@ -34,10 +34,12 @@ export class SampledSharing implements CooperationMode {
     const { learner, clock, minPeriodMs, signal } = this.#options
     while (!signal.aborted) {
       const startedAtMs = clock.now()
-      const progress = await learner.reach(this.#at + this.period, signal)
+      // `reach` waits for this update count, but returns at once if training is paused. A paused peer only polls, and shares nothing.
+      const { holding: isPaused } = await learner.reach(this.#at + this.period, signal)
+      // `minPeriodMs` is the least time between two rounds of parameter averaging.
       const paceMs = EXPERIENCE_PACE * minPeriodMs
-      await clock.sleep(Math.max(0, startedAtMs + Math.max(paceMs, progress.holding ? HOLDING_PERIOD_MS : 0) - clock.now()), signal)
-      if (progress.holding) continue
+      await clock.sleep(Math.max(0, startedAtMs + Math.max(paceMs, isPaused ? HOLDING_PERIOD_MS : 0) - clock.now()), signal)
+      if (isPaused) continue
       await this.offer()
       await this.pull()
     }
@@ -64,6 +66,7 @@ export class SampledSharing implements CooperationMode {
       ;[others[i], others[other]] = [others[other]!, others[i]!]
     }
     const chosen = others.slice(0, EXPERIENCE_PULLS)
+    // `teach` passes the fetched experience to this peer's learner.
     await Promise.all(chosen.map((id) => pulls.from(id, REQUEST_TIMEOUT_MS, (experience) => pulls.teach(id, experience))))
   }
 }

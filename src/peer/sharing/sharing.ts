@@ -9,10 +9,12 @@ import { SampledSharing } from './sampled.ts'
 
 export function sharingOf(context: WayContext): CooperationMode | null {
   const { run, learner, trusted, observing, emit } = context
+  // The way `rollouts` means that peers share all their transitions.
   const isPooled = run.cooperation.way === 'rollouts'
   // A peer that can never trust another neither serves nor requests transitions.
   if (isPooled && trusted.scope === 'none')
     return { facts: () => ({ trustedPeers: 0 }), start: () => (observing ? undefined : emit(aloneWarning('untrusted'))) }
+  // The learner describes no format if the run shares no experience.
   const format = learner.describe().experience
   if (format === undefined || observing) return null
   return isPooled ? new PooledSharing({ ...context, format }) : new SampledSharing({ ...context, format })

@@ -12,6 +12,8 @@
  * Forwarding is delayed briefly, because nearly all neighbours have already received the message from its author and will say so
  * (IDONTWANT). IDONTWANT is sent immediately for a large message, and in batches for small ones (holding.ts), because one IDONTWANT costs
  * the receiver as much as a small message. A neighbour that has asked for an author's messages gets them without delay (`forwardAtOnce`).
+ *
+ * The mesh is the few neighbours to which gossipsub forwards a topic's messages.
  */
 import { type GossipSub, type GossipSubComponents, gossipsub, type Message, TopicValidatorResult } from '@chainsafe/libp2p-gossipsub'
 import type { Clock } from '../../ports/clock.ts'
@@ -31,6 +33,7 @@ interface Topic {
   readonly maxBytes: number
   /** Null after unsubscribing. Late messages are then ignored, without penalising their sender. */
   readonly validator: Validator | null
+  /** Delays the forwarding of the topic's small messages. */
   readonly holding: Holding
 }
 
@@ -74,6 +77,7 @@ export class Gossip {
     this.#self = options.self
     this.#log = options.log
     this.#clock = options.clock
+    // Measures the link to a neighbour: its unacknowledged bytes and its round-trip time.
     const line = (peer: PeerId) => lineOf(this.#service?.streamsOutbound.get(peer)?.rawStream)
     this.#outboxes = new Outboxes(options.clock, options.random, line, options.tabs)
     this.#stopping = options.stopping
@@ -134,6 +138,7 @@ export class Gossip {
   }
 
   subscribe(name: string, maxBytes: number, validator: Validator): void {
+    // `beatMs` is the time between two batches of IDONTWANTs, and `wayMs` is a neighbour's usual delivery time.
     const holding = new Holding({
       clock: this.#clock,
       stopping: this.#stopping,
@@ -145,6 +150,7 @@ export class Gossip {
     if (this.#running) this.#join(name)
   }
 
+  /** Sets the neighbours that get the messages of certain authors on topic `name` without delay. */
   forwardAtOnce(name: string, neighbours: ReadonlyMap<PeerId, Forwarded>): void {
     this.#urgentTopic = name
     this.#outboxes.dependents = neighbours

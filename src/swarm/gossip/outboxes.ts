@@ -184,6 +184,7 @@ export class Outboxes {
     if (link === null || tookMs < directions * limits.OUTBOX_SHARED_MS || !isSlow(outbox, link)) return
     // Use the second-fastest delivery as the baseline, because many links allow a brief burst after being idle.
     const quickMs = outbox.aloneMs.toSorted((a, b) => a - b)[Math.min(1, outbox.aloneMs.length - 1)]!
+    // A delivery that takes n times the baseline suggests that n senders share the link. The pause grows with their number.
     const sharers = Math.min(limits.OUTBOX_MOST_SHARERS, tookMs / quickMs)
     const pauseMs = (limits.OUTBOX_PROBE + limits.OUTBOX_REST * Math.max(0, sharers - 1)) * tookMs
     // The pause is randomised, or all senders would resume at the same moment.
@@ -194,6 +195,7 @@ export class Outboxes {
     return this.#clock.now() < this.#outboxOf(peer).turnAtMs
   }
 
+  /** Whether `peer` has too many overdue copies, or a backlog of other data. */
   #isLate(peer: PeerId): boolean {
     const link = this.#linkOf(peer)
     if (link === null) return false
@@ -217,6 +219,7 @@ export class Outboxes {
     return copies.filter(({ atMs }) => atMs < sinceMs).length
   }
 
+  /** Whether a copy has been in flight for so long that the neighbour, and not this peer's uplink, must be the cause. */
   #isStalled(peer: PeerId): boolean {
     const sinceMs =
       this.#clock.now() - Math.max(limits.OUTBOX_STILL_MS, limits.OUTBOX_STILL_TIMES * (this.#tookMs ?? limits.OUTBOX_PATIENCE_MS))

@@ -1,6 +1,9 @@
 /**
  * Patches gossipsub's sending methods to obey the congestion control in outboxes.ts, and measures delivery from the streams' yamux windows.
  * An RPC whose messages do not fit one frame, such as a reply to IWANT, is split and written as the stream drains.
+ *
+ * yamux multiplexes the streams of a connection, and a window is the bytes that the receiver still has room for. An RPC is one gossipsub
+ * packet, and IWANT is a neighbour's request for messages that it missed.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Frame, Sending, SendingStream } from '../libp2p-internals.ts'

@@ -23,10 +23,12 @@ export interface Dialer {
   readonly node: Libp2p
   readonly self: PeerId
   readonly clock: Clock
+  /** Lists the connected peers, and checks that each new connection leads to a compatible Grapevine. */
   readonly admission: Admission
   readonly stopping: AbortSignal
   /** Whether this peer belongs to a private swarm. */
   readonly hasKey: boolean
+  /** False for a peer that is banned here, or is not on the allow-list. */
   readonly admits: (peer: PeerId) => boolean
   /** The peer that was found at each target, so that dialling a connected peer by an address without its id costs nothing. */
   readonly found: Map<string, PeerId>
@@ -167,6 +169,7 @@ export function explain(error: unknown, text: string, hasKey: boolean): Grapevin
       { ...data, heardBytes: 0 },
     )
   }
+  // `heard` counts the bytes received, and is null if no TCP connection was made.
   if (failure.heard === null) {
     const why =
       code === 'ENOTFOUND' || code === 'EAI_AGAIN'
@@ -181,6 +184,7 @@ export function explain(error: unknown, text: string, hasKey: boolean): Grapevin
       data,
     )
   }
+  // A peer of a private swarm first sends a random nonce of NONCE_BYTES.
   if (hasKey && failure.heard >= NONCE_BYTES) return keyError(text, ANOTHER_KEY, data)
   return otherNetwork(text, failure.heard === NONCE_BYTES ? { ...data, heardBytes: NONCE_BYTES } : data)
 }

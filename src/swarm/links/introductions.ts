@@ -31,6 +31,7 @@ export interface IntroductionContext extends RequestContext {
 }
 
 export class Introductions {
+  /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
   readonly #rateLimit = new KeyedGcra(INTRODUCTION_RATE, MAX_CONNECTIONS)
 
   /**

@@ -40,6 +40,7 @@ export interface MeetingContext extends RequestContext {
 
 export class Meetings {
   readonly #lines: Lines | null
+  /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
   readonly #rateLimit = new KeyedGcra(MEETING_RATE, MAX_CONNECTIONS)
   /** The peers that are available for a link, each with the time of its last request. */
   readonly #available = new Map<PeerId, number>()
@@ -137,6 +138,7 @@ function ask(context: MeetingContext, peer: PeerId, question: string, words = ''
   return request(context, peer, MEETING_PROTOCOL, body, { maxResponseBytes: MAX_MEETING_BYTES, timeoutMs: MEETING_MS })
 }
 
+/** Turns a WebRTC link into a libp2p connection. The side that made the offer is the `initiator` of the handshake. */
 async function connect({ dials, clock, stopping }: MeetingContext, peer: PeerId, line: Line, initiator: boolean): Promise<void> {
   await inTime(clock, MEETING_MS, [stopping], (signal) => dials.dial(multiaddr(WEBRTC_PREFIX + peer), { signal, line, initiator }))
 }

@@ -53,6 +53,7 @@ export interface RepairContext {
   readonly clock: Clock
   readonly random: Random
   readonly log: Log
+  /** Maps each directly connected peer to whether gossip flows both ways. */
   readonly links: () => ReadonlyMap<PeerId, boolean>
   readonly addresses: (peer: PeerId) => readonly string[]
   readonly connected: (peer: PeerId) => boolean

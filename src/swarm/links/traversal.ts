@@ -42,6 +42,7 @@ export class Traversal {
   readonly #options: TraversalOptions
   /** For each peer that tried to dial us back, whether it succeeded. */
   readonly #answers = new Map<PeerId, boolean>()
+  /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
   readonly #perPeer = new KeyedGcra(limits.DIAL_BACK_RATE, limits.MAX_CONNECTIONS)
   readonly #total = new Gcra(limits.TOTAL_DIAL_BACK_RATE)
   readonly #observed = new Map<string, Multiaddr>()

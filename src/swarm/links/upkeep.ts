@@ -17,8 +17,11 @@ export interface UpkeepContext extends RequestContext {
   readonly node: Node
   readonly random: Random
   readonly gossip: Gossip
+  /** Dials through libp2p's transports directly, which can open a second connection to a connected peer. */
   readonly dials: Dials
+  /** Closes surplus connections. */
   readonly room: Room
+  /** Gives a neighbour other peers' addresses before it is disconnected. */
   readonly introductions: Introductions
   readonly dial: (address: string, signal: AbortSignal) => Promise<PeerId>
 }
@@ -39,6 +42,7 @@ export function keepUp(context: UpkeepContext): void {
   }
   void watchSilence(silence, stopping)
   const hangUp = (peer: PeerId) => admission.hangUp(peer)
+  // Maps each direct peer to whether its connection must be kept.
   const neighbours = () => {
     const relays = relaysOf(node)
     return new Map(admission.directPeers().map(({ id }) => [id, gossip.isInMesh(id) || relays.has(id)]))

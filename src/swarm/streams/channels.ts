@@ -38,6 +38,7 @@ interface Outbox {
 export function openChannel(context: RequestContext, protocol: string, options: ChannelOptions): Channel {
   const { node, clock, log, admission, stopping } = context
   const garbage = new Garbage(GARBAGE_BYTES)
+  // Makes full garbage collections rarer in this process.
   markSeldom()
   const outboxes = new Map<PeerId, Outbox>()
   node
@@ -84,6 +85,7 @@ function read(
 ): void {
   const peer = connection.remotePeer.toString()
   const length = new Uint8Array(LENGTH_BYTES)
+  // `into` is the buffer being filled: the length prefix and the message's body in turn.
   let [into, filled] = [length, 0]
   const refuse = (code: string) => {
     refusals.add(code)

@@ -2,6 +2,8 @@
  * Checks yamux frame headers before yamux buffers the frames. The yamux decoder collects a whole frame, of any claimed length up to 4 GiB,
  * before checking anything, and it does not limit the rate of new streams or pings. An oversized frame, or too many streams or pings,
  * closes the connection. [yamux specification]
+ *
+ * yamux multiplexes the streams of a connection, and its flag SYN opens a stream.
  */
 import type { StreamMuxerFactory } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
@@ -22,6 +24,7 @@ const ACK = 2
 export class FrameGuard {
   readonly #clock: Clock
   readonly #header = new Uint8Array(HEADER_BYTES)
+  /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
   readonly #streams = new Gcra(STREAM_RATE)
   readonly #pings = new Gcra(PING_RATE)
   #headerBytes = 0
@@ -85,6 +88,7 @@ export function guarded(factory: StreamMuxerFactory, clock: Clock, refused: (rea
       }
       take(bytes)
     }
+    // `sparing` makes each new stream send fewer window updates.
     const make = muxer._newStream.bind(muxer)
     muxer._newStream = (...details) => sparing(make(...details))
     return muxer

@@ -10,6 +10,7 @@ import { MAX_CONNECTIONS, MAX_REQUEST_WAIT_MS, REQUEST_RATE, TOTAL_REQUEST_RATE 
 
 export class RequestRates {
   readonly #clock: Clock
+  /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
   readonly #perPeer = new KeyedGcra(REQUEST_RATE, MAX_CONNECTIONS)
   readonly #total = new Gcra(TOTAL_REQUEST_RATE)
 

@@ -29,6 +29,7 @@ export interface RequestContext {
   readonly node: Libp2p
   readonly clock: Clock
   readonly log: Log
+  /** Lists the connected peers, and checks that each new connection leads to a compatible Grapevine. */
   readonly admission: Admission
   readonly rates: RequestRates
   readonly refusals: Refusals
