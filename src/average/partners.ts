@@ -30,6 +30,7 @@ interface PartnerContext extends RoundView {
 
 export function partnerBy(rule: PairRule, context: PartnerContext): PeerId | null {
   if (typeof rule === 'object') {
+    // The rule is a graph over the first `rule.peers` peers of the view.
     const isNamed = context.view.indexOf(context.self) < rule.peers
     return isNamed ? matchedAlong(rule, context) : randomPartner(context.view, context.self, context.random)
   }

@@ -1,6 +1,9 @@
 /**
  * The operations that averaging performs on whole models ("passes"). Each has a name, so that `Compute.pass` can run it in a helper thread
  * if the model is large. Arguments and results can be structured-cloned, and large result arrays are in shared memory.
+ *
+ * A frame is a message with a peer's parameters, which a codec compresses into the frame's payload. `[n]` marks a vector with one value per
+ * parameter.
  */
 import { arrayMaths } from '../engines/wasm/kernels/arrays.ts'
 import type { Moments } from '../ports/replica.ts'
@@ -115,6 +118,7 @@ export const momentsPass: Pass<
     readonly codec: { readonly name: string; readonly model: CodecModel }
     readonly own: Float32Array
     readonly others: readonly MixedMoments[]
+    /** Each difference is clipped to this multiple of the norm of this peer's own moment. */
     readonly reach: number
   },
   Float32Array
@@ -166,6 +170,7 @@ export const addPass: Pass<{ readonly to: Float32Array; readonly delta: Float32A
 export const outerPass: Pass<
   {
     readonly settings: OuterSettings
+    /** The parameters after the previous averaging step. `replica` has the current ones. */
     readonly before: Float32Array
     readonly replica: Float32Array
     readonly velocity: Float32Array

@@ -3,6 +3,9 @@
  * first suitable one of: sharing transitions between replay buffers (`rollouts`), a synchronous group that averages gradients, and
  * parameter averaging. A running peer keeps its run's way, or falls back to parameter averaging, which every peer can do. The functions
  * with "against" in their name return what rules an option out.
+ *
+ * In a request, `share` is `--share-experience`, `outer: 'rounds'` asks for a group, and `changed` names the averaging settings that differ
+ * from their defaults. `algorithm` is null for a custom training loop.
  */
 
 import { BROADCAST_PEERS } from '../average/limits.ts'
@@ -33,12 +36,15 @@ export function chooseCooperation(run: CooperationRequest | Cooperation, facts: 
 
 /** Why this peer should not be in the gradient-averaging group, or null if it should. */
 export function againstGroup(group: GroupFacts): Reason | null {
+  // Iteration times: each member's alone (`ownMs`, `othersMs`), the group's if this peer is in it (`measuredMs`), and this peer's before it
+  // joined (`beforeMs`). `cost` is the factor by which the group's larger minibatches raise the steps needed.
   const { ownMs, othersMs, measuredMs, beforeMs = ownMs, cost = 1 } = group
   const all = [ownMs, ...othersMs]
   const { mostOfGossip, mostExchanging, leastGain } = measuredMs === undefined ? GROUP.joining : GROUP.staying
   const togetherMs = groupMs(all, group)
   const aloneMs = Math.min(ownMs, TIMING_NOISE * beforeMs)
   const expectedMs = cost * (measuredMs ?? togetherMs)
+  // `gossips` is true if the alternative to the group is to gossip parameter deltas.
   const pays = group.gossips ? expectedMs <= mostOfGossip * gossipMs(all, group) : exchangeMs(all, group) / togetherMs <= mostExchanging
   if (!pays || expectedMs > aloneMs) return 'slow_exchange'
   return groupMs(othersMs, group) < leastGain * togetherMs ? 'slows_group' : null
@@ -62,6 +68,7 @@ function settingsAgainstReplay(request: CooperationRequest): Reason | null {
   const { share, algorithm, network, changed } = request
   if (algorithm === null || !sharesReplay(algorithm)) return 'algorithm'
   if (share === 'none') return 'turned_off'
+  // `network` is set only for a recurrent or custom model.
   if (network !== undefined) return network
   if (share === 'adaptive') return null
   if (!request.sharesByDefault) return 'algorithm'
@@ -88,6 +95,7 @@ function settingsAgainstGroup(
   // A group would change the number of environments and wait for their steps, and the user's program decides both.
   if (environment === 'driven') return 'own_pace'
   // If the step time is unknown, an iteration may turn out long enough for gradient averaging. The peers measure that while they run.
+  // `periodWork` is samples times epochs times parameters, or 0 if the run raises its learning rate with the number of peers.
   if (periodWork < LEAST_GROUP_WORK && environment === 'fast') return periodWork === 0 ? 'rising_rate' : 'short_iterations'
   if (changed.length > 0) return 'custom_averaging'
   return expectedPeers > MAX_GROUP_PEERS ? 'many_peers' : null
@@ -98,6 +106,7 @@ const AGAINST_NOW: Readonly<Partial<Record<WayName, (facts: Facts) => Reason | n
   gradients: ({ gradients = 'member' }) => (gradients === 'member' ? null : gradients),
   rollouts({ trustedPeers, backoff = null, window }) {
     if (trustedPeers === 0) return 'untrusted'
+    // `window` has the latest measurements of sharing. `backoff` is the reason why this peer has stopped sharing for a while.
     if (window === undefined) return backoff
     const { ownSteps, othersSteps, collecting } = window
     // The time that this peer would have needed to collect all the steps alone, as a multiple of the window's length.

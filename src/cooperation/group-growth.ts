@@ -2,6 +2,10 @@
  * Chooses the "growth" of a group of peers that average gradients: the factor by which the group enlarges its minibatches and its rollout.
  * Larger minibatches need fewer all-reduces per environment step, but more steps to reach the same return (learn/sizes/sizes.ts). Each
  * member reports the factor that it prefers, and all members derive the same factor from those reports.
+ *
+ * An iteration has environment `steps`, gradient `updates`, and all-reduces of any kind (`exchanges`). `growing.rollout` is the rollout
+ * before it is enlarged, and `room` is how many times that fits into a member's memory. `ownMs` and `othersMs` are the members' times for
+ * an iteration alone, and `cost` is the factor by which a growth raises the steps needed.
  */
 import { groupGrowths, growthsOf } from '../learn/sizes/sizes.ts'
 import type { GroupDescription } from '../ports/group.ts'

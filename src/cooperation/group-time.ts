@@ -43,6 +43,9 @@ export interface Link {
   readonly msPerByte: number
 }
 
+/**
+ * `GroupDescription` gives the size of an iteration: environment `steps`, gradient `updates`, and all-reduces of any kind (`exchanges`).
+ */
 export interface GroupFacts extends GroupDescription {
   /** The number of values in a gradient. */
   readonly values: number

@@ -23,6 +23,7 @@ export function cooperationOf(manifest: CooperationFields): Cooperation {
   if (search !== undefined) return { way: 'search', reason: 'asked' }
   if (pooling(manifest) === 'adaptive') return { way: 'rollouts', reason: 'slow_steps' }
   if (experience !== undefined) return { way: sharesAll(experience.share) ? 'rollouts' : 'samples', reason: 'asked', experience }
+  // The user's program steps such an environment at its own pace, so a group could not set the size of its rollouts.
   const isDriven = !ruleOf(manifest).groups && sourceOf(environment?.id ?? '').kind === 'program'
   const unable = algorithmAgainstGroup(algorithm?.id ?? null) ?? (isDriven ? 'own_pace' : null)
   if (unable === null && asksForGroup(manifest) && suitsGroup(averaging)) return { way: 'gradients', reason: 'manifest' }
@@ -33,6 +34,7 @@ export function cooperationOf(manifest: CooperationFields): Cooperation {
 export function algorithmAgainstGroup(algorithm: string | null): Reason | null {
   if (algorithm === null) return 'training_loop'
   const { averagesGradients, changes } = findAlgorithm(algorithm) ?? {}
+  // `agree` means that peers which start from the same parameters make nearly the same updates.
   return averagesGradients ? null : changes === 'agree' ? 'changes_agree' : 'no_gradients'
 }
 

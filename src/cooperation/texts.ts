@@ -1,4 +1,10 @@
-/** Builds the status texts and warnings that tell the user how peers cooperate, and why. choose.ts makes the decisions. */
+/**
+ * Builds the status texts and warnings that tell the user how peers cooperate, and why. choose.ts makes the decisions.
+ *
+ * A `Cooperation` has the chosen `way`, its `reason`, and the reason against each `rejected` way. The way `rollouts` shares all
+ * transitions, and `samples` only some. `changed` names the averaging settings that differ from their defaults, and `times` has the
+ * measured timings. `flag` and `assignment` spell a setting as the user would write it.
+ */
 
 import { findAlgorithm } from '../learn/algorithms/registry.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'

@@ -6,6 +6,7 @@
 import type { PeerStatus } from '../observe/events.ts'
 import type { Manifest } from '../wire/manifest.ts'
 
+/** `search`, `rollouts` (all transitions are shared), `samples` (some are), `gradients` or `averaging`. */
 export type WayName = Exclude<NonNullable<PeerStatus['way']>, 'rounds'>
 
 /** Why a way of cooperating was chosen or rejected. texts.ts has a sentence for each reason. */
@@ -55,6 +56,7 @@ export interface CooperationRequest {
   readonly share: number | 'auto' | 'adaptive' | 'none'
   /** If false, `share: 'auto'` shares nothing in this run. */
   readonly sharesByDefault: boolean
+  /** The value of `--outer`: `rounds` asks for a gradient-averaging group, and `nesterov` for momentum across averaging steps. */
   readonly outer: 'auto' | 'rounds' | 'nesterov' | 'none'
   /** False with `--strategy none`. */
   readonly averages: boolean
@@ -68,6 +70,7 @@ export interface CooperationRequest {
   readonly algorithm: string | null
   /** `fast`: a built-in, tuned environment whose steps take microseconds. `driven`: the user's program steps the environment. */
   readonly environment?: 'fast' | 'driven' | undefined
+  /** Set if the kind of network rules out shared replay by default. */
   readonly network?: 'recurrent' | 'custom_model' | undefined
 }
 

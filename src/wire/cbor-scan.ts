@@ -14,6 +14,7 @@ export function faultOfCbor(bytes: Uint8Array, maxDepth: number): string | null 
   do {
     const head = bytes[offset]
     if (head === undefined) return 'ends too early'
+    // CBOR's major types: 2 and 3 are strings, 4 is an array, 5 a map, and 6 a tag.
     const major = head >> 5
     const size = argumentBytes(head & 31)
     if (size === null) return 'uses an indefinite or reserved length'

@@ -78,6 +78,7 @@ export function decodeChange(bytes: Uint8Array): Change {
   const bits = reader.u8()
   if (bits !== 1 && bits !== 2) throw badChange(`it has ${bits} bits for each value`)
   const range = { first: reader.u32(), count: reader.u32() }
+  // A block has one byte for its scale, and 64 values of `bits` bits.
   const blocks = new Uint8Array(reader.bytes(range.count * (1 + 8 * bits)))
   const width = valueBytes(range.count)
   const rest = { piece: finiteValues(reader, width), critic: finiteValues(reader, width), normalisers: readNormalisers(reader, badChange) }

@@ -12,6 +12,9 @@
  * Layout: one byte for the kind, then the fields, little-endian. Arrays are float32, discrete actions uint32, and observations bytes if the
  * format sets `bytes`. Masks come last, with one byte per entry. In a multi-agent format, the `terminated` byte is ABSENT for a step of an
  * absent agent.
+ *
+ * In a format, `actions` is the number of discrete actions (null otherwise), and `actionWidth` is the number of values in an action.
+ * `choices` has the sizes of a composite action's discrete components.
  */
 import type {
   ExperienceFormat,

@@ -200,6 +200,10 @@ const layers = {
   vectors: z.array(z.strictObject({ name: id, size: count, initial: z.number() })),
 }
 
+/**
+ * A network: `parts` encode the parts of an observation, and feed the shared `torso` and then the `heads`. `memory` is the size of a GRU,
+ * `critics` are SAC's Q-networks, and `own` is a custom model.
+ */
 export const networkSchema = z.strictObject({
   input,
   parts: z.exactOptional(parts),
@@ -259,7 +263,9 @@ export const spacesSchema = z.strictObject({
   observationRange: z.exactOptional(text),
   actionRange: z.exactOptional(text),
   actionBounds: z.exactOptional(z.array(z.nullable(z.tuple([z.number(), z.number()])))),
+  // The environment lists its parts in another order than the policy.
   reordered: z.exactOptional(z.literal(true)),
+  // The integer Boxes among the actions. `rounded` is set if one is treated as continuous where older versions made it discrete.
   integers: z.exactOptional(
     z.array(
       z.strictObject({
@@ -286,6 +292,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     ...configured,
     version: id,
     players: z.exactOptional(z.literal(2)),
+    // `unconventional` marks a game that version 0.2.0 would play wrongly. `coversData` compares a pickle's digest with that version's.
     unconventional: z.exactOptional(z.literal(true)),
     coversData: z.exactOptional(z.enum(['same', 'more'])),
     opponent: z.exactOptional(id),
@@ -296,14 +303,17 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
   algorithm: z.strictObject({
     id,
     hyperparameters: z.record(key, hyperValue),
+    // The horizon is where the hyperparameter schedules end: after a number of steps, after a time, or never (`horizonOpen`).
     horizonSteps: count,
     horizonCounts: z.exactOptional(z.enum(HORIZON_COUNTS)),
     horizonSeconds: z.exactOptional(z.int().check(z.positive(), z.lte(MAX_HORIZON_SECONDS))),
     horizonOpen: z.exactOptional(z.literal(true)),
+    // `revision` numbers PPO's general defaults. `freeInstances` allows more instances of a run's single environment.
     revision: z.exactOptional(count),
     pretrained: z.exactOptional(z.literal(true)),
     freeInstances: z.exactOptional(z.literal(true)),
     episodeSteps: z.exactOptional(count),
+    // A rollout has `perRoot` times the square root of the run's steps. `given` lists the sizes that the user has fixed.
     sizing: z.exactOptional(
       z.strictObject({
         rule: z.literal('root'),
@@ -324,6 +334,7 @@ const MAX_PARAMETER_AXES = 64
 
 export const programSchema: z.ZodMiniType<ProgramSpec> = z.strictObject({
   task: id,
+  // The digest of the training loop's settings that all peers must share.
   essential: hex(32),
   parameters: z
     .array(
@@ -341,6 +352,7 @@ const programRunSchema: z.ZodMiniType<ProgramManifest> = z.strictObject({ ...com
 
 /** Deterministic CBOR of `manifest`: shortest numbers, keys sorted. Throws `bad_manifest` (a local fault) when a field is not usable. */
 export function encodeManifest(manifest: RunManifest): Uint8Array {
+  // For protocols before 1.2, `asWritten` moves newer fields into the nonce, and `withoutImplied` drops what the version implies.
   const bytes = encode(withoutImplied(asWritten(checked(manifest, 'local'))))
   const fault = faultOfLength(bytes, manifest) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
   if (fault !== null) throw badManifest('local', '', fault)

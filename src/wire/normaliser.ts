@@ -23,6 +23,7 @@ export function writeNormalisers(writer: Writer, normalisers: readonly Normalise
 
 /** Rejects too many normalisers or values, non-finite values, and a negative M2. */
 export function readNormalisers(reader: Reader, refuse: Refusal): readonly Normaliser[] {
+  // The second argument of `refuse` says whether to report the message as truncated.
   const length = reader.u8()
   if (length > MAX_NORMALISERS) throw refuse(`it has ${length} normalisers, over the limit of ${MAX_NORMALISERS}`, false)
   const normalisers: Normaliser[] = []

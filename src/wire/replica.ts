@@ -5,6 +5,8 @@
  * Layout, little-endian: magic GVRS, major, minor, 1 if target parameters follow, zero (8 bytes in all); number of parameters (4), zero
  * (4); version, steps (8 each); parameters and target parameters as float32, in the order of the network's tensors; the normaliser section
  * (normaliser.ts).
+ *
+ * `version` is the number of updates that produced the parameters, and `target` holds the target network's parameters, as in DQN.
  */
 import type { Replica } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'

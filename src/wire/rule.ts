@@ -41,10 +41,12 @@ interface Marked {
 export function ruleOf({ averaging, program }: Marked): AveragingRule {
   const { boost, divides, outer, strategy, partner, codec, robust, shrink } = averaging
   const rule = { groups: outer?.learningRate === 1 && outer.momentum === 0, shortens: divides === true }
+  // `program` is set in the run of a custom training loop.
   if (!program) return { ...rule, kind: boost || divides ? 'changes' : 'snapshots' }
   // `--outer rounds` sets the `outer` marker even if a custom training loop's other settings do not allow sending changes, so those
   // settings are checked too.
   const reachesAll = ['broadcast all', 'pairwise random', 'pairwise groups'].includes(`${strategy} ${partner}`)
+  // The defaults send whole float32 parameters, clip outliers, and shrink the rollout as peers join.
   const isDefault = reachesAll && codec === 'f32' && robust === 'clip' && shrink !== undefined
   return { ...rule, kind: 'snapshots', loopSwitches: rule.groups && isDefault }
 }

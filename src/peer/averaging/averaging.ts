@@ -2,6 +2,8 @@
  * The entry point of one peer's parameter averaging. It connects the averaging rule (rule.ts), the schedule of rounds (rounds.ts), and the
  * validation of received messages (gate/gate.ts). The rule is either `changes`, in which peers gossip quantised parameter deltas, or
  * `snapshots`, in which they average whole copies of their parameters. Nothing happens before `start`, or with the strategy `none`.
+ *
+ * `authors` holds this peer's record of each other peer. `beside()` is the group with which this peer averages gradients, if it has one.
  */
 
 import type { PeerId } from '../../ports/network.ts'
@@ -57,6 +59,7 @@ export class Averaging {
       inCompany: () => this.view().length > 1,
       isCovered: () => this.view().every((id) => id === network.id || beside()?.otherMembers().includes(id)),
       isBehind: () => catchUp?.isWaiting === true,
+      // How many rounds the others are ahead. A simulation that starts all rounds itself (`driven`) needs no such alignment.
       ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),
     })
   }
@@ -75,6 +78,7 @@ export class Averaging {
   #currentRule(): Rule {
     if (this.#changes === null && this.kind === 'changes') {
       this.#changes = new Changes(this.#snapshots.context, this.#gate)
+      // Peers of older releases cannot read changes, and still get snapshots.
       this.#rule = withReleasedPeers(this.#changes, this.#snapshots)
       this.onAlive()
     }
@@ -147,6 +151,7 @@ export class Averaging {
     const { view, authors, network } = this.#options
     if (view !== undefined) return view()
     const relayed = relayedPeers(network)
+    // `authors.changes` counts how often the set of peers has changed.
     if (this.#view?.changes !== authors.changes) this.#view = { changes: authors.changes, ids: authors.viewOf(network.id) }
     return relayed.size === 0 ? this.#view.ids : this.#view.ids.filter((id) => !relayed.has(id))
   }

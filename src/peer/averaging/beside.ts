@@ -32,6 +32,7 @@ export interface Beside {
  */
 export function mostBeside(norms: readonly number[], otherMembers: number, ownMove: number): number {
   const crowd = Array.from({ length: otherMembers }, () => ownMove)
+  // `clipFactor` limits a difference to the clip radius, and `crowdFactor` scales down one that is an outlier among the `crowd`.
   const bounded = (norm: number) => norm * Math.min(clipFactor(norm, CLIP_FACTOR * ownMove), crowdFactor(norm, crowd, ownMove))
   return norms.reduce((sum, norm) => sum + bounded(norm), 0) / (norms.length + otherMembers + 1)
 }

@@ -13,6 +13,7 @@ const MOST_PEERS = 16
 /** `partner` is the manifest's partner rule or, with the strategy `server`, the server's peer id. */
 export function exchangesOf({ peer: self, peers, strategy, observing }: PeerStatus, partner: string): Link[] {
   const present = peers.filter(({ state, observing, relayed }) => state === 'alive' && !observing && !relayed)
+  // `mixes` counts the averaging steps with a peer. A `muted` peer is ignored because it sent invalid messages.
   const own = present.filter(({ mixes, muted }) => mixes > 0 && !muted).map(({ id }) => ({ a: self, b: id }))
   if (strategy === 'none' || present.length >= MOST_PEERS) return own
   const others = present.map(({ id }) => id)

@@ -31,6 +31,7 @@ export class NewSamples {
   /** Call at the start, and whenever the replica has been replaced. */
   begin({ normalisers, ownNormalisers }: Pick<Snapshot, 'normalisers' | 'ownNormalisers'>): void {
     this.#accounts = new WeakMap()
+    // `ownNormalisers` cover only this peer's own environments, so the rest of the count is inherited.
     this.#unclaimed = normalisers.map(({ count }, i) => count - ownNormalisers[i]!.count)
   }
 
@@ -51,6 +52,7 @@ export class NewSamples {
   }
 }
 
+/** Records the sender's report `now`, and returns the statistics of all its samples that this peer did not inherit. */
 function added(account: Account, now: Normaliser): Normaliser {
   const size = now.mean.length
   // Only a large drop in the count means a reset, because a peer that resumes a recent checkpoint also loses a few samples.

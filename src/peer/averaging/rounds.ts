@@ -52,9 +52,11 @@ export class Rounds {
   /** Runs rounds until `signal` aborts. A failed round does not affect later ones. */
   async run(signal: AbortSignal): Promise<void> {
     const { rule, onFailure } = this.#options
+    // A rule with `takeIn` also averages in the middle of a round, with the snapshots that have arrived so far.
     const parts = rule().takeIn === undefined ? 1 : MIXES_PER_ROUND
     while (!signal.aborted) {
       const since = { atMs: this.#options.clock.now(), updates: this.#options.learner.progress().updates }
+      // `stretch` lengthens the rounds of a large swarm.
       const times = rule().pace().stretch ?? 1
       for (let part = 1; part <= parts && !signal.aborted; part++) {
         await this.#reach(since, (times * part) / parts, signal)
@@ -71,12 +73,14 @@ export class Rounds {
   /** Waits until `share` periods, which may be a fraction, have passed after `since`. */
   async #reach(since: { readonly atMs: number; readonly updates: number }, share: number, signal: AbortSignal): Promise<void> {
     const { learner, clock, rule } = this.#options
+    // A period takes `period` updates and at least `leastMs`. After `patienceMs`, it ends even without those updates.
     const { updates: period, leastMs, patienceMs } = rule().pace()
     const updates = since.updates + Math.ceil(share * period)
     const progress = await (patienceMs === undefined
       ? learner.reach(updates, signal)
       : this.#reachInTime(updates, since.atMs + share * patienceMs, signal))
-    const paceMs = progress.holding ? Math.max(leastMs, HOLDING_PERIOD_MS) : leastMs
+    const isPaused = progress.holding
+    const paceMs = isPaused ? Math.max(leastMs, HOLDING_PERIOD_MS) : leastMs
     await clock.sleep(Math.max(0, since.atMs + share * paceMs - clock.now()), signal)
   }
 

@@ -27,11 +27,13 @@ export interface Rule {
 }
 
 export interface RuleContext extends PeerContext {
+  /** The least time between two rounds. */
   readonly minPeriodMs: number
   /**
    * True if a simulation or another caller starts all peers' rounds in lock step. All peers are then equally fast, and rounds take no time.
    */
   readonly driven: boolean
+  /** Removes the samples that this peer has already counted from other peers' normaliser statistics. */
   readonly samples: NewSamples
   /** False if the peer `id` has left, gone silent, or been muted for misbehaving. */
   readonly isThere: (id: PeerId) => boolean
@@ -55,6 +57,7 @@ export interface RoundOptions {
 
 /** One sender's part in an averaging step. */
 export interface Mixed {
+  /** This peer's record of the sender. */
   readonly author: Author
   readonly normalisers: readonly Normaliser[]
   /** The number of updates that produced the sender's parameters, according to its frame. */
@@ -83,6 +86,7 @@ export function tellMixed(
     with: author.id,
     strategy,
     distance,
+    // The updates that the sender has made since, according to its last heartbeat (`beacon`).
     staleness: author.beacon === null ? null : Math.max(0, author.beacon.version - version),
     stalenessMs: Math.round(nowMs - receivedAtMs),
     bytes,

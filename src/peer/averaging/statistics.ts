@@ -4,6 +4,9 @@
  *
  * Most normalisers count all samples of a run. The critic's two cover only the last few rollouts, and keep whatever is merged into them, so
  * another peer's values for those two must be merged in one round only.
+ *
+ * A `Normaliser` has a sample `count`, a `mean`, and `m2`, the sum of squared deviations. `criticNormaliser` is the index of the first of
+ * the critic's two, and is absent without PopArt.
  */
 import { tensorOf } from '../../average/changes.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'

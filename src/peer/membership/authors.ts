@@ -1,7 +1,7 @@
 /**
- * What a peer knows about each other peer (an "author" of messages): when it was last heard, its last heartbeat, its parameter frame
- * (encoded weights) that is waiting to be averaged, and which of its messages were rejected. Memory is bounded: the least recently heard
- * peer is forgotten first, and the oldest waiting frame is dropped if there are too many.
+ * What a peer knows about each other peer (an "author" of messages): when it was last heard, its last heartbeat (`beacon`), its parameter
+ * frame (encoded weights) that is waiting to be averaged, and which of its messages were rejected. Memory is bounded: the least recently
+ * heard peer is forgotten first, and the oldest waiting frame is dropped if there are too many.
  */
 import type { PeerState } from '../../observe/events.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -60,6 +60,7 @@ export interface Author {
   /** The normaliser statistics from the peer's last averaged frame, or null if there has been none. */
   normalisers: readonly Normaliser[] | null
   lastMixMs: number | null
+  /** The number of averaging steps ("mixes") with the peer. */
   mixes: number
   /** The bytes of the peer's messages that were averaged in. */
   mixedBytes: number

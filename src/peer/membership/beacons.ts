@@ -1,6 +1,9 @@
 /**
  * Sends and receives heartbeats ("beacons"): small messages that show that a peer is alive and report its status. One is sent every 2 s
  * with jitter, or less often in a large swarm. Extra ones are sent soon after a new connection, and on leaving.
+ *
+ * An `Author` is this peer's record of another peer. A peer's `incarnation` rises each time it restarts. A `Gcra` is a rate limiter, whose
+ * `take` returns 0 within the limit.
  */
 import { consensusDistance, type Sketcher } from '../../average/sketch.ts'
 import type { PeerState } from '../../observe/events.ts'
@@ -35,6 +38,7 @@ import {
 import { paceAfter } from './totals.ts'
 
 export interface BeaconsOptions extends PeerContext {
+  /** Makes the sketch in each heartbeat: a small random projection of the weights, from which peers estimate how far apart they are. */
   readonly sketcher: Sketcher
   /** True if peers report missing partners (missing.ts), which allows less frequent heartbeats. */
   readonly hasSlowHeartbeats: boolean
@@ -85,8 +89,8 @@ export class Beacons {
 
   /**
    * Waits for one heartbeat period, and longer if more peers are discovered meanwhile. Otherwise a newcomer, which knows few peers, would
-   * send as often as in a small swarm. [RFC 3550, section 6.3.6] With `hasSlowHeartbeats`, it also waits for a few averaging rounds, up to a limit,
-   * because there is nothing new to report before they finish.
+   * send as often as in a small swarm. [RFC 3550, section 6.3.6] With `hasSlowHeartbeats`, it also waits for a few averaging rounds, up to
+   * a limit, because there is nothing new to report before they finish.
    */
   async #pause(signal: AbortSignal): Promise<void> {
     const { clock, random, ownRounds } = this.#options
@@ -145,6 +149,7 @@ export class Beacons {
     author.pace = paceAfter(author, beacon, nowMs)
     authors.change(author, { beacon })
     author.ahead = Math.min(beacon.epoch, MAX_EPOCH) - this.#options.ownRounds()
+    // Discard the weights of a departing peer that still wait to be averaged.
     if (beacon.leaving) author.pending = null
     this.setState(author, beacon.leaving ? 'left' : 'alive')
     this.#options.onBeacon?.(author, beacon)
@@ -230,6 +235,7 @@ export class Beacons {
       lostSteps: learned.lostSteps,
       clockMs: Math.round(clock.now()),
       sketch: this.#sketch ?? new Float32Array(SKETCH_BUCKETS),
+      // True while learning is paused.
       holding: progress.holding,
       leaving: this.#leaving,
       observing: this.#options.observing,

@@ -14,14 +14,19 @@ import type { Learned } from './learned.ts'
 import type { TrustedPeers } from './trusted.ts'
 
 export interface PeerContext extends PeerPorts {
+  /** Runs operations on whole models, in a helper thread if they are large. */
   readonly compute: Compute
   readonly run: Run
   readonly learner: Learner
+  /** Takes copies of the learner's parameters. */
   readonly snapshots: Snapshots
+  /** Counts the environment steps that this peer's model has learned from, including other peers'. */
   readonly learned: Learned
+  /** This peer's record of each other peer. */
   readonly authors: Authors
   readonly trusted: TrustedPeers
   readonly isGuest: (id: PeerId) => boolean
+  /** A number that rises each time this peer restarts. */
   readonly incarnation: number
   /** Whether this peer follows the run without learning. */
   readonly observing: boolean

@@ -5,6 +5,9 @@
  * Credentials have their own gossip topic, which untrusted peers also forward and older versions do not subscribe to. A credential is
  * published with the first few heartbeats after a peer joins, and with every CREDENTIAL_EVERY_BEACONS-th heartbeat. A trusted newcomer's
  * credential is answered without waiting for a heartbeat. A peer that cannot wait for gossip requests a credential directly.
+ *
+ * In the code, a heartbeat is a `beacon`, and a credential's sender is its `author`. A `Gcra` is a rate limiter, whose `take` returns 0
+ * within the limit.
  */
 import { shortId } from '../../observe/format.ts'
 import type { Network, PeerId, Verdict } from '../../ports/network.ts'
@@ -59,6 +62,7 @@ export class Credentials {
     const { network, run } = this.#context
     network.subscribe(credentialTopic(run.id), MAX_CREDENTIAL_BYTES, (author, bytes) => this.#receive(author, bytes))
     network.serve(CREDENTIAL_PROTOCOL, MAX_CREDENTIAL_BYTES, async (peer, bytes) => {
+      // A peer that has not joined yet sends one byte in place of its credential.
       if (bytes.length > 1) this.#receive(peer, bytes)
       return this.#own
     })
@@ -105,7 +109,8 @@ export class Credentials {
     const { proof, ...shown } = credential
     // The total rate limit applies only to unproved credentials, so that a flood of them cannot block those of trusted peers.
     if (proof !== 'right' && this.#unproved.take(clock.now()) > 0) return 'ignore'
-    if (!trusted.note(author, { ...shown, proved: proof === 'right' })) return 'accept'
+    const isNew = trusted.note(author, { ...shown, proved: proof === 'right' })
+    if (!isNew) return 'accept'
     this.repeat()
     if (trusted.has(author)) this.#answer().catch(this.#context.onFailure)
     if (proof === 'wrong' && !trusted.isMutual(author)) this.#tellWrong(author)

@@ -25,6 +25,7 @@ export class Learned {
   constructor(run: Run, snapshots: Snapshots) {
     this.#run = run
     this.#snapshots = snapshots
+    // `run.learned` has the counts to start from. Its `together` records when each other replica was last in sync with this one.
     this.standings = new Standings(run.manifest.averaging.period, run.learned?.together)
     this.lostSteps = run.learned?.lostSteps ?? 0
     if (run.learned) this.steps = run.learned.steps
@@ -45,6 +46,7 @@ export class Learned {
   /** Call when parameters of the trusted peer `id` have been averaged in. */
   averagedWith(id: PeerId): void {
     const pair = this.standings.of(id)
+    // `last` is that peer's latest heartbeat. Its counts are adopted only while the two replicas are in sync (`apartMs` is 0).
     if (!pair?.last || pair.apartMs > 0) return
     const { version, learnedSteps = 0 } = pair.last
     this.steps = Math.max(this.steps, learnedSteps)

@@ -144,6 +144,7 @@ export const DEFAULT_PENALTY = 0.5
  * Factors for the offences that differ from DEFAULT_PENALTY:
  * - `rate_limited`: excess messages are dropped anyway, so only a flood mutes the sender.
  * - `rate_limited_total`, `quota`: exceeding a shared limit is no single peer's fault.
+ * - `left_out`: a parameter change that was excluded for working against the others needs no further penalty.
  * - `far`: a peer that stays far from all others (average/limits.ts) is dishonest or has diverged, and is muted immediately.
  * - `far_donor`: weights downloaded from a peer may only seem far from the swarm's, because the heartbeats that they are compared with are
  *   old.

@@ -1,6 +1,9 @@
 /**
  * Tracks which other peers take part in the run. It publishes this peer's heartbeats, receives the others' by gossip or through a relay,
  * and redials lost peers. Each change in a peer's state is emitted as a `peer` event.
+ *
+ * In the code, a heartbeat is a `beacon`, and an `Author` is this peer's record of another peer. A credential has a peer's name, and may
+ * prove that it knows the run's secret.
  */
 import { Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent, PeerState } from '../../observe/events.ts'
@@ -19,11 +22,16 @@ import { distinctNames } from './names.ts'
 import { Redialler } from './redial.ts'
 import { Relayed } from './relayed.ts'
 
+/**
+ * `ownRounds` counts the averaging rounds that this peer has made, and `epoch` is that count shifted to match the other peers'.
+ * `onIdentityTaken` is called if a newer process uses this peer's key, and `onBeacon` for each new heartbeat of another peer.
+ */
 interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 'ownRounds' | 'onIdentityTaken' | 'onBeacon'> {
   /** Addresses to keep trying besides those that others announce. */
   readonly knownAddresses: readonly string[]
   /** If absent, this peer neither sends nor reads credentials. */
   readonly credential?: OwnCredential | undefined
+  /** Called when another peer joins or returns. */
   readonly onAlive: () => void
   /** Called when a connection ends. Its peer may still be heard through gossip. */
   readonly onDisconnected: (peer: PeerId) => void
@@ -49,12 +57,14 @@ export class Membership {
       ? new Missing({
           ...options,
           onMissing: (author) => this.beacons.setState(author, 'silent'),
+          // Another peer has reported this one as missing, so the next heartbeat is sent early.
           onAccused: () => this.beacons.greet(),
         })
       : null
     this.beacons = new Beacons({
       ...options,
       hasSlowHeartbeats: isLarge,
+      // Each heartbeat has a sketch, a small random projection of the weights, from which peers estimate how far apart they are.
       sketcher: new Sketcher(options.run.id, options.run.initial),
       onState: (author, state) => this.#onState(author, state),
       onPublished: (bytes) => {
@@ -63,7 +73,7 @@ export class Membership {
       },
     })
     this.#credentials = options.credential === undefined ? null : new Credentials(options, options.credential)
-    this.relayed = new Relayed({ ...options, receive: (author, bytes) => void this.#receive(author, bytes, true) })
+    this.relayed = new Relayed({ ...options, receive: (author, bytes) => void this.#receive(author, bytes, { overRelay: true }) })
   }
 
   /**
@@ -163,7 +173,7 @@ export class Membership {
     greet().catch(onFailure)
   }
 
-  #receive(id: PeerId, bytes: Uint8Array, overRelay = false): Verdict {
+  #receive(id: PeerId, bytes: Uint8Array, { overRelay = false } = {}): Verdict {
     if (this.#missing !== null && isMissing(bytes)) return this.#missing.receive(id, bytes)
     const verdict = this.beacons.receive(id, bytes, overRelay)
     if (verdict === 'accept') this.#missing?.heard(this.#options.authors.get(id)!)

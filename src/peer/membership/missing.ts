@@ -4,11 +4,14 @@
  * silent. A peer that hears a notice about itself replies with a heartbeat, which overrides the notices and blocks new ones for EXCUSED_MS.
  * A peer that only some others cannot reach thus causes little traffic, and false notices silence a peer only until its next heartbeat
  * arrives.
+ *
+ * An `Author` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. A witness is a notice's sender. A
+ * `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
 import { setLatest } from '../../util/latest.ts'
-import { decodeMissing, encodeMissing, type Missing as Word } from '../../wire/missing.ts'
+import { decodeMissing, encodeMissing, type Missing as Notice } from '../../wire/missing.ts'
 import { beaconTopic } from '../../wire/protocol.ts'
 import type { Author } from './authors.ts'
 import type { PeerContext } from './context.ts'
@@ -70,7 +73,7 @@ export class Missing {
       refuse(witness, 'rate_limited_total')
       return 'ignore'
     }
-    let notice: Word
+    let notice: Notice
     try {
       notice = decodeMissing(bytes)
     } catch {
@@ -98,7 +101,7 @@ export class Missing {
     setLatest(this.#excused, id, { atMs: this.#options.clock.now(), incarnation }, MAX_AUTHORS)
   }
 
-  #isNews(witness: PeerId, { id, state, beacon }: Author, { incarnation }: Word): boolean {
+  #isNews(witness: PeerId, { id, state, beacon }: Author, { incarnation }: Notice): boolean {
     if (state !== 'alive' || beacon?.incarnation !== incarnation || this.#witnesses.get(id)?.ids.has(witness) === true) return false
     const excuse = this.#excused.get(id)
     return excuse?.incarnation !== incarnation || this.#options.clock.now() - excuse.atMs >= EXCUSED_MS

@@ -34,10 +34,13 @@ export class Solved {
    * replica's returns say nothing about another's.
    */
   readonly #pools: boolean
+  /** The last 100 episodes of this peer and the trusted others together. */
   readonly #window: Episodes
   readonly #listeners = new Set<Listener>()
+  /** Limits the rate of messages that are only passed on. `take` returns 0 within the limit. */
   readonly #forwarded = new Gcra(TOTAL_BEACON_RATE)
   #solved: Progress['solved'] = null
+  /** The mean with which another peer has reported the run as solved. */
   #othersMean: number | undefined
   /**
    * Whether any peer needs this peer's returns. A peer without a threshold starts to publish them only once another peer publishes its own.
@@ -107,6 +110,7 @@ export class Solved {
   async #report({ recent }: Progress): Promise<void> {
     const { clock, authors } = this.#context
     this.#dueAtMs = clock.now() + Math.max(BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS * authors.aliveCount)
+    // `recent` is a ring buffer of the last episodes' scores, and `recorded` counts all that have entered it.
     const recorded = recent?.recorded ?? this.#reported
     // A lower count means that the learner has discarded its recent episodes, because its environment has changed.
     if (recorded < this.#reported) this.#window.clear()
@@ -134,6 +138,7 @@ export class Solved {
     const [incarnation = 0, sequence = 0, mean = 0, ...returns] = Array.from({ length: bytes.length / 8 }, (_, i) =>
       view.getFloat64(8 * i, true),
     )
+    // The sender's record (`author`) keeps the number of its last message for each kind of score.
     if (!isNewer({ incarnation, sequence }, author[this.#score])) return 'ignore'
     author[this.#score] = { incarnation, sequence }
     this.#isWanted = true

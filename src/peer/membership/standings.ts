@@ -22,6 +22,7 @@ export interface ReplicaProgress {
 
 export type Marks = readonly [mine: ReplicaProgress, theirs: ReplicaProgress]
 
+/** `incarnation` rises at each restart of the sender, `sequence` with each heartbeat, and `clockMs` is the sender's clock. */
 type Heartbeat = ReplicaProgress & Pick<Beacon, 'incarnation' | 'sequence' | 'clockMs'>
 
 interface Pair {
@@ -37,6 +38,7 @@ interface Pair {
   standing: Standing
   /** The consecutive heartbeats that showed the other peer behind. */
   behindFor: number
+  /** True if the other peer has downloaded this replica since its last heartbeat. */
   wasServed?: boolean
 }
 

@@ -18,6 +18,7 @@ const MAX_STEPS_BYTES = 80 * MAX_AUTHORS
 
 export class SwarmSteps {
   readonly #context: PeerContext
+  /** This peer's own step count when this process started, which is its checkpoint's count after a resume. */
   readonly #firstSteps: number
   readonly #byPeer = new Map<PeerId, number>()
 
@@ -43,10 +44,12 @@ export class SwarmSteps {
     const ask = async (peer: PeerId) => {
       const theirs = decodeSteps(await network.request(peer, protocol, Uint8Array.of(0), options))
       for (const [id, steps] of Object.entries(theirs)) this.#note(id, steps)
+      // If a neighbour remembers more of this peer's steps than this peer does, those beyond the checkpoint were lost in a crash.
       const credited = theirs[network.id] ?? 0
       if (credited > learner.progress().steps + learned.lostSteps) learned.lostSteps = credited - this.#firstSteps
     }
-    return pollNeighbours(this.#context, (peer) => trusted.may(peer, 'give', 'totals'), ask)
+    const isBelieved = (peer: PeerId) => trusted.may(peer, 'give', 'totals')
+    return pollNeighbours(this.#context, isBelieved, ask)
   }
 
   /** Keeps passing the other peers' step counts to the learner, until the peer stops. */
@@ -63,6 +66,10 @@ export class SwarmSteps {
     this.#byPeer.set(id, Math.max(steps, this.#byPeer.get(id) ?? 0))
   }
 
+  /**
+   * `sum` is the other trusted peers' steps plus this peer's lost ones. `lead` is the most advanced other peer's count, to which a peer
+   * that joined the run advances its hyperparameter schedules.
+   */
   #others(): OthersSteps {
     const { run, trusted, learned } = this.#context
     const counted = Object.values(this.byPeer())
@@ -71,6 +78,7 @@ export class SwarmSteps {
     return { sum: counted.reduce((sum, steps) => sum + steps, learned.lostSteps), lead: run.joined ? Math.max(0, ...followed) : 0 }
   }
 
+  /** The records of the peers that have sent a heartbeat (`beacon`) and are not banned. */
   #heard(): readonly Author[] {
     return this.#context.authors.values().filter(({ state, beacon }) => beacon !== null && state !== 'banned')
   }

@@ -2,6 +2,9 @@
  * The swarm's total environment steps and steps per second, computed from heartbeats. Each peer reports only its own environments' steps,
  * so shared steps count once. The steps of an untrusted peer that has left stay in the total for as long as authors.ts keeps that peer's
  * record.
+ *
+ * An `Author` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. In a heartbeat, `holding` means
+ * paused, and `incarnation` rises at each restart.
  */
 import type { SwarmTotals } from '../../observe/events.ts'
 import type { StepsByPeer } from '../../store/steps.ts'

@@ -91,6 +91,7 @@ export class TrustedPeers {
     return this.scope === 'all'
   }
 
+  /** Whether `peer` may send this kind of message to this peer (`give`), or receive it from this peer (`get`). */
   may<Kind extends MessageKind>(peer: PeerId, way: keyof (typeof RIGHTS)[Kind], kind: Kind): boolean {
     const circle = RIGHTS[kind][way] as Circle
     if (circle === 'as strict') return this.isMutual(peer) && (this.all || this.#trustOf(peer)?.trustsAll === false)

@@ -22,11 +22,13 @@ const amount = z.number().check(z.nonnegative())
 const count = z.int().check(z.nonnegative())
 const digest = count.check(z.maximum(0xffff_ffff))
 const peer = z.string().check(z.maxLength(64))
+/** Names the numerical backend that computes a peer's updates. */
+const engineName = z.string().check(z.maxLength(64))
 const perMember = <T extends z.ZodMiniType>(item: T) => z.array(item).check(z.maxLength(MAX_GROUP_PEERS))
 const milliseconds = z.number().check(z.positive(), z.maximum(1e8))
 
 /**
- * A member's status at the start of an iteration.
+ * A member's status at the start of an iteration, which the messages call a `card`.
  * - `serial` is a random number that identifies this status, and `digest` is a hash of the member's training state.
  * - `scheduleAt` is the member's position in the hyperparameter schedules, and `share` is its fraction of the group's work.
  * - `reaches` lists the peers that the member is willing to form a group with.
@@ -57,12 +59,12 @@ const payload = { sums: count, scale: z.optional(amount) }
 const header = z.discriminatedUnion('kind', [
   // Gossiped by a peer that can be in a group. `iterationMs` is its iteration time when training alone. Peers with the same `engine`
   // compute bit-identical optimiser steps.
-  z.object({ kind: z.literal('presence'), members: perMember(peer), iterationMs: milliseconds, engine: peer }),
+  z.object({ kind: z.literal('presence'), members: perMember(peer), iterationMs: milliseconds, engine: engineName }),
   // A request to join the group. A null `card` withdraws the request.
   z.object({ kind: z.literal('knock'), card: z.nullable(card) }),
   // Accepts a join request, and gives the new member the plan of its first iteration.
   z.object({ kind: z.literal('welcome'), plan }),
-  // A member's status for the next iteration. `tag` identifies the iteration that has just ended.
+  // A member's status for the next iteration. `tag` identifies the iteration that has just ended. `newcomers` ask to join.
   z.object({ kind: z.literal('roll'), tag, card, newcomers: perMember(card) }),
   // The source peer's training state, sent to the members whose state differs.
   z.object({ kind: z.literal('state'), tag, ...payload }),
@@ -85,10 +87,13 @@ interface PartHeader {
   readonly tag: Tag
   /** The sequence number of the all-reduce. */
   readonly exchange: number
+  /** The number of samples from which the sender computed its values. The all-reduce weights the values by it. */
   readonly weight: number
   /** One bit for each member, by its position in the group. A set bit means that the sender has refused that member's contribution. */
   readonly refused: number
+  /** How many float64 numbers begin the body. They are statistics that the all-reduce adds up, whereas it averages the values. */
   readonly sums: number
+  /** The factor for float16 values. Absent if the values are float32. */
   readonly scale?: number | undefined
 }
 

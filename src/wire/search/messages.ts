@@ -62,11 +62,14 @@ export interface Claim {
 
 const count = z.int().check(z.nonnegative())
 const member = count.check(z.lt(MAX_MEMBERS))
+/** A candidate's hyperparameters, by name. */
 const values = z.record(z.string(), z.number())
+/** A candidate's `mean` return and its standard `error`, after `steps` training steps. */
 const scores = z.array(z.object({ steps: count, mean: z.number(), error: z.number().check(z.nonnegative()) })).check(
   z.maxLength(MAX_SCORES),
   z.refine((all) => all.every(({ steps }, i) => i === 0 || steps >= all[i - 1]!.steps)),
 )
+/** Candidate `member` became a copy of `fromMember` on `fromPeer`, because it scored worse, diverged, or was added when a peer left. */
 const copy = z.object({
   ...{ member, fromMember: member, fromPeer: z.string().check(z.regex(/^\w+$/), z.maxLength(MAX_ID_LENGTH)) },
   reason: z.enum(['behind', 'diverged', 'added']),

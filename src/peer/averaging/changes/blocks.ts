@@ -1,7 +1,9 @@
 /**
  * Maps a model's parameter vector to the layout of a gossiped parameter delta (wire/change.ts). Each tensor is split into blocks of
- * BLOCK_VALUES values, which are quantised to one or two bits per value. If PopArt rescales the critic's last layer, that layer has no
- * blocks and is sent separately.
+ * BLOCK_VALUES values, which are quantised to one or two bits per value. If PopArt (value normalisation) rescales the critic's last layer,
+ * that layer has no blocks and is sent separately.
+ *
+ * A `form` selects `count` blocks from block `first` on, with `bits` per value. `Rounded` is a form together with its encoded blocks.
  */
 import { tensorOf } from '../../../average/changes.ts'
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
@@ -24,9 +26,10 @@ export class Blocks {
   readonly criticModel: Model
 
   constructor(model: Model) {
+    const usesPopArt = model.criticNormaliser !== undefined
     const slices: Slice[] = []
     for (const slice of model.slices) {
-      if (model.criticNormaliser !== undefined && isCriticOutput(slice)) {
+      if (usesPopArt && isCriticOutput(slice)) {
         slices.push({ ...slice, offset: this.critic.length })
         for (let i = 0; i < slice.length; i++) this.critic.push(slice.offset + i)
       } else {

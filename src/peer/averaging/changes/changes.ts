@@ -5,7 +5,7 @@
  *
  * The learner never waits for the network. It trains on with its own raw change, until `#handOver` replaces that with the weighted and
  * quantised change that was published. `beside()` is the synchronous group with which this peer averages gradients, if it has one. An
- * "author" is the record of a sending peer, and a "guest" is an untrusted peer.
+ * "author" is the record of a sending peer, its `beacon` is its last heartbeat, and a "guest" is an untrusted peer.
  */
 
 import { pay, rootMeanSquare } from '../../../average/changes.ts'
@@ -38,7 +38,9 @@ export class Changes implements Rule {
   readonly #outbox: Outbox
   readonly #divider: Divider
   readonly #forwarding: Forwarding
+  /** Records the given senders, and returns all that were heard in the last few rounds. */
   readonly #recent: ReturnType<typeof recentSenders>
+  /** Runs asynchronous work one piece at a time. */
   readonly #inTurn = turns()
   readonly #warnedOf = new WeakSet<Author>()
   #round: OwnRound | null = null
@@ -53,7 +55,7 @@ export class Changes implements Rule {
     this.#forwarding = new Forwarding(options)
     this.#recent = recentSenders(options)
     // No change has arrived yet, so the rollout is divided among the connected peers. A full first rollout on every peer would spend much
-    // of a small step budget on one update.
+    // of a small step budget on one update. A simulation that starts all rounds itself (`driven`) skips this.
     if (!options.driven) this.#divider.divide(network.peers().map(({ id }) => id))
     learner.setRateFactor(1).catch(onFailure)
     network.subscribe(changeTopic(run.id), MAX_GOSSIP_FRAME_BYTES, (id, bytes) => this.#receive(gate, id, bytes))
@@ -120,11 +122,13 @@ export class Changes implements Rule {
     const { network, run, learned } = this.#options
     const [outbox, inbox] = [this.#outbox, round.inbox]
     const company = this.#companyOf(others.filter((id) => !inbox.guard.isShutOut(id)))
-    const change = inbox.learned(parameters, round.magnitude, round.start.version !== last.start.version)
+    const hasUpdated = round.start.version !== last.start.version
+    const change = inbox.learned(parameters, round.magnitude, hasUpdated)
     if (change !== null) learned.roundSteps = Math.max(0, round.steps - last.steps)
     outbox.traffic.forwardedBytesPerMs = this.#forwarding.narrowest.bytesPerMs
     const plan = outbox.plan(change !== null, last, round)
     if (outbox.traffic.isCutByForwarder) this.#forwarding.limited()
+    // `owe` adds the weighted change to the buffer `owed`. `pay` takes out what quantisation can express, and the rest waits there.
     const due = change && outbox.owe(change, round.updates - last.updates, plan, company, inbox.latest)
     const { rounded, sent } = pay(outbox.owed, this.#blocks, plan)
     if (due !== null && company.outsiders > 0) {
@@ -144,6 +148,7 @@ export class Changes implements Rule {
     const { authors, beside } = this.#options
     const members = beside()?.otherMembers() ?? []
     const outside = others.filter((id) => !members.includes(id)).map((id) => authors.get(id))
+    // A paused (`holding`) peer contributes no changes, and neither does one of an older release.
     const outsiders = outside.filter((author) => !author || !(author.beacon?.holding || sendsOnlySnapshots(author))).length
     return { members: 1 + members.length, outsiders, part: (1 + others.length) / this.#divider.divide(others) }
   }
@@ -189,8 +194,10 @@ export class Changes implements Rule {
       if (sender.leftOut === LEFT_OUT.warned) this.#warnOfGuest(author)
       return
     }
+    // `samples.of` subtracts the samples that this peer's statistics already include.
     const normalisers = this.#options.samples.of(author, arrival.normalisers)
     const given = sender.isGuest ? normalisers.map((each, i) => bounded(each, round.start.ownNormalisers[i]!)) : normalisers
+    // `lasting` drops the statistics that scale the critic, which must be merged in this round only.
     author.normalisers = lasting(learner.describe(), given)
     tellMixed({ ...arrival, distance: round.magnitude === 0 ? null : sender.piece / round.magnitude }, strategy, this.#options)
     this.#handOver()

@@ -46,23 +46,24 @@ export class Divider {
    * of the rollout, which is the number of peers if all are equally fast.
    */
   divide(others: readonly PeerId[]): number {
-    const { authors, learner, run, driven, onFailure } = this.#options
+    const { authors, learner, run, driven: isLockStep, onFailure } = this.#options
     if (this.#division === null && others.length === 0) return 1
     this.#messages += others.length
-    const speed = driven ? 0 : this.#speed()
+    // A simulation in lock step starts all peers' rounds together, so speeds are not measured and count as equal.
+    const speed = isLockStep ? 0 : this.#speed()
     const ratios = others.map((id) => {
+      // `pace` has the other peer's recent steps and the time that they took, from its heartbeats.
       const { steps = 0, tookMs = 0 } = authors.get(id)?.pace ?? {}
       const ratio = speed > 0 && tookMs >= DIVISION.timedMs ? steps / tookMs / speed : 1
       return Math.min(DIVISION.speedRatio, Math.max(1 / DIVISION.speedRatio, ratio))
     })
     const [measured, equal] = [ratios.reduce((sum, ratio) => sum + ratio, 1), 1 + others.length]
-    const peers = Math.min(
-      run.manifest.averaging.shrink ?? DIVISION.mostPeers,
-      this.#steady(isNear(measured, equal) ? equal : measured, equal),
-    )
+    const largestDivisor = run.manifest.averaging.shrink ?? DIVISION.mostPeers
+    const peers = Math.min(largestDivisor, this.#steady(isNear(measured, equal) ? equal : measured, equal))
     this.roundMs = others.length === 0 ? this.#options.minPeriodMs : this.#roundMs(others.length)
     const [last, leastSteps] = [this.#division, DIVISION.tolerance * speed * this.roundMs]
     if (last?.peers === peers && isNear(last.leastSteps, leastSteps)) return last.peers
+    // `leastSteps` steps fill the shortest round. `shortens` allows the learner to lower its `n_steps`.
     this.#division = { peers, leastSteps, shortens: run.rule.shortens }
     learner.setDivision(this.#division).catch(onFailure)
     return peers
@@ -93,10 +94,10 @@ export class Divider {
   /** Reads the counters. Returns this peer's steps per millisecond, or 0 until they are known. */
   #speed(): number {
     const { clock, learner } = this.#options
-    const { steps, queuedMs = 0, holding } = learner.progress()
+    const { steps, queuedMs = 0, holding: isPaused } = learner.progress()
     const [now, recent] = [{ ms: clock.now(), steps, queuedMs, cpuMs: clock.cpuMs?.() ?? 0, messages: this.#messages }, this.#recent]
     // A pause, such as the wait for other peers before the first step, says nothing about the speed.
-    if (this.#read === null || holding) this.#read = now
+    if (this.#read === null || isPaused) this.#read = now
     if (now.ms - this.#read.ms >= DIVISION.sampleMs) {
       for (const name of Object.keys(now) as (keyof Counters)[])
         recent[name] = PACE_FADING * recent[name] + Math.max(0, now[name] - this.#read[name])

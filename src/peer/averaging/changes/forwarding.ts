@@ -23,6 +23,7 @@ import { FORWARDING } from './limits.ts'
 interface Source {
   wanted: readonly PeerId[]
   dueAtMs: number
+  /** Lists the `peers` whose changes the neighbour receives directly, and its rate limit for each. */
   answer: ForwardingMessage | null
 }
 
@@ -48,6 +49,7 @@ export class Forwarding {
     const { network, run, clock, onFailure } = context
     this.#context = context
     this.#judgedAtMs = clock.now()
+    // `driven` means that a simulation starts all peers' rounds in lock step.
     if (network.forwardAtOnce === undefined || context.driven) return
     network.forwardAtOnce(changeTopic(run.id), this.#dependents)
     network.serve(forwardingProtocol(run.id), MAX_FORWARDING_BYTES, async (id, bytes) => this.#answer(id, decodeForwarding(bytes)))

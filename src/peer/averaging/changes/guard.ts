@@ -4,8 +4,9 @@
  * changes keep pointing in one direction, keep opposing this peer's, or arrive far more often than the others'. If a guest is the only
  * other sender, there is no majority to compare with, so exclusion needs the stronger evidence of `conflictOf`.
  *
- * A change is quantised in blocks, each with one scale. Its message also carries a "piece", a contiguous range of the sender's parameters.
- * A "step" is everything that one message would add to the replica.
+ * A change is quantised in blocks, each with one scale. A block's first byte holds that scale, which `codeOf` encodes and `scaleOf`
+ * decodes. Its message also carries a "piece", a contiguous range of the sender's parameters. A "step" is everything that one message would
+ * add to the replica.
  */
 
 import { clamped } from '../../../average/changes.ts'
@@ -81,8 +82,8 @@ export class Sender {
   /** The number of consecutive messages, up to the latest, that were excluded. */
   leftOut = 0
   /**
-   * The negated mean cosine of the sender's `drift` with this peer's own and with that of all accepted steps, at least 0. Both are used
-   * because an honest sender often opposes this peer alone.
+   * How much the sender works against the others, from 0 to 1: minus the mean cosine similarity of its `drift` with this peer's own and
+   * with that of all accepted steps. Both are used because an honest sender often opposes this peer alone.
    */
   opposition = 0
 
@@ -222,6 +223,7 @@ export class Guard {
     return room < 1 ? room * room * room : 1
   }
 
+  /** Whether a guest pushes in one direction more steadily than the median sender, or opposes the others more. */
   #isSuspect(sender: Sender): boolean {
     if (this.#compared.size === 1) return this.#isSuspectAlone(sender)
     const usual = this.#medianWithOwn(({ drift }) => drift.ratio)

@@ -28,8 +28,10 @@ export interface Round {
   readonly taken: Map<PeerId, readonly Normaliser[]>
 }
 
+/** This peer's state in one round, the time between two of its messages. */
 export interface OwnRound extends Round {
   readonly inbox: Inbox
+  /** The learner's counters and normaliser statistics at the round's start. */
   readonly start: Omit<TakenSnapshot, 'parameters'>
   /**
    * This peer's own counts of updates and environment steps at the round's start. `start.version` cannot serve as the update count, because
@@ -80,6 +82,7 @@ export class Inbox {
   learned(parameters: Float32Array, magnitude: number, hasUpdated: boolean): Float32Array | null {
     for (const index of this.#blocks.critic) this.replica[index] = parameters[index]!
     const change = parameters.slice()
+    // `difference(x, y, w)` sets x to w (x - y), and returns the sum of squares of x - y.
     const size = Math.sqrt(arrayMaths().difference(change, this.replica, 1) / change.length)
     const hasLearned = hasUpdated && size > FLOAT_NOISE * magnitude
     const most = JUMP_TIMES * this.size
@@ -119,11 +122,13 @@ export class Inbox {
     const start = pieceStart(id, change.sequence, replica.length)
     const length = Math.min(change.piece.length, sender.isGuest ? this.pieceValues(round.peers) : replica.length)
     // A piece is float16, except in a message without a change. There it is float32, so that the replicas of paused peers become equal.
-    const gap = pieceGap(replica, step, start, change.piece.subarray(0, length), change.count > 0)
+    const isFloat16 = change.count > 0
+    const gap = pieceGap(replica, step, start, change.piece.subarray(0, length), isFloat16)
     for (const index of this.#blocks.critic) {
       const at = (index - start + replica.length) % replica.length
       if (at < length) gap[at] = 0
     }
+    // `sender.piece` estimates how far the sender's parameters are from this replica.
     sender.piece = Math.max(PULL.fading * sender.piece, rootMeanSquare(gap))
     addRepair(step, start, gap, this.#mostPull('piece', sender.isGuest ? 1 : PULL.ofDistanceIfTrusted))
     if (!this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round)) return false
@@ -149,6 +154,7 @@ export class Inbox {
     if (!arrayMaths().allFinite(difference)) return false
     sender.critic = rootMeanSquare(difference)
     const weight = round.taken.has(id) ? 0 : 1 / Math.max(round.peers, 2 + round.taken.size)
+    // `criticNormaliser` is set if PopArt scales the critic. A distant layer then gets less weight, because its scale is unreliable.
     const nearness = this.#blocks.criticModel.criticNormaliser === undefined ? 1 : FAR_CRITIC / sender.critic
     const factor = weight * Math.min(1, nearness * nearness, (2 * this.#mostPull('critic')) / sender.critic)
     for (const [i, index] of this.#blocks.critic.entries()) this.#step[index] = factor * difference[i]!
@@ -158,6 +164,7 @@ export class Inbox {
     return true
   }
 
+  /** How far a piece or the critic's layer may move a parameter. `times` multiplies the median sender's distance from this peer. */
   #mostPull(part: 'piece' | 'critic', times = 1): number {
     return Math.max(PULL.ofSize * this.size, times * this.guard.distance(part, this.size))
   }

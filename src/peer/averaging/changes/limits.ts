@@ -2,7 +2,7 @@
  * Limits of the "gossip of changes", the averaging rule in which each peer publishes its parameter delta (its "change") once per round.
  *
  * A change is quantised in "blocks" of 64 values. Its message also carries a "piece", a contiguous range of the sender's parameters that
- * corrects the drift from lost messages. A "step" is everything that one message adds to the receiver's parameters (its "replica"). A
+ * corrects the error from lost messages. A "step" is everything that one message adds to the receiver's parameters (its "replica"). A
  * "guest" is an untrusted peer. Sizes and distances are root mean squares.
  */
 
@@ -66,9 +66,10 @@ export const REPAIR = { usual: 0.25, most: 1 }
 export const PULL = { ofSize: 0.5, ofDistanceIfTrusted: 8, fading: 0.9 }
 
 /**
- * If the last layer of a sender's PopArt critic is further than this from this peer's, its averaging weight falls with the squared
- * distance. A sender whose returns have not varied yet has a tiny return scale, which makes its normalised layer huge. A step towards that
- * layer would reach the learner under a different scale, and be overcorrected in every round.
+ * PopArt normalises a critic's output by the scale of the returns. If the last layer of a sender's critic is further than this from this
+ * peer's, its averaging weight falls with the squared distance. A sender whose returns have not varied yet has a tiny return scale, which
+ * makes its normalised layer huge. A step towards that layer would reach the learner under a different scale, and be overcorrected in every
+ * round.
  */
 export const FAR_CRITIC = 1
 
@@ -86,7 +87,8 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
  * for noise, and 8 for a constant direction.
  * - `driftTimes`: a guest is excluded while its drift exceeds this multiple of the median sender's.
  * - `driftTimesOfThree`: replaces `driftTimes` with only three peers, whose median is uncertain.
- * - `opposition`: a guest is excluded while its `Sender.opposition`, a negated cosine, exceeds the median sender's by this much.
+ * - `opposition`: a guest is excluded while its opposition exceeds the median sender's by this much. Opposition is minus the cosine
+ *   similarity of a sender's recent steps with this peer's and the swarm's: 0 if they agree or are unrelated, 1 if they are opposite.
  * - `fading`: the decay per message of the sum of steps from which the drift is computed.
  * - `roundsApart`: a slow sender's sum decays as if one message arrived per this many rounds.
  * - `countTimes`: a guest's messages are dropped while its message count exceeds this multiple of the median sender's.
@@ -100,10 +102,11 @@ export const LEFT_OUT = {
 }
 
 /**
- * When a guest is excluded if it is the only other sender. Its conflict score (`conflictOf` in guard.ts) must exceed a threshold that
- * starts at `first`. A guest with a negated reward passes 1 within about 20 messages, and later reaches 10. Honest peers reach 3 once they
- * have nothing left to learn, so each message without conflict raises the threshold by `rise`, up to `most`. The exclusion lasts for at
- * least `leastLeftOut` messages, and while the guest's distance exceeds `farChanges` times the size of this peer's changes.
+ * When a guest is excluded if it is the only other sender. Its conflict score (`conflictOf` in guard.ts) grows while the guest and this
+ * peer keep pulling in opposite directions. The score must exceed a threshold that starts at `first`. A guest with a negated reward passes
+ * 1 within about 20 messages, and later reaches 10. Honest peers reach 3 once they have nothing left to learn, so each message without
+ * conflict raises the threshold by `rise`, up to `most`. The exclusion lasts for at least `leastLeftOut` messages, and while the guest's
+ * distance exceeds `farChanges` times the size of this peer's changes.
  */
 export const ONLY_GUEST = { first: 1, rise: 0.03, most: 4, leastLeftOut: 100, farChanges: 3 }
 

@@ -15,6 +15,7 @@ export function withReleasedPeers(changes: Changes, snapshots: SnapshotAveraging
   const { strategy } = run.manifest.averaging
   const weightAmong = (peers: number): number => 1 / Math.max(2, strategy === 'pairwise' ? Math.min(peers, PAIRWISE_PEERS) : peers)
   let nextSnapshotMs = 0
+  // Peers that send changes get no snapshots. A received snapshot goes through the inbox of changes, which bounds it like a change.
   snapshots.diversion = {
     leavesOut: (id) => sendsChanges(authors.get(id)),
     take(snapshot) {

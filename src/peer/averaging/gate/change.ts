@@ -15,6 +15,7 @@ export interface BlockCounts {
 export function openChange(bytes: Uint8Array, blocks: BlockCounts, run: Pick<Run, 'parameterCount' | 'normaliserSizes'>): Change | null {
   try {
     const change = decodeChange(bytes)
+    // A change has `count` blocks from block `first` on, a range of the sender's parameters (`piece`), and its critic's last layer.
     const { first, count, piece, critic, normalisers } = change
     const isInside = first < blocks.count && count <= blocks.count && piece.length <= run.parameterCount
     const sizes = normalisers.map(({ mean }) => mean.length)

@@ -16,6 +16,8 @@
  * delivers frames out of order.
  *
  * Gossiped parameter deltas ("changes") pass step 1, the checks in change.ts, and the quota per IP address.
+ *
+ * An `Author` is the record of a sender, with its last heartbeat (`beacon`) and the numbers of its last accepted `frame` and `change`.
  */
 
 import { type Codec, payloadBytes } from '../../../average/codecs.ts'
@@ -56,8 +58,8 @@ export interface VerifyOptions {
   /** If given, the result is the difference from these parameters [n]. */
   readonly mine?: Float32Array
   /**
-   * The round number that the frame must have. If the codec sends only some coordinates, that number selects them, and they must be those
-   * of `mine`. If absent, any round is accepted.
+   * The round number (`epoch`) that the frame must have. If the codec sends only some coordinates, that number selects them, and they must
+   * be those of `mine`. If absent, any round is accepted.
    */
   readonly draw?: number
 }
@@ -78,6 +80,7 @@ export interface GateOptions extends FrameContext {
 export interface CatchingUp {
   /** True while this peer does not average, because it is about to download a more advanced peer's parameters. */
   readonly isWaiting: boolean
+  /** Whether to ignore a message. `version` is its sender's update count, and `isExchange` is true in a pairwise exchange of weights. */
   ignores(id: PeerId, message: Pick<Change, 'version' | 'incarnation'>, isExchange: boolean): boolean
 }
 
@@ -111,7 +114,8 @@ export class Gate {
     if (!this.admits(id)) return this.#refuse(author, 'quota', 'ignore')
     author.change = order
     if (!author.beacon?.leaving || change.incarnation > author.beacon.incarnation) this.#options.onHeard(author)
-    return this.#ifBehind(author, change, false) ?? { ok: true, author, change }
+    const isExchange = false
+    return this.#ifBehind(author, change, isExchange) ?? { ok: true, author, change }
   }
 
   #heard(id: PeerId, bytes: Uint8Array): Author | Refused {

@@ -1,6 +1,8 @@
 /**
  * Limits the work that other peers' parameter frames can cause: the bytes read per second, and the number of senders per IP address that
  * are averaged with.
+ *
+ * An `author` is a frame's sender. A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import type { Network, PeerId } from '../../../ports/network.ts'
 import { networkOf } from '../../../util/addresses/address-range.ts'
@@ -35,6 +37,7 @@ export class FrameRates {
 }
 
 interface QuotaOptions {
+  /** Applies the quota to private and loopback addresses too. */
   readonly strict: boolean
   /** The multiaddr that a sender's connection comes from, or null if it has no direct connection to us. */
   readonly observed: (author: PeerId) => string | null

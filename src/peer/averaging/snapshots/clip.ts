@@ -21,6 +21,7 @@ import { setLatest } from '../../../util/latest.ts'
 import type { Laggards } from './laggards.ts'
 
 export interface Difference {
+  /** The sender. */
   readonly author: PeerId
   /** The Euclidean norm of theirs - mine, both decoded, as of the moment when their snapshot arrived. */
   readonly norm: number
@@ -85,6 +86,7 @@ export class SelfCentredClip implements Clip {
   factors(own: Standpoint, differences: readonly Difference[]): readonly number[] {
     const radius = clipRadius(this.#after(own))
     return differences.map(({ author, norm }) => {
+      // `crowdFactor` scales down a difference that is an outlier among the other senders'.
       const beside = own.moved === null || norm <= own.moved ? 1 : crowdFactor(norm, this.#others(author, differences), own.moved)
       return Math.min(beside, clipFactor(norm, radius))
     })
@@ -97,6 +99,7 @@ export class SelfCentredClip implements Clip {
     // far it is.
     const asked = this.factors(own, differences)
     const state = this.#after(own)
+    // The distance beyond which a sender counts as far.
     const reach = farReach(
       clipRadius(state),
       differences.map(({ norm }) => norm),
@@ -105,6 +108,7 @@ export class SelfCentredClip implements Clip {
     this.#state = differences.length === 0 ? state : afterMix(state, authors, factors)
     for (const { author, norm } of differences) setLatest(this.#lastNorms, author, norm, FAR_AUTHORS)
     if (differences.every(({ theirs }) => theirs !== undefined)) {
+      // `stood` adds a point to this peer's past trajectory, near which a slow but honest sender is expected.
       if (!within) this.#laggards?.stood(own.mine, reach)
       this.#laggards?.heard(authors)
     }

@@ -1,6 +1,9 @@
 /**
  * Applies one averaging step (a "mix"): adds the delta to the replica, merges the senders' normaliser statistics, and emits one `mix` event
  * per sender.
+ *
+ * The replica is this peer's copy of the parameters, and an `author` is the record of a sender. `beside()` is the group with which this
+ * peer averages gradients, if it has one. In a group, `mostBeside` limits how far outside peers may move this one.
  */
 
 import { sumOfSquares } from '../../../average/distance.ts'
@@ -24,7 +27,9 @@ export function weighted(moments: Moments | null, draw: number, weight: number):
 }
 
 interface MixingOptions extends FrameContext, RuleContext {
+  /** Estimates how far the replicas are apart. */
   readonly consensus: Consensus
+  /** Scales the learning rate and the rollout with the number of peers. */
   readonly scaler: Scaler
   /** The number of peers in the swarm, including this one. */
   readonly peers: () => number
@@ -56,6 +61,7 @@ export class Mixing {
     const moments = await this.#momentMix(own, mixed)
     const mix = () => learner.mix(whole, moments)
     await (beside?.mix(whole, mix) ?? mix())
+    // `moves` measures how far this peer's own updates move it, and so must know what averaging has added.
     await moves.mixed(own, whole, within)
     consensus.mixed(
       mixed.flatMap(({ distance }) => distance ?? []),
@@ -107,6 +113,7 @@ export class Mixing {
     for (const { author, normalisers } of mixed)
       author.normalisers = samples.of(author, normalisers).map((theirs, i) => withCount(theirs, Math.min(theirs.count, own[i]!.count)))
     learner.mergeNormalisers(authors.normalisers(MAX_NORMALISER_AUTHORS)).catch(onFailure)
+    // `lasting` drops the statistics that scale the critic, which must be merged only once.
     for (const { author } of mixed) author.normalisers = lasting(learner.describe(), author.normalisers!)
   }
 }

@@ -17,6 +17,7 @@ export interface FrameContext extends PeerContext {
   readonly codecModel: CodecModel
   /** The size of every parameter frame in this run. */
   readonly frameBytes: number
+  /** Measures how far this peer's own updates move its parameters between averaging steps. */
   readonly moves: OwnMoves
 }
 
@@ -71,9 +72,11 @@ export class OwnFrames {
     const values = run.rule.kind === 'changes' ? copyFloats(parameters) : parameters
     if (values !== parameters) convertCritic(this.#context.learner.describe(), { ...snapshot, parameters: values }, normalisers)
     const sequence = ++this.sequence
+    // A peer's `incarnation` rises each time it restarts. `version` is the number of updates that produced the parameters.
     const header = { runPrefix: run.prefix, author: network.id, incarnation, sequence, version, epoch, normalisers }
     const bytes = reuseBytes(frameBytes, parameters.byteLength)
     const input = { header, codec: codecUse(this.#context, epoch), values, moments, into: bytes }
+    // Encodes the frame into `bytes`, in a helper thread if the model is large.
     const { mine, norm } = await compute.pass(framePass, input, parameters.byteLength)
     this.norm = norm
     const draws = codec.coordinates(parameters.length) !== null

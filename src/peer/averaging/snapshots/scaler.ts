@@ -52,7 +52,8 @@ export class Scaler {
     const { manifest, learner } = this.#options
     this.#told.shrink = shrinkFor(this.#counted(present), manifest.averaging.shrink ?? 1)
     // Sent even if it is 1, because a restored checkpoint may come from a time with more peers.
-    if (manifest.averaging.shrink !== undefined || ruleOf(manifest).groups) await learner.setShrink(this.#told.shrink)
+    const mayShrink = manifest.averaging.shrink !== undefined || ruleOf(manifest).groups
+    if (mayShrink) await learner.setShrink(this.#told.shrink)
   }
 
   /**
@@ -66,6 +67,7 @@ export class Scaler {
     const peers = this.#counted(1 + this.#recent(authors).length)
     const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
     const rateFactor = Math.min(wanted, last.rateFactor * (within ? 1 : RATE_RISE))
+    // The rollout's divisor: a power of two that exceeds neither argument.
     const shrink = shrinkFor(peers, within ? last.shrink : mostShrink)
     this.#told = { rateFactor, shrink }
     await Promise.all([

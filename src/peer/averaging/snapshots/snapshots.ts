@@ -29,12 +29,15 @@ import type { RunningStrategy, StrategyContext } from './strategies/strategy.ts'
 export interface SnapshotOptions extends RuleContext {
   /** The number of peers above which `broadcast` rounds get longer. It applies if the manifest gives none. */
   readonly stretch: number | undefined
+  /** Set in simulations, which check the deltas that only one side of a pairwise exchange applied. */
   readonly keepDeltas: boolean
   /** Whether this peer currently uses only its own transitions, in a run where each peer decides whether to share them. */
   readonly collectsAlone: () => boolean
   /** Called when a partner does not respond or cannot be connected to. */
   readonly unreached: (peer: PeerId) => void
+  /** The sorted ids of all live, participating peers, including this one. */
   readonly view: () => readonly PeerId[]
+  /** The round number, aligned with the other peers'. */
   readonly epoch: () => number
 }
 
@@ -61,10 +64,13 @@ export class SnapshotAveraging implements Rule {
     const codecModel: CodecModel = { run: run.id, slices: slices.map(({ length }) => length), moments }
     const codec = codecNamed(name, codecModel)
     const frameBytes = encodedFrameBytes(payloadBytes(codec, run.parameterCount), run.normaliserSizes)
-    const moves = new OwnMoves(compute, robust !== 'none' || !isPlainAveraging(outer) || strategy === broadcast.name)
+    // Clipping, outer momentum and `broadcast` need to know how far this peer's own updates move it.
+    const needsMoves = robust !== 'none' || !isPlainAveraging(outer) || strategy === broadcast.name
+    const moves = new OwnMoves(compute, needsMoves)
     this.context = { ...options, codec, codecModel, frameBytes, moves }
     this.#clip = robust === 'none' ? null : new SelfCentredClip((id) => this.#distrust(id), this.#laggards())
     this.#consensus = new Consensus({
+      // `program` marks a custom training loop, for which the distance between replicas that harms learning is unknown.
       levels: run.manifest.program ? null : consensusLevels(run.manifest.algorithm.id),
       period,
       target: periodTarget,
@@ -85,7 +91,9 @@ export class SnapshotAveraging implements Rule {
       clip: this.#clip ?? NO_CLIP,
       robust: robustRule(averaging.robust),
       rule: averaging.partner,
+      // The other members of this peer's gradient-averaging group (`beside`) need no snapshots.
       isMate: (id) => Boolean(beside()?.otherMembers().includes(id) || this.diversion?.leavesOut(id)),
+      // `poolsWith` and `boosted` remain only for custom strategies of earlier releases.
       poolsWith: () => false,
       boosted: () => null,
       diverted: () => this.diversion?.take ?? null,

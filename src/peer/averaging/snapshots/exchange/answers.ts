@@ -2,6 +2,9 @@
  * The responder's side of pairwise exchanges of weights (exchanges.ts describes the protocol). It accepts a proposal if no other exchange
  * is in progress, and queues a `patient` proposal (one from the partner that the partner rule assigns for a round) until that round comes.
  * On `commit` it moves its weights by its half of the difference between the two peers, and answers later queries about the result.
+ *
+ * In a proposal, `draw` is the initiator's round number, `head` is the start of its encoded weights, and `settled` lists earlier exchanges
+ * whose results may be forgotten. `factor` scales down a suspiciously large difference. A peer's `incarnation` rises each time it restarts.
  */
 import type { PeerId } from '../../../../ports/network.ts'
 import { within } from '../../../../util/deadline.ts'
@@ -31,10 +34,13 @@ type Open = Extract<ExchangeRequest, { kind: 'open' }>
 
 export interface AnswersParts {
   readonly context: StrategyContext
+  /** The exchanges in progress, and the proposals that wait for them. */
   readonly slots: ExchangeSlots
   readonly times: AnswerTimes
+  /** Says whether a proposal's round comes `now`, `soon`, or too `far` ahead to wait for. */
   readonly turns: PairTurns
   readonly ledger: Ledger
+  /** The results of committed exchanges, kept until their initiators confirm them. */
   readonly outcomes: Outcomes
 }
 
@@ -75,6 +81,7 @@ export class Answers {
     const { id, draw, patient } = request
     outcomes.settle(peer, request.settled)
     if (slots.answering(peer, id) === null) {
+      // The id of this partner's previous proposal.
       const { proposed } = context.authors.hear(peer, context.clock.now())
       // Reject a duplicate proposal, or one that arrives after a newer one.
       if (proposed !== null && !isLater(id, proposed)) return this.#error('gone')

@@ -10,6 +10,9 @@
  * At most one exchange is in progress, in either direction, plus one with a slow partner (slots.ts). Other proposals get `busy`, unless the
  * partner rule pairs their sender with us in this round or soon after; those wait for their turn (pair-turns.ts). When two peers propose to
  * each other at once, the proposal from the lower peer id wins. An exchange that is not committed in time has no effect.
+ *
+ * A frame is an encoded snapshot, and a clip factor in [0, 1] scales down a suspiciously large difference. `draw` and `epoch` are the round
+ * number, and `beacon` is a peer's last heartbeat. A peer's `incarnation` rises each time it restarts.
  */
 import type { PeerId } from '../../../../ports/network.ts'
 import type { ExchangeRequest, ExchangeResponse } from '../../../../wire/exchange.ts'

@@ -3,6 +3,8 @@
  * lost asks again, so the agreed clip factor is kept until the initiator confirms that it has applied its own half. Beyond MAX_OUTCOMES,
  * the oldest entry moves to the ledger of unsettled exchanges (ledger.ts). For that initiator's exchanges up to that one, a missing entry
  * then no longer proves that nothing was applied.
+ *
+ * An exchange's id is its initiator's `incarnation`, which rises at each restart, and a serial `number`.
  */
 import type { PeerId } from '../../../../ports/network.ts'
 import { setLatest } from '../../../../util/latest.ts'

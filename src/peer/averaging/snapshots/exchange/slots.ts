@@ -24,6 +24,7 @@ export interface ExchangeName {
 
 export interface Exchange extends ExchangeName {
   readonly ended: PromiseWithResolvers<void>
+  /** This peer's frame (its encoded weights), once it exists. */
   own: OwnFrame | null
   /** The promise of `own`, set as soon as this peer starts to create its frame. */
   making: Promise<OwnFrame> | null
@@ -34,6 +35,7 @@ export interface Exchange extends ExchangeName {
   theirs: Promise<Theirs | null>
   /** On the initiator: true once the partner has accepted. */
   accepted: boolean
+  /** True once the initiator has told the responder to apply its half of the difference. */
   committed: boolean
   /** The bytes of this peer's frame that the partner has requested so far. */
   pulledBytes: number

@@ -17,6 +17,7 @@ import { pullFrame } from './asking.ts'
 
 /** The partner's validated snapshot, as its difference from ours. */
 export interface Theirs {
+  /** A number that rises each time the partner restarts. */
   readonly incarnation: number
   /** (theirs - mine) / 2 */
   readonly half: Float32Array
@@ -25,6 +26,7 @@ export interface Theirs {
   /** The clip factor in [0, 1] by which this peer wants to scale the difference. */
   readonly factor: number
   readonly moments: Moments | null
+  /** The partner's normaliser statistics, and the figures that are reported for this averaging step. */
   readonly mixed: Mixed
 }
 

@@ -27,6 +27,7 @@ export interface Committed {
 }
 
 export interface UnsettledOptions extends AskingPorts {
+  /** Records the exchanges in which perhaps only one side applied its half. */
   readonly ledger: Ledger
   readonly self: PeerId
   /** The latest known incarnation of a peer, plus 1 if the peer has announced that it is leaving. Null if none is known. */
@@ -74,8 +75,9 @@ export class Unsettled {
       return 'applied'
     }
     if (answer.kind !== 'error' || answer.code === 'busy') return 'unknown'
+    // The responder surely applied nothing, unless it has dropped the result from its log or has restarted.
     const certain = answer.code !== 'forgotten' && answer.incarnation === incarnation
-    if (!certain) this.#options.ledger.add(this.#entry(committed, false))
+    if (!certain) this.#options.ledger.add(this.#entry(committed))
     return 'never'
   }
 
@@ -96,7 +98,7 @@ export class Unsettled {
     const applied = [...this.#applied].flatMap(([partner, ids]) =>
       ids.map((id): LedgerEntry => ({ exchange: exchangeName(self, id), partner, role: 'initiator', applied: true, norm: 0, delta: null })),
     )
-    return [...[...this.#open].map((committed) => this.#entry(committed, false)), ...applied]
+    return [...[...this.#open].map((committed) => this.#entry(committed)), ...applied]
   }
 
   async #pursue(committed: Committed): Promise<void> {
@@ -125,11 +127,12 @@ export class Unsettled {
   }
 
   #giveUp(committed: Committed): void {
-    if (this.#open.delete(committed)) this.#options.ledger.add(this.#entry(committed, false))
+    if (this.#open.delete(committed)) this.#options.ledger.add(this.#entry(committed))
   }
 
-  #entry({ partner, id, norm, factor }: Committed, applied: boolean): LedgerEntry {
-    return { exchange: exchangeName(this.#options.self, id), partner, role: 'initiator', applied, norm: (factor / 2) * norm, delta: null }
+  #entry({ partner, id, norm, factor }: Committed): LedgerEntry {
+    const exchange = exchangeName(this.#options.self, id)
+    return { exchange, partner, role: 'initiator', applied: false, norm: (factor / 2) * norm, delta: null }
   }
 
   /**

@@ -60,7 +60,7 @@ export const broadcast: Strategy = {
      * since rounds vary in length.
      */
     const alreadyAveraged = () => lately.slice(0, Math.max(0, mixesPerRound - 2)).flat()
-    const mixAll = async (own: OwnFrame, within: boolean) => {
+    const mixAll = async (own: OwnFrame, { within }: Pick<MixOptions, 'within'>) => {
       const options = { evenly: whole && cameEvenly(roundsAtMs), earlier: lately.flat(), except: alreadyAveraged(), within }
       remember(await mix(context, own, options))
     }
@@ -70,7 +70,7 @@ export const broadcast: Strategy = {
     const takeIn = async () => {
       if (moved === null || !authors.hasPending(alreadyAveraged())) return remember([])
       const own = await context.ownFrame()
-      await mixAll({ ...own, moved: Math.max(moved, own.moved ?? 0) }, true)
+      await mixAll({ ...own, moved: Math.max(moved, own.moved ?? 0) }, { within: true })
     }
     return {
       async round({ delivered }) {
@@ -83,9 +83,11 @@ export const broadcast: Strategy = {
           published++
           if ((await network.publish(topic, own.bytes)) === 0) undelivered++
         }
+        // `delivered` is given only in lock step, and resolves once every peer's snapshot has arrived.
         await delivered?.()
         if (delivered !== undefined) lately = []
-        if (context.diverted() === null) await mixAll(own, false)
+        // In a run that gossips parameter deltas, snapshots are `diverted` to that rule instead of being averaged here.
+        if (context.diverted() === null) await mixAll(own, { within: false })
       },
       ...(waits ? {} : { takeIn }),
       counters: () => ({ published, undelivered }),
@@ -93,7 +95,7 @@ export const broadcast: Strategy = {
   },
 }
 
-/** Validates a gossiped frame (gate.ts), and stores it in `authors` until the next averaging step. */
+/** Validates a gossiped frame (gate.ts), and stores it in its sender's record (`author`) until the next averaging step. */
 function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdict {
   const { authors, clock } = context
   const result = context.receive(id, bytes)
@@ -114,6 +116,7 @@ interface MixOptions {
   readonly earlier: readonly PeerId[]
   /** The senders to leave out of this averaging step. */
   readonly except: readonly PeerId[]
+  /** True for a step in the middle of a round. */
   readonly within: boolean
 }
 
@@ -122,6 +125,7 @@ async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, e
   const { authors, clock, clip, robust } = context
   const heard = heardBy(context)
   const pending = authors.takePending(clock.now(), MAX_FRAME_AGE_MS, except)
+  // `isMate` is true for a peer that needs no snapshots, such as a member of this peer's group.
   const received = pending.filter(({ author: { id } }) => (heard?.includes(id) ?? true) && !context.isMate(id))
   const { mine } = own
   if (received.length === 0) {

@@ -2,6 +2,8 @@
  * The `pairwise` strategy. Once per round, a peer proposes an exchange to the partner that the partner rule assigns; either both apply half
  * the difference, or neither does. If the partner is busy or absent, random others are tried. The same happens if it is slow, while the
  * exchange with it continues in the background. An exchange that both sides have applied preserves the swarm's mean exactly.
+ *
+ * `epoch` is the round number, and `view()` lists the live peers. A choice is `mutual` if the rule also assigns this peer to its partner.
  */
 import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../../average/partners/graph.ts'
 import { PAIR_RULES, randomPartner } from '../../../../average/partners.ts'
@@ -18,13 +20,16 @@ export const pairwise: Strategy = {
     exchanges.serve()
     return {
       async round({ partner, delivered }) {
+        // Only a caller such as a simulation gives `partner` or `delivered`. `isMate` is true for a peer that needs no snapshots, such as a
+        // member of this peer's group.
         if (partner !== undefined) {
           if (!context.isMate(partner)) await exchanges.propose(partner)
           return
         }
         const epoch = context.epoch()
         try {
-          await propose(context, exchanges, delivered !== undefined)
+          const lockStep = delivered !== undefined
+          await propose(context, exchanges, lockStep)
         } finally {
           exchanges.turns.roundOver(epoch)
         }
@@ -46,6 +51,7 @@ async function propose(context: StrategyContext, exchanges: Exchanges, lockStep:
   for (let next: PeerId | null = choice.id; next !== null && tried.size <= FALLBACK_PARTNERS; ) {
     if (context.isMate(next)) return
     tried.add(next)
+    // `paired` peers wait for each other. `mayGoAside` lets an exchange with a slow partner continue in the background.
     const proposal = await exchanges.propose(next, { paired: choice.mutual && !lockStep && next === choice.id, mayGoAside: !lockStep })
     if (lockStep || !['busy', 'absent', 'slow'].includes(proposal)) return
     const graph = graphNamed(context.rule)

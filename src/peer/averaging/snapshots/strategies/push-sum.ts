@@ -5,6 +5,9 @@
  * The swarm's sums of x and w, including messages in transit, stay constant whatever the delays. Nothing is clipped, so the peers must
  * trust each other. A message is resent until it is answered, and is accepted only once. If it is refused, its weight returns to the
  * sender. [Kempe, Dobra, Gehrke 2003]
+ *
+ * An `OwnFrame` is this peer's encoded snapshot, and its `mine` is the parameters as a receiver decodes them. `beacon` is a peer's last
+ * heartbeat. A peer's `incarnation` rises each time it restarts.
  */
 
 import { GRAPH_RULE } from '../../../../average/partners/graph.ts'

@@ -53,6 +53,7 @@ export function registerStrategy(name: string, strategy: Omit<Strategy, 'name'>)
 
 /** Returns null if `strategy` supports `partner`. Otherwise it returns the valid choices, as text for an error message. */
 export function partnerFault(strategy: Strategy, partner: string): string | null {
+  // Such a strategy takes a server's peer id in place of a rule for choosing partners.
   if (strategy.rules === 'a peer') return peerIdBytes(partner) === null ? 'the id of a peer' : null
   const rule = graphNamed(partner) === null ? partner : GRAPH_RULE
   return strategy.rules.includes(rule) ? null : strategy.rules.join(', ')
@@ -75,6 +76,7 @@ export function resolveAveraging(
 ): AgreedPartners {
   const codec = codecNamed(chosen.codec, { run: '', slices: model.slices, moments: model.moments })
   const bytes = encodedFrameBytes(payloadBytes(codec, model.parameterCount))
+  // `expect` is the number of peers that the run's creator expects.
   const many = (chosen.expect ?? 0) > BROADCAST_PEERS
   const broadcasts = chosen.cooperation?.gossip ? bytes <= MAX_GOSSIP_FRAME_BYTES : bytes <= AUTO_GOSSIP_FRAME_BYTES && !many
   const name = chosen.strategy !== 'auto' ? chosen.strategy : broadcasts ? 'broadcast' : 'pairwise'
@@ -101,11 +103,13 @@ export function resolveAveraging(
   }
   if (strategy.rules !== 'a peer' && chosen.server !== null)
     throw usageError(`${flag('server')} goes with ${flag('strategy', 'server')} only; leave it out.`)
+  // The first of `rules` is the default. `groups` (small partner sets that change regularly) suits large swarms.
   const usual = many && strategy.rules.includes('groups') ? 'groups' : strategy.rules[0]!
   const partner = strategy.rules === 'a peer' ? (chosen.server ?? self) : (chosen.partner ?? usual)
   if (strategy.rules === 'a peer' && chosen.partner !== null)
     throw usageError(`${flag('strategy', 'server')} has one partner for all; name it with ${flag('server')}.`)
   const fault = partner === self ? null : partnerFault(strategy, partner)
+  // Rounds get longer once the swarm has more than `stretch` peers.
   const stretch = name === 'broadcast' && chosen.expect !== undefined ? { stretch: BROADCAST_PEERS } : {}
   if (fault === null) return { strategy: name, partner, ...stretch }
   throw usageError(`${flag('partner', partner)} does not go with ${flag('strategy', name)}; choose one of ${fault}.`)

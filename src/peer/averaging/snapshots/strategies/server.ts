@@ -14,6 +14,7 @@ export const server: Strategy = {
     const exchanges = new Exchanges(context)
     exchanges.serve()
     return {
+      // With `rules: 'a peer'`, `context.rule` is the server's peer id.
       async round({ partner = context.rule }) {
         if (partner !== context.network.id) await propose(context, exchanges, partner)
       },

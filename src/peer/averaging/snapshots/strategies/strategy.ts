@@ -36,7 +36,7 @@ export interface RunningStrategy {
   round(options: RoundOptions): Promise<void>
   /**
    * Averages with the snapshots that have arrived so far, in the middle of a round. If absent, they wait for the next round. It is not
-   * called in lock step.
+   * called in lock step, where a simulation starts all peers' rounds at once.
    */
   takeIn?(): Promise<void>
   counters(): Readonly<Record<string, number>>
@@ -56,7 +56,9 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   readonly rule: string
   /** Set in simulations, which compare the deltas that only one side of an exchange applied with the drift of the swarm's mean. */
   readonly keepDeltas: boolean
+  /** Gives the factors that scale down suspiciously large differences. */
   readonly clip: Clip
+  /** How several senders' differences are combined, such as by their mean or their median. */
   readonly robust: RobustRule
   /** The sorted ids of all live, participating peers, including this one. */
   view(): readonly PeerId[]
