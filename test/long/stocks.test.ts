@@ -4,9 +4,12 @@ import { test } from 'node:test'
 import { mean } from '../../scripts/bench/runner/statistics.ts'
 import { TASKS } from '../../scripts/bench/small/tasks.ts'
 import { measureWorth } from '../../scripts/bench/worth/measure.ts'
+import { planHere } from '../../src/cli/compare/task.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { isOfValueHead } from '../../src/envs/wrappers/values/units.ts'
 import { createLearner } from '../../src/learn/learner.ts'
+import type { SimulatedNode } from '../../src/sim/node.ts'
+import { runSimulation } from '../../src/sim/simulate.ts'
 import { settingsOfFlags } from '../support/machine.ts'
 
 test('eight gossip peers keep advertising', async () => {
@@ -41,3 +44,20 @@ for (const flags of [{ env: 'Pendulum-v1' }, { env: 'Pendulum-v1', engine: 'tfjs
     assert.deepEqual([replaysCritic, moved], [true, slices.filter(isOfValueHead)])
     assert.ok(after.every((value, i) => Math.abs(value - before[i]!) < 100))
   })
+
+test('peers in lock step divide their first rollout too', async () => {
+  const firstSteps = async (nodes: number) => {
+    const flags = { preset: 'modern', cooperation: 'gossip', mode: 'lockstep' }
+    const cell = { env: 'Pendulum-v1', algo: 'ppo', nodes, flags, seed: 1, steps: 4_000, evalEvery: 4_000, episodes: 1, threshold: 0 }
+    const over = new AbortController()
+    let steps: number[] = []
+    const look = (all: readonly SimulatedNode[]) => {
+      if (!over.signal.aborted) steps = all.map(({ core }) => core!.steps)
+      over.abort()
+    }
+    await runSimulation((await planHere(cell)).settings, { signal: over.signal, between: { updates: () => 1, look } })
+    return steps
+  }
+  const [whole] = await firstSteps(1)
+  assert.deepEqual(await firstSteps(2), [whole! / 2, whole! / 2])
+})

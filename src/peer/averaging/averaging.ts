@@ -157,8 +157,11 @@ export class Averaging {
   }
 
   #isThere(id: PeerId): boolean {
-    const { authors, clock } = this.#options
+    const { authors, clock, driven: isLockStep } = this.#options
     const author = authors.get(id)
-    return author !== undefined && (author.state === 'connecting' || author.state === 'alive') && !authors.isMuted(author, clock.now())
+    // Peers in lock step learn before they have heard each other. If each made its first update as a peer alone does, the sum of those
+    // updates would push the policy far towards what pays at once.
+    if (author === undefined) return isLockStep
+    return (author.state === 'connecting' || author.state === 'alive') && !authors.isMuted(author, clock.now())
   }
 }

@@ -55,7 +55,7 @@ export class Changes implements Rule {
     this.#forwarding = new Forwarding(options)
     this.#recent = recentSenders(options)
     // No change has arrived yet, so the rollout is divided among the connected peers. A full first rollout on every peer would spend much
-    // of a small step budget on one update. A simulation that starts all rounds itself (`driven`) skips this.
+    // of a small step budget on one update. A simulation that starts all rounds itself (`driven`) relies on `expect` instead.
     if (!options.driven) this.#divider.divide(network.peers().map(({ id }) => id))
     learner.setRateFactor(1).catch(onFailure)
     network.subscribe(changeTopic(run.id), MAX_GOSSIP_FRAME_BYTES, (id, bytes) => this.#receive(gate, id, bytes))
