@@ -81,6 +81,10 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   if (results.length === 0) return code
   const solved = given.threshold === undefined ? threshold : Number(given.threshold)
   const held = goalOf(results, solved)
+  if (given.threshold !== undefined && held !== solved)
+    say(
+      `\nNot every run of the fewest peers sustained --threshold ${given.threshold}. Give more steps to compare the sides at that return.`,
+    )
   const title = commonTitle(results)
   say(
     `\n${title}\nThousand environment steps per peer to reach and sustain a mean ${measureOf(results)} of ${mean(held)}${held === solved ? '' : REACHED}: medians\n`,

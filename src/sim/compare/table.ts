@@ -40,7 +40,7 @@ const columnsOf = (measure: string, hasFinalPolicies: boolean): readonly Column[
     ? { name: `final ${measure}`, of: ({ results }) => withError(estimateOf(results.map(({ finalPolicy }) => finalPolicy!))) }
     : { name: `last ${measure}`, of: ({ results }) => short(median(results.map(({ finalReturn }) => finalReturn))) },
   {
-    name: 'MB sent by each',
+    name: 'MB sent by each until then',
     of: ({ results, nodes }) => short(median(results.map(({ bytes }) => bytes / nodes / 1e6))),
   },
 ]
