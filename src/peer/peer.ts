@@ -39,10 +39,10 @@ import { searchOf } from './search/search.ts'
 import { sharingOf } from './sharing/sharing.ts'
 import { Stats } from './stats.ts'
 import { Training } from './training.ts'
-import type { CooperationMode, WayContext } from './way.ts'
+import type { CooperationContext, CooperationMode } from './way.ts'
 
 /** The ways of cooperating besides parameter averaging. Each factory returns null in a run that does not use its way. */
-const WAYS: readonly ((context: WayContext) => CooperationMode | null)[] = [releasedFieldsOf, sharingOf, gradientsOf, searchOf]
+const WAYS: readonly ((context: CooperationContext) => CooperationMode | null)[] = [releasedFieldsOf, sharingOf, gradientsOf, searchOf]
 
 export class Peer {
   readonly run: Run
@@ -123,7 +123,7 @@ export class Peer {
       onHeard: (author) => this.membership.met(author),
       unreached: (id) => this.membership.unreached(id),
     })
-    const shared: WayContext = {
+    const shared: CooperationContext = {
       ...context,
       minPeriodMs,
       driven,

@@ -3,7 +3,7 @@
  * algorithms. They are still reported, as 0 or null, so that programs that read them keep working.
  */
 import { asksForGroup } from '../cooperation/manifest.ts'
-import type { CooperationMode, WayContext } from './way.ts'
+import type { CooperationContext, CooperationMode } from './way.ts'
 
 const COUNTERS = {
   ...{ commonRounds: 0, commonLate: 0, commonWaitMs: 0, commonMissed: 0, commonRefused: 0 },
@@ -12,7 +12,7 @@ const COUNTERS = {
 
 const STATISTICS = { 'train/foreign_share': 0, 'train/foreign_dropped': 0, 'train/foreign_rollouts': 0 }
 
-export function releasedFieldsOf({ run: { manifest } }: WayContext): CooperationMode | null {
+export function releasedFieldsOf({ run: { manifest } }: CooperationContext): CooperationMode | null {
   if (!asksForGroup(manifest)) return null
   return { status: () => ({ rounds: null }), counters: () => COUNTERS, ...(manifest.experience && { statistics: STATISTICS }) }
 }

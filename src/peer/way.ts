@@ -13,7 +13,7 @@ import type { PeerContext } from './membership/context.ts'
 import type { Membership } from './membership/membership.ts'
 
 /** The context of a way of cooperating. Every way runs alongside parameter averaging, and shares its list of peers. */
-export interface WayContext extends PeerContext, Pick<Averaging, 'view' | 'admits'> {
+export interface CooperationContext extends PeerContext, Pick<Averaging, 'view' | 'admits'> {
   readonly membership: Membership
   /** False if the user has turned off gradient averaging for this peer. */
   readonly averagesGradients: boolean

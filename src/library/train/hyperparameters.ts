@@ -204,7 +204,7 @@ export interface Hyperparameters {
   readonly rateCap?: Value
   readonly rateFrom?: Value
   readonly rateRule?: Value
-  /** The version of PPO's general defaults; 1 is that of Grapevine 0.5.0. */
+  /** The version of PPO's general defaults; 1 lets older peers join. */
   readonly recipeVersion?: number
   readonly replayBufferClass?: Value
   readonly replayBufferKwargs?: Value

@@ -13,11 +13,11 @@ import type { PeerId } from '../../ports/network.ts'
 import type { MemberStatus } from '../../wire/group/messages.ts'
 import { POOR } from '../group/limits.ts'
 import type { Presence } from '../group/presence.ts'
-import type { WayContext } from '../way.ts'
+import type { CooperationContext } from '../way.ts'
 import type { Times } from './times.ts'
 
 export class GroupChoice {
-  readonly #options: WayContext
+  readonly #options: CooperationContext
   readonly #presence: Presence
   readonly #times: Times
   /** Since when, and for how many iterations, the group has not been worthwhile. Null while it is. */
@@ -26,7 +26,7 @@ export class GroupChoice {
   #wantedGrowth = 1
   #backoffMs: number = BACKOFF_MS.first
 
-  constructor(options: WayContext, presence: Presence, times: Times) {
+  constructor(options: CooperationContext, presence: Presence, times: Times) {
     this.#options = options
     this.#presence = presence
     this.#times = times

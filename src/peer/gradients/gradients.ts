@@ -19,19 +19,19 @@ import type { Exchange } from '../group/exchange.ts'
 import { Group, type StateSummary } from '../group/group.ts'
 import { DEADLINE, GATHERING, MAX_PARAMETERS, PATIENCE, STATE_BYTES_PER_PARAMETER } from '../group/limits.ts'
 import { keepReplaced } from '../run/replaced.ts'
-import type { CooperationMode, WayContext } from '../way.ts'
+import type { CooperationContext, CooperationMode } from '../way.ts'
 import { GroupChoice } from './choice.ts'
 import { agreeOnState, learnInGroup, mixOutsiders } from './iteration.ts'
 import { Times } from './times.ts'
 
-export function gradientsOf(context: WayContext): CooperationMode | null {
+export function gradientsOf(context: CooperationContext): CooperationMode | null {
   if (context.run.cooperation.way !== 'gradients') return null
   const gradients = whyNever(context)
   return gradients === null ? new GradientAveraging(context) : { facts: () => ({ gradients }) }
 }
 
 /** Why this peer can be in no group for as long as it runs, or null if it can be in one. */
-function whyNever({ run, learner, network, trusted, observing, averagesGradients }: WayContext): Reason | null {
+function whyNever({ run, learner, network, trusted, observing, averagesGradients }: CooperationContext): Reason | null {
   if (observing) return 'observing'
   if (!averagesGradients) return 'group_off'
   if (trusted.scope === 'none') return 'untrusted'
@@ -59,7 +59,7 @@ export class GradientAveraging extends Group {
   /** For each join request, when this member first saw it, and after how many of its iterations. */
   readonly #requested = new WeakMap<MemberStatus, { readonly atMs: number; readonly iterations: number }>()
 
-  constructor(options: WayContext) {
+  constructor(options: CooperationContext) {
     const { engine, group } = options.learner.describe()
     const { sizing, revision = '' } = options.run.manifest.algorithm ?? {}
     // Older versions ignore the manifest's `sizing` and `revision`. Adding both to the engine name keeps such peers out of this peer's

@@ -21,7 +21,7 @@ import { turns } from '../../util/turns.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Plan } from '../../wire/group/messages.ts'
 import type { Beside } from '../averaging/beside.ts'
 import { tellMixed } from '../averaging/rule.ts'
-import type { CooperationMode, WayContext } from '../way.ts'
+import type { CooperationContext, CooperationMode } from '../way.ts'
 import { Exchange } from './exchange.ts'
 import { requestToJoin } from './join-request.ts'
 import { DEADLINE, JOIN_REQUEST_AGAIN_MS, LOOK_PERIOD_MS } from './limits.ts'
@@ -33,7 +33,7 @@ import { outranks } from './prospect.ts'
 export type StateSummary = Pick<MemberStatus, 'digest' | 'steps' | 'scheduleAt' | 'aloneMs' | 'growth'>
 
 export abstract class Group implements CooperationMode, Beside {
-  protected readonly options: WayContext
+  protected readonly options: CooperationContext
   protected readonly mailbox: Mailbox
   protected readonly presence: Presence
   /** The number of times that another member was lost. */
@@ -58,7 +58,7 @@ export abstract class Group implements CooperationMode, Beside {
   #reportedAtMs = Number.NEGATIVE_INFINITY
 
   /** Only peers with the same compute `engine` form a group. */
-  constructor(options: WayContext, engine: string) {
+  constructor(options: CooperationContext, engine: string) {
     this.options = options
     this.#self = options.network.id
     this.random = seededRandom(this.#self, options.incarnation)

@@ -7,12 +7,12 @@
  */
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS, type MemberStatus, type Message, type Plan } from '../../wire/group/messages.ts'
-import type { WayContext } from '../way.ts'
+import type { CooperationContext } from '../way.ts'
 import { REDIAL_MS } from './limits.ts'
 import type { Mailbox } from './mailbox.ts'
 import type { Presence } from './presence.ts'
 
-interface Context extends Pick<WayContext, 'view' | 'clock'> {
+interface Context extends Pick<CooperationContext, 'view' | 'clock'> {
   readonly mailbox: Mailbox
   readonly presence: Presence
   /** Holds the peers whose connections must stay open during the request. */

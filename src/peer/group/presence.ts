@@ -11,7 +11,7 @@ import type { PeerId, Verdict } from '../../ports/network.ts'
 import { decodeMessage, encodeMessage, type Message } from '../../wire/group/messages.ts'
 import { groupTopic } from '../../wire/protocol.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
-import type { WayContext } from '../way.ts'
+import type { CooperationContext } from '../way.ts'
 import { MAX_PRESENCE_BYTES, PRESENCE, PROBE } from './limits.ts'
 import type { Mailbox } from './mailbox.ts'
 import { type Prospect, prospectOf } from './prospect.ts'
@@ -19,7 +19,7 @@ import { type Prospect, prospectOf } from './prospect.ts'
 export class Presence {
   /** The better result of the last two link probes, which go to different peers if there are several. Null before the first probe. */
   link: Link | null = null
-  readonly #options: WayContext
+  readonly #options: CooperationContext
   readonly #mailbox: Mailbox
   /** The name of this peer's compute engine. Only peers with the same one make bit-identical updates, and can share a group. */
   readonly #engine: string
@@ -33,7 +33,7 @@ export class Presence {
   #probeAtMs = Number.NEGATIVE_INFINITY
   #probeAgainMs = PROBE.againMs.first
 
-  constructor(options: WayContext, mailbox: Mailbox, engine: string) {
+  constructor(options: CooperationContext, mailbox: Mailbox, engine: string) {
     this.#options = options
     this.#mailbox = mailbox
     this.#engine = engine

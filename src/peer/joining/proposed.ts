@@ -71,19 +71,22 @@ function planOf(proposed: ProposedRun, { averaging }: RunManifest, settings: Own
  */
 function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: Own): Readonly<Record<string, boolean>> {
   const { cooperation, presetShrink } = 'program' in proposed ? proposed.program : proposed.newRun
+  // `outer` is the optimiser that follows each averaging step. `shrink` is the most times by which a swarm shortens each peer's rollouts.
   const { outer, shrink = presetShrink } = manifest.averaging
   // With these values, the creator decides from the environment's measured speed whether peers share experience.
   const isTimed = cooperation.share === 'auto' || cooperation.share === 'adaptive'
   // In an on-policy run stored by an older version, `--share-experience all` also set the averaging period and the rule for scaling the
-  // learning rate.
+  // learning rate. Such a manifest has that flag (`needsTrust`), although its peers never share their transitions (`pooling`).
   const isOfFlag = needsTrust(manifest) && pooling(manifest) === 'never'
   return {
     'averaging.period': isOfFlag && !cooperation.changed.includes('period'),
     'averaging.rate': isOfFlag && !cooperation.changed.includes('rateRule'),
     [flag('seed')]: rendezvous?.seeded !== true,
     [flag('share-experience')]: isTimed && (experienceOf(manifest) === undefined || pooling(manifest) === 'adaptive'),
+    // A manifest allows groups that average gradients by naming an outer optimiser that does nothing.
     'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || ruleOf(manifest).groups),
     policyLag: 'newRun' in proposed && !proposed.newRun.given?.includes('policyLag'),
+    // These fields select the gossip of changes. The creator's version sets them, and no flag does.
     ...Object.fromEntries(Object.keys(CHANGE_MARKERS).map((name) => [`averaging.${name}`, true])),
     'averaging.shrink': presetShrink !== undefined && shrink === presetShrink,
   }

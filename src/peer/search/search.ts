@@ -10,20 +10,20 @@
 import type { PeerId } from '../../ports/network.ts'
 import type { CandidateState, Copy, SearchProgress, SearchStatus } from '../../ports/search.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
-import type { CooperationMode, WayContext } from '../way.ts'
+import type { CooperationContext, CooperationMode } from '../way.ts'
 import { Claims } from './claims.ts'
 import { CHECKS_PER_CLAIM, CLAIM_GAP_MS, CLAIM_REPEATS, LOOK_MS } from './limits.ts'
 import { Selection } from './selection.ts'
 import { CandidateServer } from './transfer.ts'
 
 /** Returns null if the run is not a search. */
-export function searchOf(context: WayContext): Search | null {
+export function searchOf(context: CooperationContext): Search | null {
   const { manifest } = context.run
   return manifest.search === undefined ? null : new Search(context, manifest.search, manifest.algorithm.horizonSteps)
 }
 
 export class Search implements CooperationMode {
-  readonly #context: WayContext
+  readonly #context: CooperationContext
   readonly #space: SearchSpace
   readonly #claims: Claims
   readonly #server: CandidateServer
@@ -39,7 +39,7 @@ export class Search implements CooperationMode {
   /** The number of the learner's events that have been emitted. */
   #emitted: number
 
-  constructor(context: WayContext, space: SearchSpace, horizonSteps: number) {
+  constructor(context: CooperationContext, space: SearchSpace, horizonSteps: number) {
     this.#context = context
     this.#space = space
     this.#claims = new Claims(context, space)

@@ -1,9 +1,9 @@
 /** What the sending and the receiving side of shared experience have in common. */
 import type { ExperienceFormat } from '../../ports/experience.ts'
 import { EXPERIENCE_PROTOCOL, MASKED_EXPERIENCE_PROTOCOL } from '../../wire/protocol.ts'
-import type { WayContext } from '../way.ts'
+import type { CooperationContext } from '../way.ts'
 
-export interface SharingOptions extends WayContext {
+export interface SharingOptions extends CooperationContext {
   readonly format: ExperienceFormat
 }
 

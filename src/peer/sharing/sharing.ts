@@ -3,11 +3,11 @@
  * waits for shared experience.
  */
 import { aloneWarning } from '../../cooperation/texts.ts'
-import type { CooperationMode, WayContext } from '../way.ts'
+import type { CooperationContext, CooperationMode } from '../way.ts'
 import { PooledSharing } from './pooled.ts'
 import { SampledSharing } from './sampled.ts'
 
-export function sharingOf(context: WayContext): CooperationMode | null {
+export function sharingOf(context: CooperationContext): CooperationMode | null {
   const { run, learner, trusted, observing, emit } = context
   // The way `rollouts` means that peers share all their transitions.
   const isPooled = run.cooperation.way === 'rollouts'

@@ -3,6 +3,7 @@
  * geometrically to its full length. A horizon of many episodes harms a new policy in two ways. After a truncation, a value target is mostly
  * the critic's own guess, whose errors the policy learns to exploit. And a failure costs nearly the same whenever it comes, so quitting at
  * once looks best. Episodes that all terminate at one step have neither problem, and keep the full horizon.
+ * A start below the length of an episode would make tasks with late rewards fail.
  */
 import { pow } from '../../../util/maths.ts'
 

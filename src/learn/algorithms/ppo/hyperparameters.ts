@@ -167,7 +167,7 @@ export const HYPERPARAMETERS = {
     min: 1,
     max: 2,
     added: true,
-    about: "the version of PPO's general defaults; 1 is that of Grapevine 0.5.0",
+    about: "the version of PPO's general defaults; 1 lets older peers join",
   },
   endlessGamma: {
     kind: 'optional',

@@ -110,6 +110,7 @@ export class Mixing {
   #mergeNormalisers(own: readonly Normaliser[], mixed: readonly Mixed[]): void {
     if (own.length === 0) return
     const { authors, samples, learner, onFailure } = this.#options
+    // `samples.of` subtracts the samples that this peer has already inherited, so that none counts twice.
     for (const { author, normalisers } of mixed)
       author.normalisers = samples.of(author, normalisers).map((theirs, i) => withCount(theirs, Math.min(theirs.count, own[i]!.count)))
     learner.mergeNormalisers(authors.normalisers(MAX_NORMALISER_AUTHORS)).catch(onFailure)

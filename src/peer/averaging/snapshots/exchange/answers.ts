@@ -39,6 +39,7 @@ export interface AnswersParts {
   readonly times: AnswerTimes
   /** Says whether a proposal's round comes `now`, `soon`, or too `far` ahead to wait for. */
   readonly turns: PairTurns
+  /** The record of exchanges that only one side may have applied. A simulation keeps their differences, to check the swarm's mean. */
   readonly ledger: Ledger
   /** The results of committed exchanges, kept until their initiators confirm them. */
   readonly outcomes: Outcomes
