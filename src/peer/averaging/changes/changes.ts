@@ -186,7 +186,7 @@ export class Changes implements Rule {
     const { author } = arrival
     const round = this.#round
     if (round === null || beside()?.otherMembers().includes(author.id)) return
-    const sender = round.inbox.guard.senderOf(author.id, isGuest(author.id))
+    const sender = round.inbox.guard.senderOf(author.id, isGuest(author.id), round.start.version)
     round.heard.add(author.id)
     if (!add(sender, round)) {
       author.normalisers = null

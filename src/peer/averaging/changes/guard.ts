@@ -77,8 +77,8 @@ export class Sender {
    * far more of the run than the other senders' sums.
    */
   silentRounds = 0
-  /** The number of messages that showed no conflict with this peer's changes, counted while this guest is the only other sender. */
-  agreed = 0
+  /** The conflict score above which this guest is excluded while it is the only other sender. */
+  mostConflict: number = ONLY_GUEST.first
   /** The number of consecutive messages, up to the latest, that were excluded. */
   leftOut = 0
   /**
@@ -118,8 +118,14 @@ export class Guard {
     this.own.sizes = new Uint8Array(blocks.count).fill(codeOf(firstSize))
   }
 
-  senderOf(id: PeerId, isGuest: boolean): Sender {
+  /** `updates` is the number of updates that this peer's replica has had. */
+  senderOf(id: PeerId, isGuest: boolean, updates = 0): Sender {
     const sender = this.#senders.get(id) ?? new Sender()
+    // A guest that is new, or has been judged beside others, has had no chance to raise its threshold.
+    if (!this.#senders.has(id) || this.#compared.size > 1) {
+      const { first, trained, trainedUpdates } = ONLY_GUEST
+      sender.mostConflict = Math.max(sender.mostConflict, first + (trained - first) * Math.min(1, updates / trainedUpdates))
+    }
     setLatest(this.#senders, id, sender, MAX_AUTHORS)
     if (this.#compared.size < CROWD) this.#compared.add(sender)
     sender.isGuest = isGuest
@@ -238,8 +244,8 @@ export class Guard {
     const isFar = piece * Math.sqrt(SAMPLED_VALUES) > ONLY_GUEST.farChanges * this.own.length
     if (leftOut > 0 && (isFar || leftOut < ONLY_GUEST.leastLeftOut)) return true
     const conflict = conflictOf(drift, this.own.drift)
-    if (conflict < 0) sender.agreed++
-    return conflict > Math.min(ONLY_GUEST.most, ONLY_GUEST.first + ONLY_GUEST.rise * sender.agreed)
+    if (conflict < 0) sender.mostConflict = Math.min(ONLY_GUEST.most, sender.mostConflict + ONLY_GUEST.rise)
+    return conflict > sender.mostConflict
   }
 
   #blockLimit({ isGuest }: Sender, block: number): number {

@@ -107,8 +107,11 @@ export const LEFT_OUT = {
  * 1 within about 20 messages, and later reaches 10. Honest peers reach 3 once they have nothing left to learn, so each message without
  * conflict raises the threshold by `rise`, up to `most`. The exclusion lasts for at least `leastLeftOut` messages, and while the guest's
  * distance exceeds `farChanges` times the size of this peer's changes.
+ *
+ * Peers that meet later in a run, as after a restart, mostly undo each other's noise from their first message on. So the threshold's start
+ * rises to `trained` over the replica's first `trainedUpdates` updates.
  */
-export const ONLY_GUEST = { first: 1, rise: 0.03, most: 4, leastLeftOut: 100, farChanges: 3 }
+export const ONLY_GUEST = { first: 1, trained: 2, trainedUpdates: 200, rise: 0.03, most: 4, leastLeftOut: 100, farChanges: 3 }
 
 /**
  * The number of randomly sampled parameters on which the direction of a sender's changes is tracked. The sample is accurate to a few
