@@ -260,17 +260,18 @@ export class Evaluations {
   async #judgeLast(needsTiming: boolean): Promise<void> {
     const budget = this.#options.budget!
     const last = await this.#currentPolicy()
+    // Episodes that were cut short may be played again with CUT.times as many steps, so the first try gets only that share of the time.
     const few = needsTiming ? await this.#play(last, budget.plan(0, Number.POSITIVE_INFINITY)!, budget.slowFinalMs / CUT.times) : null
     const { plan, mostMs = 0 } = budget.final() ?? {}
     const played = plan ? await this.#play(last, plan, mostMs) : few
     if (played === null) return
     if (this.#options.everySteps === null || played === few) await this.#report(last, played)
     // The first round is small, because the episodes of a baseline may be far longer than those of the policy.
-    const episodes = budget.filled(EPISODES.first)
+    const episodes = budget.roundUpToWorkers(EPISODES.first)
     const isLarge = played.plan.episodes > episodes && this.#referee.seeding !== 'ordered'
     const first = isLarge ? await this.#referee.evaluate(last, { ...played.plan, episodes }) : played
     const contest = this.#referee.contestAfter(last, first, budget.finalMs)
-    const fewest = { ...first.plan, episodes: budget.filled(GLANCE.episodes) }
+    const fewest = { ...first.plan, episodes: budget.roundUpToWorkers(GLANCE.episodes) }
     const triesQuickContest = fewest.episodes < first.episodes && first.episodes < GLANCE.below && this.#referee.seeding !== 'ordered'
     const quickContest = triesQuickContest ? this.#referee.contestAfter(last, { ...first, plan: fewest }) : undefined
     const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs, quickContest)

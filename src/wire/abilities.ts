@@ -107,7 +107,7 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
 }
 
 /** Whether readers skip unknown fields in a manifest of this minor version. */
-export function canGrow(minor: number): boolean {
+export function skipsUnknownFields(minor: number): boolean {
   return minor >= EXTENSIBLE_MINOR
 }
 

@@ -19,7 +19,7 @@ import { equalBytes } from '../util/bytes.ts'
 import type { Fault } from '../util/errors.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
-import { canGrow, lackedAbilities, withImplied, withoutImplied } from './abilities.ts'
+import { lackedAbilities, skipsUnknownFields, withImplied, withoutImplied } from './abilities.ts'
 import { faultOfCbor } from './cbor-scan.ts'
 import {
   MAX_MANIFEST_ABILITIES,
@@ -371,7 +371,7 @@ export function decodeManifest(bytes: Uint8Array): RunManifest {
   const value = decodeStrictly(bytes)
   const long = faultOfLength(bytes, value)
   if (long !== null) throw badManifest('peer', '', long)
-  const skipsUnknown = canGrow(supportedMinor(value))
+  const skipsUnknown = skipsUnknownFields(supportedMinor(value))
   const manifest = checked(skipsUnknown ? withoutUnknown(value) : value, 'peer')
   if (!equalBytes(encode(skipsUnknown ? value : withoutImplied(asWritten(manifest))), bytes))
     throw badManifest('peer', '', 'is not in canonical form')

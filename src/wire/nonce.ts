@@ -6,7 +6,7 @@
  * another setting at the end of the nonce, for the same reason.
  */
 import type { Horizon, HorizonCounts } from '../ports/learner-settings.ts'
-import { canGrow } from './abilities.ts'
+import { skipsUnknownFields } from './abilities.ts'
 import { ruleFromNonce, ruleIntoNonce, type WithNonce } from './rule.ts'
 
 export const HORIZON_COUNTS = ['peer', 'total'] as const satisfies readonly HorizonCounts[]
@@ -35,12 +35,12 @@ type Marked = WithNonce & { readonly protocol: readonly [number, number]; readon
 
 /** For encoding: moves the fields that older peers would reject into the nonce, if the manifest's protocol is older than 1.2. */
 export function asWritten<Manifest extends Marked>(manifest: Manifest): Manifest {
-  return canGrow(manifest.protocol[1]) ? manifest : horizonAsWritten(ruleIntoNonce(manifest))
+  return skipsUnknownFields(manifest.protocol[1]) ? manifest : horizonAsWritten(ruleIntoNonce(manifest))
 }
 
 /** For decoding: restores the fields that `asWritten` moved into the nonce. */
 export function asRead<Manifest extends Marked>(manifest: Manifest): Manifest {
-  return canGrow(manifest.protocol[1]) ? manifest : horizonAsRead(ruleFromNonce(manifest))
+  return skipsUnknownFields(manifest.protocol[1]) ? manifest : horizonAsRead(ruleFromNonce(manifest))
 }
 
 function horizonAsWritten<Manifest extends Marked>(manifest: Manifest): Manifest {

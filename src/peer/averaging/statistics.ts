@@ -2,8 +2,9 @@
  * Pure functions that merge the peers' running normaliser statistics (as in VecNormalize), and convert critics between their scales. With
  * PopArt, a critic's output is in "units": a mean and a standard deviation of returns, which are derived from two of the normalisers.
  *
- * Most normalisers count all samples of a run. The critic's two cover only the last few rollouts, and keep whatever is merged into them, so
- * another peer's values for those two must be merged in one round only.
+ * Most normalisers count all samples of a run, and hold other peers' statistics apart, so that a new report replaces the old one. The
+ * critic's two, of rewards and of value targets, add other peers' statistics to their own, and fade both over a few rollouts. A report for
+ * those two must therefore be merged in one round only, or it would count twice.
  *
  * A `Normaliser` has a sample `count`, a `mean`, and `m2`, the sum of squared deviations. `criticNormaliser` is the index of the first of
  * the critic's two, and is absent without PopArt.

@@ -137,12 +137,12 @@ export class EvaluationBudget {
     const mostLength = Math.max(this.#leastCut, Math.ceil(CUT.times * (lengthMean ?? 0)))
     const episodeMs = this.#expectedMs(mostLength)
     const most = this.#episodeMs !== null ? EPISODES.most : this.#inEvalEnv ? EPISODES.least : EPISODES.first
-    const episodes = this.filled(Math.min(most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs))))
+    const episodes = this.roundUpToWorkers(Math.min(most, Math.max(EPISODES.least, Math.floor(wantedMs / episodeMs))))
     return episodes * episodeMs > mostMs ? null : { episodes, mostLength }
   }
 
   /** Rounds `episodes` up to a multiple of the number of workers. The extra episodes cost no time, because those workers would be idle. */
-  filled(episodes: number): number {
+  roundUpToWorkers(episodes: number): number {
     return this.#workers * Math.ceil(episodes / this.#workers)
   }
 

@@ -34,7 +34,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { assignedName, flag } from '../../util/advice.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
-import { canGrow, withProtocol } from '../../wire/abilities.ts'
+import { skipsUnknownFields, withProtocol } from '../../wire/abilities.ts'
 import { experienceBytes } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_MANIFEST_SPACES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest, spacesSchema } from '../../wire/manifest.ts'
@@ -62,6 +62,7 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
     times: newRun.times,
     periodWork: samplesPerPeriod(newRun, hyperparameters) * parameterCount,
     // Only an algorithm whose rollouts can shrink as the swarm grows gossips weight changes. With `shortens`, peers may lower `n_steps`.
+    // PPO's general defaults (`isDivisible`) need no such permission, because a rule chooses their sizes.
     changes: algorithmNamed(algorithm).shrinks && newRun.search === undefined ? { shortens: !isDivisible } : undefined,
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
@@ -72,9 +73,11 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
       id: environment.id,
       version: listing?.version ?? environment.version,
       options: manifestOptions(environment.id, newRun.environmentOptions),
+      // An `unconventional` game declares simultaneous moves, or gives its rewards only through PettingZoo's `last()`.
       ...(takesTurns(environment.id, newRun.environmentOptions)
         ? { players: 2, ...(environment.unconventional && { unconventional: true }) }
         : {}),
+      // For a pickled environment, this says whether its digest covers more of its data than an older release's does.
       ...dataCovered(environment),
       ...(newRun.opponent === undefined ? {} : { opponent: newRun.opponent }),
       ...(listing === null || listing.isSingle ? {} : { files: listing.files }),
@@ -83,10 +86,12 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
     algorithm: {
       id: algorithm,
       hyperparameters,
+      // The horizon is where the schedules end. `horizonCounts` says whose steps count, and `horizonOpen` that the run has no budget.
       horizonSteps: newRun.horizonSteps,
       ...(newRun.horizonCounts && { horizonCounts: newRun.horizonCounts }),
       ...(newRun.horizonSeconds && { horizonSeconds: newRun.horizonSeconds }),
       ...(newRun.horizonOpen && { horizonOpen: true }),
+      // `sizing` is the rule that derives the sizes of rollouts and minibatches from the run's steps.
       ...(sizing && { sizing }),
       ...circumstancesOf(newRun, hyperparameters, network),
     },
@@ -129,7 +134,7 @@ function withSpaces(plan: RunPlan, { environment: id, environmentOptions: option
     ...(PART_ORDER in options && { reordered: true as const }),
     ...(INTEGER_FORMS in options && { rounded: true as const }),
   }
-  const isWanted = hasParts(spaces) || spaces.integers || canGrow(withProtocol(plan).protocol[1])
+  const isWanted = hasParts(spaces) || spaces.integers || skipsUnknownFields(withProtocol(plan).protocol[1])
   const isStorable = JSON.stringify(spaces).length <= MAX_MANIFEST_SPACES && spacesSchema.safeParse(spaces).success
   return spaces.reordered || spaces.rounded || (isWanted && isStorable) ? { ...plan, environment: { ...plan.environment, spaces } } : plan
 }
