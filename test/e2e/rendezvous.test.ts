@@ -25,7 +25,7 @@ test('three at once make one run; other settings are named; started again they c
   )
   assert.ok(existsSync(join(dataDir, 'peers/3')))
 
-  const other = createPeer({ rendezvous: `127.0.0.1:${port}`, set: { learningRate: 0.004 }, codec: 'f16', dataDir })
+  const other = createPeer({ rendezvous: `127.0.0.1:${port}`, algo: 'ppo', set: { learningRate: 0.004 }, codec: 'f16', dataDir })
   await assert.rejects(other.start(), {
     code: 'cannot_join',
     message: /: learningRate is 0\.002 there and 0\.004 here, .*codec is f32 there and f16 here\. /,

@@ -105,7 +105,8 @@ test("in a group, a peer's shards make one contribution, and members with other 
   const saved = member!.answer({ kind: 'save' })
   assert.ok(saved && 'state' in saved)
   await learner.inGroup!({ kind: 'load', state: saved.state })
-  for (const rollout of [1_024, 2_048]) {
+  // A run of 300k steps starts with the sizes of 100k: 8 environments with 64 steps, and 12 once the members know each other's hardware.
+  for (const rollout of [512, 768]) {
     let theirs = member!.answer({ kind: 'begin', rank: 1, share: 0.25, scheduleAt: 0 })!
     const ours = await learner.inGroup!({ kind: 'begin', rank: 0, share: 0.75, scheduleAt: 0 }, async (own) => {
       const total = sumOf([own, (theirs as { part: Part }).part], own)
