@@ -26,7 +26,9 @@ async function visited(flags: Readonly<Record<string, unknown>>, waitForPeers = 
   let sequence = 0
   const send = async (values: Float32Array) => {
     const payload = new Uint8Array(values.buffer.slice(0))
-    const header = { runPrefix: run.prefix, author: stranger.id, incarnation: 1, sequence: ++sequence, version: 1, epoch: 1 }
+    // A sender that admitted to being far behind would be ignored.
+    const version = run.learner.progress().updates
+    const header = { runPrefix: run.prefix, author: stranger.id, incarnation: 1, sequence: ++sequence, version, epoch: 1 }
     await stranger.publish(parameterTopic(run.id), encodeFrame({ ...header, codec: 'f32', count: values.length, payload, normalisers: [] }))
     await swarm.clock.run(1_000)
   }
