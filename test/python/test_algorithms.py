@@ -101,7 +101,8 @@ class SAC(Table, Base):
 
 
 class DQN(Table, Base):
-    kind, steps, own = "int64", 3_000, {"algo": "dqn", "learning_starts": 500}
+    # At the default learning rate, the action still depends on the observation's noise, so two evaluations differ by chance.
+    kind, steps, own = "int64", 3_000, {"algo": "dqn", "learning_starts": 500, "learning_rate": 1e-2}
     tuning: ClassVar = {"exploration_fraction": 0.5}
 
 
