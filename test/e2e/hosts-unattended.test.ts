@@ -230,8 +230,8 @@ test('where schedules count steps, a host that is restarted later still ends at 
   assert.match(await grapevine('stop', '--host', 'a,n[1-2]'), /has no host n1;/)
   await grapevine('stop', '--host', 'a')
   assert.doesNotMatch(await grapevine('status'), /To restart/)
-  // Most of the hour passes.
-  await saveDeadline(storage, id, systemClock, { minutes: 60, leftMs: 20_000 })
+  // Most of the hour passes. The rest must outlast the restart, because a run that continues after its deadline gets a new hour.
+  await saveDeadline(storage, id, systemClock, { minutes: 60, leftMs: 60_000 })
   await start('--continue')
   await eventually('no peer is left', DEADLINE_MS, () => peersIn(home).length === 0)
   assert.match(await grapevine('status'), /^a +stopped \(reached 60 minutes\)/m)

@@ -8,8 +8,8 @@ import { ARM, without } from '../support/platforms.ts'
 import { LAUNCHER, onWindows } from './wine.ts'
 
 const CORRIDOR = join(import.meta.dirname, 'corridor')
-/** The emulated processor is 20 times slower. */
-const WAIT_MS = 150_000
+/** The emulated processor is 20 times slower. Its peer needs a minute of CPU time to start, and shares the cores with another test file. */
+const WAIT_MS = 400_000
 /** Leaves the processor to the emulator. */
 const stepsPerSecond = 300
 
