@@ -33,6 +33,8 @@ export interface TaskPlan {
   readonly wrappers: readonly WrapperUse[]
   readonly network: NetworkSpec
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
+  /** The number of values in each of the wrappers' running statistics. */
+  readonly normaliserSizes: readonly number[]
   /** Absent if the hyperparameters' sizes hold for the whole run. */
   readonly sizing?: Sizing
   /** Set if PPO's general defaults train this run, and peers may divide its rollouts. */
@@ -78,6 +80,7 @@ export function planTask(task: Task): TaskPlan {
       ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
       ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
       wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
+      normaliserSizes: seen.moments.map((moments) => moments.own().mean.length),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
       hyperparameters: withDemonstrations(fitted?.hyperparameters ?? (tuned ? hyperparameters : untunedValues), task, chosen),
     }

@@ -3,6 +3,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { cooperationOf, experienceOf, needsTrust } from '../../src/cooperation/manifest.ts'
+import { registerEnv } from '../../src/envs/registry.ts'
+import { boxSpace } from '../../src/envs/spaces.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
@@ -79,4 +81,21 @@ test('--outer rounds says what it does not go with', async () => {
     [{ moments: 'reset' }, /leave --moments out/],
   ] as const)
     await assert.rejects(planned({ outer: 'rounds', ...flags }), { code: 'usage', message })
+})
+
+test('a run whose statistics would fill a gossip message sends snapshots directly', async () => {
+  registerEnv('Toy/WideVector', ({ values }) => {
+    const observation = new Float32Array(Number(values))
+    return {
+      observationSpace: boxSpace([observation.length], -9, 9),
+      actionSpace: { kind: 'discrete', n: 2 },
+      reset: () => ({ observation, info: {} }),
+      step: () => ({ observation, reward: 0, terminated: true, truncated: false, info: {} }),
+      close() {},
+    }
+  })
+  const wide = (values: number) => planned({ env: 'Toy/WideVector', cooperation: 'gossip', set: [`env.values=${values}`, 'layers=1'] })
+  assert.equal(ruleOf(await wide(60_000)).kind, 'changes')
+  const full = await wide(256 * 256)
+  assert.deepEqual([ruleOf(full).kind, full.averaging.strategy], ['snapshots', 'pairwise'])
 })

@@ -9,6 +9,12 @@ export const MAX_NORMALISER_AUTHORS = 64
 export const MAX_GOSSIP_FRAME_BYTES = 1_048_576
 
 /**
+ * Every gossiped change carries its sender's normaliser statistics whole. Above this many bytes they would leave the change too little of
+ * MAX_GOSSIP_FRAME_BYTES, or none, so a new run exchanges snapshots instead.
+ */
+export const MAX_CHANGE_NORMALISER_BYTES = 1_000_000
+
+/**
  * For this long after its first round, a peer may jump directly to the swarm's round number. In a small swarm that covers five heartbeats
  * from every peer, enough to outvote a single dishonest one. Afterwards its round number is corrected by at most one per round.
  */

@@ -39,6 +39,8 @@ import { experienceBytes } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_MANIFEST_SPACES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest, spacesSchema } from '../../wire/manifest.ts'
 import { asRead, asWritten } from '../../wire/nonce.ts'
+import { normaliserBytes } from '../../wire/normaliser.ts'
+import { MAX_CHANGE_NORMALISER_BYTES } from '../averaging/limits.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './agreed.ts'
 
@@ -54,16 +56,17 @@ export function planRun(newRun: NewRun, random: Random, self: PeerId, files: Fil
 export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice): { plan: RunPlan; cooperation: Cooperation } {
   const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
   const { algorithm } = newRun
-  const { wrappers, network, hyperparameters, sizing, isDivisible = false } = planTask(newRun)
+  const { wrappers, network, hyperparameters, sizing, normaliserSizes, isDivisible = false } = planTask(newRun)
   const { parameterCount, slices } = layout(network)
   const moments = newRun.moments === 'averaged' ? momentsOf(algorithm, hyperparameters) : []
-  const model = { parameterCount, slices: slices.map(({ length }) => length), moments }
+  const model = { parameterCount, slices: slices.map(({ length }) => length), moments, normaliserSizes }
+  const hasRoom = normaliserBytes(normaliserSizes) <= MAX_CHANGE_NORMALISER_BYTES
   const facts = {
     times: newRun.times,
     periodWork: samplesPerPeriod(newRun, hyperparameters) * parameterCount,
     // Only an algorithm whose rollouts can shrink as the swarm grows gossips weight changes. With `shortens`, peers may lower `n_steps`.
     // PPO's general defaults (`isDivisible`) need no such permission, because a rule chooses their sizes.
-    changes: algorithmNamed(algorithm).shrinks && newRun.search === undefined ? { shortens: !isDivisible } : undefined,
+    changes: algorithmNamed(algorithm).shrinks && newRun.search === undefined && hasRoom ? { shortens: !isDivisible } : undefined,
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = listFiles(environment, newRun.environmentOptions, files)

@@ -71,14 +71,20 @@ export function resolveAveraging(
     /** With `gossip`, `auto` chooses `broadcast` for every model that gossipsub can carry. */
     readonly cooperation?: { readonly gossip?: true }
   },
-  model: { readonly parameterCount: number; readonly slices: readonly number[]; readonly moments: readonly MomentKind[] },
+  model: {
+    readonly parameterCount: number
+    readonly slices: readonly number[]
+    readonly moments: readonly MomentKind[]
+    readonly normaliserSizes?: readonly number[]
+  },
   self: PeerId,
 ): AgreedPartners {
   const codec = codecNamed(chosen.codec, { run: '', slices: model.slices, moments: model.moments })
   const bytes = encodedFrameBytes(payloadBytes(codec, model.parameterCount))
   // `expect` is the number of peers that the run's creator expects.
   const many = (chosen.expect ?? 0) > BROADCAST_PEERS
-  const broadcasts = chosen.cooperation?.gossip ? bytes <= MAX_GOSSIP_FRAME_BYTES : bytes <= AUTO_GOSSIP_FRAME_BYTES && !many
+  const fitsGossip = encodedFrameBytes(payloadBytes(codec, model.parameterCount), model.normaliserSizes) <= MAX_GOSSIP_FRAME_BYTES
+  const broadcasts = fitsGossip && (chosen.cooperation?.gossip || (bytes <= AUTO_GOSSIP_FRAME_BYTES && !many))
   const name = chosen.strategy !== 'auto' ? chosen.strategy : broadcasts ? 'broadcast' : 'pairwise'
   const strategy = strategyNamed(name)
   if (name === 'push-sum' && codec.shareOf(model.parameterCount) < 1) {
