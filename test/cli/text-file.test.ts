@@ -77,7 +77,9 @@ test('what --dry-run prints is a settings file for the same run', async () => {
   const [io, again] = [fakeIo(), fakeIo()]
   assert.equal(await run(['start', '--dry-run', '--seed', '3', '--set', 'layers=32'], io), 0)
   assert.equal(await run(['start', '--dry-run', '--config', saved(io.written.out)], again), 0)
-  assert.equal(again.written.out, io.written.out)
+  // What limits the speed follows from a timed step, which differs from one call to the next.
+  const untimed = (text: string) => text.replace(/; the speed is limited by .*/, '')
+  assert.equal(untimed(again.written.out), untimed(io.written.out))
 })
 
 test('the example of a settings file can be used as it is, and with every line in force', async () => {
