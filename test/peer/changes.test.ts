@@ -242,6 +242,36 @@ test('a guest that pushes one way, opposes, or floods is left out; a large or tr
   assert.ok(floods! < 80, String(floods))
 })
 
+/** A receiver whose own changes point up. `rounds` has each guest push by its given amount, and counts the admitted messages of guest `a`. */
+function pushedReceiver() {
+  const { inbox, take } = receiver()
+  const random = seededRandom(3)
+  const noisy = (mean: number) => filled(0).map(() => 0.02 * (mean + 2 * random.uniform() - 1))
+  return function rounds(count: number, pushes: Record<string, number>): number {
+    let admitted = 0
+    for (let round = 0; round < count; round++) {
+      inbox.guard.next(noisy(0.2), Object.keys(pushes))
+      for (const [id, push] of Object.entries(pushes)) if (take(id, changeOf(noisy(push))) && id === 'a') admitted++
+    }
+    return admitted
+  }
+}
+
+test('a guest that is briefly left out beside another one is admitted again when that one leaves', () => {
+  const rounds = pushedReceiver()
+  rounds(100, { a: 0.2, b: 0.2 })
+  assert.ok(Array.from({ length: 60 }).some(() => rounds(1, { a: -0.2, b: 0.2 }) === 0))
+  assert.equal(rounds(50, { a: 0.2 }), 50)
+})
+
+test('an only guest that has long agreed outlasts a burst of conflict, and is left out if the conflict lasts', () => {
+  const rounds = pushedReceiver()
+  rounds(500, { a: 0.2 })
+  assert.equal(rounds(90, { a: -0.3 }), 90)
+  rounds(100, { a: -0.3 })
+  assert.equal(rounds(50, { a: -0.3 }), 0)
+})
+
 test("a guest's steps are shortened while they keep being longer than the others'", () => {
   const { inbox, take } = receiver()
   for (const id of ['a', 'b']) take(id, changeOf(filled(1 / 64)))

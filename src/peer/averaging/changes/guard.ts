@@ -20,7 +20,7 @@ import type { Rounded } from '../../../wire/change.ts'
 import { MAX_AUTHORS } from '../../membership/limits.ts'
 import { middleOf } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
-import { CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, ONLY_GUEST, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
+import { CONFLICT_PATIENCE, CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, ONLY_GUEST, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
 
 /**
  * An exponentially decaying sum of vectors. Its `ratio` is about 1 for independent noise of any magnitude, and grows the more the vectors
@@ -79,6 +79,10 @@ export class Sender {
   silentRounds = 0
   /** The conflict score above which this guest is excluded while it is the only other sender. */
   mostConflict: number = ONLY_GUEST.first
+  /** For how many consecutive messages the guest's conflict score may exceed `mostConflict`. */
+  patience = 0
+  /** For how many consecutive messages the score has exceeded `mostConflict`, while the guest was the only other sender. */
+  conflicts = 0
   /** The number of consecutive messages, up to the latest, that were excluded. */
   leftOut = 0
   /**
@@ -92,6 +96,12 @@ export class Sender {
     this.drift.add(sample, this.silentRounds / LEFT_OUT.roundsApart)
     this.silentRounds = 0
     this.length += (this.length === 0 ? 1 : SIZE_WEIGHT) * (Math.sqrt(arrayMaths().sumOfSquares(sample)) - this.length)
+  }
+
+  /** The longer a guest has agreed with this peer, the stronger and the longer a conflict must be to exclude that guest. */
+  recordAgreement(): void {
+    this.mostConflict = Math.min(ONLY_GUEST.most, this.mostConflict + ONLY_GUEST.rise)
+    this.patience = Math.min(CONFLICT_PATIENCE.most, this.patience + CONFLICT_PATIENCE.rise)
   }
 }
 
@@ -121,7 +131,7 @@ export class Guard {
   /** `updates` is the number of updates that this peer's replica has had. */
   senderOf(id: PeerId, isGuest: boolean, updates = 0): Sender {
     const sender = this.#senders.get(id) ?? new Sender()
-    // A guest that is new, or has been judged beside others, has had no chance to raise its threshold.
+    // Until a guest is judged alone, its threshold is at least the start that suits the replica's training.
     if (!this.#senders.has(id) || this.#compared.size > 1) {
       const { first, trained, trainedUpdates } = ONLY_GUEST
       sender.mostConflict = Math.max(sender.mostConflict, first + (trained - first) * Math.min(1, updates / trainedUpdates))
@@ -208,6 +218,8 @@ export class Guard {
     sender.opposition = Math.max(0, -(sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2)
     sender.leftOut = sender.isGuest && this.#isSuspect(sender) ? sender.leftOut + 1 : 0
     if (sender.leftOut > 0) return false
+    if (this.#compared.size > 1) sender.conflicts = 0
+    if (sender.isGuest && conflictOf(sender.drift, this.own.drift) < 0) sender.recordAgreement()
     const factor = sender.isGuest ? this.#shortening(sender) : 1
     if (factor < 1) arrayMaths().scale(step, factor)
     arrayMaths().axpy(this.#taken, factor, sample)
@@ -242,10 +254,11 @@ export class Guard {
     const { drift, leftOut, piece } = sender
     // Once the only guest is excluded, its parameters diverge from this peer's, and the two peers' changes are no longer comparable.
     const isFar = piece * Math.sqrt(SAMPLED_VALUES) > ONLY_GUEST.farChanges * this.own.length
-    if (leftOut > 0 && (isFar || leftOut < ONLY_GUEST.leastLeftOut)) return true
-    const conflict = conflictOf(drift, this.own.drift)
-    if (conflict < 0) sender.mostConflict = Math.min(ONLY_GUEST.most, sender.mostConflict + ONLY_GUEST.rise)
-    return conflict > sender.mostConflict
+    // Beside other senders, an honest guest is often excluded for a few messages. That exclusion must not last when the others leave.
+    const staysOut = leftOut < ONLY_GUEST.leastLeftOut ? sender.conflicts > sender.patience : isFar
+    if (staysOut) return true
+    sender.conflicts = conflictOf(drift, this.own.drift) > sender.mostConflict ? sender.conflicts + 1 : 0
+    return sender.conflicts > sender.patience
   }
 
   #blockLimit({ isGuest }: Sender, block: number): number {

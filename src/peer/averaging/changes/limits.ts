@@ -114,6 +114,12 @@ export const LEFT_OUT = {
 export const ONLY_GUEST = { first: 1, trained: 2, trainedUpdates: 200, rise: 0.03, most: 4, leastLeftOut: 100, farChanges: 3 }
 
 /**
+ * For how many consecutive messages an only guest's conflict may exceed its threshold. Each message without conflict adds `rise`, up to
+ * `most`. On CartPole, honest peers have bursts of conflict that are as strong as a faulty guest's, but end within about 35 messages.
+ */
+export const CONFLICT_PATIENCE = { rise: 0.5, most: 60 }
+
+/**
  * The number of randomly sampled parameters on which the direction of a sender's changes is tracked. The sample is accurate to a few
  * percent, and takes 2 KiB per sender.
  */
