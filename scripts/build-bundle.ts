@@ -98,6 +98,8 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
     entryPoints: [join(src, THREAD_ENTRIES, `${BRIDGE_THREAD}.ts`)],
     format: 'esm',
     outdir: join(lib, 'shared'),
+    // The entry explains why top-level `await` must fail the build.
+    supported: { 'top-level-await': false },
     plugins: [withoutComments, pureCatalogue],
   })
   write(join(lib, THREAD_ENTRIES, `${BRIDGE_THREAD}.js`), `import '../../../shared/${BRIDGE_THREAD}.js'\n`)

@@ -5,6 +5,12 @@ import { type DescribeThreadData, serveDescription } from '../../../envs/python/
 import type { BridgeThreadData } from '../../../envs/python/plan.ts'
 import { serveBridge } from '../../../envs/python/serve.ts'
 
-const [data] = (await once(parentPort!, 'message')) as [BridgeThreadData | DescribeThreadData]
-if ('job' in data) await serveDescription(data)
-else serveBridge(data)
+// In the package, another file imports this module. With top-level `await`, Node 22 would abort the whole process if the thread were
+// terminated just as this module finishes.
+void serve()
+
+async function serve(): Promise<void> {
+  const [data] = (await once(parentPort!, 'message')) as [BridgeThreadData | DescribeThreadData]
+  if ('job' in data) await serveDescription(data)
+  else serveBridge(data)
+}
