@@ -32,11 +32,17 @@ const withoutHelp: Plugin = {
   },
 }
 
-/** Leaves out the curve secp256k1 (20 kB), which libp2p supports for peer ids. Every Grapevine peer has an Ed25519 key. */
-const withoutSecp256k1: Plugin = {
-  name: 'without-secp256k1',
+/** Leaves out secp256k1, RSA and ECDSA (30 kB), which libp2p supports for peer ids. Grapevine accepts only Ed25519 keys. */
+const withoutOtherKeys: Plugin = {
+  name: 'without-other-keys',
   setup(bundler) {
     bundler.onLoad({ filter: /@noble.curves.secp256k1\.js$/ }, () => ({ contents: 'export const secp256k1 = null' }))
+    // These modules read and generate such keys. Each of their functions becomes one that throws, as libp2p does for a malformed key.
+    bundler.onLoad({ filter: /@libp2p.crypto.dist.src.keys.(rsa|ecdsa).utils\.js$/ }, ({ path }) => {
+      const functions = [...readFileSync(path, 'utf8').matchAll(/^export (?:async )?function (\w+)/gm)]
+      const names = functions.map(([, name]) => `refuse as ${name}`).join(', ')
+      return { contents: `function refuse() { throw new Error('Only Ed25519 keys are supported') } export { ${names} }` }
+    })
   },
 }
 
@@ -58,7 +64,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
-  plugins: [withoutGossipMetrics, withoutHelp, withoutSecp256k1],
+  plugins: [withoutGossipMetrics, withoutHelp, withoutOtherKeys],
   metafile: true,
   logLevel: 'warning',
 })
