@@ -27,6 +27,13 @@ test('eight gossip peers do not seek a fall that is reported as a truncation', a
   assert.ok((await measureWorth(run)).figures.score! > 0.5)
 })
 
+test('eight gossip peers keep a drone in the middle while gamma rises', async () => {
+  const run = { algo: 'ppo', env: 'Drone', peers: 8, times: 8, steps: 100_000, episodes: 8, flags: {}, seed: 1 }
+  const { score } = (await measureWorth(run)).figures
+  // One peer scores 0.95 with an eighth of the steps, and 0.99 with all of them.
+  assert.ok(score! > 0.96, String(score))
+})
+
 registerEnv('Trading', { make: TASKS.Trading!.make, maxEpisodeSteps: 200 })
 
 for (const flags of [{ env: 'Pendulum-v1' }, { env: 'Pendulum-v1', engine: 'tfjs' }, { env: 'Trading' }, { env: 'Spread-v0' }])

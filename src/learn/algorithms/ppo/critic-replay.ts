@@ -36,12 +36,16 @@ interface Kept extends Trajectory {
   readonly centre: number
   /** The next value minus the value, in units of return. It stands in for the observation after a fragment or a truncation. */
   readonly rises: Float32Array
-  /**
-   * The next values at that time, in units of return. Where episodes vary in length, a truncation may be a failure, and takes these. With
-   * `rises`, the value of its last step would feed on itself, and grow faster than all others.
-   */
-  readonly finals: Float32Array
   readonly targets: Float32Array
+}
+
+/**
+ * Gives a kept rollout the present gamma, which rises during a run. With their own gammas, older rollouts would get smaller targets for the
+ * same rewards. The critic would then rank states by when they were visited, and the policy would drift away from what it had learned.
+ * A discount is 0 at a termination, and negative where the turn passes to the opponent.
+ */
+function setGamma({ discounts }: Trajectory, gamma: number): void {
+  for (let i = 0; i < discounts.length; i++) discounts[i] = Math.sign(discounts[i]!) * gamma
 }
 
 function criticOf(spec: NetworkSpec): NetworkSpec {
@@ -88,19 +92,17 @@ export class CriticReplay {
   }
 
   /** Keeps a rollout that has just been collected, and that is this `share` of one learner's. Draws the rollouts of this iteration. */
-  keep({ trajectory, observations, absent }: Rollout, { centre, mean, deviation }: ValueUnits, share: number): void {
+  keep({ trajectory, observations, absent, gamma }: Rollout, { centre, deviation }: ValueUnits, share: number): void {
     const { rewards, discounts, truncated, values, nextValues } = trajectory
     const rises = values.map((value, i) => deviation * (nextValues[i]! - value))
-    const finals = nextValues.map((value) => deviation * value + mean)
     const copies = { rewards: rewards.slice(), discounts: discounts.slice(), truncated: truncated.slice(), absent: absent?.slice() }
     const room = { values: values.slice(), nextValues: values.slice(), targets: values.slice() }
     const count = Math.min(REPLAY.mostDrawn, Math.ceil(1 / share))
-    // When centring ends, all values move to another level, which the `finals` of earlier rollouts lack.
-    if (centre === 0) this.#kept = this.#kept.filter((kept) => kept.centre === 0)
-    this.#kept.unshift({ ...trajectory, ...copies, ...room, centre, rises, finals, observations: observations.slice() })
+    this.#kept.unshift({ ...trajectory, ...copies, ...room, centre, rises, observations: observations.slice() })
     this.#kept.splice(REPLAY.keptTimes * count)
     this.#drawn = this.#kept.slice()
     while (this.#drawn.length > count) this.#drawn.splice(1 + this.#random.below(this.#drawn.length - 1), 1)
+    for (const kept of this.#drawn) setGamma(kept, gamma)
   }
 
   /** Computes the drawn rollouts' value targets. Call it before the iteration's updates. A rollout whose targets are not finite is left out. */
@@ -112,7 +114,6 @@ export class CriticReplay {
       for (let i = 0; i < values.length; i++) {
         const isCut = truncated[i] === 1 || i + environments >= values.length
         nextValues[i] = isCut ? values[i]! + rises[i]! / units.deviation : values[i + environments]!
-        if (truncated[i] === 1 && units.centre === 0) nextValues[i] = (kept.finals[i]! - units.mean) / units.deviation
       }
       // Rewards are no longer centred once the lengths of episodes have varied.
       const centre = units.centre === 0 ? 0 : kept.centre
