@@ -14,6 +14,7 @@ import { clippedSurrogateLoss, clippedValueLoss, policyGradientLoss, valueLoss }
 import { doubleQTargets, duelingValues, qLearningLoss } from './learn/maths/q-losses.ts'
 import { generalisedAdvantages, lambdaReturns, nStepReturns } from './learn/maths/returns.ts'
 import { vtrace } from './learn/maths/vtrace.ts'
+import type { PolicyHead } from './learn/networks/heads/head.ts'
 import { actorCriticNetwork } from './learn/networks/networks.ts'
 import { createPolicyHead, forbidChoices } from './learn/networks/policy-head.ts'
 import { NStepTransitions } from './learn/replay/n-step.ts'
@@ -188,4 +189,13 @@ export const rl = {
  * collects on-policy rollouts, as does the deprecated `SharedRollouts`. A policy head samples actions and computes
  * their log-probabilities, after `forbidChoices` has applied the action masks.
  */
-export const learning = { COMMON, actorCriticNetwork, createPolicyHead, forbidChoices, Episodes, Rollout, SharedRollouts }
+export const learning = {
+  COMMON,
+  actorCriticNetwork,
+  /** `maxRows` has no effect, because a head's buffers grow with its batches. */
+  createPolicyHead: createPolicyHead as (...given: [...Parameters<typeof createPolicyHead>, maxRows?: number]) => PolicyHead,
+  forbidChoices,
+  Episodes,
+  Rollout,
+  SharedRollouts,
+}

@@ -107,6 +107,7 @@ export interface Critics extends Passes {
 
 export interface EngineNetwork extends Passes {
   readonly spec: NetworkSpec
+  /** The most rows of a pass, until `reserve` raises that number. */
   readonly maxBatch: number
   /** Canonical slices; `parameterCount` is the sum of their lengths. */
   readonly slices: readonly Slice[]
@@ -121,6 +122,11 @@ export interface EngineNetwork extends Passes {
    * only one rate.
    */
   readonly rateFactors?: Float64Array
+  /**
+   * Makes room for passes of `rows` rows. If the buffers have to grow, earlier views of `inputs` and of the outputs become invalid, and the
+   * last forward pass is forgotten. Arenas stay as they are.
+   */
+  reserve(rows: number): void
   /** Allocates a zeroed arena. Another thread can share it if that thread has built the same network on the same memory. */
   allocate(): Arena
   read(arena: Arena, canonical: Float32Array): void

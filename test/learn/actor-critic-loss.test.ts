@@ -17,7 +17,7 @@ for (const actionSpace of [THREE, PLANE, SEVERAL]) {
   test(`the gradient of the whole loss agrees with finite differences (${actionSpace.kind})`, async () => {
     const spec = actorCriticNetwork({ torso: [], head: [{ kind: 'dense', units: 4, activation: 'tanh' }] }, OBSERVED, actionSpace)
     const network = (await createEngine('wasm', { deterministic: true })).build(spec, 6)
-    const policy = createPolicyHead(network, actionSpace, 6)
+    const policy = createPolicyHead(network, actionSpace)
     const random = seededRandom(4)
     const canonical = initialParameters(spec, 3).map((value) => value + random.uniform() - 0.5)
     const parameters = network.allocate()
@@ -59,7 +59,7 @@ for (const actionSpace of [THREE, PLANE, SEVERAL]) {
 test('terms that are not finite are named', async () => {
   const spec = actorCriticNetwork({ torso: [], head: [] }, OBSERVED, THREE)
   const network = (await createEngine('wasm', { deterministic: true })).build(spec, 1)
-  const policy = createPolicyHead(network, THREE, 1)
+  const policy = createPolicyHead(network, THREE)
   const parameters = network.allocate()
   const actions = policy.allocate(1)
   const loss = new ActorCriticLoss(network, policy, 1, { valueCoefficient: 0.5, entropyCoefficient: 0 })

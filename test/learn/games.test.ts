@@ -56,7 +56,7 @@ function acting(length: number, options = {}, wrappers: readonly WrapperUse[] = 
   const parameters = network.allocate()
   network.write(parameters, weights)
   const environment = wrapVector(makeVectorEnv('Script-v0', 1, options), wrappers)
-  const policy = createPolicyHead(network, environment.actionSpace, length)
+  const policy = createPolicyHead(network, environment.actionSpace)
   const rest = { episodes: new Episodes(1, null), random: seededRandom(1), gamma: 0.5, seed: 0, maxRows: length, maxLag: 2 }
   return { environment, network, parameters, policy, length, ...rest }
 }

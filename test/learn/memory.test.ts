@@ -132,7 +132,7 @@ test('what follows a truncated episode is valued by what was seen in it', async 
   const expected = built.output('value')[3]!
 
   const environment = () => wrapVector(makeVectorEnv('Toy/Ends', 3, { truncated: true }), [])
-  const policy = createPolicyHead(built, environment().actionSpace, 24)
+  const policy = createPolicyHead(built, environment().actionSpace)
   const episodes = { record: () => undefined }
   const rollout = new Rollout({
     ...{ environment: environment(), network: built, policy, episodes, random },

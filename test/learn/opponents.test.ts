@@ -182,7 +182,7 @@ test("a rival is one player in a fifth of the environments, and its moves are fl
   const parameters = built.allocate()
   built.write(parameters, always(2))
   const environment = { ...wrapVector(makeVectorEnv(id, 10), []), rival }
-  const policy = createPolicyHead(built, environment.actionSpace, 10)
+  const policy = createPolicyHead(built, environment.actionSpace)
   const rest = { episodes: new Episodes(10, null), random: seededRandom(1), length: 3, gamma: 1, seed: 0 }
   const rollout = new Rollout({ environment, network: built, policy, ...rest })
   const where = (values: ArrayLike<number>) => Array.from(values).flatMap((value, i) => (value === 1 ? i : []))

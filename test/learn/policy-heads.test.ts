@@ -35,7 +35,7 @@ test('a composite space needs the logits of all choices side by side, and mean a
 
 test('log-probability and entropy of a composite action are sums over its parts, and so are their derivatives', () => {
   const network = outputs(2, THOUGHT)
-  const head = new CompositeHead(network, SPACE, 2)
+  const head = new CompositeHead(network, SPACE)
   const actions = Float32Array.of(1, 2, 1.5, 0, 0, 1)
   const logProbs = new Float32Array(2)
   const entropy = head.evaluate(actions, logProbs)
@@ -52,7 +52,7 @@ test('log-probability and entropy of a composite action are sums over its parts,
 
 test('composite samples follow the probabilities of each part; the likeliest action is that of each; numbers are clipped for the environment', () => {
   const n = 20_000
-  const head = new CompositeHead(outputs(n, THOUGHT), SPACE, 1)
+  const head = new CompositeHead(outputs(n, THOUGHT), SPACE)
   const actions = head.allocate(n)
   head.sample(seededRandom(5), actions)
   const share = (column: number, value: number) => actions.filter((x, i) => i % 3 === column && x === value).length / n
@@ -69,7 +69,7 @@ test('composite samples follow the probabilities of each part; the likeliest act
 test('forbidden choices have probability 0, no part of the entropy and no gradient, alone and in a composite action', () => {
   const network = outputs(1, THOUGHT)
   forbidChoices(network, Uint8Array.of(1, 0, 0, 1, 1))
-  const composite = new CompositeHead(network, SPACE, 1)
+  const composite = new CompositeHead(network, SPACE)
   const logProbs = new Float32Array(1)
   const entropy = composite.evaluate(Float32Array.of(0, 1, 1), logProbs)
   assertClose(logProbs, [Math.log(1 / 2) - 0.5 * Math.log(2 * Math.PI)])
@@ -81,7 +81,7 @@ test('forbidden choices have probability 0, no part of the entropy and no gradie
 
   const single = outputs(1, { logits: [9, 1, 1] })
   forbidChoices(single, Uint8Array.of(0, 1, 1))
-  const head = new CategoricalHead(single, 3, 1)
+  const head = new CategoricalHead(single, 3)
   assertClose([head.evaluate(Int32Array.of(2), logProbs), ...logProbs], [Math.log(2), Math.log(1 / 2)])
   head.backward(Int32Array.of(2), Float32Array.of(1), 0)
   assertClose(single.gradients.logits!, [0, -1 / 2, 1 / 2])
@@ -106,7 +106,7 @@ test('no forbidden choice is ever taken: not sampled, not as the likeliest, not 
     ]) {
       const network = outputs(100, { logits })
       forbidChoices(network, Uint8Array.from(Array.from({ length: 100 }, () => mask).flat()))
-      const head = new CategoricalHead(network, 3, 1)
+      const head = new CategoricalHead(network, 3)
       const actions = head.allocate(100)
       const allowed = () =>
         assert.ok(

@@ -83,7 +83,7 @@ function rolloutsOf(spec: NetworkSpec, lags: boolean, answered = 1) {
   const wrapped = { ...wrapVector(environment, []), hasAnswer: environment.hasAnswer! }
   const acting = { environment: wrapped, network, random: seededRandom(1), seed: 1, episodes: new Episodes(4, null) }
   const actor = lags ? new LaggingActor(engine, acting, { isParallel: true, needsMore: () => true }) : null
-  const options = { ...acting, actor, policy: createPolicyHead(network, environment.actionSpace, 22), length: 16, gamma: 0.9, scores: true }
+  const options = { ...acting, actor, policy: createPolicyHead(network, environment.actionSpace), length: 16, gamma: 0.9, scores: true }
   const weights = [1, 2, 3].map((seed) => {
     const arena = network.allocate()
     network.write(arena, someParameters(spec, seed))

@@ -24,7 +24,7 @@ test("PPO's loss, its statistics and its gradients are PyTorch's, for masked cho
   const [actions, advantages, masks] = [given('actions'), given('advantages'), Uint8Array.from(vectors.masks!)]
   const rows = advantages.length
   const space: CompositeSpace = { kind: 'composite', choices: [4], low: new Float32Array(3), high: new Float32Array(3) }
-  const policy = new CompositeHead(network, space, rows)
+  const policy = new CompositeHead(network, space)
   forbidChoices(network, masks)
   const logProbs = new Float32Array(rows)
   policy.evaluate(actions, logProbs)
@@ -33,7 +33,7 @@ test("PPO's loss, its statistics and its gradients are PyTorch's, for masked cho
   assertClose(advantages, vectors.standardised!)
 
   const old = { logProbs: given('oldLogProbs'), values: given('oldValues'), returns: given('returns') }
-  const { loss, surrogate, valueLoss, entropy } = new PpoLoss(network as EngineNetwork, policy, rows).evaluate(
+  const { loss, surrogate, valueLoss, entropy } = new PpoLoss(network as EngineNetwork, policy).evaluate(
     { ...old, observations: new Float32Array(0), actions, masks, advantages, memory: null },
     { clipRange: 0.2, valueClipRange: 0.3, valueCoefficient: 0.5, entropyCoefficient: 0.1 },
   )

@@ -178,7 +178,7 @@ for (const actionSpace of [THREE, PLANE]) {
       const spec = actorCriticNetwork({ torso: [], head: [{ kind: 'dense', units: 4, activation: 'tanh' }] }, OBSERVED, actionSpace)
       const engine = await createEngine('wasm', { deterministic: true })
       const network = engine.build(spec, 6)
-      const policy = createPolicyHead(network, actionSpace, 6)
+      const policy = createPolicyHead(network, actionSpace)
       const random = seededRandom(4)
       const canonical = initialParameters(spec, 3).map((value) => value + random.uniform() - 0.5)
       const parameters = network.allocate()
@@ -203,7 +203,7 @@ for (const actionSpace of [THREE, PLANE]) {
         samples.values[i] = network.output('value')[i]! - 1.5 * offsets[i]!
         samples.returns[i] = network.output('value')[i]! + [1, -1, 1, -1, 0.5, 0.3][i]!
       }
-      const loss = new PpoLoss(network, policy, 6)
+      const loss = new PpoLoss(network, policy)
       const coefficients = { clipRange: 0.2, valueClipRange, valueCoefficient: 0.5, entropyCoefficient: 0.1 }
       const at = (values: Float32Array) => {
         network.write(parameters, values)

@@ -46,7 +46,7 @@ export function prepare(
     const actions = Int32Array.from({ length: n }, () => random.below(classes))
     const advantages = Float32Array.from({ length: n }, () => 2 * random.uniform() - 1)
     const returns = Float32Array.from({ length: n }, () => 2 * random.uniform() - 1)
-    const policy = createPolicyHead(network, { kind: 'discrete', n: classes }, n)
+    const policy = createPolicyHead(network, { kind: 'discrete', n: classes })
     const loss = new ActorCriticLoss(network, policy, n, { valueCoefficient: VALUE, entropyCoefficient: ENTROPY })
     const gradient = network.allocate()
     const optimiser = network.createOptimiser({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-8 })

@@ -33,24 +33,24 @@ interface OutputBuffers {
 
 export abstract class CanonicalNetwork implements EngineNetwork {
   readonly spec: NetworkSpec
-  readonly maxBatch: number
+  maxBatch = 0
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly outputs: readonly NetworkOutput[]
   readonly critics = null
-  readonly inputs: Float32Array
+  inputs = new Float32Array(0)
   readonly rateFactors: Float64Array
   protected readonly backend: TfjsBackend
   protected readonly layout: NetworkLayout
   readonly #arenas: TensorArena[] = []
   /** TensorFlow's RMSProp needs a momentum variable even if the momentum is 0. */
   #momentum: TensorArena | null = null
-  readonly #buffers: ReadonlyMap<string, OutputBuffers>
+  #buffers: ReadonlyMap<string, OutputBuffers> = new Map()
 
   constructor(backend: TfjsBackend, spec: NetworkSpec, maxBatch: number) {
     this.backend = backend
     this.layout = layout(spec)
-    const { slices, parameterCount, outputs, inputSize } = this.layout
+    const { slices, parameterCount, outputs } = this.layout
     if (spec.critics !== undefined) throw needsWasm('Critics of actions, as sac has them, run')
     if (spec.memory !== undefined) throw needsWasm('A recurrent layer (GRU) runs')
     if (this.layout.parts.some(({ table }) => table !== null)) throw needsWasm('The layers of a table run')
@@ -58,15 +58,20 @@ export abstract class CanonicalNetwork implements EngineNetwork {
       throw shapeError(`The largest batch is ${maxBatch}, and it must be a whole number of at least 1.`)
     }
     this.spec = spec
-    this.maxBatch = maxBatch
     this.slices = slices
     this.parameterCount = parameterCount
     this.outputs = outputs
     this.rateFactors = new Float64Array(slices.length).fill(1)
-    this.inputs = new Float32Array(maxBatch * inputSize)
+    this.reserve(maxBatch)
+  }
+
+  reserve(rows: number): void {
+    if (rows <= this.maxBatch) return
+    this.maxBatch = rows
+    this.inputs = new Float32Array(rows * this.layout.inputSize)
     this.#buffers = new Map(
-      outputs.map((output) => {
-        const length = output.kind === 'head' ? maxBatch * output.size : output.size
+      this.outputs.map((output) => {
+        const length = output.kind === 'head' ? rows * output.size : output.size
         const values = new Float32Array(length)
         const gradients = new Float32Array(length)
         return [output.name, { output, values, gradients, value: values, gradient: gradients }]

@@ -6,7 +6,7 @@
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { requireLength, shapeError } from '../../util/shapes.ts'
 import type { Arena, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
-import { layout } from '../layout/layout.ts'
+import { layout, type NetworkLayout } from '../layout/layout.ts'
 import { momentKinds } from '../optimisers.ts'
 import { type Direction, repack } from './canonical.ts'
 import type { Helpers } from './kernels/helper.ts'
@@ -34,17 +34,27 @@ class WasmArena implements Arena {
   }
 }
 
+/** The passes of a network for batches of up to `maxBatch` rows, and the addresses of their buffers. */
+interface Planned {
+  readonly maxBatch: number
+  readonly packing: Packing
+  readonly acting: KernelPasses | RecurrentPasses
+  readonly critics: KernelPasses | null
+  readonly buffers: number[]
+}
+
 export class KernelNetwork implements WasmNetwork {
   readonly spec: NetworkSpec
-  readonly maxBatch: number
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly outputs: readonly NetworkOutput[]
-  readonly critics: KernelPasses | null
+  readonly #layout: NetworkLayout
   readonly #kernels: Kernels['exports']
   readonly #heap: Heap
-  readonly #packing = new Packing()
-  readonly #acting: KernelPasses | RecurrentPasses
+  readonly #helpers: (() => Helpers) | null
+  /** The layout of an arena, which is the same for every size of batch. */
+  readonly #packing: Packing
+  #planned: Planned
   /** Scalar arguments for the kernels that process whole arenas, which read them from memory. */
   readonly #coefficients: Float32Array
   readonly #owned: number[] = []
@@ -56,21 +66,31 @@ export class KernelNetwork implements WasmNetwork {
     }
     const made = layout(spec)
     this.spec = spec
-    this.maxBatch = maxBatch
+    this.#layout = made
     this.slices = made.slices
     this.parameterCount = made.parameterCount
     this.outputs = made.outputs
     this.#kernels = kernels.exports
     this.#heap = heap
+    this.#helpers = helpers
     this.#coefficients = heap.floats(this.#allocate(COEFFICIENTS * 4), COEFFICIENTS)
-    const options = {
-      ...{ maxBatch, kernels: kernels.exports, heap, packing: this.#packing, coefficients: this.#coefficients },
-      allocate: (bytes: number) => this.#allocate(bytes),
-      helpers: partsOf(maxBatch) > 1 && helpers !== null ? helpers() : null,
-      address: (arena: Arena) => this.address(arena),
-    }
-    this.#acting = made.memory === null ? new KernelPasses(made, options, null) : new RecurrentPasses(made, made.memory, options)
-    this.critics = made.critics === null ? null : new KernelPasses(made.critics, options, 'actions')
+    this.#planned = this.#plan(maxBatch)
+    this.#packing = this.#planned.packing
+  }
+
+  get maxBatch(): number {
+    return this.#planned.maxBatch
+  }
+
+  get critics(): KernelPasses | null {
+    return this.#planned.critics
+  }
+
+  reserve(rows: number): void {
+    if (rows <= this.maxBatch) return
+    this.#free(this.#planned.buffers)
+    // The heap reuses a freed block only for the same size. Doubling keeps all the blocks that are left behind smaller than the new ones.
+    this.#planned = this.#plan(Math.max(rows, 2 * this.maxBatch))
   }
 
   allocate(): Arena {
@@ -101,23 +121,23 @@ export class KernelNetwork implements WasmNetwork {
   }
 
   get inputs(): Float32Array {
-    return this.#acting.inputs
+    return this.#planned.acting.inputs
   }
 
   forward(parameters: Arena, observations: Float32Array, batch: number, memory: Memory | null = null): void {
-    this.#acting.forward(parameters, observations, batch, memory)
+    this.#planned.acting.forward(parameters, observations, batch, memory)
   }
 
   output(name: string): Float32Array {
-    return this.#acting.output(name)
+    return this.#planned.acting.output(name)
   }
 
   outputGradient(name: string): Float32Array {
-    return this.#acting.outputGradient(name)
+    return this.#planned.acting.outputGradient(name)
   }
 
   backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void {
-    this.#acting.backward(parameters, observations, batch, gradient)
+    this.#planned.acting.backward(parameters, observations, batch, gradient)
   }
 
   follow(target: Arena, parameters: Arena, share: number): void {
@@ -154,8 +174,23 @@ export class KernelNetwork implements WasmNetwork {
   }
 
   dispose(): void {
-    for (const address of this.#owned) this.#heap.free(address)
-    this.#owned.length = 0
+    this.#free(this.#planned.buffers)
+    this.#free(this.#owned)
+  }
+
+  #plan(maxBatch: number): Planned {
+    const made = this.#layout
+    const packing = new Packing()
+    const buffers: number[] = []
+    const options = {
+      ...{ maxBatch, kernels: this.#kernels, heap: this.#heap, packing, coefficients: this.#coefficients },
+      allocate: (bytes: number) => this.#allocate(bytes, buffers),
+      helpers: partsOf(maxBatch) > 1 && this.#helpers !== null ? this.#helpers() : null,
+      address: (arena: Arena) => this.address(arena),
+    }
+    const acting = made.memory === null ? new KernelPasses(made, options, null) : new RecurrentPasses(made, made.memory, options)
+    const critics = made.critics === null ? null : new KernelPasses(made.critics, options, 'actions')
+    return { maxBatch, packing, acting, critics, buffers }
   }
 
   /** Applies optimiser step number `count` to the floats in [from, to). */
@@ -175,10 +210,14 @@ export class KernelNetwork implements WasmNetwork {
     takeStep(this.#kernels, this.#coefficients, spec, count, p + at, g + at, first, second, to - from, rate, scale)
   }
 
-  #allocate(bytes: number): number {
+  #allocate(bytes: number, owned = this.#owned): number {
     const address = this.#heap.allocate(bytes)
-    this.#owned.push(address)
+    owned.push(address)
     return address
+  }
+
+  #free(owned: number[]): void {
+    for (const address of owned.splice(0)) this.#heap.free(address)
   }
 
   #repack(direction: Direction, arena: Arena, canonical: Float32Array): void {

@@ -66,7 +66,7 @@ export class ActorCriticLoss {
   }
 
   #differentiatePresent(actions: Actions, advantages: Float32Array, targets: Float32Array, absent: Uint8Array): void {
-    this.#present ??= new PresentRows(this.#network, this.#policy, this.logProbs.length)
+    this.#present ??= new PresentRows(this.#network, this.#policy)
     const present = this.#present
     const logProbs = new Float32Array(present.narrow(absent))
     if (logProbs.length === 0) this.policyLoss = this.valueLoss = this.entropy = 0

@@ -31,7 +31,7 @@ export class ActorCriticWorker {
   #advantages!: Float32Array
   #returns!: Float32Array
 
-  /** `network` and `policy` must accept the rows of a whole rollout. */
+  /** `network` must accept the rows of a whole rollout. */
   constructor(settings: GradientSettings, network: EngineNetwork, policy: PolicyHead, rollout: Rollout) {
     requireOutput(network, 'value', 1)
     this.#settings = settings
@@ -44,7 +44,7 @@ export class ActorCriticWorker {
   /** A worker whose rollouts keep their size. */
   static of(settings: GradientSettings, acting: Omit<RolloutOptions, 'policy' | 'length' | 'gamma'>): ActorCriticWorker {
     const { network, environment } = acting
-    const policy = createPolicyHead(network, environment.actionSpace, network.maxBatch)
+    const policy = createPolicyHead(network, environment.actionSpace)
     const rollout = new Rollout({ ...acting, policy, length: settings.rolloutLength, gamma: settings.gamma })
     return new ActorCriticWorker(settings, network, policy, rollout)
   }

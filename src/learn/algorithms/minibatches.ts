@@ -48,8 +48,7 @@ const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'valu
 
 /**
  * Asks for exactly `count` minibatches of nearly equal size, which may be empty. `rank` is this peer's index in its group. It shifts which
- * minibatches get the leftover samples, so that they are not the same ones on every peer. If the minibatches have no room for
- * all samples, as when a larger rollout was collected ahead, each epoch leaves some out.
+ * minibatches get the leftover samples, so that they are not the same ones on every peer.
  */
 export interface Dealing {
   readonly count: number
@@ -74,7 +73,7 @@ export class Minibatches {
   readonly all: readonly Samples[]
 
   /**
-   * Makes minibatches of `size` samples, or one of all samples if `source` has fewer. With a recurrent network, a minibatch holds at least
+   * Makes minibatches of `size` samples, or one of all samples if `source` has fewer, unless `dealing` gives their number. With a recurrent network, a minibatch holds at least
    * one whole environment. `inputs` has room for the observations of one minibatch.
    */
   constructor(source: Samples, size: number, random: SeededRandom, inputs: Float32Array, dealing?: Dealing) {
@@ -88,8 +87,7 @@ export class Minibatches {
     this.#steps = steps
     const each = Math.max(1, Math.min(Math.floor(size / steps), sequences))
     const count = dealing?.count ?? Math.ceil(sequences / each)
-    const used = Math.min(sequences, count * each)
-    const bound = (i: number) => (dealing ? Math.floor((i * used + (dealing.rank % count)) / count) : Math.min(i * each, sequences))
+    const bound = (i: number) => (dealing ? Math.floor((i * sequences + (dealing.rank % count)) / count) : Math.min(i * each, sequences))
     this.count = count
     this.#bounds = Array.from({ length: count + 1 }, (_, i) => bound(i))
     this.#order = Uint32Array.from({ length: sequences }, (_, i) => i)

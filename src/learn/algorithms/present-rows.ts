@@ -4,29 +4,28 @@
  * then copies the gradients to where the network's backward pass reads them, with zeros for absent agents.
  */
 import type { EngineNetwork } from '../../engines/engine.ts'
-import type { Actions, Outputs, PolicyHead } from '../networks/heads/head.ts'
+import { type Actions, type Outputs, type PolicyHead, Scratch } from '../networks/heads/head.ts'
 
 export class PresentRows implements Outputs {
   /** A policy head that works on the narrowed outputs. */
   readonly policy: PolicyHead
   readonly #network: EngineNetwork
   /** Buffers for each head's narrowed output and gradient. Outputs without rows, such as `logStd`, use the network's own buffers. */
-  readonly #heads = new Map<string, { readonly size: number; readonly output: Float32Array; readonly gradient: Float32Array }>()
+  readonly #heads = new Map<string, { readonly size: number; readonly output: Scratch; readonly gradient: Scratch }>()
   #rows: readonly number[] = []
 
-  constructor(network: EngineNetwork, policy: PolicyHead, maxRows: number) {
+  constructor(network: EngineNetwork, policy: PolicyHead) {
     this.#network = network
     for (const { name, kind, size } of network.outputs) {
-      if (kind === 'head')
-        this.#heads.set(name, { size, output: new Float32Array(maxRows * size), gradient: new Float32Array(maxRows * size) })
+      if (kind === 'head') this.#heads.set(name, { size, output: new Scratch(), gradient: new Scratch() })
     }
-    this.policy = policy.on(this, maxRows)
+    this.policy = policy.on(this)
   }
 
   /** Narrows the last forward pass to the rows whose flag in `absent` [n] is 0, and returns their number. */
   narrow(absent: Uint8Array): number {
     this.#rows = [...absent.keys()].filter((row) => absent[row] === 0)
-    for (const [name, { size, output }] of this.#heads) output.set(this.of(this.#network.output(name), size))
+    for (const [name, { size }] of this.#heads) this.output(name).set(this.of(this.#network.output(name), size))
     return this.#rows.length
   }
 
@@ -39,12 +38,12 @@ export class PresentRows implements Outputs {
 
   output(name: string): Float32Array {
     const head = this.#heads.get(name)
-    return head?.output.subarray(0, this.#rows.length * head.size) ?? this.#network.output(name)
+    return head?.output.first(this.#rows.length * head.size) ?? this.#network.output(name)
   }
 
   outputGradient(name: string): Float32Array {
     const head = this.#heads.get(name)
-    return head?.gradient.subarray(0, this.#rows.length * head.size) ?? this.#network.outputGradient(name)
+    return head?.gradient.first(this.#rows.length * head.size) ?? this.#network.outputGradient(name)
   }
 
   /** Writes the narrowed gradients back to the network's output gradients. They are all zero if no agent was present. */
@@ -55,8 +54,8 @@ export class PresentRows implements Outputs {
       const gradient = this.#network.outputGradient(name).fill(0)
       if (head === undefined) continue
       const { size } = head
-      for (const [from, to] of this.#rows.entries())
-        for (let k = 0; k < size; k++) gradient[to * size + k] = head.gradient[from * size + k]!
+      const narrowed = this.outputGradient(name)
+      for (const [from, to] of this.#rows.entries()) for (let k = 0; k < size; k++) gradient[to * size + k] = narrowed[from * size + k]!
     }
   }
 }

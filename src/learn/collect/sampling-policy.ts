@@ -9,7 +9,7 @@ import type { CorrelatedNoise } from './correlated-noise.ts'
 /** `scores` says whether the policy records the log-probabilities of its actions. */
 export function samplingPolicy(
   { environment: all, network, random, noise }: CollectorOptions,
-  head: PolicyHead = createPolicyHead(network, all.actionSpace, all.count),
+  head: PolicyHead = createPolicyHead(network, all.actionSpace),
   scores = true,
 ): RolloutPolicy {
   return {

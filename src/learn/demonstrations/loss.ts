@@ -23,7 +23,7 @@ export function cloningLoss(network: EngineNetwork, space: Space): (batch: Batch
   // Q values are cloned as if their advantages were logits.
   const asLogits = { output: () => network.output('advantage'), outputGradient: () => network.outputGradient('advantage') }
   const isDueling = space.kind === 'discrete' && has('advantage')
-  const head = isDueling ? new CategoricalHead(asLogits, space.n, BATCH_ROWS) : createPolicyHead(network, space, BATCH_ROWS)
+  const head = isDueling ? new CategoricalHead(asLogits, space.n) : createPolicyHead(network, space)
   const [logProbs, dLogProbs] = [new Float32Array(BATCH_ROWS), new Float32Array(BATCH_ROWS).fill(-1 / BATCH_ROWS)]
   return ({ actions, masks }) => {
     forbidChoices(isDueling ? asLogits : network, masks)

@@ -69,9 +69,7 @@ export class EpisodeRunner {
     this.#parameters = this.network.allocate()
     this.#remembered = Remembered.of(this.network, count)
     this.#isValueBased = this.network.outputs.some(({ name }) => name === 'advantage')
-    this.policy = this.#isValueBased
-      ? greedyHead(this.network, requireDiscrete(actionSpace))
-      : createActingHead(this.network, actionSpace, count)
+    this.policy = this.#isValueBased ? greedyHead(this.network, requireDiscrete(actionSpace)) : createActingHead(this.network, actionSpace)
     this.actions = this.policy.allocate(count)
     this.running = new RunningEpisodes(count, ended)
     this.#out = allocateBuffers(environment)

@@ -41,7 +41,7 @@ export class Rival implements OtherPlayer {
     if (parameters === null) return
     const { count, actionSpace, movers } = environment
     if (this.#acting === null) {
-      const head = createPolicyHead(network, actionSpace, network.maxBatch)
+      const head = createPolicyHead(network, actionSpace)
       this.#acting = { arena: network.allocate(), head, actions: head.allocate(network.maxBatch) }
     }
     const { arena, head } = this.#acting

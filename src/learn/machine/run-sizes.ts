@@ -10,7 +10,7 @@ import { isConvolutional } from '../networks/pictures.ts'
 import { forHindsight, preset, presetNames } from '../presets.ts'
 import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, type RunSizes, sizesByRule, traceStepsOf } from '../sizes/sizes.ts'
 
-/** A minibatch grows until its inputs and activations take this many bytes, which each shard reserves at its start. */
+/** A minibatch grows until its inputs and activations take this many bytes. */
 const MINIBATCH_BYTES = 64 * 1_048_576
 
 /** The largest rollout that PPO's general defaults gave in versions 0.3.0 and 0.4.0, in steps. */

@@ -33,20 +33,18 @@ export function policyOutputs(
 /** Gain of the policy's last layer: actions start almost uniform. ["The 37 implementation details of PPO", 2] */
 export const POLICY_GAIN = 0.01
 
-/**
- * `maxRows` is the largest batch that will be evaluated. Throws GrapevineError `network_mismatch` when the outputs do not fit the actions.
- */
-export function createPolicyHead(network: EngineNetwork, actionSpace: Space, maxRows: number): PolicyHead {
+/** Throws GrapevineError `network_mismatch` when the outputs do not fit the actions. */
+export function createPolicyHead(network: EngineNetwork, actionSpace: Space): PolicyHead {
   const { heads, vectors } = policyOutputs(actionSpace, [])
   for (const { name, size } of [...heads, ...vectors]) requireOutput(network, name, size)
-  if (actionSpace.kind === 'discrete') return new CategoricalHead(network, actionSpace.n, maxRows)
-  if (actionSpace.kind === 'composite') return new CompositeHead(network, actionSpace, maxRows)
+  if (actionSpace.kind === 'discrete') return new CategoricalHead(network, actionSpace.n)
+  if (actionSpace.kind === 'composite') return new CompositeHead(network, actionSpace)
   return new GaussianHead(network, actionSpace.low, actionSpace.high)
 }
 
 /** Like `createPolicyHead`, for acting only. It also supports SAC's squashed policy. */
-export function createActingHead(network: EngineNetwork, actionSpace: Space, maxRows: number): ActingHead {
-  if (!isSquashed(network) || actionSpace.kind !== 'box') return createPolicyHead(network, actionSpace, maxRows)
+export function createActingHead(network: EngineNetwork, actionSpace: Space): ActingHead {
+  if (!isSquashed(network) || actionSpace.kind !== 'box') return createPolicyHead(network, actionSpace)
   for (const name of ['mean', 'logStd']) requireOutput(network, name, actionSpace.low.length)
   return new SquashedHead(network, actionSpace.low, actionSpace.high)
 }

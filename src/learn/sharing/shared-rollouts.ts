@@ -25,7 +25,7 @@ export class SharedRollouts extends Rollout implements Sharing {
 
   constructor(options: SharedRolloutsOptions, _actorSeed: number, _groups?: number) {
     const { network, environment, length } = options
-    super({ ...options, policy: createPolicyHead(network, environment.actionSpace, environment.count), scores: true })
+    super({ ...options, policy: createPolicyHead(network, environment.actionSpace), scores: true })
     this.format = formatOf(experienceShape(environment, length), environment.actionSpace)
   }
 

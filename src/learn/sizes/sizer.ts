@@ -7,7 +7,6 @@ import type { Division } from '../../ports/learner.ts'
 import type { Circumstances, Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
 import { numberField, type StateFields } from '../state.ts'
 import {
-  batchRoom,
   type Demand,
   expectedSteps,
   growingOf,
@@ -19,9 +18,6 @@ import {
   sizesInGossip,
   sizesInGroup,
 } from './sizes.ts'
-
-/** More steps than any run makes. */
-const ENDLESS_STEPS = Number.MAX_SAFE_INTEGER
 
 export class Sizer {
   /** The steps that the replica has learned from, the schedules' position, and this peer's steps. The learner replaces this function. */
@@ -67,11 +63,6 @@ export class Sizer {
   /** The sizes that the manifest states. Peers measure their speeds in iterations of these sizes. */
   get stated(): IterationSizes {
     return sizesAlone({ ...this.run, rule: null }, { environments: this.run.environments, shards: 1 }, 0)
-  }
-
-  /** The most samples that a shard's part of a minibatch can ever have in this run. */
-  get mostBatch(): number {
-    return batchRoom(this.run, expectedSteps(this.#horizon, ENDLESS_STEPS, 1))
   }
 
   get growing(): Growing | undefined {

@@ -35,8 +35,8 @@ export const SLOW_FRAGMENT_SHARE = 0.625
 const GROWTH = { fromSteps: 40_000, most: 4 }
 
 /**
- * The factors by which a group may enlarge its minibatches, as long as the run keeps `leastIterations` iterations. A shard reserves memory
- * for `room` times the usual minibatch.
+ * The factors by which a group may enlarge its minibatches, as long as the run keeps `leastIterations` iterations. A shard's part of
+ * a minibatch is at most `room` times the usual minibatch.
  */
 const GROUP_GROWTH = { factors: [1, 1.5, 2, 3, 4, 6, 8, 12, 16, 24], leastIterations: 100, room: 2 }
 
@@ -217,19 +217,13 @@ export function shrinkFor(peers: number, shrink: number): number {
   return times
 }
 
-/** The most samples of a minibatch that a shard must hold in a run of at most `steps` steps. */
-export function batchRoom(run: RunSizes, steps: number): number {
-  const { fragment, minibatch } = baseSizes(run, steps)
-  if (run.isRecurrent) return Math.max(minibatch, fragment)
-  return run.rule?.keepsMinibatch === false ? Math.min(run.rule.most.minibatch, GROUP_GROWTH.room * minibatch) : minibatch
-}
-
 /** Undefined if the run's minibatch is fixed. `leastEach` is as in `Membership`. */
 export function growingOf(run: RunSizes, layout: Layout, steps: number, leastEach: number): Growing | undefined {
   if (run.rule?.keepsMinibatch !== false) return undefined
   const base = baseSizes(run, steps)
   const { shards } = sizesInGroup(run, layout, steps, { share: 1, demand: [0, 0], leastEach })
-  const room = run.isRecurrent ? 1 : Math.min((shards * batchRoom(run, steps)) / base.minibatch, run.rule.most.fragment / base.fragment)
+  const mostEach = Math.min(run.rule.most.minibatch, GROUP_GROWTH.room * base.minibatch)
+  const room = run.isRecurrent ? 1 : Math.min((shards * mostEach) / base.minibatch, run.rule.most.fragment / base.fragment)
   return { rollout: run.environments * run.agents * base.fragment, runSteps: steps, room }
 }
 

@@ -38,7 +38,7 @@ export class A2C implements Algorithm {
   constructor({ settings, engine, makeEnvironments, remaking, makeUpdateStep, overlap, sizer }: AlgorithmContext) {
     const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
     const environment = makeEnvironments(own.environments)
-    const rows = sizer.mostBatch
+    const rows = sizer.stated.minibatch
     this.#sizer = sizer
     this.network = engine.build(settings.network, rows)
     this.parameters = this.network.allocate()
@@ -53,7 +53,7 @@ export class A2C implements Algorithm {
       seed: settings.actorSeed,
     }
     const sized = { ...acting, length: sizer.alone().fragment, gamma: own.gamma }
-    const policy = createPolicyHead(this.network, environment.actionSpace, rows)
+    const policy = createPolicyHead(this.network, environment.actionSpace)
     this.actor = own.policyLag === 1 ? new LaggingActor(engine, acting, overlap) : null
     this.#rollouts = new SizedRollouts({ ...sized, policy, actor: this.actor, tempo: overlap.tempo }, own.environments, remaking)
     this.#worker = new ActorCriticWorker(own, this.network, policy, this.#rollouts.next(sizer.alone()))

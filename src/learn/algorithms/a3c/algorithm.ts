@@ -52,7 +52,7 @@ export class A3C implements Algorithm {
       const shared = requireShared(engine)
       const network = shared.build(settings.network, 1)
       requireOutput(network, 'value', 1)
-      createPolicyHead(network, environment.actionSpace, 1)
+      createPolicyHead(network, environment.actionSpace)
       this.network = network
       this.parameters = network.allocate()
       this.update = makeUpdateStep(this.network, this.parameters)

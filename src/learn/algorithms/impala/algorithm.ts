@@ -78,7 +78,7 @@ export class Impala implements Algorithm {
     this.update = makeUpdateStep(this.network, this.parameters)
     requireOutput(this.network, 'value', 1)
     this.#sequences = Sequences.of(this.network, rows)
-    this.#loss = new ActorCriticLoss(this.network, createPolicyHead(this.network, environment.actionSpace, rows), rows, own)
+    this.#loss = new ActorCriticLoss(this.network, createPolicyHead(this.network, environment.actionSpace), rows, own)
     this.episodes = new Episodes((threads?.count ?? 1) * shape.environments, settings.threshold)
     this.#trajectory = {
       steps: shape.steps,

@@ -107,6 +107,7 @@ export class CriticReplay {
 
   /** Computes the drawn rollouts' value targets. Call it before the iteration's updates. A rollout whose targets are not finite is left out. */
   estimate(parameters: Arena, lambda: number, units: ValueUnits): void {
+    this.#network.reserve(this.#whole.maxBatch)
     this.#copyCritic(parameters)
     for (const kept of this.#drawn) {
       const { values, nextValues, truncated, rises, targets, environments } = kept

@@ -6,7 +6,7 @@
 
 import type { EngineNetwork } from '../../../engines/engine.ts'
 import { clippedSurrogateLoss, clippedValueLoss, type SurrogateStatistics, valueLoss } from '../../maths/losses.ts'
-import { type Outputs, type PolicyHead, prefix } from '../../networks/heads/head.ts'
+import { type Outputs, type PolicyHead, Scratch } from '../../networks/heads/head.ts'
 import type { Samples } from '../minibatches.ts'
 import { PresentRows } from '../present-rows.ts'
 
@@ -37,16 +37,13 @@ export class PpoLoss {
   readonly terms: PpoTerms = { loss: 0, surrogate: { loss: 0, approximateKl: 0, clipFraction: 0 }, valueLoss: 0, entropy: 0 }
   readonly #network: EngineNetwork
   readonly #policy: PolicyHead
-  readonly #logProbs: Float32Array
-  readonly #dLogProbs: Float32Array
+  readonly #logProbs = new Scratch()
+  readonly #dLogProbs = new Scratch()
   #present: PresentRows | null = null
 
-  /** `maxRows` is the largest minibatch. */
-  constructor(network: EngineNetwork, policy: PolicyHead, maxRows: number) {
+  constructor(network: EngineNetwork, policy: PolicyHead) {
     this.#network = network
     this.#policy = policy
-    this.#logProbs = new Float32Array(maxRows)
-    this.#dLogProbs = new Float32Array(maxRows)
   }
 
   /**
@@ -55,7 +52,7 @@ export class PpoLoss {
    */
   evaluate(batch: Samples, coefficients: PpoCoefficients): PpoTerms {
     if (!batch.absent?.includes(1)) return this.#evaluate(this.#network, this.#policy, batch, coefficients)
-    this.#present ??= new PresentRows(this.#network, this.#policy, this.#logProbs.length)
+    this.#present ??= new PresentRows(this.#network, this.#policy)
     const present = this.#present
     present.narrow(batch.absent)
     const narrowed = {
@@ -74,8 +71,8 @@ export class PpoLoss {
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient, logBarrier = 0 } = coefficients
     const { actions, logProbs: oldLogProbs, values: oldValues, advantages, returns } = batch
     const rows = oldLogProbs.length
-    const logProbs = prefix(this.#logProbs, rows)
-    const dLogProbs = prefix(this.#dLogProbs, rows)
+    const logProbs = this.#logProbs.first(rows)
+    const dLogProbs = this.#dLogProbs.first(rows)
     const values = outputs.output('value')
     const dValues = outputs.outputGradient('value')
     const { terms } = this

@@ -4,21 +4,19 @@ import { meanOf } from '../../../util/numbers.ts'
 import { addBarrierGradient } from '../../maths/barrier.ts'
 import { greedyCategorical, sampleCategorical } from '../../maths/distributions.ts'
 import { categoricalGradient, categoricalLogProbs } from '../../maths/log-probs.ts'
-import { type Actions, type Outputs, type PolicyHead, prefix } from './head.ts'
+import { type Actions, type Outputs, type PolicyHead, Scratch } from './head.ts'
 
 export class CategoricalHead implements PolicyHead {
   readonly samples = true
   readonly width = 1
   readonly #outputs: Outputs
   readonly #classes: number
-  readonly #logPolicy: Float32Array
-  readonly #entropies: Float32Array
+  readonly #logPolicy = new Scratch()
+  readonly #entropies = new Scratch()
 
-  constructor(outputs: Outputs, classes: number, maxRows: number) {
+  constructor(outputs: Outputs, classes: number) {
     this.#outputs = outputs
     this.#classes = classes
-    this.#logPolicy = new Float32Array(maxRows * classes)
-    this.#entropies = new Float32Array(maxRows)
   }
 
   allocate(rows: number): Int32Array {
@@ -40,8 +38,8 @@ export class CategoricalHead implements PolicyHead {
   evaluate(actions: Actions, logProbs: Float32Array): number {
     const n = logProbs.length
     const logits = this.#outputs.output('logits')
-    const logPolicy = prefix(this.#logPolicy, n * this.#classes)
-    const entropies = prefix(this.#entropies, n)
+    const logPolicy = this.#logPolicy.first(n * this.#classes)
+    const entropies = this.#entropies.first(n)
     categoricalLogProbs(logits, this.#classes, actions as Int32Array, logPolicy, logProbs, entropies)
     return meanOf(entropies)
   }
@@ -49,14 +47,14 @@ export class CategoricalHead implements PolicyHead {
   backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number, dBarrier = 0): void {
     const n = dLogProbs.length
     const dLogits = this.#outputs.outputGradient('logits')
-    const logPolicy = prefix(this.#logPolicy, n * this.#classes)
-    const entropies = prefix(this.#entropies, n)
+    const logPolicy = this.#logPolicy.first(n * this.#classes)
+    const entropies = this.#entropies.first(n)
     categoricalGradient(logPolicy, this.#classes, actions as Int32Array, entropies, dLogProbs, dEntropy, dLogits)
     if (dBarrier !== 0) addBarrierGradient(this.#outputs.output('logits'), logPolicy, this.#classes, dBarrier, dLogits)
   }
 
-  on(outputs: Outputs, maxRows: number): PolicyHead {
-    return new CategoricalHead(outputs, this.#classes, maxRows)
+  on(outputs: Outputs): PolicyHead {
+    return new CategoricalHead(outputs, this.#classes)
   }
 
   describe(): void {}

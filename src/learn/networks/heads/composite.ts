@@ -7,17 +7,17 @@ import type { CompositeSpace } from '../../../envs/types.ts'
 import type { Random } from '../../../ports/random.ts'
 import { CategoricalHead } from './categorical.ts'
 import { GaussianHead } from './gaussian.ts'
-import { type Actions, type Outputs, type PolicyHead, prefix } from './head.ts'
+import { type Actions, type Outputs, type PolicyHead, prefix, Scratch } from './head.ts'
 
 export class CompositeHead implements PolicyHead {
   readonly samples = true
   readonly width: number
   readonly #space: CompositeSpace
   readonly #parts: readonly Part[]
-  readonly #logProbs: Float32Array
+  readonly #logProbs = new Scratch()
   #executable = new Float32Array(0)
 
-  constructor(outputs: Outputs, space: CompositeSpace, maxRows: number) {
+  constructor(outputs: Outputs, space: CompositeSpace) {
     const { choices, low, high } = space
     this.#space = space
     this.width = choices.length + low.length
@@ -26,11 +26,10 @@ export class CompositeHead implements PolicyHead {
     const parts = choices.map((n, k) => {
       const logits = new Columns(outputs, all, column, n)
       column += n
-      return new Part(new CategoricalHead(logits, n, maxRows), this.width, k, logits)
+      return new Part(new CategoricalHead(logits, n), this.width, k, logits)
     })
     if (low.length > 0) parts.push(new Part(new GaussianHead(outputs, low, high), this.width, choices.length, null))
     this.#parts = parts
-    this.#logProbs = new Float32Array(maxRows)
   }
 
   allocate(rows: number): Float32Array {
@@ -55,7 +54,7 @@ export class CompositeHead implements PolicyHead {
   }
 
   evaluate(actions: Actions, logProbs: Float32Array): number {
-    const own = prefix(this.#logProbs, logProbs.length)
+    const own = this.#logProbs.first(logProbs.length)
     let entropy = 0
     logProbs.fill(0)
     for (const part of this.#parts) {
@@ -72,8 +71,8 @@ export class CompositeHead implements PolicyHead {
     }
   }
 
-  on(outputs: Outputs, maxRows: number): PolicyHead {
-    return new CompositeHead(outputs, this.#space, maxRows)
+  on(outputs: Outputs): PolicyHead {
+    return new CompositeHead(outputs, this.#space)
   }
 
   describe(statistics: Record<string, number>): void {

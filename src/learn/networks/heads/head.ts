@@ -30,8 +30,8 @@ export interface PolicyHead {
    * dL/d(log-barrier) of each discrete component.
    */
   backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number, dBarrier?: number): void
-  /** A head of the same kind that works on other outputs, with at most `maxRows` rows. */
-  on(outputs: Outputs, maxRows: number): PolicyHead
+  /** A head of the same kind that works on other outputs. */
+  on(outputs: Outputs): PolicyHead
   /** Adds this head's statistics, such as `train/std`. */
   describe(statistics: Record<string, number>): void
 }
@@ -51,4 +51,15 @@ export interface Outputs {
 /** The first `length` elements; the array itself where that is all of it. */
 export function prefix<T extends Actions>(array: T, length: number): T {
   return array.length === length ? array : (array.subarray(0, length) as T)
+}
+
+/** A buffer that is reused between calls, and grows with the batches. */
+export class Scratch {
+  #values = new Float32Array(0)
+
+  /** A view of `length` floats. They keep their values until a longer view is asked for. */
+  first(length: number): Float32Array {
+    if (this.#values.length < length) this.#values = new Float32Array(length)
+    return prefix(this.#values, length)
+  }
 }
