@@ -53,7 +53,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
       else await clock.run(passMs)
       for (const { failure } of nodes) if (failure !== undefined) throw failure
       hub.step()
-      if (averaging.strategy !== 'pairwise' || ruleOf({ averaging }).kind === 'changes') await together(clock, nodes)
+      if (averaging.strategy !== 'pairwise' || ruleOf({ averaging }).kind === 'changes') await together(clock, hub, nodes)
       else if (averaging.partner === 'random') await ticks(clock, hub, nodes, random)
       else await pairs(clock, byId, pairsOf(averaging.partner, view, nodes[0]!.run!.id, number, random))
       context.between?.look(nodes)
@@ -152,12 +152,13 @@ function pairsOf(
   return chosen
 }
 
-/** Every peer makes a round. All snapshots are delivered before any peer averages. */
-async function together(clock: VirtualClock, nodes: readonly SimulatedNode[]): Promise<void> {
+/** Every peer makes a round. All peers publish before any message arrives, and all messages arrive before any peer averages. */
+async function together(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[]): Promise<void> {
   const published = Promise.withResolvers<void>()
   const all = Promise.all(nodes.map(({ peer }) => peer!.round({ delivered: () => published.promise })))
   all.catch(() => undefined)
-  // Publishing takes no virtual time, so everything has arrived once all pending promise callbacks have run.
+  // Publishing takes no virtual time, so everything has been sent once all pending promise callbacks have run.
+  await hub.atOnce(() => clock.run(0))
   await clock.run(0)
   published.resolve()
   await clock.during(all, STEP_LIMIT_MS)

@@ -83,7 +83,7 @@ test('a critic that is huge in tiny units hardly pulls, and a near one is averag
   const pulled = (theirs: number) => {
     const inbox = new Inbox(new Blocks(CRITIC), new Float32Array(3), seededRandom(1))
     const normalisers = [moments(8, 1, 0), moments(8, 0, 0)]
-    const round = { critic: { parameters: new Float32Array(2), normalisers }, peers: 2, taken: new Map() }
+    const round = { critic: { parameters: new Float32Array(2), normalisers }, peers: 2, taken: new Set<string>() }
     inbox.takeSnapshot('a', inbox.guard.senderOf('a', false), { parameters: Float32Array.of(0, theirs, theirs), normalisers }, 0.5, round)
     return inbox.pending[1]!
   }
@@ -189,7 +189,7 @@ test('an overtaken change counts once, and one that is very late, cut or of anot
 /** A replica of zeros, whose changes are taken to have the size 0.02. */
 function receiver() {
   const inbox = new Inbox(blocks, filled(0), seededRandom(1))
-  const round = { peers: 4, taken: new Map(), critic: { parameters: filled(0, 0), normalisers: [] } }
+  const round = { peers: 4, taken: new Set<string>(), critic: { parameters: filled(0, 0), normalisers: [] } }
   const take = (id: string, change: ReturnType<typeof changeOf>, isGuest = true) =>
     inbox.takeChange(id, inbox.guard.senderOf(id, isGuest), change, round)
   return { inbox, take, moved: () => Number(arrayMaths().largest(inbox.replica).toFixed(2)) }

@@ -16,6 +16,14 @@ export function noMoments(size: number): Moments {
   return { count: 0, mean: new Float64Array(size), m2: new Float64Array(size) }
 }
 
+const EMPTY = new Map<number, Moments>()
+
+/** Like `noMoments`, but all callers get the same object and must not write to it. It is for records that are kept of every peer. */
+export function sharedNoMoments(size: number): Moments {
+  if (!EMPTY.has(size)) EMPTY.set(size, noMoments(size))
+  return EMPTY.get(size)!
+}
+
 /** Moments with the same mean and variance, as if they came from `count` samples. Those without any sample stay empty. */
 export function withCount(moments: Moments, count: number): Moments {
   if (moments.count === 0 || moments.count === count) return moments

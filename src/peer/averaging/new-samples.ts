@@ -3,7 +3,7 @@
  * cumulative statistics over all its samples. Statistics that this peer inherited from another peer or from a checkpoint already include
  * some of those samples, so that part is subtracted from each report.
  */
-import { noMoments, pooled, withCount, without } from '../../envs/wrappers/moments.ts'
+import { pooled, sharedNoMoments, withCount, without } from '../../envs/wrappers/moments.ts'
 import type { Normaliser, Snapshot } from '../../ports/replica.ts'
 import type { Author } from '../membership/authors.ts'
 import { isOfCritic, type Model } from './statistics.ts'
@@ -20,7 +20,7 @@ interface Account {
 
 export class NewSamples {
   readonly #model: Model
-  #accounts = new WeakMap<Author, Account[]>()
+  #accounts = new WeakMap<Author, (Account | null)[]>()
   /** For each normaliser, the number of inherited samples that have not been ascribed to a peer. */
   #unclaimed: number[] = []
 
@@ -40,15 +40,20 @@ export class NewSamples {
    * only the last few rollouts, and are returned unchanged.
    */
   of(author: Author, reported: readonly Normaliser[]): readonly Normaliser[] {
-    const accounts = this.#accounts.get(author) ?? reported.map((first, i) => this.#open(first, i))
+    const accounts = this.#accounts.get(author) ?? reported.map((): Account | null => null)
     this.#accounts.set(author, accounts)
-    return reported.map((now, i) => (isOfCritic(this.#model, i) ? now : added(accounts[i]!, now)))
+    return reported.map((now, i) => {
+      if (isOfCritic(this.#model, i)) return now
+      accounts[i] ??= this.#open(now, i)
+      return added(accounts[i], now)
+    })
   }
 
   #open(first: Normaliser, index: number): Account {
     const count = Math.min(first.count, this.#unclaimed[index] ?? 0)
     if (count > 0) this.#unclaimed[index]! -= count
-    return { known: withCount(first, count), last: first, earlier: noMoments(first.mean.length) }
+    const none = sharedNoMoments(first.mean.length)
+    return { known: count > 0 ? withCount(first, count) : none, last: none, earlier: none }
   }
 }
 
@@ -58,9 +63,10 @@ function added(account: Account, now: Normaliser): Normaliser {
   // Only a large drop in the count means a reset, because a peer that resumes a recent checkpoint also loses a few samples.
   if (now.count < account.last.count / 2) {
     account.earlier = added(account, account.last)
-    account.known = noMoments(size)
+    account.known = sharedNoMoments(size)
   }
-  account.last = now
-  const all = pooled([account.earlier, without(now, account.known)], size)
-  return all.m2.every(Number.isFinite) ? all : noMoments(size)
+  account.last = now.count > 0 ? now : sharedNoMoments(size)
+  const fresh = without(now, account.known)
+  const all = account.earlier.count > 0 ? pooled([account.earlier, fresh], size) : fresh
+  return all.m2.every(Number.isFinite) ? all : sharedNoMoments(size)
 }

@@ -11,7 +11,7 @@
  */
 import { tensorOf } from '../../average/changes.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
-import { noMoments, pooled, withCount } from '../../envs/wrappers/moments.ts'
+import { pooled, sharedNoMoments, withCount } from '../../envs/wrappers/moments.ts'
 import {
   isCentred,
   isCriticOutput,
@@ -37,7 +37,7 @@ export function isOfCritic({ criticNormaliser: first }: Model, index: number): b
 
 /** Returns `normalisers` with the critic's two emptied, which leaves the statistics that can be merged again in later rounds. */
 export function lasting(model: Model, normalisers: readonly Normaliser[]): readonly Normaliser[] {
-  return normalisers.map((each, i) => (isOfCritic(model, i) ? noMoments(each.mean.length) : each))
+  return normalisers.map((each, i) => (isOfCritic(model, i) || each.count === 0 ? sharedNoMoments(each.mean.length) : each))
 }
 
 function unitsOf({ criticNormaliser: first }: Model, normalisers: readonly Normaliser[]): ValueUnits {

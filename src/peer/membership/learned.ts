@@ -39,6 +39,11 @@ export class Learned {
     this.#othersSteps = Math.round(steps) - this.#run.learner.progress().steps
   }
 
+  /** Counts the steps of another peer whose change was added. */
+  add(steps: number): void {
+    this.#othersSteps += steps
+  }
+
   get mark(): ReplicaProgress {
     return { version: Math.max(this.reachedVersion, this.#snapshots.version), learnedSteps: this.steps }
   }

@@ -1,6 +1,6 @@
 /**
  * The network for the simulator's lock-step mode, in which all peers advance together in discrete steps. It has no connections and takes no
- * time: a request reaches its peer, and a published message reaches all subscribers, immediately. With loss, all traffic between two peers
+ * time: a request reaches its peer immediately, and so does a published message outside `atOnce`. With loss, all traffic between two peers
  * in one step succeeds or fails together. That is drawn once per step and pair, or per direction for published messages. With delays, a
  * request arrives that many steps later, and its response returns immediately.
  */
@@ -38,6 +38,9 @@ export class LockstepHub {
   /** The delayed requests, by the step in which they arrive. */
   readonly #arriving = new Map<number, (() => void)[]>()
 
+  /** The deliveries that wait for the end of `atOnce`. */
+  #held: (() => void)[] | null = null
+
   constructor(options: LockstepHubOptions) {
     this.options = options
   }
@@ -55,6 +58,24 @@ export class LockstepHub {
     this.#step++
     for (const arrive of this.#arriving.get(this.#step) ?? []) arrive()
     this.#arriving.delete(this.#step)
+  }
+
+  /**
+   * Delivers what is published during `work` only after it. The peers' code runs in the order of their indices, so the last peer would
+   * otherwise hear all the others before it has ended its own round, and the first would hear none.
+   */
+  async atOnce(work: () => Promise<void>): Promise<void> {
+    const held: (() => void)[] = []
+    this.#held = held
+    await work()
+    this.#held = null
+    for (const deliver of held) deliver()
+  }
+
+  /** Runs the delivery of a published message, now or at the end of `atOnce`. */
+  deliver(delivery: () => void): void {
+    if (this.#held === null) delivery()
+    else this.#held.push(delivery)
   }
 
   /** Resolves when a request that is sent now arrives; rejects with the reason of `signal`. */
@@ -125,7 +146,7 @@ class LockstepNetwork implements Network {
       this.#bytesOut += bytes.length
       if (this.#hub.lost(`${this.index}>${network.index}`)) continue
       network.#bytesIn += bytes.length
-      listener.validator(this.id, bytes)
+      this.#hub.deliver(() => listener.validator(this.id, bytes))
     }
     return handed
   }

@@ -43,6 +43,10 @@ export class Changes implements Rule {
   /** Runs asynchronous work one piece at a time. */
   readonly #inTurn = turns()
   readonly #warnedOf = new WeakSet<Author>()
+  /** The normaliser statistics of the messages that were accepted since the last hand-over. A round may end before the next one. */
+  readonly #unhanded = new Map<PeerId, readonly Normaliser[]>()
+  /** The delta of the hand-over that is under way. */
+  readonly #delta: Float32Array
   #round: OwnRound | null = null
   #isHandOverQueued = false
 
@@ -50,6 +54,7 @@ export class Changes implements Rule {
     const { learner, network, run, onFailure } = options
     this.#options = options
     this.#blocks = new Blocks(learner.describe())
+    this.#delta = new Float32Array(run.parameterCount)
     this.#outbox = new Outbox(options, this.#blocks)
     this.#divider = new Divider(options, this.#outbox.traffic)
     this.#forwarding = new Forwarding(options)
@@ -87,6 +92,7 @@ export class Changes implements Rule {
     return this.#inTurn(async () => {
       if (this.#round !== null) this.#outbox.owed.fill(0)
       this.#round = null
+      this.#unhanded.clear()
     })
   }
 
@@ -113,7 +119,8 @@ export class Changes implements Rule {
       critic: { parameters: this.#blocks.criticOf(parameters), normalisers: start.normalisers },
       statistics: run.normaliserSizes.map((size, i) => pooled(ofOthers(i), size)),
       heard: new Set(),
-      taken: new Map(),
+      taken: new Set(),
+      handed: new Map(),
     }
     if (last !== null) await this.#publish(parameters, last, this.#round, others)
   }
@@ -164,7 +171,7 @@ export class Changes implements Rule {
     const arrival = { ...change, author, bytes: bytes.length, receivedAtMs: this.#options.clock.now() }
     this.take(arrival, 'broadcast', (sender, round) => {
       const isTaken = round.inbox.takeChange(id, sender, change, round)
-      if (isTaken && change.count > 0) this.#options.learned.steps += this.#stepsBehind(author)
+      if (isTaken && change.count > 0) this.#options.learned.add(this.#stepsBehind(author))
       return isTaken
     })
     return 'accept'
@@ -194,6 +201,7 @@ export class Changes implements Rule {
       if (sender.leftOut === LEFT_OUT.warned) this.#warnOfGuest(author)
       return
     }
+    if (this.#unhanded.size < CROWD) this.#unhanded.set(author.id, arrival.normalisers)
     // `samples.of` subtracts the samples that this peer's statistics already include.
     const normalisers = this.#options.samples.of(author, arrival.normalisers)
     const given = sender.isGuest ? normalisers.map((each, i) => bounded(each, round.start.ownNormalisers[i]!)) : normalisers
@@ -221,12 +229,15 @@ export class Changes implements Rule {
     this.#inTurn(async () => {
       this.#isHandOverQueued = false
       if (this.#round === null) return
-      const { inbox, start, statistics, taken } = this.#round
-      const delta = inbox.pending.slice()
+      const { inbox, start, statistics, handed } = this.#round
+      for (const [id, normalisers] of this.#unhanded) if (handed.size < CROWD || handed.has(id)) handed.set(id, normalisers)
+      this.#unhanded.clear()
+      const delta = this.#delta
+      delta.set(inbox.pending)
       inbox.pending.fill(0)
       // The members of a group synchronise their normalisers in every iteration, so outside statistics are not merged into them.
       if (beside()?.absorb(delta)) return
-      const senders = [...taken].slice(0, CROWD).map(([id, normalisers]) => ({ normalisers, isGuest: isGuest(id) }))
+      const senders = [...handed].map(([id, normalisers]) => ({ normalisers, isGuest: isGuest(id) }))
       if (statistics.length > 0 && senders.length > 0)
         learner.mergeNormalisers([withCritics(learner.describe(), statistics, start.ownNormalisers, senders)]).catch(onFailure)
       await learner.mix(delta)

@@ -117,6 +117,8 @@ export class Guard {
   readonly #senders = new Map<PeerId, Sender>()
   /** The senders over which medians are taken. */
   #compared = new Set<Sender>()
+  /** Room for the values of a median, of which every message needs several. */
+  readonly #sorted = new Float64Array(CROWD)
   /** The scale of each block in the median sender's changes. */
   readonly #usual: Float32Array
 
@@ -214,8 +216,11 @@ export class Guard {
     )
       return false
     const sample = this.#sample(step)
-    sender.record(sample)
-    sender.opposition = Math.max(0, -(sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2)
+    // A trusted sender is never judged, so its record matters only if the medians include it.
+    if (sender.isGuest || this.#compared.has(sender)) {
+      sender.record(sample)
+      sender.opposition = Math.max(0, -(sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2)
+    }
     sender.leftOut = sender.isGuest && this.#isSuspect(sender) ? sender.leftOut + 1 : 0
     if (sender.leftOut > 0) return false
     if (this.#compared.size > 1) sender.conflicts = 0
@@ -272,7 +277,10 @@ export class Guard {
 
   /** The lower median of a statistic over the compared senders, without this peer. It is 0 if there are none. */
   #median(of: (sender: Sender) => number): number {
-    return Array.from(this.#compared, of).sort((a, b) => a - b)[(this.#compared.size - 1) >> 1] ?? 0
+    const values = this.#sorted.subarray(0, this.#compared.size)
+    let count = 0
+    for (const sender of this.#compared) values[count++] = of(sender)
+    return values.sort()[(count - 1) >> 1] ?? 0
   }
 
   #sample(values: Float32Array): Float32Array {

@@ -24,8 +24,8 @@ export interface Round {
   readonly critic: Normalised
   /** The number of peers that are being averaged, this one included. */
   readonly peers: number
-  /** The normaliser statistics of each sender whose message was accepted in this round. */
-  readonly taken: Map<PeerId, readonly Normaliser[]>
+  /** The senders whose messages were accepted in this round. */
+  readonly taken: Set<PeerId>
 }
 
 /** This peer's state in one round, the time between two of its messages. */
@@ -41,6 +41,8 @@ export interface OwnRound extends Round {
   readonly steps: number
   /** The senders of this round, including those that the guard excluded. */
   readonly heard: Set<PeerId>
+  /** The senders' normaliser statistics that the learner was given in this round. */
+  readonly handed: Map<PeerId, readonly Normaliser[]>
   /** The root mean square of the parameters. */
   readonly magnitude: number
   /** The other peers' pooled normaliser statistics, without those that scale the critic's output. */
@@ -159,7 +161,7 @@ export class Inbox {
     const factor = weight * Math.min(1, nearness * nearness, (2 * this.#mostPull('critic')) / sender.critic)
     for (const [i, index] of this.#blocks.critic.entries()) this.#step[index] = factor * difference[i]!
     if (!this.guard.admits(sender, this.#step)) return false
-    round.taken.set(id, critic.normalisers)
+    round.taken.add(id)
     for (const sum of [this.replica, this.pending]) arrayMaths().axpy(sum, 1, this.#step)
     return true
   }
