@@ -127,7 +127,7 @@ export class SimulatedNode {
   /** The environment steps and `pacedUpdates`, including those before any crash. */
   get made(): { readonly steps: number; readonly updates: number } {
     const { steps, updates } = this.#madeBefore
-    return { steps: steps + this.#core!.progress(false, null).steps, updates: updates + this.pacedUpdates }
+    return { steps: steps + this.#core!.steps, updates: updates + this.pacedUpdates }
   }
 
   /** Copies the node's parameters into `into` [n], even if the node is down. */

@@ -32,8 +32,8 @@ export function readNormalisers(reader: Reader, refuse: Refusal): readonly Norma
     const values = reader.u32()
     if (values > MAX_NORMALISER_VALUES) throw refuse(`a normaliser has ${values} values, over the limit of ${MAX_NORMALISER_VALUES}`, false)
     if (16 * values > reader.remaining) throw refuse('it ends within a normaliser', false)
-    const mean = new Float64Array(values).map(() => reader.f64())
-    const m2 = new Float64Array(values).map(() => reader.f64())
+    const [mean, m2] = [new Float64Array(values), new Float64Array(values)]
+    for (const array of [mean, m2]) for (let at = 0; at < values; at++) array[at] = reader.f64()
     if (!mean.every(Number.isFinite) || !m2.every((value) => Number.isFinite(value) && value >= 0)) {
       throw refuse('a normaliser holds values that no statistics can have', false)
     }

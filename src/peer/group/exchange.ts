@@ -15,6 +15,7 @@ import { sumOf } from '../../learn/algorithms/reducing.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { GroupState, Part } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
+import { giveBack } from '../../util/memory.ts'
 import { decodeMessage, type Message, type Plan, sameTag, type Tag } from '../../wire/group/messages.ts'
 import { DEADLINE } from './limits.ts'
 import type { Mailbox } from './mailbox.ts'
@@ -82,7 +83,10 @@ export class Exchange {
     const { inHalves, isScattered } = allReduceOf(this.#members.length, own.values.length, this.link)
     if (isScattered) return this.#scattered(own, inHalves)
     const same = () => own
-    return sumOf([...(await this.#swap(same, same, inHalves)).parts.values()], own)
+    const parts = [...(await this.#swap(same, same, inHalves)).parts.values()]
+    const total = sumOf(parts, own)
+    for (const { values } of parts) if (values !== own.values) giveBack(values)
+    return total
   }
 
   async #scattered(own: Part, inHalves: boolean): Promise<Part> {

@@ -8,6 +8,7 @@
 import { FORMATS } from '../../average/formats.ts'
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { GroupState } from '../../ports/group.ts'
+import { reuseFloats } from '../../util/memory.ts'
 import { MAX_HALF } from '../../wire/floats.ts'
 import { encodeMessage, type Header, type Message } from '../../wire/group/messages.ts'
 
@@ -28,7 +29,7 @@ export function encodePayload(head: Head<'part'> | Head<'state'>, { sums, values
   return bytes
 }
 
-/** Returns null if the body has the wrong number of values, or a value that is not finite. */
+/** Returns null if the body has the wrong number of values, or a value that is not finite. The caller may `giveBack` the values. */
 export function decodePayload(
   { body, scale, sums: length }: Message<'part' | 'state'>,
   sumCount: number,
@@ -39,7 +40,7 @@ export function decodePayload(
   const view = new DataView(body.buffer, body.byteOffset)
   const sums = new Float64Array(length)
   for (let i = 0; i < length; i++) sums[i] = view.getFloat64(8 * i, true)
-  const values = new Float32Array(valueCount)
+  const values = reuseFloats(valueCount)
   format.decode(body.subarray(sums.byteLength), [], values)
   if (scale !== undefined) scaled(values, scale)
   return ifFinite({ sums, values })

@@ -69,6 +69,8 @@ export class InlineLearner extends CalledByName implements Learner {
   #ahead = { sinceMs: 0, ms: 0 }
   /** The last call of each kind that waits for the end of the slice. That of `mix` holds the sum of all waiting deltas. */
   readonly #waiting = new Map<CallName, CallArguments<CallName>>()
+  /** The last answer of `progress`, until the core changes. Averaging asks several times for every message. */
+  #progress: Progress | null = null
   #running = false
   #stopped = false
   #cancel: () => void = () => undefined
@@ -113,6 +115,7 @@ export class InlineLearner extends CalledByName implements Learner {
     if (!this.#running) return null
     this.#cancel()
     this.#handOver()
+    this.#progress = null
     const orderedAtMs = this.#clock.now()
     const overlaps = order.kind === 'begin' && this.#control.isOn && this.#core.description.group?.collectsAhead
     this.#ahead.ms = overlaps ? Math.min(orderedAtMs - this.#ahead.sinceMs, USUAL_COLLECTING * partOf(order) * this.#pace.updateMs) : 0
@@ -128,7 +131,8 @@ export class InlineLearner extends CalledByName implements Learner {
   }
 
   progress(): Progress {
-    return this.#core.progress(!this.#running, null)
+    if (this.#progress?.holding !== !this.#running) this.#progress = this.#core.progress(!this.#running, null)
+    return this.#progress
   }
 
   onProgress(listener: (progress: Progress) => void): () => void {
@@ -150,17 +154,22 @@ export class InlineLearner extends CalledByName implements Learner {
     if (name === 'snapshot') return withWaiting(this.#answers.snapshot(), deltas) as CallAnswer<Name>
     const isBusy = this.#pace.isSimulated === true && this.#running && !this.#control.isOn
     // A snapshot cannot include waiting moments, so a step with moments is applied at once.
-    if (!isBusy || !OF_AVERAGING.includes(name) || (name === 'mix' && args[1] !== undefined)) return answer(this.#answers, name, args)
+    if (!isBusy || !OF_AVERAGING.includes(name) || (name === 'mix' && args[1] !== undefined)) return this.#answer(name, args)
     if (name !== 'mix') this.#waiting.set(name, args)
     else if (deltas[0]) arrayMaths().axpy(deltas[0], 1, args[0] as Float32Array)
     else this.#waiting.set(name, [(args[0] as Float32Array).slice()])
     return undefined as CallAnswer<Name>
   }
 
+  #answer<Name extends CallName>(name: Name, args: CallArguments<Name>): CallAnswer<Name> {
+    this.#progress = null
+    return answer(this.#answers, name, args)
+  }
+
   #handOver(): void {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
-    for (const [name, args] of waiting) answer(this.#answers, name, args)
+    for (const [name, args] of waiting) this.#answer(name, args)
   }
 
   #begin(): void {
@@ -202,6 +211,7 @@ export class InlineLearner extends CalledByName implements Learner {
   }
 
   #slice(updates: number): void {
+    this.#progress = null
     try {
       if (this.#control.stage !== null) this.#control.makeStage()
       else for (let i = 0; i < updates && !this.#core.exhausted; i++) this.#core.update()

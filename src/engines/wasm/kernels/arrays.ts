@@ -48,13 +48,20 @@ class Block {
   readonly floats: Float32Array
   readonly halves: Uint16Array
   readonly bytes: Int8Array
+  readonly #skewed: Float32Array
 
   constructor(heap: Heap) {
-    this.address = heap.allocate(BLOCK * 4)
+    this.address = heap.allocate((BLOCK + 1) * 4)
     const { buffer } = heap.memory
     this.floats = new Float32Array(buffer, this.address, BLOCK)
     this.halves = new Uint16Array(buffer, this.address, BLOCK)
     this.bytes = new Int8Array(buffer, this.address, BLOCK)
+    this.#skewed = new Float32Array(buffer, this.address + 4, BLOCK)
+  }
+
+  /** The floats at an address that is aligned like `values`. V8 copies shared memory byte by byte if the two alignments differ. */
+  alignedLike(values: Float32Array): Float32Array {
+    return values.byteOffset % 8 === 0 ? this.floats : this.#skewed
   }
 }
 
@@ -172,22 +179,24 @@ class KernelArrays implements ArrayMaths {
   }
 
   roundBlocks(x: Float32Array, bits: Bits, blocks: Uint8Array): void {
+    const floats = this.#a.alignedLike(x)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
       const rounded = blocksAt(blocks, bits, at)
-      this.#a.floats.fill(0, part.length).set(part)
-      this.#kernels.roundBlocks(this.#a.address, this.#b.address, part.length, bits)
+      floats.fill(0, part.length, Math.ceil(part.length / BLOCK_VALUES) * BLOCK_VALUES).set(part)
+      this.#kernels.roundBlocks(floats.byteOffset, this.#b.address, part.length, bits)
       rounded.set(this.#b.bytes.subarray(0, rounded.length))
     }
   }
 
   addBlocks(x: Float32Array, bits: Bits, blocks: Uint8Array): void {
+    const floats = this.#a.alignedLike(x)
     for (let at = 0; at < x.length; at += BLOCK) {
       const part = x.subarray(at, at + BLOCK)
-      this.#a.floats.set(part)
+      floats.set(part)
       this.#b.bytes.set(blocksAt(blocks, bits, at))
-      this.#kernels.addBlocks(this.#a.address, this.#b.address, part.length, bits)
-      part.set(this.#a.floats.subarray(0, part.length))
+      this.#kernels.addBlocks(floats.byteOffset, this.#b.address, part.length, bits)
+      part.set(floats.subarray(0, part.length))
     }
   }
 
