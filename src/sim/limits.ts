@@ -3,6 +3,9 @@
 /** The most peers in one simulation. A thousand replicas of a small network fit in 2 GiB, and a much larger number is probably a typo. */
 export const MAX_NODES = 4_096
 
+/** An engine takes no further peers once it holds this many bytes. That leaves its peers' buffers room to grow sixteenfold. */
+export const FULL_ENGINE_BYTES = 256 * 1_048_576
+
 /** The most rounds in one simulation. Each round adds a point to the curves. */
 export const MAX_ROUNDS = 1_000_000
 

@@ -72,6 +72,8 @@ export interface SimulateSettings {
   /** The last `count` peers are attackers of this `kind`. */
   readonly hostile: { readonly count: number; readonly kind: string } | null
   readonly scenario: readonly ScenarioStep[]
+  /** Whether to use this machine's fastest kernels. Results then differ between machines, so only benchmarks set it. */
+  readonly fastKernels?: boolean
   /** A trained policy from which all peers begin. */
   readonly initial?: Replica
   /** Whether peers average along a graph, whose vertices are the simulated peers' indices. */

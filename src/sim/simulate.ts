@@ -3,16 +3,13 @@
  * simulations with the same settings are bit-identical, on any machine.
  */
 
-import { createEngine } from '../engines/create.ts'
-import type { PacedCore } from '../learn/calls.ts'
-import { createLearner } from '../learn/learner.ts'
 import { preset, presetNetwork } from '../learn/presets.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { NewRun } from '../settings/new-run.ts'
 import type { Manifest } from '../wire/manifest.ts'
 import { VirtualClock } from './clock.ts'
+import { coreMaker } from './cores.ts'
 import { accountOf, settleCrashed } from './drift.ts'
 import type { FaultRecord } from './faults.ts'
 import { freeSwarm } from './free.ts'
@@ -21,7 +18,6 @@ import { lockstepSwarm } from './lockstep.ts'
 import type { SimulatedNode } from './node.ts'
 import type { SimulateSettings } from './options.ts'
 import { type Curves, Recorder } from './recorder.ts'
-import { StillCore } from './still-core.ts'
 import type { Between, Swarm, SwarmContext } from './swarm.ts'
 
 /** How a simulation ended; the last line of `grapevine simulate --json`. Unknown numbers are null. */
@@ -91,7 +87,7 @@ export async function runSimulation(settings: SimulateSettings, ...watchers: rea
     clock,
     settings: { ...settings, peer },
     seed: newRun.seed,
-    makeCore: await coreMaker(settings),
+    makeCore: coreMaker(settings),
     onFault: (record) => {
       faults.push(record)
       for (const hooks of watchers) hooks.onFault?.(record)
@@ -158,13 +154,6 @@ async function measure(
     digest: recorder.digest(),
   }
   return { summary, curves, averaging: swarm.averaging }
-}
-
-/** All peers share one engine and its memory. Each peer has its own neural network in that engine. */
-async function coreMaker({ learning }: SimulateSettings): Promise<(settings: LearnerSettings) => Promise<PacedCore>> {
-  if (!learning) return async (settings) => new StillCore(settings)
-  const engine = await createEngine('wasm', { deterministic: true })
-  return (settings) => createLearner(settings, engine)
 }
 
 /** A network with this many parameters that fits the run's environment: a minimal output layer, and one free vector for the rest. */
