@@ -44,7 +44,7 @@ test('peers of all releases join a classic PPO run of a slow environment, and av
     return daemon
   }
   const ours = await joined()
-  // One release at a time, because eight peers overload two cores.
+  // One release at a time, because all of them would overload two cores.
   for (const { launcher } of releases) {
     const theirs = await joined({ launcher })
     assert.deepEqual([creator.all('refused'), theirs.all('refused')], [[], []])
@@ -101,6 +101,7 @@ for (const [release, more] of [
   ['4d3a1b9', ['--cooperation', 'gossip']],
   ['4d3a1b9', ['--outer', 'none', '--set', 'layers=128,128']],
   ['16cfa6a', ['--cooperation', 'gossip']],
+  ['5783ea86', ['--cooperation', 'gossip']],
 ] as const)
   test(`a peer of ${release} averages with one that gossips changes: ${more.join(' ')}`, async (context) => {
     const flags = ['--no-http', '--set', 'maxStepsPerSecond=500']

@@ -60,6 +60,9 @@ const STORED: readonly Stored[] = [
   { release: '16cfa6a', name: 'amounts', version: 640, mean: 91.6, until: 13_000, env: './tasks/amounts.py' },
   { release: '16cfa6a', name: 'orders', version: 640, mean: 95.5, until: 13_000, env: './tasks/orders.py' },
   { release: '16cfa6a', name: 'preset', version: 1_600, mean: -908.7, until: 13_000 },
+  { release: '5783ea86', name: 'ppo', version: 376, mean: 18.99, until: 6_600, env: './tasks/cart.py' },
+  { release: '5783ea86', name: 'sac', version: 1_001, mean: 19.09, until: 2_600, env: './tasks/cart.py' },
+  { release: '5783ea86', name: 'dqn', version: 2_501, mean: 167.15, until: 6_600 },
 ]
 
 /** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
@@ -138,6 +141,7 @@ describe('of the releases', () => {
     ['6a90513', 'program.ts'],
     ['2ef14ae', 'program.mjs'],
     ['4d3a1b9', 'program.mjs'],
+    ['5783ea86', 'program.mjs'],
   ] as const) {
     test(`a program that uses the library of ${release} runs`, async () => {
       const cwd = unpacked(release, 'stored')
