@@ -24,7 +24,7 @@ const allowed = {
   'platform/browser': [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
   daemon: belowDaemon,
   launch: [...core, 'daemon', 'settings', 'store', 'observe', 'platform/node'],
-  session: [...belowDaemon, 'daemon', 'launch', 'sim/options.ts'],
+  session: [...belowDaemon, 'daemon', 'launch', 'sim/options.ts', 'sim/memory.ts'],
   cli: [...belowDaemon, 'daemon', 'launch', 'session', 'sim'],
   library: [...belowDaemon, 'daemon', 'launch', 'session', 'sim', 'policy.ts'],
   sim: [...core, 'peer', 'settings', 'observe', 'platform/inline'],

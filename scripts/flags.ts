@@ -23,7 +23,8 @@ const SHAPES: Readonly<Record<string, string>> = {
   'eval-env': 'string',
   set: 'Readonly<Record<string, unknown>> | readonly string[]',
   search: 'boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>',
-  scenario: 'readonly Readonly<Record<string, unknown>>[]',
+  // The second type keeps programs compiling whose steps have fields of the type `string`.
+  scenario: 'readonly (ScenarioFault | Readonly<Record<string, unknown>>)[]',
   http: 'string | number | false',
   delay: 'string | number',
 }
@@ -46,6 +47,7 @@ const HELP: Readonly<Record<string, string>> = {
   init: 'the initial parameters: shared by all peers, or independent draws from N(0, 1) (shared)',
   delay: 'with push-sum averaging in lock step, the rounds that a message is delayed: 2, or a range such as 1-4',
   slow: "slow peers as COUNT:FACTOR; '2:4' makes two peers four times slower",
+  strict: 'reject if a fault of the scenario never began or never ended, or if an environment throws',
   scenario: 'the faults to inject, each with its time, like the entries of a scenario file (docs/simulator.md)',
 }
 
@@ -69,6 +71,7 @@ async function choices(): Promise<string> {
     ' * What `createPeer` and `simulate` take, under the names of the flags in camel case. Defaults are in brackets.',
     ' * Made by `node scripts/flags.ts` from the flags and their schema; a test compares.',
     ' */',
+    "import type { ScenarioFault } from '../sim/scenario-types.ts'",
     '',
     '/** The flags of `grapevine start` and `join`. */',
     ...declared('PeerFlags', peer, settingsSchema.shape, words),

@@ -75,8 +75,10 @@ export type { AgentSpaces } from './platform/node/agents/task.ts'
 export { forAgent } from './policies/agent-policy.ts'
 export type { ActionOf, ActOptions, FormsChoice, ObservationOf, Policy, PolicyFacts, PolicyOf } from './policy.ts'
 export type { InfoMetrics } from './ports/info.ts'
-export type { FaultRecord } from './sim/faults.ts'
+export type { FaultRecord, MissedFault } from './sim/faults.ts'
+export type { SimulationWarning } from './sim/mishaps.ts'
 export type { Curves } from './sim/recorder.ts'
+export type { ScenarioFault } from './sim/scenario-types.ts'
 export type { NodeEvent, SimulationHooks, SimulationResult, SimulationSummary } from './sim/simulate.ts'
 export { GrapevineError }
 

@@ -13,6 +13,7 @@ test('a swarm that is cut, loses messages and a peer comes together again and le
     period: 5,
     'update-time': '20ms',
     seed: 7,
+    strict: true,
     scenario: [
       { at: '1s', do: 'loss', probability: 0.2, for: '4s' },
       { at: '2s', do: 'partition', peers: '0-1', for: '3s' },

@@ -42,6 +42,7 @@ test('a swarm that is cut in two comes together again, and opens the lock', asyn
     steps: 4_000,
     updateTime: '500ms',
     seed: 7,
+    strict: true,
     scenario: [
       { at: '1s', do: 'partition', peers: '0-1' },
       { at: '9s', do: 'heal' },

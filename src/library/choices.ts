@@ -2,6 +2,7 @@
  * What `createPeer` and `simulate` take, under the names of the flags in camel case. Defaults are in brackets.
  * Made by `node scripts/flags.ts` from the flags and their schema; a test compares.
  */
+import type { ScenarioFault } from '../sim/scenario-types.ts'
 
 /** The flags of `grapevine start` and `join`. */
 export interface PeerFlags {
@@ -163,7 +164,9 @@ export interface SimulationFlags extends Pick<PeerFlags, SharedFlag> {
   /** Make this many peers attack, such as 1:sign-flip. */
   readonly hostile?: string
   /** The faults to inject, each with its time, like the entries of a scenario file (docs/simulator.md). */
-  readonly scenario?: readonly Readonly<Record<string, unknown>>[]
+  readonly scenario?: readonly (ScenarioFault | Readonly<Record<string, unknown>>)[]
+  /** Reject if a fault of the scenario never began or never ended, or if an environment throws. */
+  readonly strict?: boolean
   /** Seed of all random draws (1). */
   readonly seed?: number
 }

@@ -1,12 +1,26 @@
 /** What the command `simulate` and the library's function share: a simulation is planned from the same checks as a run of `train`. */
+import { getHeapStatistics } from 'node:v8'
 import { withSurvey } from '../daemon/surveyed.ts'
+import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
+import { type Room, requireSwarmFits } from '../sim/memory.ts'
 import type { SimulateSettings } from '../sim/options.ts'
 
-/** Adds the survey of a custom environment, without its measured time. `module` is the environment's file, if it has one. */
+/** The memory that this process has left for a simulation. */
+export function roomHere(): Room {
+  const heap = getHeapStatistics()
+  return { bytes: defaultMemoryLimit() - process.memoryUsage.rss(), heapBytes: heap.heap_size_limit - heap.used_heap_size }
+}
+
+/**
+ * Adds the survey of a custom environment, without its measured time. `module` is the environment's file, if it has one. Throws
+ * `too_much_memory` if the swarm cannot fit.
+ */
 export async function surveyedSimulation(settings: SimulateSettings, module: OwnModule | undefined): Promise<SimulateSettings> {
   const { run } = await withSurvey({ ...settings.peer, modules: module === undefined ? [] : [module], deterministic: true })
   const { survey } = run.newRun
   const newRun = survey ? { ...run.newRun, survey: { ...survey, stepMs: 0 } } : run.newRun
-  return { ...settings, peer: { ...settings.peer, run: { newRun } } }
+  const surveyed = { ...settings, peer: { ...settings.peer, run: { newRun } } }
+  requireSwarmFits(surveyed, roomHere())
+  return surveyed
 }

@@ -1,17 +1,21 @@
 /**
  * Carries out the steps of a scenario: partitions, link faults, crashes and pauses. Each starts at its time, and is undone when its
- * duration is over. Every fault is recorded for the report, with the peers that it affected.
+ * duration is over. Every fault is recorded for the report, with the peers that it affected, and so is every step that has not happened.
  */
 import type { VirtualClock } from './clock.ts'
 import type { Cut, FaultyWires, WireState } from './network/faulty-wires.ts'
 import type { SimulatedNode } from './node.ts'
 import type { ScenarioStep } from './scenario.ts'
+import { Timeline } from './timeline.ts'
 
 /** One fault that a scenario injected into a swarm. */
 export interface FaultRecord {
-  /** Virtual seconds since the start. */
+  /** Virtual seconds since the start of training. */
   readonly seconds: number
-  /** When the fault is undone, in virtual seconds, or null if it has no set duration. */
+  /**
+   * When the fault is undone, in virtual seconds, or null if it has no set duration. For a duration that is a share of the run, this is null
+   * until the fault is undone.
+   */
   readonly untilSeconds: number | null
   readonly do:
     | 'partition'
@@ -34,6 +38,16 @@ export interface FaultRecord {
   readonly peers: readonly number[]
 }
 
+/** A step of the scenario that the run was too short for. A crash has ended only when its peers are back in the swarm. */
+export interface MissedFault extends Pick<FaultRecord, 'do' | 'peers'> {
+  /** The step's number in the scenario, from 1 on. */
+  readonly step: number
+  readonly never: 'began' | 'ended'
+}
+
+/** Ends a fault. If that takes virtual time, the function returns a promise. */
+type Undo = () => unknown
+
 export interface FaultSurroundings {
   readonly clock: VirtualClock
   readonly wires: FaultyWires
@@ -46,36 +60,66 @@ export interface FaultSurroundings {
 export class Faults {
   /** The error from a simulated crash or restart that itself failed. That is a bug in Grapevine, and must be shown to the user. */
   failure: { readonly error: unknown } | null = null
+  readonly timeline: Timeline
+  readonly records: FaultRecord[] = []
   readonly #around: FaultSurroundings
   readonly #everybody: readonly number[]
-  readonly #startMs: number
-  readonly #lastMs: number
+  readonly #steps: readonly ScenarioStep[]
+  /** What each step has not done yet, or null once the step is over. */
+  readonly #pending: (MissedFault['never'] | null)[]
 
   /** Schedules all steps, with their times counted from now. */
   constructor(steps: readonly ScenarioStep[], around: FaultSurroundings) {
+    this.timeline = new Timeline(around.clock)
     this.#around = around
     this.#everybody = around.nodes.map(({ index }) => index)
-    this.#startMs = around.clock.now()
-    this.#lastMs = this.#startMs + (steps.at(-1)?.at ?? 0)
-    for (const step of steps) around.clock.after(step.at, () => this.#happen(step))
+    this.#steps = steps
+    this.#pending = steps.map(() => 'began')
+    for (const [index, step] of steps.entries()) this.timeline.after(step.at, () => this.#happen(index, step))
   }
 
-  /** Whether all steps have begun. */
-  get isOver(): boolean {
-    return this.#around.clock.now() > this.#lastMs
+  /** The steps that have not begun or not ended so far. */
+  get missed(): MissedFault[] {
+    return this.#steps.flatMap((step, index) => {
+      const never = this.#pending[index]
+      return never ? { step: index + 1, do: step.do, peers: this.#peersOf(step), never } : []
+    })
   }
 
-  #happen(step: ScenarioStep): void {
-    const peers = 'peers' in step && step.peers !== undefined ? step.peers : this.#everybody
-    const forMs = 'for' in step ? step.for : undefined
-    const seconds = (this.#around.clock.now() - this.#startMs) / 1_000
-    this.#around.onFault({ seconds, untilSeconds: forMs === undefined ? null : seconds + forMs / 1_000, do: step.do, peers })
-    const undo = this.#apply(step, peers)
-    if (forMs !== undefined && undo !== null) this.#around.clock.after(forMs, undo)
+  /** Whether crashed peers will resume at a time that is still to come. */
+  get willResume(): boolean {
+    return this.#steps.some((step, index) => step.do === 'resume' && typeof step.at === 'number' && this.#pending[index] === 'began')
   }
 
-  /** Injects one fault. Returns a function that undoes it, or null if it cannot be undone. */
-  #apply(step: ScenarioStep, peers: readonly number[]): (() => void) | null {
+  #peersOf(step: ScenarioStep): readonly number[] {
+    return ('peers' in step ? step.peers : undefined) ?? this.#everybody
+  }
+
+  #happen(index: number, step: ScenarioStep): void {
+    const { timeline, records } = this
+    const [peers, lasting, seconds] = [this.#peersOf(step), 'for' in step ? step.for : undefined, timeline.seconds]
+    const record = { seconds, untilSeconds: typeof lasting === 'number' ? seconds + lasting / 1_000 : null, do: step.do, peers }
+    const place = records.push(record) - 1
+    this.#around.onFault(record)
+    this.#pending[index] = 'ended'
+    const end = async (work: unknown): Promise<void> => {
+      await work
+      this.#pending[index] = null
+    }
+    const applied = this.#apply(step, peers)
+    if (typeof applied !== 'function' || lasting === undefined) {
+      this.#go(end(applied))
+      return
+    }
+    const undo = (): void => {
+      records[place] = { ...record, untilSeconds: record.untilSeconds ?? timeline.seconds }
+      this.#go(end(applied()))
+    }
+    timeline.after(lasting, undo, step.at)
+  }
+
+  /** Injects one fault. Returns a function that undoes it, the promise of a step that takes time, or null. */
+  #apply(step: ScenarioStep, peers: readonly number[]): Undo | Promise<unknown> | null {
     const { wires, nodes } = this.#around
     switch (step.do) {
       case 'partition':
@@ -90,17 +134,15 @@ export class Faults {
       case 'crash':
         return this.#each(peers, (node) => {
           this.#go(node.crash())
-          return () => this.#go(node.restart())
+          return () => node.restart()
         })
       case 'restart':
-        for (const peer of peers) this.#go(nodes[peer]!.restart())
-        return null
+        return Promise.all(peers.map((peer) => nodes[peer]!.restart()))
       case 'checkpoint':
         for (const peer of peers) nodes[peer]!.checkpoint()
         return null
       case 'resume':
-        for (const peer of peers) this.#go(nodes[peer]!.resume())
-        return null
+        return Promise.all(peers.map((peer) => nodes[peer]!.resume()))
       case 'pause':
         return this.#each(peers, ({ clock }) => {
           clock.hold()
@@ -109,10 +151,11 @@ export class Faults {
       case 'freeze':
         return this.#each(peers, ({ clock, index }) => {
           const heal = this.#cut([index], 'both', false)
+          const sinceMs = this.#around.clock.now()
           clock.hold()
           return () => {
             heal()
-            clock.release(step.for)
+            clock.release(this.#around.clock.now() - sinceMs)
           }
         })
       case 'slow':
@@ -184,11 +227,9 @@ export class Faults {
     })
   }
 
-  #each(peers: readonly number[], act: (node: SimulatedNode) => () => void): () => void {
+  #each(peers: readonly number[], act: (node: SimulatedNode) => Undo): Undo {
     const undos = peers.map((peer) => act(this.#around.nodes[peer]!))
-    return () => {
-      for (const undo of undos) undo()
-    }
+    return () => Promise.all(undos.map((undo) => undo()))
   }
 
   /** Runs a crash or restart in the background, since both take virtual time, and records its failure. */

@@ -1,18 +1,21 @@
 /**
  * Free-running mode: every peer runs independently, with its own heartbeats, rounds, dialling and joining, on a network with latency and
  * faults. One round of the simulation is the time that `period` updates take, where `period` is the run's number of updates between
- * averaging steps. If the step rate is limited, these are the updates of the first peer that is up.
+ * averaging steps. If the step rate is limited, these are the updates of the first peer that is neither down nor paused.
  */
 import { isEnvironmentGivenUp } from '../envs/singles/patience.ts'
 import { seededRandom } from '../util/random.ts'
+import type { VirtualClock } from './clock.ts'
 import { Faults } from './faults.ts'
 import { FIRST_CONNECTIONS, FIRST_DIALS_MS, START_GAP_MS } from './limits.ts'
 import { FaultyWires } from './network/faulty-wires.ts'
 import { memoryNetwork } from './network/network.ts'
 import type { SimulatedNode } from './node.ts'
-import { populate, type Swarm, type SwarmContext } from './swarm.ts'
+import type { SimulateSettings } from './options.ts'
+import { hasShares } from './scenario.ts'
+import { honestSteps, populate, type Swarm, type SwarmContext } from './swarm.ts'
 
-/** Creates all peers, connects them and starts them. */
+/** Creates all peers, connects them and starts them. Training and the scenario's time begin when this function returns. */
 export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
   const { clock, settings, seed } = context
   const { nodes: count, latencyMs, bytesPerMs, loss, slow } = settings
@@ -34,35 +37,116 @@ export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
   // Failed dials are ignored, because each peer redials by itself.
   await clock.during(Promise.allSettled(dialled), 2 * FIRST_DIALS_MS)
   overdue()
-  const { maxStepsPerSecond } = settings.peer
-  const starts = seededRandom(seed, 'starts')
-  for (const [i, node] of nodes.entries()) {
-    // Stagger the starts. Peers with the same step rate would otherwise stay in step forever, which real machines do not.
-    if (maxStepsPerSecond !== null && i > 0) await clock.run(START_GAP_MS * starts.uniform())
-    if (slow !== null && i >= 1 && i <= slow.count) node.slowness = slow.times
-    await node.peer!.start()
+  if (slow !== null) for (const node of nodes.slice(1, 1 + slow.count)) node.slowness = slow.times
+  // Paced peers start one after another. With the same step rate they would otherwise stay in step forever, which real machines do not.
+  const [together, later] = settings.peer.maxStepsPerSecond === null ? [nodes, []] : [nodes.slice(0, 1), nodes.slice(1)]
+  for (const { peer } of together) await peer!.start()
+  const started = startInTurn(later, clock, seed)
+  const faults = new Faults(settings.scenario, { clock, wires, nodes, watchSevered: () => hub.watchSevered(), onFault: context.onFault })
+  return new FreeSwarm(context, nodes, faults, started)
+}
+
+class FreeSwarm implements Swarm {
+  readonly nodes: readonly SimulatedNode[]
+  readonly averaging: Swarm['averaging']
+  readonly faults: Faults
+  readonly #clock: VirtualClock
+  readonly #settings: SimulateSettings
+  readonly #between: SwarmContext['between']
+  readonly #started: Promise<void>
+  readonly #hasShares: boolean
+  readonly #startMs: number
+  /** The updates of all rounds so far. */
+  #updates = 0
+
+  /** `started` resolves once all peers have started. */
+  constructor({ clock, settings, between }: SwarmContext, nodes: readonly SimulatedNode[], faults: Faults, started: Promise<void>) {
+    this.nodes = nodes
+    this.averaging = nodes[0]!.run!.manifest.averaging
+    this.faults = faults
+    this.#clock = clock
+    this.#settings = settings
+    this.#between = between
+    this.#started = started
+    this.#hasShares = hasShares(settings.scenario)
+    this.#startMs = clock.now()
+    faults.timeline.percent = () => this.#percent
   }
-  const { averaging } = nodes[0]!.run!.manifest
-  const watchSevered = () => hub.watchSevered()
-  const faults = new Faults(settings.scenario, { clock, wires, nodes, watchSevered, onFault: context.onFault })
-  return {
-    nodes,
-    averaging,
-    async round() {
-      for (let left = averaging.period; left > 0; ) {
-        const updates = Math.min(left, Math.max(1, context.between?.updates() ?? left))
-        // An outage of all peers uses up no rounds, as long as the scenario may still end it.
-        while (maxStepsPerSecond !== null && !faults.isOver && nodes.every(({ learner }) => learner === null)) await clock.run(START_GAP_MS)
-        const first = maxStepsPerSecond === null ? undefined : nodes.find(({ learner }) => learner !== null)
-        if (first === undefined) await clock.run(updates * settings.updateMs)
-        else await clock.during(first.learner!.reach(first.core!.updates + updates), Number.MAX_VALUE)
-        if (faults.failure !== null) throw faults.failure.error
-        // A swarm outlives a failed learner, but a broken environment is the user's to mend, and a budget of steps might never be spent.
-        for (const { failure } of nodes) if (isEnvironmentGivenUp(failure) || (failure && settings.untilSteps)) throw failure
-        context.between?.look(nodes)
-        left -= updates
-      }
-    },
+
+  /** A paused peer may be released, but a crashed one can only `resume`, because a restarted peer needs another to join. */
+  get isStuck(): boolean {
+    if (this.nodes.some(isRunning)) return false
+    return this.nodes.every(({ peer }) => peer === null) ? !this.faults.willResume : this.faults.timeline.timers === 0
+  }
+
+  async round(number: number): Promise<void> {
+    const { untilSteps } = this.#settings
+    if (number === 1 && this.#isPaced) await this.#until(this.#started)
+    for (let left = this.averaging.period; left > 0; ) {
+      // A scenario's shares are of the whole run, so such a run ends with its steps, and not with the round in which it makes them.
+      if (this.#hasShares && untilSteps !== undefined && left < this.averaging.period && honestSteps(this.nodes) >= untilSteps) return
+      const updates = this.#hasShares ? 1 : Math.min(left, Math.max(1, this.#between?.updates() ?? left))
+      await this.#pass(updates)
+      this.#updates += updates
+      if (this.#hasShares) await this.#run(0)
+      if (this.faults.failure !== null) throw this.faults.failure.error
+      // A swarm outlives a failed learner, but a broken environment is the user's to mend, and a budget of steps might never be spent.
+      for (const { failure } of this.nodes) if (isEnvironmentGivenUp(failure) || (failure && untilSteps)) throw failure
+      this.#between?.look(this.nodes)
+      left -= updates
+    }
+  }
+
+  get #isPaced(): boolean {
+    return this.#settings.peer.maxStepsPerSecond !== null
+  }
+
+  /** Lets the time of `updates` updates pass. */
+  async #pass(updates: number): Promise<void> {
+    // An outage of all peers uses up no rounds, as long as the scenario may still end it.
+    while (this.#isPaced && !this.nodes.some(isRunning) && this.faults.timeline.timers > 0) await this.#run(START_GAP_MS)
+    const first = this.#isPaced ? this.nodes.find(isRunning) : undefined
+    if (first === undefined) await this.#run(updates * this.#settings.updateMs)
+    else await this.#until(first.learner!.reach(first.core!.updates + updates), () => first.clock.isHeld)
+  }
+
+  /** Lets time pass until `work` settles, or until it `isInVain`. Rejects if `work` does. */
+  async #until(work: Promise<unknown>, isInVain = (): boolean => false): Promise<void> {
+    let isSettled = false
+    const settle = (): void => {
+      isSettled = true
+    }
+    work.then(settle, settle)
+    await this.#run(Number.MAX_VALUE, () => isSettled || isInVain())
+    if (isSettled) await work
+    else if (!isInVain()) throw new Error('The simulated peers wait for something that never happens.')
+  }
+
+  #run(ms: number, isDone = (): boolean => false): Promise<void> {
+    return this.#clock.run(ms, () => {
+      this.faults.timeline.advance()
+      return isDone()
+    })
+  }
+
+  /** How much of the run is over, by whichever of its limits is nearer. */
+  get #percent(): number {
+    const { rounds, updateMs, plannedSteps = Number.POSITIVE_INFINITY } = this.#settings
+    const updates = Math.max(this.#updates, this.#isPaced ? 0 : (this.#clock.now() - this.#startMs) / updateMs || 0)
+    return Math.max((100 * updates) / (rounds * this.averaging.period), (100 * honestSteps(this.nodes)) / plannedSteps)
+  }
+}
+
+function isRunning({ peer, clock }: SimulatedNode): boolean {
+  return peer !== null && !clock.isHeld
+}
+
+/** Starts each peer a moment after the one before it, unless the scenario has crashed that peer by then. */
+async function startInTurn(nodes: readonly SimulatedNode[], clock: VirtualClock, seed: number): Promise<void> {
+  const gaps = seededRandom(seed, 'starts')
+  for (const [node, peer] of nodes.map((each) => [each, each.peer] as const)) {
+    await clock.sleep(START_GAP_MS * gaps.uniform())
+    if (node.peer === peer) await peer!.start()
   }
 }
 

@@ -1,7 +1,19 @@
 /** Limits of the simulator. */
 
-/** The most peers in one simulation. A thousand replicas of a small network fit in 2 GiB, and a much larger number is probably a typo. */
+/** The most peers in one simulation. A larger number is probably a typo. */
 export const MAX_NODES = 4_096
+
+/**
+ * What a simulated peer takes beside its learner's arrays (learn/footprint.ts); `npm run bench -- crowd` measures it. Every peer has
+ * `peerBytes` on JavaScript's heap, and a learner adds objects there and small buffers elsewhere. By the rule of averaging, a peer keeps
+ * `pairBytes` on the heap for each peer that it hears, and `copies` of the parameters, including those that await the garbage collector.
+ */
+export const SWARM_MEMORY = {
+  peerBytes: 100_000,
+  learner: { heapBytes: 400_000, bufferBytes: 1_500_000 },
+  changes: { pairBytes: 2_000, copies: 28 },
+  snapshots: { pairBytes: 1_000, copies: 10 },
+}
 
 /** An engine takes no further peers once it holds this many bytes. That leaves its peers' buffers room to grow sixteenfold. */
 export const FULL_ENGINE_BYTES = 256 * 1_048_576

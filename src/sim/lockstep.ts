@@ -47,6 +47,8 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
   return {
     nodes,
     averaging,
+    faults: null,
+    isStuck: false,
     async round(number) {
       const passMs = averaging.period * settings.updateMs
       if (settings.learning) await learn(context, hub, nodes, (number - 1) * averaging.period, number * averaging.period)

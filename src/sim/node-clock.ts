@@ -20,6 +20,10 @@ export class NodeClock implements Clock {
     this.#clock = clock
   }
 
+  get isHeld(): boolean {
+    return this.#held
+  }
+
   now(): number {
     return this.#clock.now() - this.#frozenMs
   }

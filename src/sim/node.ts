@@ -71,6 +71,7 @@ export class SimulatedNode {
   /** Counts starts and crashes, so that a restart which keeps failing to join is cancelled by the next crash. */
   #turns = 0
   #bytesBefore = 0
+  #faultBefore: string | null = null
   #madeBefore = { steps: 0, updates: 0 }
   /** The network of the node's last restart, so that a crash can stop it even before the node has joined. */
   #joining: Network | null = null
@@ -128,6 +129,11 @@ export class SimulatedNode {
   get made(): { readonly steps: number; readonly updates: number } {
     const { steps, updates } = this.#madeBefore
     return { steps: steps + this.#core!.steps, updates: updates + this.pacedUpdates }
+  }
+
+  /** What an environment of this node last threw, even before a crash. Null if none has thrown. */
+  get environmentFault(): string | null {
+    return this.#core!.progress(false, null).actors?.lastFault ?? this.#faultBefore
   }
 
   /** Copies the node's parameters into `into` [n], even if the node is down. */
@@ -233,7 +239,10 @@ export class SimulatedNode {
 
   #takeUp(core: PacedCore): void {
     const before = this.#lost
-    if (before !== null) this.#madeBefore = this.made
+    if (before !== null) {
+      this.#madeBefore = this.made
+      this.#faultBefore = this.environmentFault
+    }
     this.#core = core
     this.#lost = null
     if (before === null) return

@@ -20,6 +20,7 @@ import type { Fault } from '../settings/faults.ts'
 import { NEW_RUN_NAMES } from '../settings/flags.ts'
 import { flagsOf } from '../settings/given.ts'
 import type { NewRun } from '../settings/new-run.ts'
+import { yesOrNo } from '../settings/readers.ts'
 import { asksForSearch } from '../settings/search/read.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { field, oneOf, type Read, readNumber, shown, wholeNumber } from '../settings/values.ts'
@@ -35,8 +36,8 @@ import {
   MAX_UPDATE_MS,
   MIN_DIMENSION,
 } from './limits.ts'
-import { readScenario, type ScenarioStep } from './scenario.ts'
-import { endingAfter, SEARCH_STEPS_PER_SECOND, stepsPerUpdate } from './search-pace.ts'
+import { endingAfter, SEARCH_STEPS_PER_SECOND, stepsPerUpdate, updateMsForShares } from './pace.ts'
+import { hasShares, readScenario, type ScenarioStep } from './scenario.ts'
 import { readBandwidth, readDuration, readLatency, readProbability, readTimes } from './units.ts'
 
 export type Mode = 'lockstep' | 'free'
@@ -49,6 +50,10 @@ export interface SimulateSettings {
   readonly untilReturn: number | null
   /** The simulation ends once the honest peers have made this many environment steps together. */
   readonly untilSteps?: number
+  /** The honest peers' steps at which the run ends, by `untilSteps` or by a caller that stops it. A scenario's shares are of these. */
+  readonly plannedSteps?: number
+  /** Whether a fault that did not happen, an environment that throws or a learner that fails is an error. */
+  readonly strict: boolean
   readonly mode: Mode
   readonly learning: boolean
   readonly init: 'shared' | 'independent'
@@ -87,6 +92,8 @@ interface Training {
   readonly set?: readonly string[]
   readonly steps?: number | null
   readonly totalSteps?: number | null
+  /** The steps of each peer after which the caller will stop the simulation. */
+  readonly plannedSteps?: number
 }
 
 /** The flags of `grapevine simulate` by name, without the leading dashes. `untilReturn` is accepted for `until-return`. */
@@ -119,6 +126,7 @@ const shape = {
   guests: field((value) => wholeNumber(value, 0, MAX_NODES)),
   hostile: field(readHostile),
   scenario: field(readScenarioText),
+  strict: field(yesOrNo),
 }
 
 /** The flags that need time to pass on the network, which rules out lock step. */
@@ -176,7 +184,11 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
       '--share-experience adaptive measures how long steps take on a machine, and simulated ones take none; choose all, or leave it out.'
     throw usageError(message)
   }
-  const untilSteps = training.steps ? training.steps * (nodes - (given.hostile?.count ?? 0)) : training.totalSteps
+  const honest = nodes - (given.hostile?.count ?? 0)
+  const untilSteps = training.steps ? training.steps * honest : training.totalSteps
+  const plannedSteps = untilSteps || (training.plannedSteps ?? 0) * honest
+  if (hasShares(scenario) && given['until-return'] !== undefined && given.rounds === undefined && !plannedSteps)
+    throw usageError('The scenario gives a time as a share of the run, whose length --until-return leaves open; add --rounds.')
   if (untilSteps && !learning) throw usageError("With learning: 'off' no environment makes steps; give rounds.")
   const { newRun } = asked.run as SimulateSettings['peer']['run']
   const searches = newRun.search !== undefined
@@ -186,6 +198,11 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
   const times = isFree && learning ? timesAt(asked.maxStepsPerSecond) : null
   const run = { newRun: { ...(searches && !hasHorizon ? endingAfter(rounds, newRun) : newRun), times } }
   const isPaced = !searches || asked.maxStepsPerSecond !== null
+  const usualUpdateMs = (): number => {
+    if (!isPaced) return (1_000 * stepsPerUpdate(newRun)) / SEARCH_STEPS_PER_SECOND
+    const isStretched = hasShares(scenario) && asked.maxStepsPerSecond === null
+    return isStretched ? updateMsForShares(newRun, rounds, plannedSteps / honest) : DEFAULT_UPDATE_MS
+  }
   const together = chooseCooperation(newRun.cooperation, { times }).way === 'rollouts'
   if (given.mode === 'lockstep' && together) {
     const message = '--share-experience all needs time, in which transitions travel, and in lock step none passes; add --mode free.'
@@ -201,11 +218,13 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     rounds,
     untilReturn: given['until-return'] ?? null,
     ...(untilSteps && { untilSteps }),
+    ...(plannedSteps > 0 && { plannedSteps }),
+    strict: given.strict ?? false,
     mode: given.mode ?? (together || isFree ? 'free' : 'lockstep'),
     learning,
     init: given.init ?? 'shared',
     dimension: learning ? null : (given.dim ?? (ofStart.env === undefined ? DEFAULT_DIMENSION : null)),
-    updateMs: given['update-time'] ?? (isPaced ? DEFAULT_UPDATE_MS : (1_000 * stepsPerUpdate(newRun)) / SEARCH_STEPS_PER_SECOND),
+    updateMs: given['update-time'] ?? usualUpdateMs(),
     loss: given.loss ?? 0,
     delayRounds: given.delay ?? null,
     latencyMs: given.latency ?? [DEFAULT_LATENCY_MS, DEFAULT_LATENCY_MS],
@@ -309,15 +328,20 @@ function readHostile(value: unknown): Read<{ readonly count: number; readonly ki
   return 'fault' in known ? known : { value: { count: peers.value, kind: known.value } }
 }
 
+interface ScenarioText {
+  readonly name: string | null
+  readonly text: string
+}
+
 /** Accepts either a scenario file's name and text, or a list of steps. */
-function readScenarioText(value: unknown): Read<{ readonly name: string; readonly text: string }> {
-  if (Array.isArray(value)) return { value: { name: 'scenario', text: stringify(value) } }
+function readScenarioText(value: unknown): Read<ScenarioText> {
+  if (Array.isArray(value)) return { value: { name: null, text: stringify(value) } }
   const { name, text } = Object(value) as Record<string, unknown>
   if (typeof name === 'string' && typeof text === 'string') return { value: { name, text } }
   return { fault: `must be a list of steps, not ${shown(value)}` }
 }
 
-function steps({ name, text }: { readonly name: string; readonly text: string }, nodes: number, faults: Fault[]): readonly ScenarioStep[] {
+function steps({ name, text }: ScenarioText, nodes: number, faults: Fault[]): readonly ScenarioStep[] {
   try {
     return readScenario(text, name, nodes)
   } catch (error) {

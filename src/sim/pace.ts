@@ -1,17 +1,33 @@
 /**
- * Extra settings for a simulated hyperparameter search: schedules that end when the simulation does, and a step rate that gives peers time
- * to hear each other's scores.
+ * The pace of simulations whose peers need time to hear each other, which the default update time would not give them: a hyperparameter
+ * search, whose schedules also end when the simulation does, and a scenario whose times are shares of the run.
  */
 import { planTask } from '../learn/task-plan.ts'
 import type { NewRun } from '../settings/new-run.ts'
 
-/** The default environment steps per virtual second. Even a short run then lasts minutes, and spans many heartbeats. */
+/** A search's default environment steps per virtual second. Even a short run then lasts minutes, and spans many heartbeats. */
 export const SEARCH_STEPS_PER_SECOND = 200
+
+/**
+ * The virtual milliseconds that a run takes by default if its scenario has shares. A quarter of it is long enough for the others to miss a
+ * peer, and for a peer to join again over a lossy link.
+ */
+const RUN_WITH_SHARES_MS = 120_000
+
+/** The update time at which a run takes about RUN_WITH_SHARES_MS. It ends after `rounds`, or after `steps` of each peer if that is not 0. */
+export function updateMsForShares(newRun: NewRun, rounds: number, steps: number): number {
+  const { environments, rolloutLength } = hyperparametersOf(newRun)
+  const ofSteps = Math.ceil(steps / (Number(environments) * Number(rolloutLength)))
+  return RUN_WITH_SHARES_MS / Math.min(rounds * newRun.period, ofSteps || Number.POSITIVE_INFINITY)
+}
+
+function hyperparametersOf(newRun: NewRun): NewRun['hyperparameters'] {
+  return (newRun.adapts ? planTask(newRun) : newRun).hyperparameters
+}
 
 /** The environment steps per update, with the creator's initial hyperparameters. */
 export function stepsPerUpdate(newRun: NewRun): number {
-  const { hyperparameters } = newRun.adapts ? planTask(newRun) : newRun
-  const { updatesPerStep, environments, rolloutLength, epochs = 1, batchSize } = hyperparameters
+  const { updatesPerStep, environments, rolloutLength, epochs = 1, batchSize } = hyperparametersOf(newRun)
   if (updatesPerStep !== undefined) return 1 / Number(updatesPerStep)
   const rollout = Number(environments) * Number(rolloutLength)
   return rollout / (Number(epochs) * Math.ceil(rollout / Number(batchSize ?? rollout)))

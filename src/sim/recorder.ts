@@ -7,9 +7,11 @@ import { exactConsensusDistance, meanOf, sumOfSquares } from '../average/distanc
 import { parameterDigest } from '../util/sha256.ts'
 import type { Account } from './drift.ts'
 import type { SimulatedNode } from './node.ts'
+import { honestSteps } from './swarm.ts'
 
 /** Each curve has one point for the start, and one after each round. */
 export interface Curves {
+  /** Since the start of training. */
   readonly virtualSeconds: readonly number[]
   /** Root mean square over parameters and replicas of (x_i - mean). */
   readonly consensusDistance: readonly number[]
@@ -20,7 +22,7 @@ export interface Curves {
   readonly returnHigh: readonly (number | null)[]
   /** Bytes sent by all peers so far. */
   readonly bytes: readonly number[]
-  /** The environment steps of all honest peers so far. */
+  /** The environment steps of all honest peers so far, including those that a peer made before it crashed. */
   readonly steps: readonly number[]
 }
 
@@ -67,18 +69,17 @@ export class Recorder {
     return this.#honest.map(({ core }) => core!.progress(false, null).returnMean)
   }
 
-  record(nowMs: number): void {
+  record(elapsedMs: number): void {
     this.#read()
     const curves = this.#curves
-    curves.virtualSeconds.push(nowMs / 1_000)
+    curves.virtualSeconds.push(elapsedMs / 1_000)
     curves.consensusDistance.push(exactConsensusDistance(this.#replicas).distance)
-    const progress = this.#honest.map(({ core }) => core!.progress(false, null))
-    const returns = progress.flatMap(({ returnMean }) => returnMean ?? [])
+    const returns = this.returns().filter((value) => value !== null)
     curves.returnMean.push(returns.length === 0 ? null : returns.reduce((sum, value) => sum + value, 0) / returns.length)
     curves.returnLow.push(returns.length === 0 ? null : Math.min(...returns))
     curves.returnHigh.push(returns.length === 0 ? null : Math.max(...returns))
     curves.bytes.push(this.#nodes.reduce((sum, { bytesOut }) => sum + bytesOut, 0))
-    curves.steps.push(progress.reduce((sum, { steps }) => sum + steps, 0))
+    curves.steps.push(honestSteps(this.#nodes))
   }
 
   /**

@@ -3,9 +3,9 @@
  *
  *   - { at: 5s, do: partition, peers: 0-3, for: 10s }   # cuts these peers off from all others
  *   - { at: 20s, do: crash, peers: [1, 4-5], for: 3s }
- *   - { at: 30s, do: loss, probability: 0.2 }           # affects all peers, until the end
+ *   - { at: 75%, do: loss, probability: 0.2 }           # affects all peers, for the last quarter of the run
  *
- * All errors in a file are reported at once, each with its line (code `scenario`, fault local).
+ * All errors are reported at once, each with its line, or in a program's list with its step (code `scenario`, fault local).
  */
 import { isAlias, isMap, isSeq, LineCounter, type Node, parseDocument } from 'yaml'
 import * as z from 'zod'
@@ -13,14 +13,19 @@ import { field, oneOf, type Read, shown } from '../settings/values.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { nearest } from '../util/nearest.ts'
 import { MAX_SCENARIO_STEPS } from './limits.ts'
-import { readBandwidth, readDuration, readLatency, readProbability, readSignedDuration, readTimes } from './units.ts'
+import { readBandwidth, readDuration, readLatency, readProbability, readSignedDuration, readSpan, readTimes } from './units.ts'
 
-/** Times are in virtual milliseconds since the start. Without `for`, a fault lasts until the end, or until another step undoes it. */
+/** `at` counts from the start of training. Without `for`, a fault lasts until the end, or until another step undoes it. */
 export type ScenarioStep = z.output<ReturnType<typeof stepSchema>>
 
-function stepSchema(nodes: number) {
-  const at = required((value) => readDuration(value))
-  const lasting = field((value) => readDuration(value))
+/** Whether any of the steps' times is a share of the run. */
+export function hasShares(steps: readonly ScenarioStep[]): boolean {
+  return steps.some((step) => typeof step.at === 'object' || ('for' in step && typeof step.for === 'object'))
+}
+
+export function stepSchema(nodes: number) {
+  const at = required(readSpan)
+  const lasting = field(readSpan)
   const peers = required((value) => readPeers(value, nodes))
   const anybody = field((value) => readPeers(value, nodes))
   const probability = required(readProbability)
@@ -35,8 +40,8 @@ function stepSchema(nodes: number) {
     z.strictObject({ do: z.literal('restart'), at, peers }),
     z.strictObject({ do: z.literal('checkpoint'), at, peers }),
     z.strictObject({ do: z.literal('resume'), at, peers }),
-    z.strictObject({ do: z.literal('pause'), ...who, for: required((value) => readDuration(value)) }),
-    z.strictObject({ do: z.literal('freeze'), ...who, for: required((value) => readDuration(value)) }),
+    z.strictObject({ do: z.literal('pause'), ...who, for: required(readSpan) }),
+    z.strictObject({ do: z.literal('freeze'), ...who, for: required(readSpan) }),
     z.strictObject({ do: z.literal('slow'), ...who, times: required(readTimes) }),
     z.strictObject({ do: z.literal('latency'), ...whose, latency: required(readLatency) }),
     z.strictObject({ do: z.literal('bandwidth'), ...whose, rate: required(readBandwidth) }),
@@ -49,8 +54,11 @@ function stepSchema(nodes: number) {
 
 type StepSchema = ReturnType<typeof stepSchema>
 
-/** `name` is the file's name for messages. Throws one GrapevineError `scenario` for all errors, which `data.faults` lists. */
-export function readScenario(text: string, name: string, nodes: number): readonly ScenarioStep[] {
+/**
+ * `name` is the file's name for messages, or null if the text was made from a program's list. Throws one GrapevineError `scenario` for all
+ * errors, which `data.faults` lists.
+ */
+export function readScenario(text: string, name: string | null, nodes: number): readonly ScenarioStep[] {
   const lines = new LineCounter()
   const document = parseDocument(text, { lineCounter: lines, merge: true })
   const faults: { readonly line: number; readonly message: string }[] = []
@@ -66,22 +74,27 @@ export function readScenario(text: string, name: string, nodes: number): readonl
   if (faults.length === 0 && isSeq<Node>(list)) {
     if (list.items.length > MAX_SCENARIO_STEPS) add(0, `It has ${list.items.length} steps; at most ${MAX_SCENARIO_STEPS} are run.`)
     const schema = stepSchema(nodes)
-    let lastMs = 0
+    // A time cannot be compared with a share, so each kind has an order of its own.
+    const latest = { ms: 0, percent: 0 }
     for (const item of list.items.slice(0, MAX_SCENARIO_STEPS)) {
       // The document is needed to resolve YAML anchors.
       const value: unknown = isMap(item) || isAlias(item) ? item.toJS(document) : null
       const step = readStep(item, value, schema, add)
       const given: unknown = Object(value).at
-      const at = readDuration(given)
+      const at = readSpan(given)
       if ('value' in at) {
-        if (at.value < lastMs) add(offsetOf(item, 'at'), `The times go back: this step is at ${shown(given)}, after a later one.`)
-        lastMs = Math.max(lastMs, at.value)
+        const [kind, amount] = typeof at.value === 'number' ? (['ms', at.value] as const) : (['percent', at.value.percent] as const)
+        if (amount < latest[kind]) add(offsetOf(item, 'at'), `The times go back: this step is at ${shown(given)}, after a later one.`)
+        latest[kind] = Math.max(latest[kind], amount)
       }
       if (step !== null) steps.push(step)
     }
   }
   if (faults.length === 0) return steps
-  const message = faults.map(({ line, message }) => `${name}, line ${line}: ${message}`).join('\n')
+  const starts = isSeq<Node>(list) ? list.items.map(({ range }) => lines.linePos(range?.[0] ?? 0).line) : []
+  const place = (line: number) =>
+    name === null ? `scenario, step ${starts.findLastIndex((start) => start <= line) + 1}` : `${name}, line ${line}`
+  const message = faults.map(({ line, message }) => `${place(line)}: ${message}`).join('\n')
   throw new GrapevineError('scenario', 'local', message, { faults })
 }
 

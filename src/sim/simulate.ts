@@ -3,22 +3,20 @@
  * simulations with the same settings are bit-identical, on any machine.
  */
 
-import { preset, presetNetwork } from '../learn/presets.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import type { NetworkSpec } from '../ports/model.ts'
-import type { NewRun } from '../settings/new-run.ts'
 import type { Manifest } from '../wire/manifest.ts'
 import { VirtualClock } from './clock.ts'
-import { coreMaker } from './cores.ts'
+import { coreMaker, simulatedRun } from './cores.ts'
 import { accountOf, settleCrashed } from './drift.ts'
-import type { FaultRecord } from './faults.ts'
+import type { FaultRecord, MissedFault } from './faults.ts'
 import { freeSwarm } from './free.ts'
 import { STOP_LIMIT_MS } from './limits.ts'
 import { lockstepSwarm } from './lockstep.ts'
+import { errorOf, failuresOf, missedWarning, type SimulationWarning } from './mishaps.ts'
 import type { SimulatedNode } from './node.ts'
 import type { SimulateSettings } from './options.ts'
 import { type Curves, Recorder } from './recorder.ts'
-import type { Between, Swarm, SwarmContext } from './swarm.ts'
+import { type Between, honestSteps, type Swarm, type SwarmContext } from './swarm.ts'
 
 /** How a simulation ended; the last line of `grapevine simulate --json`. Unknown numbers are null. */
 export interface SimulationSummary {
@@ -39,6 +37,7 @@ export interface SimulationSummary {
   readonly returns: readonly (number | null)[]
   /** The bytes sent by all peers. */
   readonly bytes: number
+  /** The run's duration. Like all times of a simulation, it counts from the start of training. */
   readonly virtualSeconds: number
   /** SHA-256 (hex) over the parameters of all replicas, in the order of the peers. */
   readonly digest: string
@@ -52,6 +51,10 @@ export interface SimulationResult {
   readonly averaging: Manifest['averaging']
   /** The faults that the scenario injected. */
   readonly faults: readonly FaultRecord[]
+  /** The scenario's steps that never began, or never ended. */
+  readonly missedFaults: readonly MissedFault[]
+  /** What `strict` would have made an error. */
+  readonly warnings: readonly SimulationWarning[]
 }
 
 /** A peer's event, with the peer's index (0 for the creator) and the virtual time. */
@@ -74,32 +77,36 @@ export interface SimulationHooks {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Rejects with a GrapevineError when the run cannot be created, and with the learner's error when learning fails in lock step. */
+/**
+ * Rejects with a GrapevineError when the run cannot be created or a strict one has a warning, and with the learner's error when learning
+ * fails in lock step.
+ */
 export async function runSimulation(settings: SimulateSettings, ...watchers: readonly SimulationHooks[]): Promise<SimulationResult> {
   const clock = new VirtualClock()
-  const faults: FaultRecord[] = []
+  /** Null while the peers connect, which takes virtual time that is no part of the run. */
+  let startMs: number | null = null
+  const elapsedMs = (): number => (startMs === null ? 0 : clock.now() - startMs)
   /** Set during teardown, whose events are not reported. */
   let over = false
-  const { newRun } = settings.peer.run
-  const created: NewRun = settings.dimension === null ? newRun : { ...newRun, network: plainNetwork(settings.dimension, newRun) }
-  const peer = { ...settings.peer, run: { newRun: created } }
+  const newRun = simulatedRun(settings)
+  const peer = { ...settings.peer, run: { newRun } }
   const context: SwarmContext = {
     clock,
     settings: { ...settings, peer },
     seed: newRun.seed,
     makeCore: coreMaker(settings),
     onFault: (record) => {
-      faults.push(record)
       for (const hooks of watchers) hooks.onFault?.(record)
     },
     emit: (node, event) => {
-      if (!over) for (const hooks of watchers) hooks.onEvent?.({ ...event, node, seconds: clock.now() / 1_000 })
+      if (!over) for (const hooks of watchers) hooks.onEvent?.({ ...event, node, seconds: elapsedMs() / 1_000 })
     },
     between: watchers.find(({ between }) => between)?.between ?? null,
   }
   const swarm = settings.mode === 'lockstep' ? await lockstepSwarm(context) : await freeSwarm(context)
+  startMs = clock.now()
   try {
-    return { ...(await measure(swarm, settings, newRun.seed, clock, watchers)), faults }
+    return withMishaps(await measure(swarm, settings, newRun.seed, elapsedMs, watchers), swarm, settings)
   } finally {
     over = true
     // Keep the virtual clock running, because stopping peers may wait for timers.
@@ -107,38 +114,41 @@ export async function runSimulation(settings: SimulateSettings, ...watchers: rea
   }
 }
 
+type Measured = Pick<SimulationResult, 'summary' | 'curves' | 'averaging'>
+
+function withMishaps(measured: Measured, { nodes, faults, isStuck }: Swarm, { scenario, strict }: SimulateSettings): SimulationResult {
+  const missedFaults = faults?.missed ?? []
+  const end = { seconds: measured.summary.virtualSeconds, isStuck }
+  const warnings = [...failuresOf(nodes), ...(missedFaults.length > 0 ? [missedWarning(missedFaults, scenario, end)] : [])]
+  if (strict && warnings[0]) throw errorOf(warnings[0], missedFaults)
+  return { ...measured, faults: [...(faults?.records ?? [])], missedFaults, warnings }
+}
+
 async function measure(
   swarm: Swarm,
   settings: SimulateSettings,
   seed: number,
-  clock: VirtualClock,
+  elapsedMs: () => number,
   watchers: readonly SimulationHooks[],
-): Promise<Omit<SimulationResult, 'faults'>> {
+): Promise<Measured> {
   const recorder = new Recorder(swarm.nodes)
   const { curves } = recorder
   for (const { onSwarm } of watchers) onSwarm?.(swarm.nodes)
-  recorder.record(clock.now())
+  recorder.record(elapsedMs())
   for (const { onRound } of watchers) onRound?.(0, curves, recorder.replicas)
   const ended = () => watchers.some(({ signal }) => signal?.aborted)
-  const startMs = clock.now()
   let rounds = 0
   while (rounds < settings.rounds && !ended()) {
     await Promise.all(watchers.map(({ held }) => held?.()))
     if (ended()) break
     await swarm.round(++rounds)
     settleCrashed(swarm.nodes)
-    recorder.record(clock.now())
+    recorder.record(elapsedMs())
     for (const { onRound } of watchers) onRound?.(rounds, curves, recorder.replicas)
     const reached = curves.returnMean.at(-1) ?? null
     if (settings.untilReturn !== null && reached !== null && reached >= settings.untilReturn) break
-    const steps = swarm.nodes.reduce((sum, node) => sum + (node.honest ? node.made.steps : 0), 0)
-    // A swarm whose peers are all down makes no more steps, unless one resumes, because a restarted peer needs another to join.
-    const willResume = settings.scenario.some((step) => step.do === 'resume' && step.at > clock.now() - startMs)
-    if (
-      settings.untilSteps !== undefined &&
-      (steps >= settings.untilSteps || (!willResume && swarm.nodes.every(({ peer }) => peer === null)))
-    )
-      break
+    if (settings.untilSteps !== undefined && (honestSteps(swarm.nodes) >= settings.untilSteps || swarm.isStuck)) break
+    if (settings.strict && failuresOf(swarm.nodes).length > 0) break
   }
   for (const { onEnd } of watchers) onEnd?.(swarm.nodes)
   const summary: SimulationSummary = {
@@ -154,16 +164,4 @@ async function measure(
     digest: recorder.digest(),
   }
   return { summary, curves, averaging: swarm.averaging }
-}
-
-/** A network with this many parameters that fits the run's environment: a minimal output layer, and one free vector for the rest. */
-function plainNetwork(parameters: number, { algorithm, environment, environmentOptions }: NewRun): NetworkSpec {
-  const { input } = presetNetwork(algorithm, preset(algorithm, environment).network, environment, environmentOptions)
-  const output = input.reduce((product, size) => product * size, 1) + 1
-  return {
-    input,
-    torso: [],
-    heads: [{ name: 'output', layers: [], size: 1, gain: 1 }],
-    vectors: [{ name: 'vector', size: parameters - output, initial: 0 }],
-  }
 }

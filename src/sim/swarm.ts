@@ -9,7 +9,7 @@ import type { LearnerSettings } from '../ports/learner-settings.ts'
 import { seededRandom } from '../util/random.ts'
 import type { Manifest } from '../wire/manifest.ts'
 import type { VirtualClock } from './clock.ts'
-import type { FaultRecord } from './faults.ts'
+import type { FaultRecord, Faults } from './faults.ts'
 import { attackOf } from './hostile/kinds.ts'
 import { type NodeContext, SimulatedNode, simulatedPeerId } from './node.ts'
 import type { SimulateSettings } from './options.ts'
@@ -37,6 +37,10 @@ export interface SwarmContext {
 export interface Swarm {
   readonly nodes: readonly SimulatedNode[]
   readonly averaging: Manifest['averaging']
+  /** Null in lock step, which has no scenario. */
+  readonly faults: Faults | null
+  /** Whether no peer will make another step, because all are down or paused for good. */
+  readonly isStuck: boolean
   /** Runs the simulation to the end of this round. Rounds are numbered from 1. */
   round(number: number): Promise<void>
 }
@@ -89,6 +93,11 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
     node.begin(run, ports, known(node))
   }
   return nodes
+}
+
+/** The environment steps of all honest peers, including those before any crash. */
+export function honestSteps(nodes: readonly SimulatedNode[]): number {
+  return nodes.reduce((sum, node) => sum + (node.honest ? node.made.steps : 0), 0)
 }
 
 /** Gives this peer its own random parameters, each drawn independently from N(0, 1). */

@@ -24,6 +24,19 @@ export function readDuration(value: unknown, maxMs = MAX_DURATION_MS): Read<numb
   return { fault: `must be a time such as 20ms, 1.5s or 2min, not ${shown(value)}` }
 }
 
+/** Virtual milliseconds, or a share of the run. */
+export type Span = number | { readonly percent: number }
+
+/** Parses a duration, or a share of the run such as `25%`. */
+export function readSpan(value: unknown): Read<Span> {
+  if (typeof value !== 'string' || !value.trim().endsWith('%')) {
+    const read = readDuration(value)
+    return 'fault' in read ? { fault: read.fault.replace('2min, not', '2min, or a share of the run such as 25%, not') } : read
+  }
+  const percent = asNumber(value.trim().slice(0, -1).trim())
+  return percent >= 0 && percent <= 100 ? { value: { percent } } : { fault: `must be a share from 0% to 100%, not ${shown(value)}` }
+}
+
 /** Parses a bandwidth such as `10Mbit/s` into bytes per millisecond. */
 export function readBandwidth(value: unknown): Read<number> {
   const [, amount, unit = ''] = typeof value === 'string' ? (/^([\d._]+(?:e[+-]?\d+)?) ?([a-zA-Z/]+)$/.exec(value.trim()) ?? []) : []

@@ -200,6 +200,21 @@ export function engineContract(name: string, create: () => Promise<Engine>): voi
       other.dispose()
     })
 
+    test('a network that makes room for larger batches keeps its arenas', () => {
+      const spec = networks['MinAtar convolution']!
+      const network = engine.build(spec, 1)
+      for (const batch of [1, 3, 17, 2]) {
+        const job = prepare(spec, network, batch)
+        const reference = referenceOf(spec, job, batch)
+        network.reserve(batch)
+        network.forward(job.arena, job.observations, batch)
+        close(network.output('logits'), reference.outputs.get('logits')!, TOLERANCE, 'logits')
+        close(backward(network, job, batch), reference.gradient, TOLERANCE, 'gradient')
+      }
+      assert.equal(network.maxBatch, 17)
+      network.dispose()
+    })
+
     test('the same pass gives the same bits', () => {
       const spec = networks['convolutions with stride 2, a rest and norms']!
       const passes = [0, 1].map(() => {

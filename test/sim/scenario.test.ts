@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MAX_SCENARIO_STEPS } from '../../src/sim/limits.ts'
-import { readScenario } from '../../src/sim/scenario.ts'
+import { readScenario, stepSchema } from '../../src/sim/scenario.ts'
+import type { ScenarioFault } from '../../src/sim/scenario-types.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 
 test('steps are read with their units, peers and defaults', () => {
@@ -72,4 +73,29 @@ test('what is no list, and what is no YAML', () => {
   assert.throws(() => readScenario('- at: 1s\n\tdo: heal\n- [', 'a.yaml', 2), {
     message: 'a.yaml, line 2: A tab indents this line, and YAML takes spaces only.',
   })
+})
+
+test("the type of a program's faults has every kind and every field that a scenario takes", () => {
+  const [at, peers, lasting] = ['25%', [1, '2-3'], { for: '1.5s' }] as const
+  const faults: ScenarioFault[] = [
+    { at, do: 'partition', peers, ...lasting, direction: 'in' },
+    { at, do: 'flap', peers, ...lasting, every: '1s' },
+    { at, do: 'half-open', peers, ...lasting },
+    { at, do: 'heal' },
+    { at, do: 'crash', peers, ...lasting },
+    ...(['restart', 'checkpoint', 'resume'] as const).map((kind) => ({ at, do: kind, peers })),
+    { at, do: 'pause', peers, for: '10%' },
+    { at, do: 'freeze', peers, ...lasting },
+    { at, do: 'slow', peers, ...lasting, times: 2 },
+    { at, do: 'latency', peers, ...lasting, latency: '10ms-1s' },
+    { at, do: 'bandwidth', peers, ...lasting, rate: '8Mbit/s' },
+    { at, do: 'loss', peers, ...lasting, probability: 0.1 },
+    { at, do: 'duplicate', peers, ...lasting, probability: 0.1 },
+    { at, do: 'reorder', peers, ...lasting, probability: 0.1, late: '1s' },
+    { at, do: 'skew', peers, by: '-90s' },
+  ]
+  assert.deepEqual(
+    readScenario(JSON.stringify(faults), 'x', 4).map((step) => Object.keys(step).sort()),
+    stepSchema(4).options.map(({ shape }) => Object.keys(shape).sort()),
+  )
 })

@@ -30,6 +30,7 @@ const FLAGS: readonly [string, string][] = [
   ['--threshold <return>', 'mean return that counts as solved'],
   ['--eval-every <steps>', 'evaluation interval, in total steps of all peers'],
   ['--episodes <n>', 'episodes per evaluation (20)'],
+  ['--deterministic', 'evaluate greedy actions instead of sampled ones'],
   ['--loss <p>', 'probability that a message or exchange fails (0)'],
   ['--latency <t>', 'latency between peers: 20ms, or 10ms-50ms'],
   ['--bandwidth <rate>', "bandwidth of each peer's link: 10Mbit/s"],

@@ -31,6 +31,7 @@ const FLAGS: readonly [string, string][] = [
   ['--guests <n>', 'this many peers are honest, but not trusted'],
   ['--hostile <n:kind>', 'make this many peers attack, such as 1:sign-flip'],
   ['--scenario <file>', 'YAML file of faults and their times'],
+  ['--strict', 'fail if a fault is missed or an environment throws'],
   ['--report <file>', 'write an HTML report with curves'],
   ['--http <addr:port>', 'serve a live dashboard, such as 127.0.0.1:8080'],
   ['--verbose', 'with --json: also an event per averaging step'],

@@ -15,24 +15,27 @@ import { readTextFile } from '../../platform/node/text-file.ts'
 import { DONE, FAILURE } from '../../session/exit.ts'
 import type { Context } from '../../session/io.ts'
 import { type GraphNote, graphNote, readPartnerGraph } from '../../session/partner-graph.ts'
+import { roomHere } from '../../session/simulation.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
-import type { PeerSettings } from '../../settings/settings.ts'
 import { wholeNumber } from '../../settings/values.ts'
 import { type Cell, type CellResult, measureOf, nameOf, planCell } from '../../sim/compare/cell.ts'
 import { panelsOf } from '../../sim/compare/curves.ts'
+import { goalLines, goalOf } from '../../sim/compare/goal.ts'
 import { type Given, gridOf } from '../../sim/compare/grid.ts'
-import { commonTitle, goalOf, heldAt } from '../../sim/compare/groups.ts'
+import { commonTitle, heldAt } from '../../sim/compare/groups.ts'
 import { drawPicture } from '../../sim/compare/picture.ts'
-import { comparisonCsv, comparisonTable, conclusions } from '../../sim/compare/table.ts'
+import { comparisonCsv, comparisonTable, conclusions, warningLines } from '../../sim/compare/table.ts'
+import { requireSwarmFits } from '../../sim/memory.ts'
+import type { SimulateSettings } from '../../sim/options.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { Kept } from './kept.ts'
 import { runInProcesses } from './processes.ts'
+import { baselinesHere } from './task.ts'
 
 const DEFAULT_FILE = 'compare.jsonl'
 const DEFAULT_ENVIRONMENT = 'CartPole-v1'
 const MAX_JOBS = 1_024
-const REACHED = ', which every run of the fewest peers reached'
 
 /** `command` is the command line as the user typed it. */
 export async function compare(given: Given, command: string, { io }: Pick<Context, 'io'>): Promise<number> {
@@ -80,16 +83,25 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   const code = failures === 0 ? DONE : FAILURE
   if (results.length === 0) return code
   const solved = given.threshold === undefined ? threshold : Number(given.threshold)
-  const held = goalOf(results, solved)
-  if (given.threshold !== undefined && held !== solved)
+  for (const line of warningLines(results)) io.err.write(`${terminalSafe(line)}\n`)
+  const isShown = given.json !== true || given.svg !== undefined
+  const unplayed = (error: unknown): null => {
+    io.err.write(
+      `warning: The threshold may be no better than random or constant actions, which could not be played: ${terminalSafe(messageOf(error))}\n`,
+    )
+    return null
+  }
+  const baselines = isShown ? await baselinesHere(cells).catch(unplayed) : null
+  const goal = goalOf(results, solved, baselines?.bar, given.threshold !== undefined || cells[0]!.ofSuccess)
+  const held = goal.value
+  if (given.threshold !== undefined && goal.kind !== 'solved')
     say(
       `\nNot every run of the fewest peers sustained --threshold ${given.threshold}. Give more steps to compare the sides at that return.`,
     )
   const title = commonTitle(results)
-  say(
-    `\n${title}\nThousand environment steps per peer to reach and sustain a mean ${measureOf(results)} of ${mean(held)}${held === solved ? '' : REACHED}: medians\n`,
-  )
-  say(comparisonTable(results.map((result) => heldAt(result, held))))
+  say(`\n${[title, ...goalLines(results, goal, baselines)].join('\n')}\n`)
+  // A run that merely equals the baselines has reached nothing.
+  say(comparisonTable(results.map((result) => heldAt(result, goal.kind === 'none' ? Number.POSITIVE_INFINITY : held))))
   say(`\n${conclusions(results).join('\n')}\n\n${command}`)
   if (given.csv !== undefined) await writeFile(String(given.csv), comparisonCsv(results))
   if (given.svg !== undefined)
@@ -119,7 +131,7 @@ function check(grid: readonly Cell[], environment: string) {
     if (!verdicts.has(way)) {
       const planned = planCell(cell, environment)
       if (Number.isFinite(planned.threshold)) threshold = planned.threshold
-      verdicts.set(way, impossible(planned.settings.peer))
+      verdicts.set(way, impossible(planned.settings))
     }
     return verdicts.get(way) === null
   })
@@ -128,9 +140,11 @@ function check(grid: readonly Cell[], environment: string) {
   return { cells, leftOut: faults.map((fault) => `left out: ${fault}`), threshold: threshold as number | null }
 }
 
-function impossible(peer: PeerSettings): GrapevineError | null {
+function impossible(settings: SimulateSettings): GrapevineError | null {
+  const { peer } = settings
   try {
-    if ('newRun' in peer.run) requireFits(planRun(peer.run.newRun, seededRandom('comparison'), ''), peer, defaultMemoryLimit())
+    requireFits(planRun(peer.run.newRun, seededRandom('comparison'), ''), peer, defaultMemoryLimit())
+    requireSwarmFits(settings, roomHere())
     return null
   } catch (error) {
     if (error instanceof GrapevineError && error.code === 'usage') return error

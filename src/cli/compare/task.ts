@@ -3,6 +3,7 @@
 import { namedSource } from '../../envs/source.ts'
 import { awaitingIfNeeded, loadOwnModule } from '../../platform/node/modules/own-module.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
+import { type Baselines, playBaselines } from '../../sim/compare/baselines.ts'
 import { type Cell, type CellPlan, type CellResult, planCell, runCell } from '../../sim/compare/cell.ts'
 
 /** Throws a GrapevineError if the environment or the settings are invalid. */
@@ -14,6 +15,17 @@ export async function planHere(cell: Cell): Promise<CellPlan> {
 export async function runHere(cell: Cell, finalEpisodes = 0): Promise<CellResult> {
   const id = await environmentOf(cell)
   return awaitingIfNeeded(() => runCell(cell, id, finalEpisodes))
+}
+
+/** The highest baselines of the cells' environments, which differ if `--vary` names an option of the environment. */
+export async function baselinesHere(cells: readonly Cell[]): Promise<Baselines> {
+  const optionsOf = ({ flags }: Cell): string => String(Object.entries(flags).filter(([name]) => name.startsWith('set.env.')))
+  const all: Baselines[] = []
+  for (const [cell] of Map.groupBy(cells, optionsOf).values()) {
+    const id = await environmentOf(cell!)
+    all.push(await awaitingIfNeeded(() => playBaselines(planCell(cell!, id), cell!)))
+  }
+  return all.reduce((highest, each) => (each.bar > highest.bar ? each : highest))
 }
 
 async function environmentOf({ env, flags }: Cell): Promise<string> {

@@ -4,7 +4,7 @@
  */
 
 import { once } from 'node:events'
-import { plural } from '../../observe/format.ts'
+import { plural, terminalSafe } from '../../observe/format.ts'
 import { type SimulationReport, simulationPage } from '../../observe/reports/simulation-page.ts'
 import { SearchHistory } from '../../observe/search/history.ts'
 import { type AttackersNoticed, simulationLine, simulationTable } from '../../observe/terminal/simulation-text.ts'
@@ -72,11 +72,15 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
     const following = report !== null && searches(settings) ? followingSearch(search) : {}
     const result = await runSimulation(settings, page?.hooks ?? {}, { ...shown, signal: leaving.signal }, noticed.hooks, following)
     page?.end(result.summary.rounds)
-    if (json) io.out.write(`${JSON.stringify(result.summary)}\n`)
-    else {
+    const { summary, missedFaults, warnings } = result
+    if (json) {
+      for (const warning of warnings) io.out.write(`${JSON.stringify({ event: 'warning', ...warning, seconds: summary.virtualSeconds })}\n`)
+      io.out.write(`${JSON.stringify({ ...summary, ...(missedFaults.length > 0 && { missedFaults }) })}\n`)
+    } else {
       if (io.out.isTerminal) io.out.write(CLEAR_LINE)
-      const table = simulationTable(result.summary, result.curves, systemClock.now() - startedAtMs, noticed.soFar(), searches(settings))
+      const table = simulationTable(summary, result.curves, systemClock.now() - startedAtMs, noticed.soFar(), searches(settings))
       io.out.write(`${table.join('\n')}\n`)
+      for (const { message } of warnings) io.err.write(`warning: ${terminalSafe(message)}\n`)
     }
     if (report !== null)
       await writePage(report, '--report', simulationPage(described(settings, result, version), search.all, await pageParts()))

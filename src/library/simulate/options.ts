@@ -27,6 +27,7 @@ const INSTEAD: Readonly<Record<string, string>> = {
   until: 'give steps, rounds or untilReturn',
   hosts: 'give nodes',
   callback: 'give { onRound } as the second argument',
+  restartEnvs: 'give strict: true to make an exception an error',
   dataDir: 'keep the result with policy.save',
   config: 'give its settings as options',
   evalEnv: 'call policy.evaluate({ env })',

@@ -49,7 +49,7 @@ export async function simulateHere<Env>(
   return Object.defineProperty({ ...summary, ...details }, 'policy', { get }) as Simulated<Env>
 }
 
-/** Runs the simulation. What `train` would warn of becomes a warning of the process. */
+/** Runs the simulation. Its warnings, and those that `train` would give, become warnings of the process. */
 async function trained(settings: SimulateSettings, hooks: readonly SimulationHooks[]) {
   const warn = (code: string, message: string): void => process.emitWarning(message, { code })
   let run: Run
@@ -60,8 +60,6 @@ async function trained(settings: SimulateSettings, hooks: readonly SimulationHoo
       warnOfEnvironment(run, { ...settings.peer, deterministic: true }, warn, 'a simulation')
     },
     onEnd(nodes) {
-      const fault = nodes.map(({ core }) => core!.progress(false, null).actors?.lastFault).find(Boolean)
-      if (fault) warn('actor_restarted', fault)
       file = policyOf(
         run,
         nodes.filter(({ honest }) => honest),
@@ -70,6 +68,7 @@ async function trained(settings: SimulateSettings, hooks: readonly SimulationHoo
     },
   }
   const result = await runSimulation(settings, ...hooks, settings.learning ? own : {})
+  for (const { code, message } of result.warnings) warn(code, message)
   return { result, file }
 }
 

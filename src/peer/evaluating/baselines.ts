@@ -78,8 +78,7 @@ export async function tryConstants<Policy>(
   facts: EvaluatorFacts,
   cheapMs: number,
 ): Promise<Constants> {
-  const grid = gridOf(facts)
-  const few = grid === null ? levelsOf(3) : [...new Set([grid[0]!, grid[grid.length >> 1]!, grid.at(-1)!])]
+  const { few, grid } = constantsOf(facts)
   let eachMs = 0
   for (const action of few) eachMs += (await contest.played(action)).ms / few.length
   if (grid === null || (grid.length > CONSTANTS.always && eachMs * (grid.length - few.length) > cheapMs))
@@ -145,6 +144,12 @@ export async function judge<Policy>(
     ...{ greedy: score(greedy), sampled: samplesBetter || needsSampling ? score(sampled!) : null, needsSampling, baselines },
     learned: isWon || needsSampling || (isOpen ? null : false),
   }
+}
+
+/** The lowest, middle and highest constant action, and the `grid` of all that are worth trying, which is null if they are too many. */
+export function constantsOf(facts: EvaluatorFacts): { readonly few: readonly Baseline[]; readonly grid: readonly Baseline[] | null } {
+  const grid = gridOf(facts)
+  return { few: grid === null ? levelsOf(3) : [...new Set([grid[0]!, grid[grid.length >> 1]!, grid.at(-1)!])], grid }
 }
 
 /** Every combination of the discrete actions and of a few levels of the continuous ones, or null if there are too many. */

@@ -6,15 +6,16 @@
 import { createEngine } from '../../engines/create.ts'
 import { makeVectorEnv, thresholdOf } from '../../envs/registry.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
-import { Evaluator } from '../../learn/evaluate/evaluate.ts'
+import { type Evaluation, Evaluator } from '../../learn/evaluate/evaluate.ts'
 import { playedVector } from '../../learn/evaluate/match.ts'
 import { planTask } from '../../learn/task-plan.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { meanOf } from '../../util/numbers.ts'
 import type { SimulatedNode } from '../node.ts'
 import { resolveSimulation, type SimulateSettings } from '../options.ts'
-import { SEARCH_STEPS_PER_SECOND } from '../search-pace.ts'
+import { SEARCH_STEPS_PER_SECOND } from '../pace.ts'
 import { runSimulation } from '../simulate.ts'
 import { membersOf } from './members.ts'
 import { SUSTAINED_EPISODES, Sustained } from './sustained.ts'
@@ -65,6 +66,8 @@ export interface CellResult {
   readonly seconds?: number
   /** The virtual seconds until the threshold was reached and sustained. Absent if it never was. */
   readonly sustainedSeconds?: number
+  /** The simulation's warnings, such as of a fault that never happened. Absent if it had none. */
+  readonly warnings?: readonly string[]
 }
 
 /** The base of the evaluation seeds, far from the seeds used in training. */
@@ -106,12 +109,16 @@ export function planCell(cell: Cell, environment: string): CellPlan {
     ...(others['share-experience'] === 'all' ? SLOW_TASK : asksForSearch(others.search) ? EQUAL_STEPS : {}),
     ...others,
   })
-  const settings = resolveSimulation({
-    ...{ algo, env: environment, nodes, seed, rounds: 1_000_000 },
-    ...Object.fromEntries(given.filter(([name]) => !name.startsWith('set.'))),
-    ...(scenario === undefined ? {} : { scenario: { name: 'the scenario', text: scenario } }),
-    set: given.filter(([name]) => name.startsWith('set.')).map(([name, value]) => `${name.slice(4)}=${value}`),
-  })
+  const settings = resolveSimulation(
+    {
+      ...{ algo, env: environment, nodes, seed, rounds: 1_000_000 },
+      ...Object.fromEntries(given.filter(([name]) => !name.startsWith('set.'))),
+      ...(scenario === undefined ? {} : { scenario: { name: 'the scenario', text: scenario } }),
+      set: given.filter(([name]) => name.startsWith('set.')).map(([name, value]) => `${name.slice(4)}=${value}`),
+    },
+    [],
+    { plannedSteps: cell.steps },
+  )
   const { threshold, environmentOptions } = settings.peer
   const held = cell.threshold ?? threshold ?? thresholdOf(environment, environmentOptions)
   if (held !== null || cell.whole) return { environment, settings, threshold: held ?? Number.POSITIVE_INFINITY }
@@ -122,10 +129,20 @@ export function planCell(cell: Cell, environment: string): CellPlan {
  * Creates the cell's evaluation function. Given a replica and the evaluation's index, it returns the mean unnormalised return of whole
  * episodes, or the success rate.
  */
-export async function evaluatorFor(
+export async function evaluatorFor(plan: CellPlan, cell: Cell): Promise<(replica: ActingReplica, index: number) => number> {
+  const { seed, episodes = SUSTAINED_EPISODES, greedy } = cell
+  const { evaluator } = await openEvaluator(plan, cell)
+  return (replica, index) => {
+    const options = { episodes, deterministic: greedy === true, seed: EVALUATION_SEED * (seed + 1) + 1_000 * index }
+    return measured(evaluator.evaluate(replica, options), cell)
+  }
+}
+
+/** An evaluator with one environment for each episode of an evaluation, and the network that it plays. */
+export async function openEvaluator(
   { environment, settings }: CellPlan,
-  { seed, episodes = SUSTAINED_EPISODES, ofSuccess, greedy }: Cell,
-): Promise<(replica: ActingReplica, index: number) => number> {
+  { episodes = SUSTAINED_EPISODES }: Cell,
+): Promise<{ readonly evaluator: Evaluator; readonly network: NetworkSpec }> {
   const { run } = settings.peer
   const { wrappers, network } = planTask(run.newRun)
   const { environmentOptions: options, opponent } = run.newRun
@@ -133,15 +150,15 @@ export async function evaluatorFor(
     { environment: { id: environment, options, opponent }, wrappers, network },
     makeVectorEnv(environment, episodes, options),
   )
-  const evaluator = new Evaluator(made, network, await createEngine('wasm', { deterministic: true }))
-  return (replica, index) => {
-    const options = { episodes, deterministic: greedy === true, seed: EVALUATION_SEED * (seed + 1) + 1_000 * index }
-    const { mean, successRate } = evaluator.evaluate(replica, options)
-    if (ofSuccess !== true) return mean
-    if (successRate !== undefined) return successRate
-    const message = `--until success needs is_success in the last info of every episode, and ${environment} gave none in ${episodes}; report it there, or use --until solved.`
-    throw new GrapevineError('no_success', 'local', message)
-  }
+  return { evaluator: new Evaluator(made, network, await createEngine('wasm', { deterministic: true })), network }
+}
+
+/** The mean return or the success rate, whichever judges the cell. Throws `no_success` if the environment reported no success. */
+export function measured({ mean, successRate, returns }: Evaluation, { ofSuccess, env }: Cell): number {
+  if (ofSuccess !== true) return mean
+  if (successRate !== undefined) return successRate
+  const message = `--until success needs is_success in the last info of every episode, and ${env} gave none in ${returns.length}; report it there, or use --until solved.`
+  throw new GrapevineError('no_success', 'local', message)
 }
 
 /**
@@ -180,7 +197,7 @@ export async function runCell(cell: Cell, environment: string, finalEpisodes = 0
     over.abort()
     updatesToGo = Number.POSITIVE_INFINITY
   }
-  const { summary } = await runSimulation(planned.settings, {
+  const { summary, warnings } = await runSimulation(planned.settings, {
     signal: over.signal,
     onSwarm: ([creator]) => {
       begunAtMs = creator!.clock.now()
@@ -199,6 +216,7 @@ export async function runCell(cell: Cell, environment: string, finalEpisodes = 0
     rounds: summary.rounds,
     seconds,
     ...sustainedAt,
+    ...(warnings.length > 0 && { warnings: warnings.map(({ message }) => message) }),
   }
 }
 

@@ -48,6 +48,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   const common = {
     ...(task.digest === undefined ? {} : { task: task.digest }),
     ...episodes,
+    ...(given.deterministic === true && { greedy: true as const }),
     ...(solved ? {} : { whole: true as const }),
     threshold: solved ? (rate ?? threshold) : null,
     ...(rate === null ? {} : { ofSuccess: true as const }),

@@ -2,7 +2,7 @@
 import { graphNamed } from '../../average/partners/graph.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Cell, CellResult } from './cell.ts'
-import { mostHeld, Sustained } from './sustained.ts'
+import { Sustained } from './sustained.ts'
 
 export interface Group {
   /** A key for the learning configuration. A swarm is compared with the single peer that has the same key. */
@@ -74,16 +74,6 @@ export function heldAt(result: CellResult, threshold: number): CellResult {
   const [sustained] = result.curve.find(([steps, value]) => returns.add(steps, value)) ?? [null]
   if (sustained === null) return { ...result, sustained }
   return { ...result, sustained, steps: sustained, bytes: (result.bytes * sustained) / result.steps }
-}
-
-/**
- * The return at which runs are compared. It is `solved`, unless that is null or some run with the fewest peers never sustains it. Then it
- * is the highest return that all those runs sustained at some point.
- */
-export function goalOf(results: readonly CellResult[], solved: number | null): number {
-  const fewest = Math.min(...results.map(({ cell }) => cell.nodes))
-  const best = Math.min(...results.filter(({ cell }) => cell.nodes === fewest).map(({ curve }) => mostHeld(curve)))
-  return Math.min(best, solved ?? best)
 }
 
 /**

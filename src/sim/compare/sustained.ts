@@ -5,7 +5,7 @@
  */
 
 /** Evaluations in a row whose mean must reach the threshold. */
-const EVALUATIONS = 8
+export const SUSTAINED_EVALUATIONS = 8
 
 /** The default number of episodes per evaluation. */
 export const SUSTAINED_EPISODES = 20
@@ -22,14 +22,14 @@ export class Sustained {
   /** Records the mean return of the evaluation at `steps`. Returns true if the threshold is now sustained. */
   add(steps: number, meanReturn: number): boolean {
     this.evaluations.push([steps, meanReturn])
-    return this.evaluations.length >= EVALUATIONS && meanOf(this.evaluations.slice(-EVALUATIONS)) >= this.#threshold
+    return this.evaluations.length >= SUSTAINED_EVALUATIONS && meanOf(this.evaluations.slice(-SUSTAINED_EVALUATIONS)) >= this.#threshold
   }
 }
 
-/** The highest return that was sustained at any time. With fewer than EVALUATIONS evaluations, it is their mean. */
+/** The highest return that was sustained at any time. With fewer than SUSTAINED_EVALUATIONS evaluations, it is their mean. */
 export function mostHeld(evaluations: readonly (readonly [number, number])[]): number {
-  const last = Math.max(0, evaluations.length - EVALUATIONS)
-  return Math.max(...Array.from({ length: last + 1 }, (_, i) => meanOf(evaluations.slice(i, i + EVALUATIONS))))
+  const last = Math.max(0, evaluations.length - SUSTAINED_EVALUATIONS)
+  return Math.max(...Array.from({ length: last + 1 }, (_, i) => meanOf(evaluations.slice(i, i + SUSTAINED_EVALUATIONS))))
 }
 
 function meanOf(evaluations: readonly (readonly [number, number])[]): number {

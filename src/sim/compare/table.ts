@@ -32,6 +32,8 @@ const columnsOf = (measure: string, hasFinalPolicies: boolean): readonly Column[
     of({ steps }, alone) {
       if (alone === undefined) return '-'
       const { best, ratios } = timesFewer(alone.steps, steps)
+      // Most single peers never got there, so they need more than the steps that they made.
+      if (best === Number.POSITIVE_INFINITY) return `over ${short(alone.results[0]!.cell.steps / quantile(steps, 0.5))}`
       if (Math.min(alone.steps.length, steps.length) < MIN_INTERVAL_SEEDS) return short(best)
       return `${short(best)} [${short(quantile(ratios, 0.025))}, ${short(quantile(ratios, 0.975))}]`
     },
@@ -76,6 +78,16 @@ export function conclusions(results: readonly CellResult[]): string[] {
       : `${gap}, but ${plural(lead.seeds, 'seed')} cannot tell the two apart. Give more --seeds.`
   })
   return [method, ...verdicts]
+}
+
+/** One line for each group in whose runs the simulator warned, with the first warning. */
+export function warningLines(results: readonly CellResult[]): string[] {
+  return groupsOf(results).flatMap(({ nodes, label, results: runs }) => {
+    const warned = runs.filter(({ warnings }) => warnings !== undefined)
+    if (warned.length === 0) return []
+    const which = `${warned.length} of ${plural(runs.length, 'run')} with ${plural(nodes, 'peer')}${label && ` (${label})`}`
+    return `warning: in ${which}, as with seed ${warned[0]!.cell.seed}: ${warned[0]!.warnings!.join(' ')}`
+  })
 }
 
 function haveFinalPolicies(results: readonly CellResult[]): boolean {

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { CellResult } from '../../../src/sim/compare/cell.ts'
 import { panelsOf } from '../../../src/sim/compare/curves.ts'
-import { goalOf, heldAt } from '../../../src/sim/compare/groups.ts'
+import { goalOf } from '../../../src/sim/compare/goal.ts'
+import { heldAt } from '../../../src/sim/compare/groups.ts'
 import { drawPicture } from '../../../src/sim/compare/picture.ts'
 import { comparisonCsv, comparisonTable, conclusions } from '../../../src/sim/compare/table.ts'
 
@@ -71,7 +72,10 @@ test('a run shows when it held other returns than its own', () => {
   const at = (threshold: number) => heldAt(whole, threshold)
   assert.deepEqual([at(45).sustained, at(46).sustained, at(65).sustained, at(66).sustained], [8_000, 9_000, 10_000, null])
   assert.deepEqual([at(45).bytes, at(66).bytes], [12_800_000, 16_000_000])
-  assert.deepEqual([goalOf([whole], 50), goalOf([whole], 475), goalOf([whole], null)], [50, 65, 65])
+  assert.deepEqual(
+    [50, 475, null].map((solved) => goalOf([whole], solved).value),
+    [50, 65, 65],
+  )
 })
 
 test('every evaluation is a line of CSV', () => {

@@ -1,0 +1,44 @@
+/** The steps of a scenario as a program writes them (docs/simulator.md). scenario.ts checks them, and a test compares the two. */
+
+/** Virtual time, such as '20ms', '1.5s' or '2min'. */
+type Duration = 0 | `${number}${'ms' | 's' | 'min' | 'h'}`
+
+/** Virtual time such as '1.5s', or a share of the run's steps or rounds such as '25%'. */
+type Span = Duration | `${number}%`
+
+/** The indices of peers, from 0 on: 3, '0-3' or [1, '4-5']. */
+type Peers = number | string | readonly (number | string)[]
+
+interface At {
+  /** When the fault begins, counted from the start of training: '1.5s', or a share of the run such as '25%'. */
+  readonly at: Span
+}
+
+interface OfPeers extends At {
+  /** The peers that the fault hits: 3, '0-3' or [1, '4-5']. */
+  readonly peers: Peers
+}
+
+interface Lasting {
+  /** How long the fault lasts: '2s', or a share of the run such as '25%'. By default it lasts until the end. */
+  readonly for?: Span
+}
+
+interface OfLinks extends At, Lasting {
+  /** The peers whose links the fault hits (all). */
+  readonly peers?: Peers
+}
+
+export type ScenarioFault =
+  | (OfPeers & Lasting & { readonly do: 'crash' | 'half-open' })
+  | (OfPeers & Lasting & { readonly do: 'partition'; readonly direction?: 'both' | 'in' | 'out' })
+  | (OfPeers & Lasting & { readonly do: 'flap'; readonly every: Duration })
+  | (OfPeers & Lasting & { readonly do: 'slow'; readonly times: number })
+  | (OfPeers & Required<Lasting> & { readonly do: 'pause' | 'freeze' })
+  | (OfPeers & { readonly do: 'restart' | 'checkpoint' | 'resume' })
+  | (OfPeers & { readonly do: 'skew'; readonly by: Duration })
+  | (At & { readonly do: 'heal' })
+  | (OfLinks & { readonly do: 'latency'; readonly latency: Duration | `${Duration}-${Duration}` })
+  | (OfLinks & { readonly do: 'bandwidth'; readonly rate: `${number}${'kbit/s' | 'Mbit/s' | 'Gbit/s'}` })
+  | (OfLinks & { readonly do: 'loss' | 'duplicate'; readonly probability: number })
+  | (OfLinks & { readonly do: 'reorder'; readonly probability: number; readonly late: Duration })
