@@ -23,8 +23,8 @@ const SHAPES: Readonly<Record<string, string>> = {
   'eval-env': 'string',
   set: 'Readonly<Record<string, unknown>> | readonly string[]',
   search: 'boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>',
-  // The second type keeps programs compiling whose steps have fields of the type `string`.
-  scenario: 'readonly (ScenarioFault | Readonly<Record<string, unknown>>)[]',
+  // `object` keeps programs compiling whose steps have fields of the type `string`. A `Record` would hide the kinds from an editor.
+  scenario: 'readonly (ScenarioFault | object)[]',
   http: 'string | number | false',
   delay: 'string | number',
 }

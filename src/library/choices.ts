@@ -164,7 +164,7 @@ export interface SimulationFlags extends Pick<PeerFlags, SharedFlag> {
   /** Make this many peers attack, such as 1:sign-flip. */
   readonly hostile?: string
   /** The faults to inject, each with its time, like the entries of a scenario file (docs/simulator.md). */
-  readonly scenario?: readonly (ScenarioFault | Readonly<Record<string, unknown>>)[]
+  readonly scenario?: readonly (ScenarioFault | object)[]
   /** Reject if a fault of the scenario never began or never ended, or if an environment throws. */
   readonly strict?: boolean
   /** Seed of all random draws (1). */

@@ -6,10 +6,16 @@ import type { OwnModule } from '../ports/learner-settings.ts'
 import { type Room, requireSwarmFits } from '../sim/memory.ts'
 import type { SimulateSettings } from '../sim/options.ts'
 
+/** The share of V8's heap limit that lasting objects can fill. The rest is for the young generation, and for garbage. */
+const USABLE_HEAP_SHARE = 0.6
+
 /** The memory that this process has left for a simulation. */
 export function roomHere(): Room {
   const heap = getHeapStatistics()
-  return { bytes: defaultMemoryLimit() - process.memoryUsage.rss(), heapBytes: heap.heap_size_limit - heap.used_heap_size }
+  return {
+    bytes: defaultMemoryLimit() - process.memoryUsage.rss(),
+    heapBytes: USABLE_HEAP_SHARE * heap.heap_size_limit - heap.used_heap_size,
+  }
 }
 
 /**

@@ -38,12 +38,17 @@ export interface FaultRecord {
   readonly peers: readonly number[]
 }
 
-/** A step of the scenario that the run was too short for. A crash has ended only when its peers are back in the swarm. */
+/** A step of the scenario that did not happen as asked. A crash has ended only when its peers are back in the swarm. */
 export interface MissedFault extends Pick<FaultRecord, 'do' | 'peers'> {
   /** The step's number in the scenario, from 1 on. */
   readonly step: number
   readonly never: 'began' | 'ended'
+  /** Set if the step could not begin because its peers were down. Otherwise the run was too short for it. */
+  readonly werePeersDown?: true
 }
+
+/** The steps that do nothing to a peer that is down. */
+const OF_RUNNING_PEERS: readonly ScenarioStep['do'][] = ['pause', 'freeze', 'checkpoint']
 
 /** Ends a fault. If that takes virtual time, the function returns a promise. */
 type Undo = () => unknown
@@ -66,7 +71,7 @@ export class Faults {
   readonly #everybody: readonly number[]
   readonly #steps: readonly ScenarioStep[]
   /** What each step has not done yet, or null once the step is over. */
-  readonly #pending: (MissedFault['never'] | null)[]
+  readonly #pending: (Pick<MissedFault, 'never' | 'werePeersDown'> | null)[]
 
   /** Schedules all steps, with their times counted from now. */
   constructor(steps: readonly ScenarioStep[], around: FaultSurroundings) {
@@ -74,21 +79,21 @@ export class Faults {
     this.#around = around
     this.#everybody = around.nodes.map(({ index }) => index)
     this.#steps = steps
-    this.#pending = steps.map(() => 'began')
+    this.#pending = steps.map(() => ({ never: 'began' }))
     for (const [index, step] of steps.entries()) this.timeline.after(step.at, () => this.#happen(index, step))
   }
 
   /** The steps that have not begun or not ended so far. */
   get missed(): MissedFault[] {
     return this.#steps.flatMap((step, index) => {
-      const never = this.#pending[index]
-      return never ? { step: index + 1, do: step.do, peers: this.#peersOf(step), never } : []
+      const pending = this.#pending[index]
+      return pending ? { step: index + 1, do: step.do, peers: this.#peersOf(step), ...pending } : []
     })
   }
 
   /** Whether crashed peers will resume at a time that is still to come. */
   get willResume(): boolean {
-    return this.#steps.some((step, index) => step.do === 'resume' && typeof step.at === 'number' && this.#pending[index] === 'began')
+    return this.#steps.some((step, index) => step.do === 'resume' && typeof step.at === 'number' && this.#pending[index]?.never === 'began')
   }
 
   #peersOf(step: ScenarioStep): readonly number[] {
@@ -98,10 +103,14 @@ export class Faults {
   #happen(index: number, step: ScenarioStep): void {
     const { timeline, records } = this
     const [peers, lasting, seconds] = [this.#peersOf(step), 'for' in step ? step.for : undefined, timeline.seconds]
+    if (OF_RUNNING_PEERS.includes(step.do) && peers.every((peer) => this.#around.nodes[peer]!.peer === null)) {
+      this.#pending[index] = { never: 'began', werePeersDown: true }
+      return
+    }
     const record = { seconds, untilSeconds: typeof lasting === 'number' ? seconds + lasting / 1_000 : null, do: step.do, peers }
     const place = records.push(record) - 1
     this.#around.onFault(record)
-    this.#pending[index] = 'ended'
+    this.#pending[index] = { never: 'ended' }
     const end = async (work: unknown): Promise<void> => {
       await work
       this.#pending[index] = null

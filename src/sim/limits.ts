@@ -1,6 +1,6 @@
 /** Limits of the simulator. */
 
-/** The most peers in one simulation. A larger number is probably a typo. */
+/** The most peers in one simulation. A peer remembers no more others than this (MAX_AUTHORS in peer/membership/limits.ts). */
 export const MAX_NODES = 4_096
 
 /**

@@ -20,7 +20,7 @@ const ERRORS = { fault_missed: 'scenario', actor_restarted: 'environment_failed'
 const MOST_NAMED = 5
 
 export function errorOf({ code, message }: SimulationWarning, missedFaults: readonly MissedFault[] = []): GrapevineError {
-  return new GrapevineError(ERRORS[code], 'local', message, { missedFaults })
+  return new GrapevineError(ERRORS[code], 'local', `${message} That is an error, because the simulation is strict.`, { missedFaults })
 }
 
 /** One warning for each kind of failure that an honest peer has had. An attack may ruin the attacker's own replica. */
@@ -36,30 +36,39 @@ export function failuresOf(nodes: readonly SimulatedNode[]): SimulationWarning[]
   ]
 }
 
-/** The run ended after `seconds`. If it `isStuck`, it ended because no peer could make another step. */
-export function missedWarning(
-  missed: readonly MissedFault[],
-  scenario: readonly ScenarioStep[],
-  { seconds, isStuck }: { readonly seconds: number; readonly isStuck: boolean },
-): SimulationWarning {
+/** How a run ended. `outage` is set if it ended because no peer could make another step. */
+export interface End {
+  readonly seconds: number
+  readonly outage: 'down' | 'down or paused' | null
+}
+
+export function missedWarning(missed: readonly MissedFault[], scenario: readonly ScenarioStep[], end: End): SimulationWarning {
   const named = missed.slice(0, MOST_NAMED).map((fault) => `step ${fault.step} (${stepText(scenario[fault.step - 1]!)}) ${missText(fault)}`)
   const more = missed.length > MOST_NAMED ? `; and likewise ${missed.length - MOST_NAMED} more` : ''
-  const hasTimes = missed.some(({ step, never }) => never === 'began' && typeof scenario[step - 1]!.at === 'number')
-  const [cause, advice] = isStuck
-    ? ['every peer was down or paused', 'Leave one peer running, or give the step that ends the outage a time in seconds']
-    : [
-        'the run ended',
-        `${hasTimes ? 'Give times as shares of the run, such as 25%' : 'Let the faults end sooner'}, or make the run longer with more steps, more rounds or a longer update time`,
-      ]
-  const message = `The scenario did not happen in full, because ${cause} after ${spanText(1_000 * seconds)} of virtual time: ${named.join('; ')}${more}. ${advice}.`
-  return { code: 'fault_missed', message }
+  const late = missed.filter(({ werePeersDown }) => !werePeersDown)
+  const hasTimes = late.some(({ step, never }) => never === 'began' && typeof scenario[step - 1]!.at === 'number')
+  const advice = late.length === 0 ? 'Move such a step before the crash, or after its end.' : endText(end, hasTimes)
+  return { code: 'fault_missed', message: `The scenario did not happen in full: ${named.join('; ')}${more}. ${advice}` }
+}
+
+/** `hasTimes` says whether a step that never began was given a time, and not a share. */
+function endText({ seconds, outage }: End, hasTimes: boolean): string {
+  const ended = `The run ended after ${spanText(1_000 * seconds)} of virtual time`
+  if (outage !== null) {
+    const instead =
+      outage === 'down' ? 'or checkpoint the peers and resume them at a time in seconds' : 'or give the pause a time in seconds'
+    return `${ended}, when every peer was ${outage}. Leave one peer running, ${instead}.`
+  }
+  const sooner = hasTimes ? 'Give times as shares of the run, such as 25%' : 'Let the faults end sooner'
+  return `${ended}. ${sooner}, or make the run longer with more steps, more rounds or a longer update time.`
 }
 
 function stepText(step: ScenarioStep): string {
   return `${step.do} at ${spanText(step.at)}${'for' in step && step.for !== undefined ? ` for ${spanText(step.for)}` : ''}`
 }
 
-function missText({ do: kind, never }: MissedFault): string {
+function missText({ do: kind, never, werePeersDown }: MissedFault): string {
+  if (werePeersDown) return 'never began, as its peers were down'
   return never === 'ended' && ['crash', 'restart', 'resume'].includes(kind) ? 'never ended, as a peer did not come back' : `never ${never}`
 }
 

@@ -12,7 +12,7 @@ import type { FaultRecord, MissedFault } from './faults.ts'
 import { freeSwarm } from './free.ts'
 import { STOP_LIMIT_MS } from './limits.ts'
 import { lockstepSwarm } from './lockstep.ts'
-import { errorOf, failuresOf, missedWarning, type SimulationWarning } from './mishaps.ts'
+import { type End, errorOf, failuresOf, missedWarning, type SimulationWarning } from './mishaps.ts'
 import type { SimulatedNode } from './node.ts'
 import type { SimulateSettings } from './options.ts'
 import { type Curves, Recorder } from './recorder.ts'
@@ -118,7 +118,8 @@ type Measured = Pick<SimulationResult, 'summary' | 'curves' | 'averaging'>
 
 function withMishaps(measured: Measured, { nodes, faults, isStuck }: Swarm, { scenario, strict }: SimulateSettings): SimulationResult {
   const missedFaults = faults?.missed ?? []
-  const end = { seconds: measured.summary.virtualSeconds, isStuck }
+  const outage = nodes.every(({ peer }) => peer === null) ? 'down' : 'down or paused'
+  const end: End = { seconds: measured.summary.virtualSeconds, outage: isStuck ? outage : null }
   const warnings = [...failuresOf(nodes), ...(missedFaults.length > 0 ? [missedWarning(missedFaults, scenario, end)] : [])]
   if (strict && warnings[0]) throw errorOf(warnings[0], missedFaults)
   return { ...measured, faults: [...(faults?.records ?? [])], missedFaults, warnings }

@@ -28,9 +28,9 @@ test('steps that never began or never ended are listed with one warning, and a f
   assert.equal(warnings.length, 1)
   assert.match(
     warnings[0]!.message,
-    /ended after 10 s of virtual time: step 3 \(partition at 8 s for 5 s\) never ended; step 4 \(crash at 11 s for 2 s\) never began\. Give times as shares/,
+    /: step 3 \(partition at 8 s for 5 s\) never ended; step 4 \(crash at 11 s for 2 s\) never began\. The run ended after 10 s of virtual time\. Give times as shares/,
   )
-  await assert.rejects(still(scenario, { strict: true }), { code: 'scenario', message: warnings[0]!.message, data: { missedFaults } })
+  await assert.rejects(still(scenario, { strict: true }), { code: 'scenario', message: /never began.*is strict/, data: { missedFaults } })
   assert.deepEqual((await still(scenario.slice(0, 2), { strict: true })).warnings, [])
 })
 
@@ -39,6 +39,15 @@ test('a crash has not ended while its peer cannot get back into the swarm', asyn
   assert.deepEqual((await still([crash])).missedFaults, [])
   const { missedFaults } = await still([{ at: '1s', do: 'partition', peers: 3 }, crash])
   assert.deepEqual(missedFaults, [{ step: 2, do: 'crash', peers: [3], never: 'ended' }])
+})
+
+test('a pause of a peer that is down has not happened', async () => {
+  const { faults, missedFaults, warnings } = await still([
+    { at: '2s', do: 'crash', peers: 3 },
+    { at: '3s', do: 'pause', peers: 3, for: '1s' },
+  ])
+  assert.deepEqual([faults.length, missedFaults], [1, [{ step: 2, do: 'pause', peers: [3], never: 'began', werePeersDown: true }]])
+  assert.match(warnings[0]!.message, /never began, as its peers were down\. Move such a step/)
 })
 
 test('shares of a run of rounds are shares of its time, and may be mixed with times', async () => {
@@ -92,7 +101,7 @@ test('a run ends, and says why, if only its own steps could end the pause of all
   const scenario = [{ at: '25%', do: 'pause', peers: '0-2', for: '25%' }]
   for (const set of [LEARNING.set, [...LEARNING.set, 'maxStepsPerSecond=50']]) {
     const { warnings } = await runSimulation(resolveSimulation({ ...LEARNING, set, scenario }, [], { steps: 500 }))
-    assert.match(warnings[0]!.message, /because every peer was down or paused .*step 1 \(pause at 25% for 25%\) never ended/)
+    assert.match(warnings[0]!.message, /step 1 \(pause at 25% for 25%\) never ended\. .* when every peer was down or paused/)
   }
 })
 

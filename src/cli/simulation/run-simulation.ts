@@ -75,7 +75,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
     const { summary, missedFaults, warnings } = result
     if (json) {
       for (const warning of warnings) io.out.write(`${JSON.stringify({ event: 'warning', ...warning, seconds: summary.virtualSeconds })}\n`)
-      io.out.write(`${JSON.stringify({ ...summary, ...(missedFaults.length > 0 && { missedFaults }) })}\n`)
+      io.out.write(`${JSON.stringify({ ...summary, ...(settings.scenario.length > 0 && { faults: result.faults, missedFaults }) })}\n`)
     } else {
       if (io.out.isTerminal) io.out.write(CLEAR_LINE)
       const table = simulationTable(summary, result.curves, systemClock.now() - startedAtMs, noticed.soFar(), searches(settings))

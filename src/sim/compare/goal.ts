@@ -48,10 +48,11 @@ export function goalLines(results: readonly CellResult[], { value, kind }: Goal,
   if (baselines === null) return lines
   const { random, constant, bar } = baselines
   lines.push(`Random actions score ${mean(random)}${constant === null ? '' : `, and the best constant action ${mean(constant)}`}.`)
-  if (kind === 'none') {
-    const greedy = results[0]!.cell.greedy ? '' : ', or evaluate greedy actions'
-    lines.push(`Nothing was learned that is clearly better than that, so there is no race. Give more steps with --until${greedy}.`)
-  } else if (value <= bar)
+  if (kind === 'none')
+    lines.push(
+      'Nothing was learned that is clearly better than that, so there is no race. Unless a constant action is best here, give more steps with --until.',
+    )
+  else if (value <= bar)
     lines.push('The given --threshold is not clearly above that, so reaching it does not show that anything was learned.')
   return lines
 }

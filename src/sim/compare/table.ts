@@ -32,8 +32,10 @@ const columnsOf = (measure: string, hasFinalPolicies: boolean): readonly Column[
     of({ steps }, alone) {
       if (alone === undefined) return '-'
       const { best, ratios } = timesFewer(alone.steps, steps)
+      if (Number.isNaN(best)) return '-'
       // Most single peers never got there, so they need more than the steps that they made.
-      if (best === Number.POSITIVE_INFINITY) return `over ${short(alone.results[0]!.cell.steps / quantile(steps, 0.5))}`
+      if (best === Number.POSITIVE_INFINITY)
+        return `over ${short(median(alone.results.map((result) => result.steps)) / quantile(steps, 0.5))}`
       if (Math.min(alone.steps.length, steps.length) < MIN_INTERVAL_SEEDS) return short(best)
       return `${short(best)} [${short(quantile(ratios, 0.025))}, ${short(quantile(ratios, 0.975))}]`
     },
