@@ -33,10 +33,11 @@ export class Sizer {
   readonly layout: Layout
   /** The fewest environments that a shard can step: one for each worker, or its whole vector. */
   readonly leastEach: number
-  /** Whether gossip steps all environments: the user numbers, counts or steps them, they play trials, or they wait side by side. */
+  /**
+   * Whether this peer steps all its environments, however small its share of a rollout in gossip or in a group. That is so if the user
+   * numbers, counts or steps them, if they play trials, or if they wait side by side, so that fewer would take as long.
+   */
   readonly #keepsAll: boolean
-  /** Whether the instances have `{index}` in their arguments. Each may then have other data, so a group's member steps them all too. */
-  readonly #isNumbered: boolean
   readonly #horizon: Horizon & Circumstances
   readonly #runFor: (agents: number) => RunSizes
 
@@ -46,11 +47,10 @@ export class Sizer {
     const { environments = this.run.environments, shards = 1, workers = 1, wholeVectors } = settings.machine ?? {}
     this.layout = { environments, shards }
     this.leastEach = wholeVectors ? environments / shards : Math.max(workers / shards, Number(settings.environment.options.processes) || 1)
-    this.#isNumbered = hasIndex(settings.environment.options)
-    this.demand = [workers > 1 ? environments : 0, this.#isNumbered ? environments : this.leastEach]
-    const isGiven = this.#isNumbered || settings.algorithm.sizing?.given.includes('environments') === true
+    const isGiven = hasIndex(settings.environment.options) || settings.algorithm.sizing?.given.includes('environments') === true
     const isDriven = sourceOf(settings.environment.id).kind === 'program'
     this.#keepsAll = isGiven || isDriven || hasTrials(settings.environment.options) || settings.machine?.step?.waitsTogether === true
+    this.demand = [workers > 1 ? environments : 0, this.#keepsAll ? environments : this.leastEach]
     this.#horizon = settings.algorithm
     this.#runFor = runFor
   }
@@ -92,7 +92,7 @@ export class Sizer {
       growth,
       demand: this.groupDemand,
       leastEach: this.leastEach,
-      keepsAll: this.#isNumbered,
+      keepsAll: this.#keepsAll,
     })
   }
 

@@ -269,7 +269,7 @@ export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, membe
   const shortFragment = SLOW_FRAGMENT_SHARE * kept
   const shards = keepsAll ? mostShards : within(Math.floor((share * rollout) / shortFragment / leastEach), 1, mostShards)
   const fragment = (share * rollout) / environmentsOf(layout, shards)
-  const leastFragment = run.rule === null ? 1 : Math.ceil(shortFragment)
+  const leastFragment = run.rule === null && !keepsAll ? 1 : Math.ceil(SLOW_FRAGMENT_SHARE * floor)
   const dealt = dealing(run, rollout, { ...base, minibatch: Math.ceil(growth * base.minibatch) })
   return { shards, fragment, usualFragment, shortFragment: keepsAll ? 0 : shortFragment, leastFragment, ...dealt }
 }

@@ -1,0 +1,44 @@
+/** Which of its environments a peer steps, for every kind of environment and every way to cooperate. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { runSizesOf } from '../../src/learn/machine/run-sizes.ts'
+import { Sizer } from '../../src/learn/sizes/sizer.ts'
+import { fragmentWith, steppedEnvironments } from '../../src/learn/sizes/sizes.ts'
+import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
+import { machineOf, settingsOfFlags } from '../support/machine.ts'
+
+const PEERS = 4
+const ENVIRONMENTS = 8
+
+function settingsOf(machine: object, set: string[] = [], options = {}): LearnerSettings {
+  const settings = settingsOfFlags({ env: 'CartPole-v1', algo: 'ppo', preset: 'modern', until: 'total=100k', set })
+  return { ...settings, environment: { ...settings.environment, options }, machine: machineOf({ environments: ENVIRONMENTS, ...machine }) }
+}
+
+/** The settings of each kind, and the environments that one of four equal peers steps. */
+const KINDS = {
+  'computing, where fewer environments are as fast': [settingsOf({}), 2],
+  'waiting, each in a worker of its own': [settingsOf({ workers: ENVIRONMENTS }), ENVIRONMENTS],
+  asynchronous: [settingsOf({ step: { waitsTogether: true } }), ENVIRONMENTS],
+  'a vector': [settingsOf({ wholeVectors: true }), ENVIRONMENTS],
+  'numbered instances': [settingsOf({}, [], { file: 'prices-{index}.csv' }), ENVIRONMENTS],
+  'a given n_envs': [settingsOf({}, [`n_envs=${ENVIRONMENTS}`]), ENVIRONMENTS],
+  'asynchronous, with a given n_steps': [settingsOf({ step: { waitsTogether: true } }, ['n_steps=64']), ENVIRONMENTS],
+} as const
+
+const WAYS = {
+  alone: (sizer: Sizer) => sizer.alone(),
+  gossip: (sizer: Sizer) => Object.assign(sizer, { division: { peers: PEERS, leastSteps: 0, shortens: sizer.run.rule === null } }).alone(),
+  group: (sizer: Sizer) => Object.assign(sizer, { groupDemand: sizer.demand.map((each) => PEERS * each) }).inGroup(1 / PEERS),
+}
+
+for (const [kind, [settings, inSwarm]] of Object.entries(KINDS))
+  for (const [way, sizesOf] of Object.entries(WAYS))
+    test(`${way}, ${kind}`, () => {
+      const sizer = new Sizer(settings, (agents) => runSizesOf(settings, agents))
+      const sizes = sizesOf(sizer)
+      const stepped = steppedEnvironments(sizes, ENVIRONMENTS, sizer.leastEach)
+      assert.equal(stepped, way === 'alone' ? ENVIRONMENTS : inSwarm)
+      // Five eighths of the 64 steps that a peer alone makes in each environment.
+      assert.ok(fragmentWith(sizes, ENVIRONMENTS, stepped) >= 40)
+    })
