@@ -1,8 +1,16 @@
 /**
- * The score of gossip beside one peer's at equal total steps, on the 34 small tasks at their own budgets, and in four long runs.
- * N asynchronous simulated peers make S steps each. They are worth the multiple of S that one peer needs for the same
- * greedy return. `--steps` is 8 S. Each peer takes a virtual minute for its steps. The robot needs a python3 with MuJoCo.
+ * The yardstick for rules that change what is learned: one peer beside swarms at equal total steps, on the 34 small tasks at their own
+ * budgets, and in four long runs. It prints each side's mean score, its paired difference from the first side with a standard error, its
+ * failed runs, and the fall from a run's peak. It also compares each side with the runs in worth/baseline.jsonl. Seeds below 1,000 are for
+ * searching; a published figure takes later seeds that have decided nothing.
  *
+ * N asynchronous simulated peers make S steps each. They are worth the multiple of S that one peer needs for the same greedy return.
+ * `--steps` is 8 S. A seed also draws each task's pace, link, and whether the run has a budget (worth/conditions.ts). With
+ * `--vary conditions=plain`, every run takes a virtual minute on a LAN, with a budget. The robot needs a python3 with MuJoCo.
+ *
+ *   8S        one peer with 8 S steps, and likewise for other multiples
+ *   eight     eight peers that gossip
+ *   group     eight trusted peers on a LAN, which average every gradient; `grouped` is the share of the run in which all eight did
  *   two-8S    two peers that make 8 S together, and likewise `thirty-two-8S`
  *   guest     a creator and one guest, which make 4 S each; with `faulty-guest`, the guest's rewards have the wrong sign
  *   lossy     eight peers at 100 ms and 10 % loss
@@ -14,12 +22,17 @@
  *   replay    four peers that share their replay, at four times the pace; it needs `--algo sac` or `--algo apex`
  */
 
+import { readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 import { ATTACK_KINDS } from '../../src/sim/hostile/kinds.ts'
+import { chosen } from '../usage.ts'
 import { inCheckout } from './measures/command.ts'
 import { mean, median } from './runner/statistics.ts'
 import type { Row, Study } from './runner/study.ts'
 import { SMALL } from './small/tasks.ts'
-import { measureWorth, SECONDS, type WorthRun } from './worth/measure.ts'
+import { conditionsOf, PLAIN } from './worth/conditions.ts'
+import { measureWorth, type WorthRun } from './worth/measure.ts'
+import { type Scored, yardstick } from './worth/yardstick.ts'
 
 /** The budgets of one peer, as multiples of S. */
 const TIMES = [1, 2, 4, 8]
@@ -46,13 +59,13 @@ const ZOO_ENTRY = {
   policy_kwargs: 'dict(log_std_init=-2, ortho_init=False, activation_fn=nn.ReLU, net_arch=dict(pi=[256, 256], vf=[256, 256]))',
 }
 
-const CRASHES = [1, 2, 3].map((peer) => ({ at: `${(peer * SECONDS) / 4}s`, do: 'crash', peers: [peer], for: '2s' }))
-const PARTITION = { at: `${SECONDS / 3}s`, do: 'partition', peers: '0-3', for: `${SECONDS / 3}s` }
+const CRASHES = [1, 2, 3].map((peer) => ({ at: `${25 * peer}%`, do: 'crash', peers: [peer], for: '2s' }))
+const PARTITION = { at: '33%', do: 'partition', peers: '0-3', for: '33%' }
 const GUEST = { peers: 2, times: 8, pace: 4, flags: { guests: '1' } }
 const EIGHT = { peers: 8, times: 8 }
 
 export const study: Study<WorthRun> = {
-  setup: { algo: 'ppo', episodes: 32, flags: {} },
+  setup: { algo: 'ppo', episodes: 32, fastest: true, flags: {} },
   tasks: {
     HalfCheetah: { env: inCheckout('scripts/bench/tasks/cheetah.py'), steps: 320_000, episodes: 8 },
     Breakout: { env: inCheckout('scripts/bench/tasks/breakout.ts'), steps: 320_000 },
@@ -71,6 +84,7 @@ export const study: Study<WorthRun> = {
     'faulty-guest': { ...GUEST, hasWrongSign: true },
     'slow-guest': { peers: 3, times: 8, pace: 4, flags: { guests: '2', slow: '1:10' } },
     eight: EIGHT,
+    group: { ...EIGHT, isOnLan: true, flags: { cooperation: 'auto' } },
     'two-8S': { peers: 2, times: 8, pace: 4 },
     'thirty-two-8S': { peers: 32, times: 8, pace: 0.25 },
     lossy: { ...EIGHT, flags: { latency: '100ms', loss: '0.1' } },
@@ -85,21 +99,35 @@ export const study: Study<WorthRun> = {
     '32S': { peers: 1, times: 32 },
     'thirty-two': { peers: 32, times: 32 },
   },
-  defaultSides: ['1S', '8S', 'eight'],
-  seeds: { first: 11, count: 3 },
+  defaultSides: ['8S', '1S', 'eight'],
+  seeds: { first: 11, count: 10 },
   figure: { name: 'greedy', better: 'higher' },
   isLight: true,
-  measure: measureWorth,
+  isUntimed: true,
+  measure({ flags: { conditions = 'drawn', ...flags }, ...run }) {
+    const isPlain = chosen('vary', 'kind of conditions', conditions, ['drawn', 'plain']) === 'plain'
+    return measureWorth({ ...run, flags }, isPlain ? PLAIN : conditionsOf(basename(run.env), run.seed))
+  },
   overall(rows) {
     const swarms = Map.groupBy(
       rows.filter((row) => !isAlone(row)),
       ({ side }) => side,
     )
     const alone = (task: string): Row[] => rows.filter((row) => row.task === task && isAlone(row)).sort((a, b) => timesOf(a) - timesOf(b))
-    const lines = rows.some(isAlone)
-      ? [...swarms].flatMap(([side, ofSide]) => [`${side}:`, ...scoreLines(ofSide, alone), worthLine(ofSide, alone)])
-      : []
-    return { text: lines.join('\n') }
+    const worths =
+      new Set(rows.filter(isAlone).map(timesOf)).size > 1 ? [...swarms].map(([side, ofSide]) => `${side}: ${worthLine(ofSide, alone)}`) : []
+    const scored = rows.flatMap(scoredRuns)
+    const baseline = readFileSync(inCheckout('scripts/bench/worth/baseline.jsonl'), 'utf8').split('\n').filter(Boolean)
+    const table =
+      scored.length > 0
+        ? [
+            yardstick(
+              scored,
+              baseline.map((line) => JSON.parse(line)),
+            ),
+          ]
+        : []
+    return { text: [...worths, ...table].join('\n\n') }
   },
 }
 
@@ -119,32 +147,14 @@ function timesOf({ side }: Row): number {
   return Number.parseInt(side, 10)
 }
 
-/** A score below 0 counts as 0, as in the other studies on small tasks. */
-function scoreOf({ results }: Row): number {
-  return mean(results.map(({ figures }) => Math.max(0, figures.score ?? Number.NaN)))
-}
-
-/** For each budget of one peer: the mean scores of the swarm and of that peer, and the task on which the swarm is furthest behind. */
-function scoreLines(swarm: readonly Row[], alone: (task: string) => readonly Row[]): string[] {
-  const pairs = swarm.flatMap((row) => alone(row.task).map((one) => ({ ...one, ours: scoreOf(row), theirs: scoreOf(one) })))
-  return [
-    ...Map.groupBy(
-      pairs.filter(({ ours }) => !Number.isNaN(ours)),
-      ({ side }) => side,
-    ),
-  ]
-    .reverse()
-    .map(([side, tasks]) => {
-      const worst = tasks.reduce((a, b) => (a.ours - a.theirs <= b.ours - b.theirs ? a : b))
-      const text = (some: typeof tasks): string =>
-        (['ours', 'theirs'] as const).map((who) => mean(some.map((pair) => pair[who])).toFixed(2)).join(' beside ')
-      return `  mean score ${text(tasks)} of one peer with ${side}; worst task ${worst.task}, ${text([worst])}`
-    })
+/** The runs of a row, if its task has a score. */
+function scoredRuns({ task, side, seeds = [], results }: Row): Scored[] {
+  return results.flatMap(({ figures: { score, fall = 0 } }, i) => (score === undefined ? [] : { task, side, seed: seeds[i]!, score, fall }))
 }
 
 function worthLine(swarm: readonly Row[], alone: (task: string) => readonly Row[]): string {
   const worths = swarm.map((row) => worthOf(returnOf(row), alone(row.task)))
-  return `  worth ${median(worths).toFixed(1)} in the median (${swarm.map(({ task }, i) => `${task} ${worths[i]!.toFixed(1)}`).join(', ')})`
+  return `worth ${median(worths).toFixed(1)} in the median (${swarm.map(({ task }, i) => `${task} ${worths[i]!.toFixed(1)}`).join(', ')})`
 }
 
 /** The first budget at which one peer reaches `value`, interpolated between its rows on a logarithmic scale, and never extrapolated. */

@@ -4,7 +4,7 @@
  *   --tasks A,B  --sides A,B  --peers 1,8   which rows to run
  *   --seeds N  --seed FIRST                 which seeds
  *   --results FILE                          keeps finished runs, so that the same command resumes; use a new file after changing the code
- *   --jobs N                                runs at a time (1); more than one disturbs measured times
+ *   --jobs N                                runs at a time: one per core, or 1 where a study measures times
  *   --svg FILE                              plots the curves, where the study has any
  *
  * These replace a study's own values, and are refused by a study that has no such value:
@@ -13,6 +13,7 @@
  *   --alone NAME=VALUE  --together NAME=VALUE   a flag for one peer, or for several: period=5, set.learningRate=0.001
  *   --vary NAME=A,B  --tries N                  repeats each task with every combination of such flags, or with N random ones
  */
+import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import { combinations } from '../../../src/sim/compare/grid.ts'
 import { seededRandom } from '../../../src/util/random.ts'
@@ -57,7 +58,13 @@ export function planStudy(study: Study, args: readonly string[]): Plan {
         }),
     ),
   )
-  return { rows, bySide: study.isLight === true, jobs: integer('jobs', values.jobs ?? 1), results: values.results, svg: values.svg }
+  return {
+    rows,
+    bySide: study.isLight === true,
+    jobs: integer('jobs', values.jobs ?? (study.isUntimed ? availableParallelism() : 1)),
+    results: values.results,
+    svg: values.svg,
+  }
 }
 
 function selected(kind: 'task' | 'side', all: Study['tasks'], names: readonly string[] | undefined): readonly Part[] {

@@ -35,7 +35,11 @@ export async function runPlan(
   }
   await Promise.all(Array.from({ length: plan.jobs }, () => work().catch((error) => failures.push(error))))
   if (failures.length > 0) throw failures[0]
-  return plan.rows.map(({ runs, ...row }) => ({ ...row, results: runs.map((run) => resultOf(storedOf(run)!)) }))
+  return plan.rows.map(({ runs, ...row }) => ({
+    ...row,
+    seeds: runs.map(({ seed }) => seed),
+    results: runs.map((run) => resultOf(storedOf(run)!)),
+  }))
 }
 
 function resultOf({ figures, curve = [] }: Stored): Result {

@@ -36,6 +36,7 @@ export interface Row {
   readonly task: string
   readonly side: string
   readonly results: readonly Result[]
+  readonly seeds?: readonly number[]
 }
 
 export interface Study<R extends Run = Run & Partial<Setup>> {
@@ -55,6 +56,8 @@ export interface Study<R extends Run = Run & Partial<Setup>> {
   applies?(task: string, side: string): boolean
   /** Set if runs are so short that starting a process would take most of their time. The runs of a side then share processes. */
   readonly isLight?: true
+  /** Set if no figure is a measured time. Runs then use all cores, unless --jobs says otherwise. */
+  readonly isUntimed?: true
   /** Called in a new process for each run, unless the study `isLight`. */
   measure(run: R): Promise<Result>
   /** Figures that depend on all sides of a task, such as the steps to a return that the baseline sets. */

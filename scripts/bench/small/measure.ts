@@ -65,20 +65,19 @@ export async function measureIn(root: string, task: SmallTask, seed: number, ste
   const replica = replicaOf(learner)
   const { 'train/gae_lambda': lambda = Number.NaN } = learner.progress(false, null).statistics
   learner.dispose()
-  return { figures: { ...(await scoreOf(root, task, settings, replica)), lambda, cpuSeconds } }
+  return { figures: { ...(await scorerOf(root, task, settings))(replica), lambda, cpuSeconds } }
 }
 
-/** The greedy return of a replica, and its score. */
-export async function scoreOf(
+/** Returns a function that gives the greedy return of a replica, and its score. */
+export async function scorerOf(
   root: string,
   task: SmallTask,
   settings: Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>,
-  replica: ActingReplica,
-): Promise<{ score: number; greedy: number }> {
+): Promise<(replica: ActingReplica) => { score: number; greedy: number }> {
   const sources = await sourcesIn(root)
   const { make, makeEvaluated = make, maxEpisodeSteps = null, episodes, reference } = task
   const engine = await sources.createEngine('wasm', { deterministic: true })
-  const play = (rule?: Rule): number => {
+  const play = (replica: ActingReplica, rule?: Rule): number => {
     sources.registerEnv('Played', {
       make: () => (rule ? ruled(makeEvaluated(), rule) : makeEvaluated()),
       maxEpisodeSteps: task.evaluatedSteps ?? maxEpisodeSteps,
@@ -91,10 +90,15 @@ export async function scoreOf(
       seed: EVALUATION_SEED,
     }).mean
   }
-  const [zero, one] = spans.get(task) ?? [play(baseline(task)), typeof reference === 'number' ? reference : play(reference)]
-  spans.set(task, [zero, one])
-  const greedy = play()
-  return { score: (greedy - zero) / (one - zero), greedy }
+  return (replica) => {
+    const [zero, one] = spans.get(task) ?? [
+      play(replica, baseline(task)),
+      typeof reference === 'number' ? reference : play(replica, reference),
+    ]
+    spans.set(task, [zero, one])
+    const greedy = play(replica)
+    return { score: (greedy - zero) / (one - zero), greedy }
+  }
 }
 
 function baseline({ idle, make, baseline: own }: SmallTask): Rule {
