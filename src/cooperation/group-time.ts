@@ -148,11 +148,14 @@ export function soonerWithOneMore(facts: GroupFacts, waitingMs: number): number 
 const NOTABLE_EFFICIENCY = 0.9
 
 /**
- * Returns the group's measured speed-up over its fastest member alone, and the main reason why the speed-up is less than linear. For each
- * member, `iterationMs` is the time for a whole iteration at its current speed, and `aloneMs` is the time that it needed before it joined.
+ * The main reason why a group's speed-up is less than linear. For each member, `iterationMs` is the time for a whole iteration at its
+ * current speed, and `aloneMs` is the time that it needed before it joined. `measuredMs` is the group's time.
  */
-export function speedupOf(members: readonly { iterationMs: number; aloneMs?: number | undefined }[], measuredMs: number): Speedup {
-  // The first iterations of a process are slow, so the time from before joining could overstate the speed-up.
+export function bottleneckOf(
+  members: readonly { iterationMs: number; aloneMs?: number | undefined }[],
+  measuredMs: number,
+): Speedup['limit'] {
+  // The first iterations of a process are slow, so the time from before joining can be too long.
   const aloneMs = members.map(({ iterationMs, aloneMs = iterationMs }) => Math.min(iterationMs, aloneMs))
   const [fastestMs, busyMs] = [Math.min(...aloneMs), workMs(members.map(({ iterationMs }) => iterationMs))]
   const efficiencies: [Speedup['limit'], number][] = [
@@ -161,7 +164,5 @@ export function speedupOf(members: readonly { iterationMs: number; aloneMs?: num
     ['slower_together', workMs(aloneMs) / busyMs],
     ['waiting', busyMs / measuredMs],
   ]
-  // Members with a limited step rate briefly run faster after a wait, so the speed is capped at the sum of the members' own speeds.
-  const factor = fastestMs / Math.max(measuredMs, workMs(aloneMs))
-  return { factor, limit: efficiencies.reduce((least, each) => (each[1] < least[1] ? each : least))[0] }
+  return efficiencies.reduce((least, each) => (each[1] < least[1] ? each : least))[0]
 }

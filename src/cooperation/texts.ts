@@ -132,9 +132,7 @@ function groupText({ peers, share, times, speedup }: NonNullable<PeerStatus['gro
   const spent =
     times &&
     `, and spends ${percent(times.collecting)} of its time collecting, ${percent(times.updating)} updating and ${percent(times.waiting)} waiting`
-  const gain =
-    speedup &&
-    `; together they make ${speedup.factor.toFixed(1)} times the steps per second of the fastest alone, limited by ${SPEEDUP_LIMITS[speedup.limit]}`
+  const gain = speedup && `; their gain is limited by ${SPEEDUP_LIMITS[speedup.limit]}`
   return `${peers} trusted peers average every gradient; this peer makes ${percent(share)} of the steps${spent ?? ''}${gain ?? ''}`
 }
 

@@ -19,7 +19,7 @@ import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper, keepsReplay } from '../peer/keeper.ts'
 import { SETTLE_MS } from '../peer/limits.ts'
-import { withNames } from '../peer/membership/names.ts'
+import { defaultName, withNames } from '../peer/membership/names.ts'
 import { Peer } from '../peer/peer.ts'
 import { attributesName, learnerSettings } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
@@ -228,7 +228,7 @@ class Daemon implements PeerDaemon {
     const chosen = await evaluationOf(run, settings, network.id, await evalEnv.of(run, ports, this.#warn), this.#overrides.keepsBest)
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
-    const name = (await loadRunAccess(storage, run.id)).name ?? hostname()
+    const name = (await loadRunAccess(storage, run.id)).name ?? defaultName(hostname(), network.id)
     const [evaluation, unevaluated] =
       typeof chosen === 'string' ? [null, chosen] : [mindingFiles(chosen, 'plateau' in settings.until, folder, this.#warn), null]
     const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
@@ -239,6 +239,7 @@ class Daemon implements PeerDaemon {
       averageGradients: settings.averageGradients,
       knownAddresses,
       knownSteps,
+      until: settings.until,
       endsAtTotal: 'total' in settings.until,
       threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
       successRate: settings.until.kind === 'success' ? settings.until.rate : null,
@@ -355,6 +356,8 @@ class Daemon implements PeerDaemon {
       onProgress: (listener) => run.learner.onProgress(({ steps, returnMean }) => listener(steps, returnMean)),
       statistics: () => own.statistics(),
     })
+    const seconds = this.#record.earlierSeconds(!run.joined)
+    if (seconds !== undefined) own.overview?.noteSeconds(seconds)
     this.#life.closers.push(() => this.#record.end(this.#life.reason))
   }
 

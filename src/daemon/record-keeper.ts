@@ -96,6 +96,11 @@ export class RecordKeeper {
     this.#write()
   }
 
+  /** The time for which the run had trained before this start. Earlier releases recorded only their uptime, so that stands in for it. */
+  earlierSeconds(isCreator: boolean): number | undefined {
+    return this.#record.lastStatus?.status.trainingSeconds ?? (isCreator ? this.#before : undefined)
+  }
+
   take(event: PeerEvent): void {
     const nowMs = this.#options.clock.now()
     if (this.#early === null) this.#take(event, this.#secondsAt(nowMs))

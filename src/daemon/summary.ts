@@ -3,7 +3,7 @@ import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { Curves } from '../observe/dashboard/history.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { endOf, type ResultNotes, resultLine, type SummaryFigures, unfinishedText, withLines } from '../observe/summary-text.ts'
-import { stepsOfRun, summaryOfHosts } from '../observe/whole-run.ts'
+import { othersTraining, stepsOfRun, summaryOfHosts } from '../observe/whole-run.ts'
 import { FLAT, RISING, TREND } from '../peer/evaluating/limits.ts'
 import { isImproving, type Measured, wasFlat } from '../peer/evaluating/trend.ts'
 import type { Judged } from '../peer/evaluations.ts'
@@ -71,6 +71,7 @@ export class Summariser {
       improving: this.#isImproving(judged, history, reason),
       findings: this.examiner.findings(judged?.learned ?? null),
       ...steps,
+      ...this.#ofSwarm(status, reason && endOf(reason)),
       reason: reason && endOf(reason),
       ...(evaluations?.inEvalEnv && { inEvalEnv: true }),
     }
@@ -98,6 +99,17 @@ export class Summariser {
       { ...notesOf(judged, progress.steps), bestMean: best?.mean ?? undefined },
     )
     return best === null ? last : summary({ ...best, ...ofRun, last }, notesOf(earlierBest!, progress.steps))
+  }
+
+  #ofSwarm(status: PeerStatus, end: string | null): Pick<RunSummary, 'seconds' | 'aloneStepsPerSecond' | 'continuingPeers'> {
+    const { gain, overview } = this.#peer
+    const leavesAlone = end === 'stopped' || end === 'failed' || (end !== null && overview?.endsWithRun === false)
+    const continuingPeers = leavesAlone ? othersTraining(status) : 0
+    return {
+      ...(status.trainingSeconds !== undefined && { seconds: status.trainingSeconds }),
+      ...(gain.meanAlone !== null && { aloneStepsPerSecond: gain.meanAlone }),
+      ...(continuingPeers > 0 && { continuingPeers }),
+    }
   }
 
   #whyNoReturn({ steps, episodes }: Progress): string {

@@ -20,6 +20,13 @@ export interface SwarmTotals {
   readonly stepsPerSecond: number | null
 }
 
+/** What the `peers` that train at present gain: `factor` is their steps per second, divided by those of the fastest one alone. */
+export interface Gain {
+  readonly peers: number
+  readonly factor: number
+  readonly aloneStepsPerSecond: number
+}
+
 /** Which build of the numerical kernels the engine `wasm` computes with. */
 export interface KernelsInUse {
   /** `avx512` and `avx2` are native; `wide`, `relaxed` and `deterministic` are WebAssembly. */
@@ -181,6 +188,10 @@ export interface PeerStatus extends InfoMetrics {
    * cooperate, and why.
    */
   readonly swarm?: SwarmTotals
+  /** Absent with one peer, and if no peer's speed alone was measured. */
+  readonly gain?: Gain
+  /** How long the run has trained, over all its starts. Absent on a guest, and in the status of older daemons. */
+  readonly trainingSeconds?: number
   readonly trusts?: TrustScope
   readonly cooperation?: string
   /** The averaging rule in force, as a code and in words. With `changes`, `strategy` is `broadcast`. Absent up to version 0.6.0. */
@@ -218,7 +229,7 @@ export interface PeerStatus extends InfoMetrics {
   readonly search?: SearchStatus
   /** With shared replay, the share of the peer's time that is spent in environments. Absent if it is unknown. */
   readonly collecting?: number
-  /** A sentence about what another machine would gain. Absent if that is unknown. */
+  /** A sentence about what another machine would gain. Absent if that is unknown, or if the last machine has not helped. */
   readonly forecast?: string
   /** Whether the user has paused the peer. A paused peer averages but does not train. */
   readonly paused: boolean

@@ -2,7 +2,7 @@
 import type { RunSummary } from '../ports/summary.ts'
 import { assignment, byCaller } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
-import { count, mean, plural } from './format.ts'
+import { count, duration, mean, plural } from './format.ts'
 import { findingsText, nextStep } from './next-step.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
@@ -49,12 +49,16 @@ export function endOf(reason: string): string {
 
 /** `result` is the first line. `taking` says how to get the best policy. */
 export function withLines(figures: SummaryFigures, result: string, taking: string, wasSolved = false): RunSummary {
-  const { steps, reason, improving } = figures
+  const { steps, reason, improving, continuingPeers } = figures
   const peerSteps = figures.peerSteps?.filter((made) => made > 0).sort((a, b) => b - a) ?? []
   const unknown = reason === 'steps' || reason === 'minutes' ? '; whether more steps would help is not known' : ''
   const trend = improving === null ? unknown : `; the return was ${improving ? 'still' : 'no longer'} rising`
+  const why = ENDS[reason ?? ''] ?? 'it was stopped'
+  const end = continuingPeers
+    ? `This peer has left, because ${why}. The run continues on ${plural(continuingPeers, 'other peer')}, and has ${plural(steps, 'step')} so far`
+    : `The run ended after ${plural(steps, 'step')}, because ${why}`
   const ending = reason && [
-    `The run ended after ${plural(steps, 'step')}, because ${ENDS[reason] ?? 'it was stopped'}${trend}.${sharesText(peerSteps, ENDS[reason] === undefined)}${findingsText(figures)}`,
+    `${end}${trend}.${sharesText(peerSteps, ENDS[reason] === undefined)}${timeText(figures, peerSteps.length)}${findingsText(figures)}`,
     `Next: ${nextStep(figures, taking, wasSolved)}`,
   ]
   return { ...figures, peerSteps, lines: [result, ...(ending || [])] }
@@ -67,6 +71,15 @@ function sharesText(peerSteps: readonly number[], wasStopped: boolean): string {
   return shares.length < 2
     ? ''
     : ` Its ${plural(shares.length, 'peer')} made ${made}${wasStopped ? ', as far as this peer has heard' : ''}.`
+}
+
+/** What several `peers` have gained over one. Begins with a space, or is empty. */
+function timeText({ steps, seconds, aloneStepsPerSecond, continuingPeers }: SummaryFigures, peers: number): string {
+  if (peers < 2 || !seconds) return ''
+  const took = ` It ${continuingPeers ? 'has taken' : 'took'} ${duration(seconds)} on ${plural(peers, 'peer')}`
+  if (!aloneStepsPerSecond) return `${took}.`
+  const alone = steps / aloneStepsPerSecond
+  return `${took}; the fastest alone would have needed about ${duration(alone)} for these steps, or ${(alone / seconds).toFixed(1)} times as long.`
 }
 
 export function resultLine(figures: SummaryFigures, notes: ResultNotes): string {

@@ -72,6 +72,12 @@ export function stepsOfRun({ peer, steps, swarm, peers, contributions }: PeerSta
   return { steps: swarm?.steps ?? steps, peerSteps: [...trusted, ...guests].map((each) => each.steps ?? 0) }
 }
 
+/** The number of other peers that train at present. A launched peer's host knows of its end before its last heartbeat has arrived. */
+export function othersTraining({ peers, launched = [] }: PeerStatus): number {
+  const ended = launched.filter(hasEnded).map(({ id }) => id)
+  return peers.filter(({ id, state, observing, paused }) => state === 'alive' && !observing && !paused && !ended.includes(id)).length
+}
+
 /** Whether a peer launched with `--hosts` has made so many more steps than its launcher that its results are shown as those of the run. */
 export function isFarAhead(hostSteps: number, launcherSteps: number): boolean {
   return hostSteps > 2 * launcherSteps
@@ -93,7 +99,9 @@ export function summaryOfHosts(
   if (furthest === undefined) return undefined
   const ended = ranked.find(({ state, givenBack }) => state !== 'failed' && !givenBack) ?? furthest
   const reason = hasRunFailed(peers) ? 'failed' : (ended.summary!.reason ?? 'stopped')
-  const widened = ({ lines, last, ...theirs }: RunSummary): RunSummary =>
-    withLines({ ...theirs, ...(last && { last: widened(last) }), ...steps, reason: isOver ? reason : null }, lines[0] ?? '', taking)
+  const seconds = Math.max(...ranked.map(({ summary }) => summary!.seconds ?? 0))
+  const ofRun = { ...steps, ...(seconds > 0 && { seconds }) }
+  const widened = ({ lines, last, continuingPeers: _, ...theirs }: RunSummary): RunSummary =>
+    withLines({ ...theirs, ...(last && { last: widened(last) }), ...ofRun, reason: isOver ? reason : null }, lines[0] ?? '', taking)
   return widened(furthest.summary!)
 }

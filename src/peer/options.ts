@@ -2,6 +2,7 @@
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
+import type { Until } from '../settings/settings.ts'
 import type { StepsByPeer } from '../store/steps.ts'
 import type { Allowance } from './evaluating/limits.ts'
 import type { Adopted } from './joining/adopt.ts'
@@ -42,6 +43,8 @@ export interface PeerOptions {
   readonly knownAddresses: readonly string[]
   /** Other peers' steps, as stored earlier. If absent, as in the simulator, the peer does not ask its neighbours for them either. */
   readonly knownSteps?: StepsByPeer
+  /** This peer's `--until`. If absent, as in the simulator, the peer swaps no overview of the run with its neighbours. */
+  readonly until?: Until
   /** True if the learner stops at a total number of steps across all peers. */
   readonly endsAtTotal?: boolean
   /**

@@ -17,6 +17,7 @@ import { Averaging } from './averaging/averaging.ts'
 import type { RoundOptions } from './averaging/rule.ts'
 import { untilPlateau } from './evaluating/plateau.ts'
 import type { Evaluations } from './evaluations.ts'
+import { GainMeter } from './gain.ts'
 import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
 import { CatchUp } from './joining/catch-up.ts'
 import { compareLater } from './joining/source-check.ts'
@@ -26,6 +27,7 @@ import type { Authors } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
 import { BEHIND } from './membership/limits.ts'
 import { Membership } from './membership/membership.ts'
+import { RunOverview } from './membership/overview.ts'
 import { RunClock } from './membership/run-clock.ts'
 import { Solved } from './membership/solved.ts'
 import { SwarmSteps } from './membership/steps.ts'
@@ -64,6 +66,9 @@ export class Peer {
   readonly #stateServer: StateServer
   readonly training: Training
   readonly stats: Stats
+  readonly gain: GainMeter
+  /** The run's duration and budget. Null in the simulator. */
+  readonly overview: RunOverview | null
   readonly #stopping = new AbortController()
   #loops: Promise<unknown>[] = []
   #releases: (() => void)[] = []
@@ -123,8 +128,10 @@ export class Peer {
       onHeard: (author) => this.membership.met(author),
       unreached: (id) => this.membership.unreached(id),
     })
+    this.gain = new GainMeter(context, (id) => this.way(GradientAveraging)?.speedWithoutWaits(id))
     const shared: CooperationContext = {
       ...context,
+      gain: this.gain,
       minPeriodMs,
       driven,
       averagesGradients: options.averageGradients !== false,
@@ -142,7 +149,14 @@ export class Peer {
     })
     this.evaluations = evaluation == null ? null : evaluationsOf(context, evaluation)
     const othersSteps = () => this.swarmSteps.byPeer()
-    this.stats = new Stats({ ...context, othersSteps, peers: () => this.alive, consensusDistance: () => this.consensusDistance() })
+    this.overview = options.until === undefined ? null : new RunOverview(context, this.gain, options.until)
+    this.stats = new Stats({
+      ...context,
+      othersSteps,
+      gain: this.gain,
+      peers: () => this.alive,
+      consensusDistance: () => this.consensusDistance(),
+    })
   }
 
   async start(): Promise<void> {
@@ -150,13 +164,15 @@ export class Peer {
     for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
     this.swarmSteps.serve()
-    this.#releases = [this.membership.watch(), this.training.watch(this.solved), this.solved.watch()]
+    this.#releases = [this.membership.watch(), this.training.watch(this.solved), this.solved.watch(), this.gain.watch()]
+    if (this.overview !== null) this.#releases.push(this.overview.start(this.swarmSteps.total()))
     if (this.#options.successRate !== undefined) this.#releases.push(this.succeeded.watch())
     if (this.evaluations !== null) this.#releases.push(this.evaluations.watch())
     this.#loops = [...this.membership.run(), this.stats.run()]
     if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
     if (this.#options.knownSteps) this.#loops.push(this.swarmSteps.exchange())
+    if (this.overview !== null) this.#loops.push(this.overview.run())
     for (const loop of this.#loops) loop.catch(this.#context.onFailure)
     await this.averaging.begin()
     this.#arrive()

@@ -2,6 +2,7 @@
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { SwarmTotals } from '../observe/events.ts'
 import type { StepsByPeer } from '../store/steps.ts'
+import type { GainMeter } from './gain.ts'
 import { STATS_PERIOD_MS } from './limits.ts'
 import type { PeerContext } from './membership/context.ts'
 import { roundedRate, swarmTotals } from './membership/totals.ts'
@@ -10,6 +11,7 @@ interface StatsOptions extends PeerContext {
   /** The number of other live peers that train and average. */
   readonly peers: () => number
   readonly othersSteps: () => StepsByPeer
+  readonly gain: Pick<GainMeter, 'tick'>
   /** How far the peers' weights are apart, or null if that is unknown. */
   readonly consensusDistance: () => number | null
 }
@@ -40,6 +42,7 @@ export class Stats {
     const progress = learner.progress()
     const atMs = clock.now()
     this.#measure(progress.steps, atMs)
+    this.#options.gain.tick()
     emit({
       event: 'stats',
       steps: progress.steps,

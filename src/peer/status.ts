@@ -27,6 +27,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   const connected = new Map(ports.network.peers().map((other) => [other.id, other]))
   const names = peer.membership.names()
   const peerName = names.get(ports.network.id)
+  const [gain, trainingSeconds = null] = [peer.gain.now(), peer.overview?.seconds]
   const peers = peer.authors.values().map((author) => ({
     id: author.id,
     ...(names.has(author.id) ? { name: names.get(author.id)! } : {}),
@@ -69,6 +70,8 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     ...infoMetrics(progress),
     episodes: progress.episodes,
     swarm: peer.stats.swarm(),
+    ...(gain && { gain }),
+    ...(trainingSeconds === null ? {} : { trainingSeconds }),
     ...(progress.totalSteps === undefined ? {} : { totalSteps: progress.totalSteps }),
     trusts: peer.trusted.scope,
     ...cooperationStatus(peer),
@@ -98,11 +101,15 @@ function cooperationStatus(peer: Peer): Partial<PeerStatus> {
     reason: now.reason,
     ...fields,
   }
-  // The `forecast` tells the user what one more peer would gain. `collecting` is the share of time spent stepping environments.
+  // The `forecast` tells the user what one more peer would gain, unless the last one brought little. `collecting` is the share of time
+  // spent stepping environments.
   const { times, peers = 1 } = fields.group ?? {}
-  if (times) return { ...status, forecast: oneMoreText(times.soonerWithOneMore, peers, 'exchanges would take most of what it saves') }
+  const forecast = (text: string) => (peer.trusted.alive().length === 0 || peer.gain.hasLastHelped ? { forecast: text } : {})
+  if (times) return { ...status, ...forecast(oneMoreText(times.soonerWithOneMore, peers, 'exchanges would take most of what it saves')) }
   if (ofRun.way === 'rollouts' && now.way !== ofRun.way) return { ...status, forecast: aloneForecastText(now.reason) }
-  return collecting === undefined ? status : { ...status, collecting, forecast: forecastText(collecting, 1 + peer.trusted.alive().length) }
+  return collecting === undefined
+    ? status
+    : { ...status, collecting, ...forecast(forecastText(collecting, 1 + peer.trusted.alive().length)) }
 }
 
 /** A peer's score, which falls with each invalid message that it sends. It is unrelated to `trusted`. */

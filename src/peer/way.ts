@@ -9,12 +9,14 @@ import type { Facts } from '../cooperation/types.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { Averaging } from './averaging/averaging.ts'
+import type { GainMeter } from './gain.ts'
 import type { PeerContext } from './membership/context.ts'
 import type { Membership } from './membership/membership.ts'
 
 /** The context of a way of cooperating. Every way runs alongside parameter averaging, and shares its list of peers. */
 export interface CooperationContext extends PeerContext, Pick<Averaging, 'view' | 'admits'> {
   readonly membership: Membership
+  readonly gain: GainMeter
   /** False if the user has turned off gradient averaging for this peer. */
   readonly averagesGradients: boolean
   /** The least time between two averaging rounds. */

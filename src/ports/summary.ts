@@ -34,6 +34,12 @@ export interface RunSummary {
   readonly steps: number
   /** The steps of each peer that made any, most first, whether it is running or has left. Absent in earlier releases. */
   readonly peerSteps?: readonly number[] | undefined
+  /** How long the run has trained, without its starts, pauses and final evaluation. Absent on a guest, and in earlier releases. */
+  readonly seconds?: number | undefined
+  /** The speed of the fastest peer alone. Absent if only one peer has trained, or if no speed alone was measured. */
+  readonly aloneStepsPerSecond?: number | undefined
+  /** The other peers that continue the run. Absent unless this peer has ended without them. */
+  readonly continuingPeers?: number | undefined
   /** The end that was reached: `steps`, `minutes`, `plateau`, `solved`, `success`, `stopped` or `failed`. Null while the run continues. */
   readonly reason: string | null
   /** This summary in sentences for the user. Once the run has ended, the last sentence suggests what to do next. */

@@ -35,6 +35,7 @@ const summaryFields = {
   ...{ randomMean: number, constantMean: number, learned: flag, improving: flag, lines: z.array(z.string()) },
   ...{ trainingMean: z.optional(number), inEvalEnv: z.optional(z.boolean()), peerSteps: z.optional(z.array(z.number())) },
   ...{ cutEpisodes: z.optional(z.number()), sampled: z.optional(z.boolean()), version: z.optional(z.number()) },
+  ...{ seconds: z.optional(z.number()), aloneStepsPerSecond: z.optional(z.number()) },
 }
 
 const summarySchema = z.object({ ...summaryFields, last: z.optional(z.object(summaryFields)) })

@@ -44,6 +44,11 @@ export function stepsProtocol(run: string): string {
   return `/grapevine/steps/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
+/** Swaps what two trusted peers know of their run as a whole. The request and the response are each an overview: see overview.ts. */
+export function overviewProtocol(run: string): string {
+  return `/grapevine/overview/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
 /** Asks a neighbour to forward the parameter changes of certain peers: see forwarding.ts. */
 export function forwardingProtocol(run: string): string {
   return `/grapevine/forwarding/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { speedupOf } from '../../src/cooperation/group-time.ts'
+import { bottleneckOf } from '../../src/cooperation/group-time.ts'
 import { MixMeans } from '../../src/observe/dashboard/history.ts'
 import { serveDashboard } from '../../src/observe/dashboard/server.ts'
 import { statusText } from '../../src/observe/terminal/status-text.ts'
@@ -14,6 +14,7 @@ test('members have a consensus distance of 0, although their heartbeats differ i
   const swarm = new VirtualSwarm()
   const set = { layers: 8, rolloutLength: 8, epochs: 1, batchSize: 64 }
   const first = await swarm.add({ flags: { env: 'MountainCar-v0', algo: 'ppo', outer: 'rounds' }, set, updateMs: 2_000, sliceUpdates: 1 })
+  await swarm.clock.run(8_000)
   const second = await swarm.add({ join: first.network.addresses(), updateMs: 2_000, sliceUpdates: 1 })
   await swarm.clock.run(30_000)
   for (const { peer, ports } of [first, second])
@@ -22,20 +23,19 @@ test('members have a consensus distance of 0, although their heartbeats differ i
       /^averaging +the gossip of changes.*, consensus distance 0\nsharing +2 trusted peers average every gradient/m,
     )
   // 500 ms alone, against 250 ms for half of it and 20 ms for messages.
-  assert.match(
-    peerStatus(first.peer, first.ports, 0).cooperation!,
-    /make 2\.0 times the steps per second of the fastest alone, limited by their number$/,
-  )
+  const status = peerStatus(first.peer, first.ports, 0)
+  assert.match(statusText(status).join('\n'), /^gain +2 peers make 2\.0 times the steps per second of the fastest alone/m)
+  assert.match(status.cooperation!, /their gain is limited by their number$/)
+  assert.equal(status.group!.speedup!.factor, status.gain!.factor)
   for (const one of [first, second]) await swarm.during(one.leave())
 })
 
-test('the speed-up is over the fastest member alone, and names its largest loss', () => {
+test("a group's bottleneck is its largest loss", () => {
   const [fast, slow, crowded] = [{ iterationMs: 100 }, { iterationMs: 400 }, { iterationMs: 160, aloneMs: 100 }]
-  assert.deepEqual(speedupOf([fast, { ...fast, aloneMs: 900 }], 50), { factor: 2, limit: 'members' })
-  assert.deepEqual(speedupOf([fast, fast], 45), { factor: 2, limit: 'members' })
-  assert.deepEqual(speedupOf([fast, fast], 80), { factor: 1.25, limit: 'waiting' })
-  assert.deepEqual(speedupOf([fast, slow], 80), { factor: 1.25, limit: 'slower_members' })
-  assert.deepEqual(speedupOf([crowded, crowded], 80), { factor: 1.25, limit: 'slower_together' })
+  assert.equal(bottleneckOf([fast, { ...fast, aloneMs: 900 }], 50), 'members')
+  assert.equal(bottleneckOf([fast, fast], 80), 'waiting')
+  assert.equal(bottleneckOf([fast, slow], 80), 'slower_members')
+  assert.equal(bottleneckOf([crowded, crowded], 80), 'slower_together')
 })
 
 test("/metrics has the group's times, and its mixes do not hide the distance and staleness of a guest", async (context) => {

@@ -124,8 +124,8 @@ test('events a person wants to know of', () => {
     ] as const
   ).map((event) => eventLine(event))
   assert.deepEqual(lines, [
-    'took over the weights of peer ..eQAJU5SA at version 1,500',
-    'gave the weights to peer ..eQAJU5SA',
+    "took over the run's weights at version 1,500",
+    'gave the weights to a joining peer',
     'peer ..eQAJU5SA is here',
     'peer ..eQAJU5SA has fallen silent',
     'peer ..eQAJU5SA has left',

@@ -25,6 +25,7 @@ async function ratesOf(stepsAt: (seconds: number) => number, events: number, end
     othersSteps: () => ({}),
     peers: () => 0,
     consensusDistance: () => null,
+    gain: { tick() {} },
   })
   const run = stats.run()
   await clock.run(2_000 * events + (endsAfterMs ?? 1))

@@ -121,6 +121,7 @@ export class VirtualSwarm {
       averageGradients: settings.averageGradients,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
       knownSteps: await loadSteps(ports.storage, run.id),
+      until: settings.until,
       endsAtTotal: 'total' in settings.until,
       threshold: learnerSettings(run.manifest, settings, network.id, run.joined).threshold,
       ...(settings.until.kind === 'success' && { successRate: settings.until.rate }),

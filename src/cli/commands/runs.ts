@@ -6,7 +6,7 @@ import { type AddCommand, examples } from '../command.ts'
 export const addRuns: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('runs')
-    .description('List runs: id, name, environment, date, steps, best return.')
+    .description('List runs: id, name, environment, date, duration, peers, total steps, best return.')
     .argument('[folder...]', 'data folders, or folders of such (those here and in ~/.grapevine)')
     .option('--data-dir <folder>', 'the same as naming the folder')
     .option('--json', 'print one JSON object')
@@ -14,12 +14,13 @@ export const addRuns: AddCommand = (program, { io }, finish) => {
   command.action(async (folders: readonly string[], { dataDir, json }: { dataDir?: string; json?: boolean }) => {
     const [{ listRuns }, { problemLine, runTable }] = await Promise.all([import('../runs/listing.ts'), import('../runs/texts.ts')])
     const paths = dataDir === undefined ? folders : [...folders, dataDir]
-    const [{ withHosts }, { missingHostsNote, tellProblems }] = await Promise.all([
+    const [{ withHosts }, { withTotals }, { missingHostsNote, tellProblems }] = await Promise.all([
       import('../hosts/runs.ts'),
+      import('../runs/totals.ts'),
       import('../hosts/whole-run.ts'),
     ])
     const { runs: here, problems } = await listRuns(paths)
-    const runs = await Promise.all(here.map((run) => withHosts(run, io)))
+    const runs = await Promise.all(here.map(async (run) => withTotals(await withHosts(run, io))))
     const hosts = runs.flatMap((run) => run.hosts ?? [])
     const hostsNote = missingHostsNote(hosts)
     tellProblems(hosts, io)

@@ -27,6 +27,10 @@ export interface ListedRun {
   readonly date: string
   /** The steps of this folder's peer. */
   readonly steps: number
+  /** The steps of all peers, the number of peers that made any, and the time of training, if it is known. Only `runs` adds these. */
+  readonly totalSteps?: number
+  readonly peers?: number
+  readonly seconds?: number | null
   /** The return of the policy that `eval` would use, or null if no episode has ended. */
   readonly bestReturn: number | null
   readonly running: boolean

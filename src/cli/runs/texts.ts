@@ -1,5 +1,5 @@
 /** Terminal text for listed runs. */
-import { count, date, mean, terminalSafe } from '../../observe/format.ts'
+import { count, date, duration, mean, terminalSafe } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
 import { SHOWN_RUN_DIGITS } from '../limits.ts'
@@ -11,19 +11,22 @@ export function shortRun(run: string): string {
 
 /** The table of runs. A run's name defaults to its environment, and is then shown as a dash. */
 export function runTable(runs: readonly ListedRun[]): string[] {
-  const rows = runs.map(({ run, name, environment, algorithm, steps, bestReturn, running, folder, date: saved, state }) => [
+  const ifTotals = (...cells: string[]): string[] => (runs.some(({ totalSteps }) => totalSteps !== undefined) ? cells : [])
+  const rows = runs.map(({ run, name, environment, algorithm, bestReturn, running, folder, date: saved, state, ...made }) => [
     shortRun(run),
     name === environment || name === '' ? '-' : name,
     environment,
     algorithm,
     date(Date.parse(saved) / 1_000).replace(' UTC', ''),
-    count(steps),
+    ...ifTotals(made.seconds == null ? '-' : duration(made.seconds), count(made.peers ?? null)),
+    count(made.totalSteps ?? made.steps),
     mean(bestReturn),
     state ?? (running ? 'running' : 'stopped'),
     withTilde(folder),
   ])
-  const head = ['ID', 'NAME', 'ENVIRONMENT', 'ALGORITHM', 'DATE (UTC)', 'STEPS', 'BEST RETURN', 'STATE', 'FOLDER']
-  const right = head.map((name) => name === 'STEPS' || name === 'BEST RETURN')
+  const figures = [...ifTotals('DURATION', 'PEERS'), 'STEPS', 'BEST RETURN']
+  const head = ['ID', 'NAME', 'ENVIRONMENT', 'ALGORITHM', 'DATE (UTC)', ...figures, 'STATE', 'FOLDER']
+  const right = head.map((name) => figures.includes(name))
   return table([head, ...rows.map((row) => row.map(terminalSafe))], right)
 }
 

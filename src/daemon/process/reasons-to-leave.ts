@@ -26,6 +26,9 @@ const CLOCK_LOOK_MS = 1_000
 /** The time that a peer has for its verdict when it is asked to stop, in milliseconds. With the shutdown, it fits in PEER_STOP_MS. */
 const STOP_VERDICT_MS = 3_000
 
+/** The longest that a peer delays its end, in milliseconds, until its neighbours have heard that the run is over. */
+const INFORM_MS = 1_000
+
 /** Pauses training for the final evaluation, and waits a short time for it. A learner that fails reports that itself. */
 export async function concludeBriefly(peer: Peer, keeper: Keeper, clock: Clock): Promise<void> {
   const { evaluations, run } = peer
@@ -78,7 +81,7 @@ export function isFolderLost(error: unknown): boolean {
 
 /**
  * Calls `stop` when the first condition of `until` is met: solved, a plateau, a success rate, a number of minutes, or a number of steps of
- * this peer or of all peers. The returned function stops the watch.
+ * this peer or of all peers. A joiner without a condition ends with the run's budget. The returned function stops the watch.
  */
 export function watchUntil(
   until: Until,
@@ -93,12 +96,14 @@ export function watchUntil(
   const stop = async (reason: string, isAtLimit = false) => {
     if (isLeaving) return
     isLeaving = true
+    const informed = peer.overview?.end(reason)
     // Pause training and finish the final evaluation before leaving. At a step limit, the learner has already paused. An error is ignored
     // here, because a learner that fails reports that itself.
     if (peer.evaluations !== null && !isAtLimit) await learner.hold().catch(() => undefined)
     others.concluding?.()
     await peer.evaluations?.conclude(reason === 'solved' || reason === 'success', () => closeTraining(peer, keeper))
     await keeper.saveFinished()
+    if (informed) await within(clock, INFORM_MS, informed)
     leave(reason)
   }
   const { steps, total, minutes }: { readonly kind: string; readonly total?: number; readonly steps?: number; readonly minutes?: number } =
@@ -130,8 +135,32 @@ export function watchUntil(
   }
   if (steps !== undefined) watchLimit(() => learner.progress().steps >= steps, `reached ${steps} steps`)
   if (total !== undefined) watchLimit(() => (learner.progress().totalSteps ?? 0) >= total, `reached ${total} steps in total`)
+  ends.push(followBudget(clock, peer, { stop, ...others }))
   return () => {
     for (const end of ends) end()
+  }
+}
+
+/** Stops a peer that follows the run's budget at its limits, or when a neighbour reports the end. */
+function followBudget(clock: Clock, peer: Peer, ends: Ends): () => void {
+  let watches: (() => void)[] = []
+  const release = () => {
+    for (const end of watches) end()
+  }
+  const unfollow = peer.overview?.follow({
+    onEnded: ends.stop,
+    onBudget({ steps, total, minutes }) {
+      const look = () => {
+        if (steps !== undefined && peer.run.learner.progress().steps >= steps) ends.stop(`reached ${steps} steps`)
+        if (total !== undefined && peer.swarmSteps.total() >= total) ends.stop(`reached ${total} steps in total`)
+      }
+      release()
+      watches = [peer.run.learner.onProgress(look), ...(minutes === undefined ? [] : [watchMinutes(minutes, null, clock, peer, ends)])]
+    },
+  })
+  return () => {
+    unfollow?.()
+    release()
   }
 }
 

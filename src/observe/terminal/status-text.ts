@@ -1,7 +1,7 @@
 /** The terminal output of `grapevine status`: the run, this peer's progress, and a table of the other peers. */
 
-import type { PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
-import { count, distance, duration, mean, percent, plural, terminalSafe } from '../format.ts'
+import type { Gain, PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
+import { compact, count, distance, duration, mean, percent, plural, terminalSafe } from '../format.ts'
 import { candidateRows, namesIn, spaceText } from '../search/text.ts'
 import { addressLines } from './addresses-text.ts'
 import { infoTexts } from './info-text.ts'
@@ -31,6 +31,7 @@ export function statusText(status: PeerStatus): string[] {
     ],
     ['progress', `${plural(status.steps, 'step')}${rate}, ${plural(status.updates, 'update')}, ${plural(status.episodes, 'episode')}`],
     ...row('swarm', status.swarm && swarmText(status.swarm)),
+    ...row('gain', status.gain && gainText(status.gain)),
     [
       'mean return',
       `${mean(status.returnMean)} over the last 100 ${status.opponent === undefined ? 'episodes' : `games against ${terminalSafe(status.opponent)}`}`,
@@ -87,6 +88,10 @@ function row(name: string, value: string | undefined): [string, string][] {
 
 function swarmText({ steps, stepsPerSecond }: SwarmTotals): string {
   return `${plural(steps, 'step')}${stepsPerSecond === null ? '' : `, ${count(stepsPerSecond)}/s`} of all known peers together`
+}
+
+function gainText({ peers, factor, aloneStepsPerSecond }: Gain): string {
+  return `${peers} peers make ${factor.toFixed(1)} times the steps per second of the fastest alone (${compact(aloneStepsPerSecond)}/s)`
 }
 
 /** The columns NAME and TRUSTED, headings first. The rows are empty for an older daemon, which reports neither. */

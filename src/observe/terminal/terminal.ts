@@ -4,19 +4,7 @@
 
 import { renderUnicodeCompact } from 'uqr'
 import type { PeerEvent, PeerStatus } from '../events.ts'
-import {
-  compact,
-  count,
-  distance,
-  duration,
-  mean,
-  peerLabel,
-  percent,
-  plural,
-  shortId,
-  terminalSafe,
-  terminalSafeLines,
-} from '../format.ts'
+import { compact, count, distance, duration, mean, peerLabel, percent, plural, terminalSafe, terminalSafeLines } from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
 import { copyText, latestScore, spaceText } from '../search/text.ts'
 import { bestAddress, isLoopback } from './addresses-text.ts'
@@ -190,12 +178,13 @@ export function solvedLine(solved: EventNamed<'solved'>, environment: string, af
 /** The text for an event that the user should see. Returns null for events that other functions show, or that only programs read. */
 export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | undefined = () => undefined): string | null {
   switch (event.event) {
+    // The next two events come before peers know each other's names, and an id would be a second name for the same peer.
     case 'joined':
-      return `took over the weights of peer ${shortId(event.from)} at version ${count(event.version)}`
+      return `took over the run's weights at version ${count(event.version)}`
     case 'caught_up':
       return `took over the weights of peer ${peerLabel({ id: event.from, name: nameOf(event.from) })}, which was ${count(event.version - event.before)} updates ahead; the former weights are in the data folder as ${event.kept}`
     case 'served':
-      return `gave the weights to peer ${shortId(event.peer)}`
+      return `gave the weights to ${nameOf(event.peer) === undefined ? 'a joining peer' : `peer ${terminalSafe(nameOf(event.peer)!)}`}`
     case 'peer':
       return event.state === 'connecting' ? null : `peer ${peerLabel({ id: event.id, name: nameOf(event.id) })} ${PEER_STATES[event.state]}`
     case 'copy':

@@ -8,7 +8,7 @@
  * another peer, and its `beacon` is that peer's latest heartbeat.
  */
 import { agreedGrowth } from '../../cooperation/group-growth.ts'
-import { groupMs, soonerWithOneMore, speedupOf, transferMs } from '../../cooperation/group-time.ts'
+import { bottleneckOf, groupMs, soonerWithOneMore, transferMs } from '../../cooperation/group-time.ts'
 import { staysOutWarning } from '../../cooperation/texts.ts'
 import type { Facts, Reason } from '../../cooperation/types.ts'
 import type { PeerStatus } from '../../observe/events.ts'
@@ -128,9 +128,15 @@ export class GradientAveraging extends Group {
         ...{ collecting: spent.collecting / measuredMs, updating: spent.updating / measuredMs, waiting: spent.waiting / measuredMs },
         soonerWithOneMore: otherMembers.length + 1 < MAX_GROUP_PEERS ? soonerWithOneMore(facts, spent.waiting) : 1,
       }
-    return {
-      group: { peers: 1 + otherMembers.length, share: this.share, ...(times ? { times, speedup: speedupOf(this.cards, measuredMs) } : {}) },
-    }
+    const gain = this.options.gain.now([this.options.network.id, ...otherMembers])
+    const speedup = times && gain && { factor: gain.factor, limit: bottleneckOf(this.cards, measuredMs) }
+    return { group: { peers: 1 + otherMembers.length, share: this.share, ...(times ? { times } : {}), ...(speedup ? { speedup } : {}) } }
+  }
+
+  /** The steps per second that a member of this peer's group would make if it never waited. Undefined for any other peer. */
+  speedWithoutWaits(peer: PeerId): number | undefined {
+    const card = this.cards.find(({ id }) => id === peer)
+    return card && (1_000 * this.#times.stated.steps) / (card.aloneMs ?? card.iterationMs)
   }
 
   counters(): Readonly<Record<string, number>> {

@@ -1,5 +1,6 @@
 /** Display names that let a user tell peers apart. */
 import type { PeerId } from '../../ports/network.ts'
+import { MAX_PEER_NAME_LENGTH } from '../../wire/limits.ts'
 
 /**
  * How many characters of its id are appended to a name that several peers share. If a hundred peers share a name, the chance that two also
@@ -8,13 +9,25 @@ import type { PeerId } from '../../ports/network.ts'
 const ID_CHARACTERS = 4
 
 /**
+ * The name of a peer that was given none. It always has the end of the peer's id, so that the name does not change when a second peer starts
+ * on the same machine.
+ */
+export function defaultName(machine: string, id: PeerId): string {
+  return withId(machine.slice(0, MAX_PEER_NAME_LENGTH - 1 - ID_CHARACTERS), id)
+}
+
+function withId(name: string, id: PeerId): string {
+  return `${name}-${id.slice(-ID_CHARACTERS)}`
+}
+
+/**
  * The display name of each peer that has a name. A shared name gets the end of the peer's id appended, so every peer shows the same result.
  */
 export function distinctNames(names: readonly (readonly [PeerId, string | null])[]): ReadonlyMap<PeerId, string> {
   const named = names.filter((entry): entry is readonly [PeerId, string] => entry[1] !== null)
   const uses = new Map<string, number>()
   for (const [, name] of named) uses.set(name, (uses.get(name) ?? 0) + 1)
-  return new Map(named.map(([id, name]) => [id, uses.get(name) === 1 ? name : `${name}-${id.slice(-ID_CHARACTERS)}`]))
+  return new Map(named.map(([id, name]) => [id, uses.get(name) === 1 ? name : withId(name, id)]))
 }
 
 /** Replaces the id in each "peer ID" of `message` with that peer's name, if known. Ids in addresses and commands are left unchanged. */

@@ -33,6 +33,11 @@ export class SwarmSteps {
     return Object.fromEntries(this.#byPeer)
   }
 
+  /** The steps of all trusted peers, including this one's. */
+  total(): number {
+    return this.#context.learner.progress().steps + this.#others().sum
+  }
+
   serve(): void {
     this.#context.network.serve(stepsProtocol(this.#context.run.id), 1, async () => encodeSteps(this.byPeer()))
   }

@@ -61,7 +61,7 @@ export const RIGHTS = {
   time: { give: 'trusted' },
   /** The returns of the sender's own training episodes, which count towards `solved`. */
   returns: { give: 'mutual' },
-  /** What the sender has gathered from the peers that it trusts: their steps, and that their episodes have solved the run. */
+  /** What the sender has gathered from the peers that it trusts: their steps, the run's budget, and that the run is solved or over. */
   totals: { give: 'as strict' },
 } as const satisfies Record<string, { give: Circle; get?: Circle }>
 

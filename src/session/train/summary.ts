@@ -12,7 +12,8 @@ export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps'>, c
   const peer = host ? host.summary : run
   const known = peer ? [peer, peer.last ?? peer] : []
   const found = known.findLast(({ version }) => version === facts.version) ?? (isLast && !score ? known.at(-1) : undefined)
-  const ofRun = { steps: run.steps, peerSteps: run.peerSteps, reason: run.reason, improving: run.improving }
+  const { steps, peerSteps, seconds, aloneStepsPerSecond, reason, improving } = run
+  const ofRun = { steps, peerSteps, reason, improving, ...(seconds && { seconds }), ...(aloneStepsPerSecond && { aloneStepsPerSecond }) }
   if (found !== undefined) return host ? { ...found, ...ofRun, lines: [found.lines[0]!, ...run.lines.slice(1)] } : found
   // The baselines did not play in the comparison, so nothing is known of them.
   const { count: episodes = 0, cut: cutEpisodes = 0 } = score ?? {}

@@ -29,7 +29,7 @@ export class PeerTable {
     const rows = rowsOf(status)
     const total = [...rows.values()].reduce((sum, { steps }) => sum + steps, 0) || 1
     byId('peers-card').hidden = [...rows.keys()].every((id) => id === status.peer)
-    showGain([...rows.values()], (rows.get(status.peer)?.steps ?? 0) / total)
+    showGain(status, (rows.get(status.peer)?.steps ?? 0) / total)
     for (const id of inOrder(rows.keys())) {
       const { name, state, steps, speed, returnMean, heard } = /** @type {Row} */ (rows.get(id))
       const { texts, dot, ban } = this.#rows.get(id) ?? this.#add(id)
@@ -132,15 +132,13 @@ function remarksOn({ trusted, trust, causes }) {
   return [...(trusted === false ? ['untrusted'] : []), ...(trust >= 0.995 ? [] : [`trust ${trust.toFixed(2)}`]), ...refusals].join(', ')
 }
 
-/** @param {readonly Row[]} rows @param {number} ownShare */
-function showGain(rows, ownShare) {
-  const speeds = rows.flatMap(({ state, speed }) => (state === 'running' && speed ? speed : []))
-  const times = speeds.reduce((sum, speed) => sum + speed, 0) / Math.max(...speeds)
-  const isSwarm = speeds.length > 1
+/** @param {LinkedStatus} status @param {number} ownShare */
+function showGain({ gain, stopped }, ownShare) {
   const others = ownShare === 0 ? 'This machine has not trained.' : `The other peers made ${percent(1 - ownShare)} of the run's steps.`
-  write(byId('peers-gain'), isSwarm ? `${speeds.length} peers make ${times.toFixed(1)} times the steps of the fastest one` : '')
+  const text = gain && !stopped ? `${gain.peers} peers make ${gain.factor.toFixed(1)} times the steps of the fastest one alone` : ''
+  write(byId('peers-gain'), text)
   write(byId('peers-about'), others)
-  byId('headline').hidden = !isSwarm
+  byId('headline').hidden = text === ''
 }
 
 /** @param {LinkedStatus} status */

@@ -98,6 +98,10 @@ class Summary:
     training_mean: float | None = None
     #: The steps of each peer that made any, most first.
     peer_steps: tuple[int, ...] = ()
+    #: How long the run has trained. None if that is not known.
+    seconds: float | None = None
+    #: The speed of the fastest peer alone. None with one peer, or if no speed alone was measured.
+    alone_steps_per_second: float | None = None
 
     def __str__(self) -> str:
         return self.text
@@ -109,6 +113,7 @@ def summary_of(said: Mapping[str, Any]) -> Summary:
     same = {name: said[name] for name in ("learned", "improving", "steps", "reason", "episodes", "source")}
     same["training_mean"] = None if said.get("trainingMean") is None else float(said["trainingMean"])
     same["peer_steps"] = tuple(said.get("peerSteps", ()))
+    same.update(seconds=said.get("seconds"), alone_steps_per_second=said.get("aloneStepsPerSecond"))
     return Summary(mean, std, random, constant, text="\n".join(said["lines"]), sampled=said.get("sampled", False), cut_episodes=said.get("cutEpisodes", 0), **same)
 
 
