@@ -15,6 +15,9 @@ import { speedOf } from './membership/totals.ts'
 /** A peer's speed alone is measured for at least this many milliseconds, after as many in which its code is still being compiled. */
 const LEAST_ALONE_MS = 1_000
 
+/** An environment step of this many milliseconds decides a peer's speed. Faster steps are timed too roughly, and other work counts too. */
+const DECIDING_STEP_MS = 2
+
 /** Added peers have helped if each brought at least this fraction of what each earlier peer made. */
 const LEAST_HELP = 0.25
 
@@ -117,8 +120,10 @@ export class GainMeter {
 
   /** The speed that follows from this peer's limit on steps, or from the step that it timed before training, if either decides it. */
   get #plannedAlone(): number | null {
-    const { group } = this.#context.learner.describe()
-    return group?.expectedMs ? (1_000 * group.steps) / group.expectedMs : null
+    const { group, machine } = this.#context.learner.describe()
+    if (!group?.expectedMs) return null
+    const isKnown = group.expectedMs === group.throttledMs || (machine?.step?.stepMs ?? 0) >= DECIDING_STEP_MS
+    return isKnown ? (1_000 * group.steps) / group.expectedMs : null
   }
 
   #timeAlone({ steps, updates, holding }: Progress): void {

@@ -1,6 +1,7 @@
 /**
- * `grapevine` for ../cooperation.ts: a daemon that keeps each replica it is to evaluate in its data folder instead. Evaluations take longer
+ * `grapevine` for ../cooperation: a daemon that keeps each replica it is to evaluate in its data folder instead. Evaluations take longer
  * than the few steps between them where peers are fast and share a processor; the measurement would then lag by thousands of steps.
+ * With the variable BENCH_FORCES_GROUP, the daemon joins any group and stays in it.
  */
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -24,6 +25,9 @@ if (import.meta.main) {
   // Whoever only reads what was kept needs no daemon.
   const { main } = await import('../../../src/cli/main.ts')
   const { ThreadEvaluator } = await import('../../../src/platform/node/threads/evaluator-thread.ts')
+  const { GroupChoice } = await import('../../../src/peer/gradients/choice.ts')
+  if (process.env.BENCH_FORCES_GROUP)
+    GroupChoice.prototype.against = (group) => (Number.isFinite(group?.link.latencyMs) ? null : 'none_ready')
   const words = process.argv.slice(2)
   const dataDir = words[words.indexOf('--data-dir') + 1]!
   let made = 0
