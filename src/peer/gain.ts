@@ -15,6 +15,9 @@ import { speedOf } from './membership/totals.ts'
 /** A peer's speed alone is measured for at least this many milliseconds, after as many in which its code is still being compiled. */
 const LEAST_ALONE_MS = 1_000
 
+/** The speed alone is that of the fastest of this many spans, because a joiner can slow this peer while it is still starting. */
+const ALONE_SPANS = 3
+
 /** An environment step of this many milliseconds decides a peer's speed. Faster steps are timed too roughly, and other work counts too. */
 const DECIDING_STEP_MS = 2
 
@@ -53,8 +56,8 @@ export class GainMeter {
   readonly #context: PeerContext
   readonly #withoutWaits: (peer: PeerId) => number | undefined
   #ownAlone: number | null = null
-  /** Since when this peer has trained alone. Its speed is measured from `older`, which moves on so that the first steps drop out. */
-  #stretch: { readonly sinceMs: number; older?: Mark; newer?: Mark } | null = null
+  /** Since when this peer has trained alone. `marks` divide that time into spans, each as long as all before it. */
+  #stretch: { readonly sinceMs: number; marks: readonly Mark[] } | null = null
   #lastReport = { steps: 0, updates: 0, hadSteps: true }
   /** This peer's recent steps and their time, as for the other peers. It starts again when their number changes. */
   #pace: (Mark & { readonly peers: number; readonly ticks: number; readonly made: number; readonly tookMs: number }) | null = null
@@ -135,14 +138,17 @@ export class GainMeter {
       return
     }
     const mark = { atMs: clock.now(), steps }
-    this.#stretch ??= { sinceMs: mark.atMs }
+    this.#stretch ??= { sinceMs: mark.atMs, marks: [] }
     const stretch = this.#stretch
     // Only the beginnings of updates are marks, so that the time between two of them holds whole iterations.
     const beginsUpdate = updates > last.updates && steps > last.steps && last.hadSteps
     if (!beginsUpdate || mark.atMs - stretch.sinceMs < LEAST_ALONE_MS) return
-    if (stretch.newer === undefined || mark.atMs - stretch.sinceMs >= 2 * (stretch.newer.atMs - stretch.sinceMs))
-      Object.assign(stretch, { older: stretch.newer ?? mark, newer: mark })
-    const tookMs = mark.atMs - stretch.older!.atMs
-    if (tookMs >= LEAST_ALONE_MS) this.#ownAlone = (1_000 * (steps - stretch.older!.steps)) / tookMs
+    const speeds = stretch.marks.flatMap((from, i) => {
+      const to = stretch.marks[i + 1] ?? mark
+      return to.atMs - from.atMs < LEAST_ALONE_MS ? [] : (1_000 * (to.steps - from.steps)) / (to.atMs - from.atMs)
+    })
+    if (speeds.length > 0) this.#ownAlone = Math.max(...speeds)
+    const newestMs = stretch.marks.at(-1)?.atMs ?? stretch.sinceMs
+    if (mark.atMs - newestMs >= newestMs - stretch.sinceMs) stretch.marks = [...stretch.marks, mark].slice(-ALONE_SPANS)
   }
 }
