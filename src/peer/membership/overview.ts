@@ -9,14 +9,19 @@ import type { PeerId } from '../../ports/network.ts'
 import type { Until } from '../../settings/settings.ts'
 import { type Budget, decodeOverview, encodeOverview, MAX_OVERVIEW_BYTES } from '../../wire/overview.ts'
 import { overviewProtocol } from '../../wire/protocol.ts'
-import type { GainMeter } from '../gain.ts'
 import type { PeerContext } from './context.ts'
 import { REQUEST_TIMEOUT_MS } from './limits.ts'
 import { pollNeighbours } from './polling.ts'
 
 type Limits = Omit<Budget, 'incarnation'>
 
-export interface Follower {
+/** The highest steps per second of a peer alone: as other peers have reported it, and with this peer's own measurement. */
+interface AloneSpeeds {
+  heardAlone: number | null
+  readonly measuredAlone: number | null
+}
+
+interface Follower {
   /** Called with the run's budget, and again whenever the creator has been restarted with one. */
   onBudget(budget: Limits): void
   onEnded(reason: string): void
@@ -24,7 +29,7 @@ export interface Follower {
 
 export class RunOverview {
   readonly #context: PeerContext
-  readonly #gain: Pick<GainMeter, 'heardAlone' | 'measuredAlone'>
+  readonly #gain: AloneSpeeds
   readonly #until: Limits
   #budget: Budget | undefined
   #ended: string | undefined
@@ -35,7 +40,7 @@ export class RunOverview {
   /** The clock's reading when `#trainedMs` was right. Null while this peer does not train. */
   #trainedAtMs: number | null = null
 
-  constructor(context: PeerContext, gain: Pick<GainMeter, 'heardAlone' | 'measuredAlone'>, until: Until) {
+  constructor(context: PeerContext, gain: AloneSpeeds, until: Until) {
     this.#context = context
     this.#gain = gain
     this.#until = until
