@@ -20,6 +20,7 @@ import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper, keepsReplay } from '../peer/keeper.ts'
 import { SETTLE_MS } from '../peer/limits.ts'
 import { defaultName, withNames } from '../peer/membership/names.ts'
+import { overviewFor } from '../peer/membership/overview.ts'
 import { Peer } from '../peer/peer.ts'
 import { attributesName, learnerSettings } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
@@ -239,7 +240,7 @@ class Daemon implements PeerDaemon {
       averageGradients: settings.averageGradients,
       knownAddresses,
       knownSteps,
-      until: settings.until,
+      overview: overviewFor(settings.until),
       endsAtTotal: 'total' in settings.until,
       threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
       successRate: settings.until.kind === 'success' ? settings.until.rate : null,

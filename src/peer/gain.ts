@@ -36,7 +36,7 @@ export interface PeerSpeed {
 /** `measuredAlone` is the highest speed of any peer while no other trained. Null with one peer, or without that speed. */
 export function gainOf(speeds: readonly PeerSpeed[], measuredAlone: number | null): Gain | null {
   if (speeds.length < 2 || measuredAlone === null) return null
-  const aloneStepsPerSecond = Math.max(measuredAlone, ...speeds.map(({ now, withoutWaits = now }) => Math.max(now, withoutWaits)))
+  const aloneStepsPerSecond = Math.max(measuredAlone, ...speeds.map(({ now, withoutWaits = now }) => withoutWaits))
   return { peers: speeds.length, factor: speeds.reduce((sum, { now }) => sum + now, 0) / aloneStepsPerSecond, aloneStepsPerSecond }
 }
 
@@ -54,7 +54,7 @@ export class GainMeter {
   /** The highest speed alone that a trusted peer has reported. */
   heardAlone: number | null = null
   readonly #context: PeerContext
-  readonly #withoutWaits: (peer: PeerId) => number | undefined
+  readonly #ofMember: (peer: PeerId) => PeerSpeed | undefined
   #ownAlone: number | null = null
   /** Since when this peer has trained alone. `marks` divide that time into spans, each as long as all before it. */
   #stretch: { readonly sinceMs: number; marks: readonly Mark[] } | null = null
@@ -65,9 +65,10 @@ export class GainMeter {
   readonly #factors = new Map([[1, 1]])
   readonly #aloneMean = { sum: 0, ticks: 0 }
 
-  constructor(context: PeerContext, withoutWaits: (peer: PeerId) => number | undefined) {
+  /** `ofMember` gives the speed of a peer that is in a group with this one. */
+  constructor(context: PeerContext, ofMember: (peer: PeerId) => PeerSpeed | undefined) {
     this.#context = context
-    this.#withoutWaits = withoutWaits
+    this.#ofMember = ofMember
   }
 
   /** The returned function stops watching the learner. */
@@ -91,7 +92,7 @@ export class GainMeter {
     const others = authors.partners().filter((author) => !author.beacon?.holding && !authors.isMuted(author, clock.now()))
     const own = this.#pace?.tookMs ? (1_000 * this.#pace.made) / this.#pace.tookMs : null
     const speeds = [[network.id, own] as const, ...others.map((author) => [author.id, speedOf(author)] as const)].flatMap(([id, now]) =>
-      now && (among?.includes(id) ?? true) ? { now, withoutWaits: this.#withoutWaits(id) } : [],
+      (among?.includes(id) ?? true) ? (this.#ofMember(id) ?? (now ? { now } : [])) : [],
     )
     return gainOf(speeds, this.measuredAlone ?? this.#plannedAlone)
   }

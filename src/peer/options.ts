@@ -2,11 +2,11 @@
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
-import type { Until } from '../settings/settings.ts'
 import type { StepsByPeer } from '../store/steps.ts'
 import type { Allowance } from './evaluating/limits.ts'
 import type { Adopted } from './joining/adopt.ts'
 import type { OwnCredential } from './membership/credentials.ts'
+import type { OverviewMaker } from './membership/overview.ts'
 import type { Granted } from './membership/trusted.ts'
 
 export interface EvaluationChoice {
@@ -43,8 +43,8 @@ export interface PeerOptions {
   readonly knownAddresses: readonly string[]
   /** Other peers' steps, as stored earlier. If absent, as in the simulator, the peer does not ask its neighbours for them either. */
   readonly knownSteps?: StepsByPeer
-  /** This peer's `--until`. If absent, as in the simulator, the peer swaps no overview of the run with its neighbours. */
-  readonly until?: Until
+  /** If absent, as in the simulator and in a browser tab, the peer swaps no overview of the run with its neighbours. */
+  readonly overview?: OverviewMaker
   /** True if the learner stops at a total number of steps across all peers. */
   readonly endsAtTotal?: boolean
   /**

@@ -27,7 +27,7 @@ import type { Authors } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
 import { BEHIND } from './membership/limits.ts'
 import { Membership } from './membership/membership.ts'
-import { RunOverview } from './membership/overview.ts'
+import type { RunOverview } from './membership/overview.ts'
 import { RunClock } from './membership/run-clock.ts'
 import { Solved } from './membership/solved.ts'
 import { SwarmSteps } from './membership/steps.ts'
@@ -67,7 +67,7 @@ export class Peer {
   readonly training: Training
   readonly stats: Stats
   readonly gain: GainMeter
-  /** The run's duration and budget. Null in the simulator. */
+  /** The run's duration and budget. Null in the simulator and in a browser tab. */
   readonly overview: RunOverview | null
   readonly #stopping = new AbortController()
   #loops: Promise<unknown>[] = []
@@ -128,7 +128,7 @@ export class Peer {
       onHeard: (author) => this.membership.met(author),
       unreached: (id) => this.membership.unreached(id),
     })
-    this.gain = new GainMeter(context, (id) => this.way(GradientAveraging)?.speedWithoutWaits(id))
+    this.gain = new GainMeter(context, (id) => this.way(GradientAveraging)?.speedOf(id))
     const shared: CooperationContext = {
       ...context,
       gain: this.gain,
@@ -149,7 +149,7 @@ export class Peer {
     })
     this.evaluations = evaluation == null ? null : evaluationsOf(context, evaluation)
     const othersSteps = () => this.swarmSteps.byPeer()
-    this.overview = options.until === undefined ? null : new RunOverview(context, this.gain, options.until)
+    this.overview = options.overview?.(context, this.gain) ?? null
     this.stats = new Stats({
       ...context,
       othersSteps,

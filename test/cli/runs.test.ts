@@ -42,8 +42,11 @@ test('without a folder the default ones are listed, and only the latest run of a
   const { code, out, err } = await said(['runs'])
   await release()
   assert.deepEqual([code, err], [0, ''])
-  assert.match(out, /^ID +NAME +ENVIRONMENT +ALGORITHM +DATE \(UTC\) +STEPS +BEST RETURN +STATE +FOLDER\n/)
-  assert.match(out, /\nd6f98bb4cc12 +- +CartPole-v1 +ppo +\d{4}-\d\d-\d\d \d\d:\d\d +[\d,]+ +\d+\.\d +stopped +~.\.grapevine.default\n/)
+  assert.match(out, /^ID +NAME +ENVIRONMENT +ALGORITHM +DATE \(UTC\) +DURATION +PEERS +STEPS +BEST RETURN +STATE +FOLDER\n/)
+  assert.match(
+    out,
+    /\nd6f98bb4cc12 +- +CartPole-v1 +ppo +\d{4}-\d\d-\d\d \d\d:\d\d +1\.7 s +1 +20,000 +\d+\.\d +stopped +~.\.grapevine.default\n/,
+  )
   assert.match(out, / a2c .* running /)
 })
 

@@ -17,7 +17,7 @@ function summaryAfter(returnAt: (share: number) => number, rateAt: (share: numbe
   const learner = { progress: () => progress, onProgress: (listener: () => void) => listeners.push(listener) }
   const manifest = { algorithm: { id: 'ppo', hyperparameters: { learningRate: 1 } }, environment: {}, network: {} }
   const summariser = new Summariser(
-    { run: { learner, manifest }, evaluations: null, solved: { isReached: false } } as never,
+    { run: { learner, manifest }, evaluations: null, gain: { meanAlone: null }, solved: { isReached: false } } as never,
     'it is off',
     'save it.',
   )

@@ -12,6 +12,7 @@ import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.t
 import { resumeRun } from '../../src/peer/joining/resume.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
 import { Keeper } from '../../src/peer/keeper.ts'
+import { overviewFor } from '../../src/peer/membership/overview.ts'
 import type { PeerOptions } from '../../src/peer/options.ts'
 import { Peer } from '../../src/peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../src/peer/run/run.ts'
@@ -121,7 +122,7 @@ export class VirtualSwarm {
       averageGradients: settings.averageGradients,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
       knownSteps: await loadSteps(ports.storage, run.id),
-      until: settings.until,
+      overview: overviewFor(settings.until),
       endsAtTotal: 'total' in settings.until,
       threshold: learnerSettings(run.manifest, settings, network.id, run.joined).threshold,
       ...(settings.until.kind === 'success' && { successRate: settings.until.rate }),

@@ -15,6 +15,7 @@ import type { PeerStatus } from '../../observe/events.ts'
 import type { StateDigest } from '../../ports/group.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_GROUP_PEERS, type MemberStatus } from '../../wire/group/messages.ts'
+import type { PeerSpeed } from '../gain.ts'
 import type { Exchange } from '../group/exchange.ts'
 import { Group, type StateSummary } from '../group/group.ts'
 import { DEADLINE, GATHERING, MAX_PARAMETERS, PATIENCE, STATE_BYTES_PER_PARAMETER } from '../group/limits.ts'
@@ -133,10 +134,16 @@ export class GradientAveraging extends Group {
     return { group: { peers: 1 + otherMembers.length, share: this.share, ...(times ? { times } : {}), ...(speedup ? { speedup } : {}) } }
   }
 
-  /** The steps per second that a member of this peer's group would make if it never waited. Undefined for any other peer. */
-  speedWithoutWaits(peer: PeerId): number | undefined {
-    const card = this.cards.find(({ id }) => id === peer)
-    return card && (1_000 * this.#times.stated.steps) / (card.aloneMs ?? card.iterationMs)
+  /**
+   * The speed of a member of this peer's group, from the times of whole iterations. Those are steadier than heartbeats where iterations are
+   * long. Undefined for any other peer, and until an iteration has been timed.
+   */
+  speedOf(peer: PeerId): PeerSpeed | undefined {
+    const [card, { stated, groupMs: measuredMs }] = [this.cards.find(({ id }) => id === peer), this.#times]
+    if (card === undefined || !measuredMs) return undefined
+    const withoutWaits = (1_000 * stated.steps) / (card.aloneMs ?? card.iterationMs)
+    // A member with a limited step rate briefly runs faster after a wait.
+    return { now: Math.min(withoutWaits, (1_000 * card.share * stated.steps) / measuredMs), withoutWaits }
   }
 
   counters(): Readonly<Record<string, number>> {

@@ -27,6 +27,13 @@ interface Follower {
   onEnded(reason: string): void
 }
 
+export type OverviewMaker = (context: PeerContext, gain: AloneSpeeds) => RunOverview
+
+/** `until` is this peer's own `--until`. */
+export function overviewFor(until: Until): OverviewMaker {
+  return (context, gain) => new RunOverview(context, gain, until)
+}
+
 export class RunOverview {
   readonly #context: PeerContext
   readonly #gain: AloneSpeeds
