@@ -28,3 +28,6 @@ export const LEAVE_MS = 5_000
  * A second signal within this many milliseconds counts as the same one, because npm forwards the Ctrl-C that the terminal has already sent.
  */
 export const SAME_SIGNAL_MS = 300
+
+/** How long the line about a new peer waits for that peer's name, in milliseconds. The name can follow the first heartbeat. */
+export const NAME_WAIT_MS = 1_500

@@ -12,7 +12,7 @@ import { eventLine, type LiveStatus, liveLine, liveStatus, paint, plainLine, sol
 import type { Clock } from '../ports/clock.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Io } from './io.ts'
-import { LIVE_PERIOD_MS, LIVE_ROWS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
+import { LIVE_PERIOD_MS, LIVE_ROWS, NAME_WAIT_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
 import { withProgram } from './program-words.ts'
 
 export interface Presenter {
@@ -84,6 +84,21 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   /** Whether the event only says that a peer has arrived, which the table of launched peers already shows. */
   const isInTable = (event: PeerEvent) =>
     (event.event === 'served' || (event.event === 'peer' && event.state === 'alive')) && (options.launched?.().length ?? 0) > 0
+  const showLine = (event: PeerEvent) => {
+    const line = eventLine(event, nameOf)
+    if (line !== null && !options.quiet && !isInTable(event))
+      print(`${event.event === 'summary' ? withProgram(line, options.program) : line}\n`)
+  }
+  /** Arrivals of peers whose names may still be on their way. Each is shown after NAME_WAIT_MS, or before the next line about peers. */
+  const arrivals = new Map<PeerEvent, () => void>()
+  const showArrivals = () => {
+    for (const [event, stopWaiting] of arrivals) {
+      stopWaiting()
+      showLine(event)
+    }
+    arrivals.clear()
+  }
+  const mayGetName = (peer: string) => nameOf(peer) === undefined && (options.status()?.trusts ?? 'none') !== 'none'
   const showProgress = () => {
     const status = options.status()
     if (status !== null) {
@@ -116,6 +131,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   }
   /** Stops updating the live line, and leaves its last version on the screen. */
   const endProgress = () => {
+    showArrivals()
     cancel()
     if (live !== '') io.out.write('\n')
     live = ''
@@ -150,12 +166,16 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
         case 'listening':
           if (!options.quiet) greet()
           break
-        default: {
+        case 'peer':
+          if (event.state === 'alive' && mayGetName(event.id)) arrivals.set(event, clock.after(NAME_WAIT_MS, showArrivals))
+          else if (event.state !== 'connecting') {
+            showArrivals()
+            showLine(event)
+          }
+          break
+        default:
           if (event.event === 'summary' || event.event === 'stopped') showEnd()
-          const line = eventLine(event, nameOf)
-          if (line !== null && !options.quiet && !isInTable(event))
-            print(`${event.event === 'summary' ? withProgram(line, options.program) : line}\n`)
-        }
+          showLine(event)
       }
     },
     log: (line) => print(line, io.err),

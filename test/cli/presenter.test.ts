@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from '../../src/session/limits.ts'
+import { LIVE_PERIOD_MS, NAME_WAIT_MS, PLAIN_PERIOD_MS } from '../../src/session/limits.ts'
 import { jsonPresenter, type TextOptions, textPresenter } from '../../src/session/presenter.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { type FakeIo, fakeIo, listening, status } from './fake.ts'
@@ -45,6 +45,17 @@ test('on a terminal one line updates, and what else is said goes above it', asyn
   presenter.close()
   await clock.run(10 * LIVE_PERIOD_MS)
   assert.equal(fresh(), '')
+})
+
+test('the line about a new peer waits for its name, but not beyond its departure', async () => {
+  const peers = [{ ...status.peers[0]!, id: '12D3KooWone' }]
+  const { clock, presenter, fresh } = watch(fakeIo(), { status: () => ({ ...status, trusts: 'all', peers }) })
+  presenter.event({ event: 'peer', id: '12D3KooWone', state: 'alive' })
+  Object.assign(peers[0]!, { name: 'desk' })
+  await clock.run(NAME_WAIT_MS)
+  assert.equal(fresh(), 'peer desk is here\n')
+  for (const state of ['alive', 'left'] as const) presenter.event({ event: 'peer', id: '12D3KooWtwo', state })
+  assert.equal(fresh(), 'peer ..3KooWtwo is here\npeer ..3KooWtwo has left\n')
 })
 
 test('the log does not run into the live line', async () => {
