@@ -6,6 +6,7 @@
  * measured while no other peer trained.
  */
 import type { Gain } from '../observe/events.ts'
+import type { PeerSpeed } from '../ports/group.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { PeerId } from '../ports/network.ts'
 import type { PeerContext } from './membership/context.ts'
@@ -26,12 +27,6 @@ const LEAST_HELP = 0.25
 
 /** The gain with a number of peers is remembered once that number has held for this many `stats` events, because speeds settle slowly. */
 const SETTLED_TICKS = 3
-
-/** In steps per second. `withoutWaits` is the speed of a group's member if it never had to wait for the others. */
-export interface PeerSpeed {
-  readonly now: number
-  readonly withoutWaits?: number | undefined
-}
 
 /** `measuredAlone` is the highest speed of any peer while no other trained. Null with one peer, or without that speed. */
 export function gainOf(speeds: readonly PeerSpeed[], measuredAlone: number | null): Gain | null {

@@ -113,3 +113,9 @@ export interface Speedup {
   readonly factor: number
   readonly limit: 'members' | 'slower_members' | 'slower_together' | 'waiting'
 }
+
+/** A peer's steps per second. `withoutWaits` is the speed of a group's member if it never had to wait for the others. */
+export interface PeerSpeed {
+  readonly now: number
+  readonly withoutWaits?: number | undefined
+}
