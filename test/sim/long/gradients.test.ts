@@ -64,7 +64,9 @@ test('a member that is three times slower makes a third of the steps, and nobody
   assert.ok(end.every(({ group }) => group!.times!.waiting < 0.15))
   // About one seed in twelve stays at episodes of 230 steps, so the median counts.
   assert.ok(median(runs.map((run) => meanLength(run.seconds[144]![0]!, run.end[0]!))) > 350)
-  assert.match(end[0]!.forecast!, /^a fifth machine: about 1\.[23] times sooner$/)
+  assert.match(end[0]!.group!.times!.soonerWithOneMore.toFixed(1), /^1\.[23]$/)
+  // These peers start together, so no speed alone is known, and nothing is claimed.
+  assert.deepEqual([end[0]!.gain, end[0]!.forecast], [undefined, undefined])
 })
 
 test('with a policy lag, all-reduces that fit into the time of collecting cost nothing', async () => {
