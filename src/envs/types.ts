@@ -182,6 +182,10 @@ export interface Ahead<Action = number | Float32Array> {
   reset(options: ResetOptions): void
   step(action: Action): void
   close(): void
+  /** Sends the calls that have begun, which otherwise leave together when the first result is needed. */
+  send(): void
+  /** Whether all calls of this environment's instances have settled. */
+  haveSettled(): boolean
 }
 
 /** Buffers of one vector step; n = rows, d = floats of one observation. */
@@ -292,7 +296,7 @@ export interface VectorEnvironment {
    * result. Offered only by environments that step in other threads or processes, so that the caller can work meanwhile.
    */
   begin?(actions: Int32Array | Float32Array): void
-  /** Offered by workers: whether the `step` after `begin` would return without waiting. With `ofAnyLane`, whether `Lanes.next` would. */
+  /** Offered with `begin`: whether the `step` after `begin` would return without waiting. With `ofAnyLane`, whether `Lanes.next` would. */
   hasAnswer?(ofAnyLane: boolean): boolean
   /**
    * The last info of the episode that the last `step` or `restart` ended in `row`, for metrics such as the success rate. With several

@@ -43,6 +43,11 @@ const CASES: readonly (readonly [string, Partial<Workload>, expected: object])[]
   ['given kernel threads', { given: { threads: 4 } }, { shards: 4, threads: 4 }],
   ['a lag with a spare core', { collectsAhead: true, mostShards: 1 }, { overlaps: true }],
   ['a lag without a spare core', { collectsAhead: true }, { overlaps: undefined }],
+  [
+    'a lag with asynchronous instances',
+    { collectsAhead: true, cores: 1, inPython: false, step: { ...waiting, waitsTogether: true } },
+    { workers: 1, overlaps: true },
+  ],
 ]
 
 for (const [name, workload, expected] of CASES) {

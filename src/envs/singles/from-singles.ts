@@ -52,6 +52,8 @@ class SinglesVector implements VectorEnvironment {
   readonly actionSpace: Space
   readonly team?: TeamRows
   readonly movers?: Movers
+  readonly begin?: (actions: Int32Array | Float32Array) => void
+  readonly hasAnswer?: () => boolean
   readonly #singles: readonly Environment[]
   readonly #agents: number
   /** The number of values in one environment's observation, for all its agents together. `#actionWidth` is the same for its action. */
@@ -68,6 +70,8 @@ class SinglesVector implements VectorEnvironment {
   readonly #isRemote: boolean
   #masks: ActionMasks | undefined
   #begun = false
+  /** Whether remote instances have begun a step whose results have not been taken. */
+  #isStepping = false
   /** True once `actionMasks` has been read as undefined. Masks may not appear after that. */
   #denied = false
 
@@ -87,6 +91,9 @@ class SinglesVector implements VectorEnvironment {
     this.#isRemote = first.ahead !== undefined
     this.#infos = singles.map(() => undefined)
     this.#finalInfos = singles.map(() => undefined)
+    if (!this.#isRemote) return
+    this.begin = (actions) => this.#beginStep(actions)
+    this.hasAnswer = () => singles[0]!.ahead!.haveSettled()
   }
 
   get actionMasks(): ActionMasks | undefined {
@@ -98,6 +105,7 @@ class SinglesVector implements VectorEnvironment {
 
   reset(seed: number | null, observations: Float32Array): void {
     this.#begun = true
+    this.#isStepping = false
     this.#beginAll([...this.#singles.keys()], observations, seed)
   }
 
@@ -105,7 +113,8 @@ class SinglesVector implements VectorEnvironment {
     checkActions(this.actionSpace, actions, this.count)
     const { team } = this
     const ended: number[] = []
-    if (this.#isRemote) for (const [i, single] of this.#singles.entries()) single.ahead!.step(this.#actionOf(actions, i))
+    if (this.#isRemote && !this.#isStepping) this.#beginStep(actions)
+    this.#isStepping = false
     for (const [i, single] of this.#singles.entries()) {
       const result = single.step(this.#actionOf(actions, i))
       const over = result.terminated || result.truncated
@@ -149,6 +158,12 @@ class SinglesVector implements VectorEnvironment {
       }
     }
     if (errors.length > 0) throw errors[0]
+  }
+
+  #beginStep(actions: Int32Array | Float32Array): void {
+    for (const [i, single] of this.#singles.entries()) single.ahead!.step(this.#actionOf(actions, i))
+    this.#singles[0]!.ahead!.send()
+    this.#isStepping = true
   }
 
   /** Begins episodes in the environments at `indices`. Environment i gets `seed` + i. */

@@ -146,7 +146,7 @@ export class Collector {
 
   /**
    * Lets `advance` make up to `length` steps of the next rollout, which `collect` must then complete with the same `into`. Returns false,
-   * and does nothing, unless workers step the environments. It also returns false if a checkpoint holds the environments' state, or the
+   * and does nothing, unless other threads step the environments. It also returns false if a checkpoint holds the environments' state, or the
    * earlier snapshot that plays one side of a game (`rival`) may be replaced, since either would then depend on timing.
    */
   open(parameters: Arena, version: number, into: Experience, length = into.shape.steps): boolean {

@@ -99,7 +99,8 @@ export function planMachine(workload: Workload): MachinePlan {
   const best = choose(workload)
   const { shards, workersEach, environments } = best
   const sizes = sizesOf(workload, best, best.steps)
-  const overlaps = collectsAhead && (inPython || workersEach > 1) && (cores > shards || mostlyWaits(step))
+  const hasWorkers = inPython || workersEach > 1
+  const overlaps = collectsAhead && (mostlyWaits(step) ? hasWorkers || step.waitsTogether === true : hasWorkers && cores > shards)
   const balances = shards > 1 && environments % shards === 0 && !keepsEnvironments && !run.isRecurrent
   const { collectMs, updateMs } = timesOf(workload, best, sizes)
   const sampleMs = collectMs + updateMs

@@ -22,3 +22,16 @@ test('members collect ahead during their all-reduces, and keep the same state', 
   }
   for (const daemon of daemons) assert.equal(await daemon.terminate(), 0)
 })
+
+test('members step asynchronous environments during their all-reduces', async (context) => {
+  const options = { env: { BENCH_STEP_MS: '20' }, stepsPerSecond: null }
+  const spawn = (...args: string[]) =>
+    TestDaemon.spawn(context, [...args, '--env', 'scripts/bench/tasks/waiting-arm.ts', '--no-http', '--eval-every', '0'], options)
+  const creator = spawn('start', ...['n_envs=2', 'n_steps=32', 'layers=8', 'policyLag=1'].flatMap((each) => ['--set', each]))
+  const daemons = [creator, spawn('join', (await creator.event('listening', DEADLINE_MS)).addresses[0]!)]
+  for (const daemon of daemons) {
+    const { counters } = await daemon.status(DEADLINE_MS, ({ counters }) => counters.groupIterations! >= 4 && counters.groupAheadMs! > 0)
+    assert.ok(counters.groupCopies! <= 1 + counters.groupMissed!, JSON.stringify(counters))
+  }
+  for (const daemon of daemons) assert.equal(await daemon.terminate(), 0)
+})

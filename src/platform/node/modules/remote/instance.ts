@@ -65,6 +65,8 @@ class RemoteInstance {
       reset: (options) => this.#begin('reset', [options]),
       step: (action) => this.#begin('step', [action]),
       close: () => void (this.#unmade === null && this.#begin('close', [])),
+      send: () => this.#connection.flush(),
+      haveSettled: () => this.#connection.isDone,
     }
     const call = (method: string, args: readonly unknown[]): unknown => {
       const id = this.#take(method, args)
