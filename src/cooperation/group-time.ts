@@ -140,6 +140,7 @@ export function gossipMs(aloneMs: readonly number[], { values, link }: GroupFact
 /** The group's speed-up from one more peer like this one. This peer currently waits for `waitingMs` in each iteration. */
 export function soonerWithOneMore(facts: GroupFacts, waitingMs: number): number {
   const all = [facts.ownMs, ...facts.othersMs]
+  if (!Number.isFinite(facts.link.latencyMs + facts.link.msPerByte)) return 1
   const moreMs = exchangeMs([...all, facts.ownMs], facts) - exchangeMs(all, facts)
   return (workMs(all) + waitingMs) / (workMs([...all, facts.ownMs]) + waitingMs + moreMs)
 }

@@ -10,9 +10,9 @@ import { resolveSimulation } from '../../src/sim/options.ts'
 
 const SET = ['layers=2', 'environments=1', 'rolloutLength=96', 'batchSize=96', 'epochs=1', 'maxStepsPerSecond=3']
 
-async function swarmOf(count: number, scenario: object[] = []) {
+async function swarmOf(count: number, scenario: object[] = [], more = {}) {
   const flags = { env: 'CartPole-v1', algo: 'ppo', preset: 'modern', outer: 'rounds', 'update-time': '1ms', latency: '5ms', set: SET }
-  const settings = resolveSimulation({ ...flags, nodes: count, seed: 1, scenario })
+  const settings = resolveSimulation({ ...flags, ...more, nodes: count, seed: 1, scenario })
   const clock = new VirtualClock()
   const { nodes } = await freeSwarm({
     ...{ clock, settings, seed: 1, between: null, emit() {}, onFault() {} },
@@ -40,6 +40,13 @@ test('late peers hear of a group during its iteration, and enter together at its
   // The pair's iterations take 16 s, and the second ends about 35 s after the start.
   assert.deepEqual((await after(30)).sizes, [2, 2, 1, 1, 1])
   assert.deepEqual((await after(8)).sizes, [5, 5, 5, 5, 5])
+})
+
+test('a group with long iterations leaves within a minute once gossip would be sooner', async () => {
+  const recipe = { outer: undefined, cooperation: 'auto', set: ['layers=128,128', 'horizonSteps=40000', 'maxStepsPerSecond=16'] }
+  const { after } = await swarmOf(4, [{ at: '20s', do: 'latency', latency: '600ms' }], recipe)
+  assert.deepEqual((await after(19)).sizes, [4, 4, 4, 4])
+  assert.deepEqual((await after(61)).sizes, [1, 1, 1, 1])
 })
 
 test('24 peers are in two groups within 6 s', async () => {

@@ -88,7 +88,9 @@ export class GroupChoice {
     const facts = this.factsWith(otherMembers)
     const reason = facts && this.against({ ...facts, measuredMs: this.#times.groupMs, beforeMs: this.#times.aloneMs })
     this.#poor = reason === null ? null : (this.#poor ?? { sinceMs: nowMs, iterations: 0 })
-    if (this.#poor === null || ++this.#poor.iterations < POOR.iterations || nowMs - this.#poor.sinceMs < POOR.ms) return
+    if (this.#poor === null) return
+    const patienceMs = ++this.#poor.iterations < POOR.iterations ? POOR.mostMs : POOR.leastMs
+    if (nowMs - this.#poor.sinceMs < patienceMs) return
     this.#poor = null
     this.#stopped = { reason: reason!, untilMs: nowMs + this.#backoffMs, steps: this.#times.next.steps }
     this.#backoffMs = Math.min(BACKOFF_MS.last, 2 * this.#backoffMs)

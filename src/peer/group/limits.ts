@@ -79,8 +79,11 @@ export const TIMED_MS = 200
 /** Milliseconds in which a new process may be several times slower than later, because its code is still being compiled. */
 export const WARMING_MS = 2_000
 
-/** A member leaves its group only after the group has not been worthwhile for both this long and this many iterations. */
-export const POOR = { ms: 5_000, iterations: 20 }
+/**
+ * A member leaves a group that has not been worthwhile for `iterations` iterations and `leastMs`, so that a stall is not enough. Where
+ * iterations are long, `mostMs` suffices.
+ */
+export const POOR = { iterations: 20, leastMs: 5_000, mostMs: 15_000 }
 
 /**
  * Link probes: the number of round trips, of which the fastest counts; the size of the bandwidth probe; the timeout; and the interval
