@@ -2,7 +2,7 @@
  * A group beside gossip, on real trusted peers in network namespaces with default PPO and a budget: the seconds from their first step until
  * the creator's greedy policy sustains the return that one peer has after half of the budget. Needs root, and a python3 with MuJoCo.
  *
- *   computing   four peers on Reacher, whose steps block for 10 ms each, which stands in for a core
+ *   computing   four peers on InvertedDoublePendulum, whose steps block for 10 ms each, which stands in for a core
  *   waiting     four peers with four copies each of an asynchronous arm, whose steps wait for 40 ms
  *   fast        two peers on HalfCheetah at full speed, each pinned to a core; run it on an idle machine, with one job
  *
@@ -18,21 +18,21 @@ import type { Result, Row, Study } from './runner/study.ts'
 const SLOWED = inCheckout('scripts/bench/tasks/slowed.py')
 
 /** A run has about this many evaluations. */
-const EVALUATIONS = 48
+const EVALUATIONS = 40
 
 /** `slowerMs` is the added time of a step on the slower machines. */
 const KINDS = {
   computing: {
-    ...{ env: SLOWED, peers: 4, steps: 32_000, episodes: 8, stepMs: [10], slowerMs: 30 },
-    flags: { 'set.env.name': 'Reacher-v5', 'set.env.processes': '1' },
+    ...{ env: SLOWED, peers: 4, steps: 12_000, episodes: 8, stepMs: [10], slowerMs: 30 },
+    flags: { 'set.env.name': 'InvertedDoublePendulum-v5', 'set.env.processes': '1' },
   },
   waiting: {
     ...{ env: inCheckout('scripts/bench/tasks/waiting-arm.ts'), evaluatedEnv: inCheckout('scripts/bench/tasks/arm.ts') },
-    ...{ peers: 4, steps: 32_000, episodes: 64, stepMs: [40], slowerMs: 120 },
+    ...{ peers: 4, steps: 12_000, episodes: 64, stepMs: [40], slowerMs: 120 },
     flags: { 'set.n_envs': '4' },
   },
   fast: {
-    ...{ env: SLOWED, peers: 2, steps: 100_000, episodes: 1, stepMs: [0], slowerMs: 0.5, isPinned: true as const },
+    ...{ env: SLOWED, peers: 2, steps: 80_000, episodes: 1, stepMs: [0], slowerMs: 0.5, isPinned: true as const },
     flags: { 'set.env.name': 'HalfCheetah-v5', 'set.env.processes': '1' },
   },
 }
@@ -41,21 +41,24 @@ const HEAD = '| task | side | threshold | seconds | times sooner | times the ste
 
 const tasks = Object.entries(KINDS).flatMap(([name, { slowerMs, ...kind }]): [string, Partial<RaceRun>][] => {
   const equal = { ...kind, evalEvery: Math.round(kind.steps / EVALUATIONS) }
-  const unequal = { ...equal, stepMs: [...kind.stepMs, slowerMs] }
   return [
     [name, equal],
     [`${name}-30ms`, { ...equal, roundTripMs: 30 }],
-    [`${name}-unequal`, unequal],
-    [`${name}-30ms-unequal`, { ...unequal, roundTripMs: 30 }],
+    [`${name}-unequal`, { ...equal, stepMs: [...kind.stepMs, slowerMs] }],
   ]
 })
 
 export const study: Study<RaceRun> = {
-  setup: { algo: 'ppo', hasBudget: true, flags: { listen: LISTEN } },
+  setup: { algo: 'ppo', hasBudget: true },
   tasks: Object.fromEntries(tasks),
-  sides: { one: { peers: 1 }, default: {}, gossip: { flags: { cooperation: 'gossip' } }, group: { isForced: true } },
+  sides: {
+    one: { peers: 1 },
+    default: { flags: { listen: LISTEN } },
+    gossip: { flags: { listen: LISTEN, cooperation: 'gossip' } },
+    group: { flags: { listen: LISTEN }, isForced: true },
+  },
   applies: (task, side) => side !== 'one' || task in KINDS,
-  seeds: { first: 1, count: 5 },
+  seeds: { first: 1_010, count: 5 },
   figure: { name: 'stepsPerSecond', better: 'higher' },
   measure: measureRace,
   overall: (rows) => ({ text: [HEAD, HEAD.replace(/[^|]+/g, '---'), ...rows.flatMap((row) => lineOf(row, rows))].join('\n') }),

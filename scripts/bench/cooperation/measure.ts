@@ -1,9 +1,12 @@
 /** One run of real peers in network namespaces. The creator's replicas are kept as it trains, and evaluated after the run. */
+import { readdirSync } from 'node:fs'
+import { setPriority } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { planHere } from '../../../src/cli/compare/task.ts'
 import { evaluatorFor } from '../../../src/sim/compare/cell.ts'
 import { Sustained } from '../../../src/sim/compare/sustained.ts'
 import { inCheckout } from '../measures/command.ts'
+import { descendants } from '../measures/cpu.ts'
 import { type Daemon, type DaemonRun, withDaemons } from '../measures/daemons.ts'
 import { withBridge } from '../measures/namespaces.ts'
 import { recordedReplicas } from '../measures/recorder.ts'
@@ -17,6 +20,9 @@ const LOOK_MS = 1_000
 
 /** About the milliseconds of a robot's step without any added wait. They only space the evaluations alike on unequal machines. */
 const OWN_STEP_MS = 0.3
+
+/** The nice value of peers that train. Other runs then start and evaluate only in the time that these peers leave. */
+const TRAINING_NICE = -15
 
 /** The evaluations in the final return. */
 const LAST_EVALUATIONS = 8
@@ -61,7 +67,7 @@ export async function measureRace(run: RaceRun): Promise<Result> {
     { roundTripMs },
   )
   const options = Object.entries(run.flags).filter(([name]) => name === 'set.env.name')
-  const cell = cellOf({ ...run, env: run.evaluatedEnv ?? run.env, flags: Object.fromEntries(options), greedy: true })
+  const cell = cellOf({ ...run, env: run.evaluatedEnv ?? run.env, flags: Object.fromEntries(options), greedy: true, whole: true })
   const evaluate = await evaluatorFor(await planHere(cell), cell)
   const curve = replicas.map((replica, i) => [(replica.atMs - beganMs) / 1_000, evaluate(replica, i)] as const)
   const returnAt = (end: number): number => mean(curve.flatMap(([at, value]) => (at <= end ? value : [])).slice(-LAST_EVALUATIONS))
@@ -76,8 +82,18 @@ export function secondsTo(threshold: number, { curve = [] }: Result): number {
   return curve.find(([at, value]) => returns.add(at, value))?.[0] ?? Infinity
 }
 
+/** Linux has a priority for each thread. */
+function hurry(pid: number): void {
+  try {
+    for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), TRAINING_NICE)
+  } catch {
+    // A process that only checked the environment may have ended.
+  }
+}
+
 /** Follows the peers until they have made `steps` together. `grouped` is the share of that time in which all were in one group. */
 async function watch(all: readonly [Daemon, ...Daemon[]], steps: number) {
+  for (const pid of descendants()) hurry(pid)
   const isGrouped: number[] = []
   for (; ; await sleep(LOOK_MS)) {
     // The creator's total would lag by a heartbeat.
