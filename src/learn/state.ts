@@ -229,6 +229,11 @@ export function optimiserFields(fields: StateFields, network: EngineNetwork, opt
   optimiser.count = numberField(fields, 'count', optimiser.count)
 }
 
+/** Saves or restores the first `used` elements of `array`. A state that holds the whole array fits too. */
+export function usedField(fields: StateFields, name: string, array: StateArray, used: number): void {
+  fields.array(name, fields.has(name, array.length) ? array : array.subarray(0, used))
+}
+
 /** Saves `value` and returns it, or returns the saved value while restoring. */
 export function numberField(fields: StateFields, name: string, value: number): number {
   const held = Float64Array.of(value)

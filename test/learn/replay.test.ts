@@ -196,3 +196,27 @@ test('with alpha 0 the saved state is that of a sum tree of equal priorities, as
   restoreFields(ofTree, (fields) => restored.state(fields))
   assert.deepEqual(shares(restored), shares(uniformReplay()))
 })
+
+for (const alpha of [0, 0.6]) {
+  test(`with alpha ${alpha}, only the filled slots are saved, and a state with the whole buffer still opens`, () => {
+    const create = () => new PrioritisedReplay({ capacity: 4_096, observationSize: 100, bytes: false, actionWidth: 2, alpha })
+    const replay = create()
+    for (let i = 0; i < 10; i++) replay.transition(replay.push(new Float32Array(100).fill(i), 0), 0, i, 0, i, i)
+    const saved = saveFields((fields) => replay.state(fields))
+    assert.ok(Object.values(saved).reduce((bytes, array) => bytes + array.byteLength, 0) < 5_000)
+    const whole = Object.entries(saved).map(([name, array]) => {
+      if (name === 'counters' || name === 'largest') return [name, array]
+      const padded = new (array.constructor as Float32ArrayConstructor)((array.length / 10) * 4_096)
+      padded.set(array)
+      return [name, padded]
+    })
+    for (const state of [saved, Object.fromEntries(whole)]) {
+      const restored = create()
+      restoreFields(state, (fields) => restored.state(fields))
+      assert.deepEqual(
+        saveFields((fields) => restored.state(fields)),
+        saved,
+      )
+    }
+  })
+}

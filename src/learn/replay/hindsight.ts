@@ -12,7 +12,7 @@ import type { GoalRewards } from '../../envs/types.ts'
 import type { Scaling } from '../../envs/wrappers/layer.ts'
 import { allocateShared } from '../../util/memory.ts'
 import type { SeededRandom } from '../../util/random.ts'
-import { randomField, type StateFields } from '../state.ts'
+import { randomField, type StateFields, usedField } from '../state.ts'
 import { GoalQuestions } from './goal-questions.ts'
 import { PAIRS_COMPARED, type RealStep, RealSteps, type RealStepsOptions } from './real-steps.ts'
 
@@ -153,10 +153,11 @@ export class Hindsight {
   }
 
   /** Saves or restores the state that belongs to the replay buffer's contents. */
-  state(fields: StateFields): void {
-    fields.array('successors', this.#successors)
+  /** `filled` is the number of slots in use. */
+  state(fields: StateFields, filled: number): void {
+    usedField(fields, 'successors', this.#successors, filled)
     randomField(fields, 'goals', this.#options.random)
-    this.realSteps.state(fields)
+    this.realSteps.state(fields, filled)
   }
 
   /** Saves or restores the state of the running episodes. Needed only if both the buffer and the environments are saved. */

@@ -7,7 +7,7 @@ import { isSameReward } from '../../envs/goals/module.ts'
 import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
 import type { GoalWarning } from '../../ports/goals.ts'
 import { allocateShared } from '../../util/memory.ts'
-import type { StateFields } from '../state.ts'
+import { type StateFields, usedField } from '../state.ts'
 import { GoalEndings } from './goal-endings.ts'
 import type { GoalQuestions } from './goal-questions.ts'
 import { RewardDifferences } from './reward-differences.ts'
@@ -147,14 +147,14 @@ export class RealSteps {
   }
 
   /** Saves or restores the state that belongs to the replay buffer's contents. */
-  state(fields: StateFields): void {
+  state(fields: StateFields, filled: number): void {
     // A buffer saved by version 0.3.0 lacks the rewards of single steps, so its steps keep their real goals.
     if (fields.restoring && !fields.has('differences')) {
       this.differences.fill(Number.NaN)
       return
     }
-    fields.array('differences', this.differences)
-    this.infos.state(fields.under('infos'))
+    usedField(fields, 'differences', this.differences, filled)
+    this.infos.state(fields.under('infos'), filled)
     fields.bytes(
       'waiting',
       () => new Uint8Array(Float64Array.from(this.#waiting.flat()).buffer),

@@ -9,12 +9,13 @@
  */
 
 import type { Random } from '../../ports/random.ts'
+import type { StateArray } from '../../ports/replica.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateShared } from '../../util/memory.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { MAX_PRIORITY_RATIO } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'
-import type { StateFields } from '../state.ts'
+import { type StateFields, usedField } from '../state.ts'
 import { Hindsight, type HindsightOptions } from './hindsight.ts'
 import type { TransitionSink } from './n-step.ts'
 import { errorOf, importanceWeights, priorityOf } from './priorities.ts'
@@ -254,15 +255,8 @@ export class PrioritisedReplay implements TransitionSink {
     return sum / slots.length
   }
 
+  /** Only the filled slots are saved. */
   state(fields: StateFields): void {
-    fields.array('observations', this.#observations)
-    if (this.#masks !== null) fields.array('masks', this.#masks)
-    fields.array('actions', this.#actions)
-    fields.array('rewards', this.#rewards)
-    fields.array('discounts', this.#discounts)
-    fields.array('next', this.#next)
-    this.#priorities.state(fields)
-    this.hindsight?.state(fields)
     fields.numbers(
       'counters',
       () => [this.#pushed, this.refused],
@@ -271,6 +265,16 @@ export class PrioritisedReplay implements TransitionSink {
         this.refused = refused!
       },
     )
+    const { size, capacity } = this
+    const filled = (name: string, array: StateArray): void => usedField(fields, name, array, size * (array.length / capacity))
+    filled('observations', this.#observations)
+    if (this.#masks !== null) filled('masks', this.#masks)
+    filled('actions', this.#actions)
+    filled('rewards', this.#rewards)
+    filled('discounts', this.#discounts)
+    filled('next', this.#next)
+    this.#priorities.state(fields, size)
+    this.hindsight?.state(fields, size)
   }
 
   /**

@@ -5,7 +5,7 @@
  */
 import { MAX_GOAL_INFO_BYTES } from '../../envs/goals/infos.ts'
 import { allocateShared } from '../../util/memory.ts'
-import { numberField, type StateFields } from '../state.ts'
+import { numberField, type StateFields, usedField } from '../state.ts'
 
 /** The largest size of the ring: a million steps with about ten numbers each. */
 const MAX_RING_BYTES = 256 * 1_048_576
@@ -48,11 +48,11 @@ export class StepInfos {
     return this.#written - starts[slot]! > bytes.length ? null : bytes.subarray(from, from + lengths[slot]!)
   }
 
-  state(fields: StateFields): void {
+  state(fields: StateFields, filled: number): void {
     if (fields.restoring ? !fields.has('written') : this.#ring === null) return
     const { bytes, starts, lengths } = this.#allocated()
-    fields.array('starts', starts)
-    fields.array('lengths', lengths)
+    usedField(fields, 'starts', starts, filled)
+    usedField(fields, 'lengths', lengths, filled)
     this.#written = numberField(fields, 'written', this.#written)
     fields.array('bytes', bytes.subarray(0, this.#written))
   }

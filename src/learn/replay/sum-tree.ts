@@ -7,7 +7,7 @@
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateShared } from '../../util/memory.ts'
-import { numberField, type StateFields } from '../state.ts'
+import { numberField, type StateFields, usedField } from '../state.ts'
 import { leavesFor, sumTreeBytes } from './size.ts'
 
 export class SumTree {
@@ -113,9 +113,10 @@ export class SumTree {
   }
 
   /** Saves or restores the leaves. The sums are recomputed on restore. */
-  state(fields: StateFields): void {
+  /** All priorities from `filled` on are 0. */
+  state(fields: StateFields, filled = this.capacity): void {
     const nodes = this.#nodes
-    fields.array('priorities', nodes.subarray(this.capacity))
+    usedField(fields, 'priorities', nodes.subarray(this.capacity), filled)
     this.#largest = numberField(fields, 'largest', this.#largest)
     if (!fields.restoring) return
     for (let node = this.capacity - 1; node >= 1; node--) nodes[node] = nodes[2 * node]! + nodes[2 * node + 1]!

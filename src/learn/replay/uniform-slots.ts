@@ -47,11 +47,13 @@ export class UniformSlots {
     }
   }
 
-  state(fields: StateFields): void {
-    const priorities = new Float64Array(leavesFor(this.#flags.length))
-    priorities.set(this.#flags)
+  /** No slot from `filled` on is flagged. */
+  state(fields: StateFields, filled = this.#flags.length): void {
+    const leaves = leavesFor(this.#flags.length)
+    const priorities = new Float64Array(fields.has('priorities', leaves) ? leaves : filled)
+    priorities.set(this.#flags.subarray(0, filled))
     fields.array('priorities', priorities)
     fields.array('largest', Float64Array.of(this.largest))
-    if (fields.restoring) for (let slot = 0; slot < this.#flags.length; slot++) this.set(slot, priorities[slot]!)
+    if (fields.restoring) for (let slot = 0; slot < filled; slot++) this.set(slot, priorities[slot]!)
   }
 }
