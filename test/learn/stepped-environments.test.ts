@@ -42,3 +42,14 @@ for (const [kind, [settings, inSwarm]] of Object.entries(KINDS))
       // Five eighths of the 64 steps that a peer alone makes in each environment.
       assert.ok(fragmentWith(sizes, ENVIRONMENTS, stepped) >= 40)
     })
+
+for (const kind of ['asynchronous', 'numbered instances', 'a given n_envs', 'a vector'] as const)
+  test(`in a group, a member that is three times slower makes a third of the steps: ${kind}`, () => {
+    const [settings] = KINDS[kind]
+    const [fast, slow] = [3 / 8, 1 / 8].map((share) => {
+      const sizer = new Sizer(settings, (agents) => runSizesOf(settings, agents))
+      sizer.groupDemand = [PEERS * sizer.demand[0], PEERS * sizer.demand[1]]
+      return fragmentWith(sizer.inGroup(share), ENVIRONMENTS, ENVIRONMENTS)
+    })
+    assert.deepEqual([fast, slow], [60, 20])
+  })

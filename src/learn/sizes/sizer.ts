@@ -91,6 +91,7 @@ export class Sizer {
       share,
       growth,
       demand: this.groupDemand,
+      ownDemand: this.demand,
       leastEach: this.leastEach,
       keepsAll: this.#keepsAll,
     })

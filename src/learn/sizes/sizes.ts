@@ -251,6 +251,8 @@ export interface Membership {
   readonly share: number
   /** The whole group's demand. */
   readonly demand: Demand
+  /** This member's part of `demand`. */
+  readonly ownDemand?: Demand
   /** The fewest environments that one of this member's shards can step. */
   readonly leastEach: number
   /** Whether the member steps all the environments that it would step alone. */
@@ -259,7 +261,7 @@ export interface Membership {
 
 /** The sizes of a member of a group. `fragment` may be fractional, and holds if the member's shards step all their environments. */
 export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, membership: Membership): IterationSizes {
-  const { share, demand, leastEach, keepsAll = false, growth = 1 } = membership
+  const { share, demand, ownDemand, leastEach, keepsAll = false, growth = 1 } = membership
   const base = baseSizes(run, steps)
   const floor = fragmentFloor(run, base)
   const { usualFragment, shards: mostShards } = sizesAlone(run, layout, steps)
@@ -269,7 +271,9 @@ export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, membe
   const shortFragment = SLOW_FRAGMENT_SHARE * kept
   const shards = keepsAll ? mostShards : within(Math.floor((share * rollout) / shortFragment / leastEach), 1, mostShards)
   const fragment = (share * rollout) / environmentsOf(layout, shards)
-  const leastFragment = run.rule === null && !keepsAll ? 1 : Math.ceil(SLOW_FRAGMENT_SHARE * floor)
+  // A slow member that cannot step fewer environments makes shorter fragments, or all would wait for it. The others' are longer in turn.
+  const pace = ownDemand && demand[1] > 0 ? Math.min(1, (share * demand[1]) / ownDemand[1]) : 1
+  const leastFragment = run.rule === null && !keepsAll ? 1 : Math.ceil(pace * SLOW_FRAGMENT_SHARE * floor)
   const dealt = dealing(run, rollout, { ...base, minibatch: Math.ceil(growth * base.minibatch) })
   return { shards, fragment, usualFragment, shortFragment: keepsAll ? 0 : shortFragment, leastFragment, ...dealt }
 }
