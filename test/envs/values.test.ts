@@ -137,3 +137,56 @@ test('absurd observations that are far apart never become real, and a lasting ju
   const jumped = played('screenOutliers', { observed: (_, total) => (total < 10 ? total % 2 : 1e5) }, 210).rows
   assert.deepEqual([jumped[208]!.observed, jumped[209]!.observed], [1, 1e5])
 })
+
+/** Episodes have 400 steps. The values of the third are multiplied by `factor` at each step from its tenth on, up to `most`. */
+const diverging =
+  (factor: number, most = 1e30) =>
+  (_: number, total: number) =>
+    total >= 810 && total < 1_200 ? Math.max(-most, Math.min(most, factor ** (total - 809))) : total % 2
+
+for (const factor of [1.1, -2, 10]) {
+  test(`an episode whose values grow ${factor} times in each step stays near the others, is named once, and widens no range`, () => {
+    const script = { length: () => 400, reward: diverging(factor), observed: diverging(factor) }
+    const { rows, warnings } = played('screenOutliers', script, 1_600)
+    assert.ok(rows.every(({ reward, observed }) => Math.abs(reward) <= 10 && Math.abs(observed) <= 10))
+    assert.deepEqual(
+      warnings.map((text) => /the reward|element \d/.exec(text)![0]),
+      ['element 1', 'the reward'],
+    )
+    for (const text of warnings) assert.match(text, /lay between 0 and 1\./)
+  })
+}
+
+test('an absurd reward that lasts for the rest of a long episode does not become real', () => {
+  const { rows } = played('screenOutliers', { length: () => 400, reward: diverging(1e9, 1e9) }, 1_600)
+  assert.equal(Math.max(...rows.map(({ reward }) => reward)), 1)
+})
+
+test('a range that really grows is followed, over episodes and within an endless one', () => {
+  const doubling = (step: number, total: number) => step * 2 ** Math.floor(total / 50)
+  for (const script of [
+    { length: () => 50, observed: doubling },
+    { length: () => Infinity, observed: (step: number) => step * step },
+  ]) {
+    const { rows, warnings } = played('screenOutliers', script, 999)
+    assert.deepEqual([rows.at(-1)!.observed, warnings], [script.observed(999 % script.length(), 999), []])
+  }
+})
+
+test("a goal's first reward passes, also after rewards that rose beyond all earlier ones", () => {
+  const approach: Record<number, number> = { 205: 5, 206: 6, 207: 900 }
+  const { rows, warnings } = played('screenOutliers', { length: () => 50, reward: (_, total) => approach[total] ?? total % 2 }, 207)
+  assert.deepEqual([rows.at(-1)!.reward, warnings], [900, []])
+})
+
+test('one episode hardly changes the scale of normalised observations, and a lasting change does', () => {
+  const scaleAfter = (observed: NonNullable<Script['observed']>) => {
+    const last = played('normaliseObservations', { observed }, 20_000).rows.slice(-2)
+    return Math.abs(last[0]!.observed - last[1]!.observed)
+  }
+  const runaway = (_: number, total: number) => (total >= 10_000 && total < 10_020 ? 2 ** (total - 9_999) : total % 2)
+  assert.equal(scaleAfter((_, total) => total % 2).toFixed(2), '2.00')
+  assert.ok(scaleAfter(runaway) > 1.8)
+  // Of all values, a quarter would be 1,000 and the rest about 0, so the true deviation is 433.
+  assert.ok(Math.abs(scaleAfter((_, total) => (total % 2) * (total < 10_000 ? 1 : 1_000)) / (1_000 / 433) - 1) < 0.15)
+})

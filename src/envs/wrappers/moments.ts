@@ -54,6 +54,9 @@ export function without(all: Moments, part: Moments): Moments {
   return { count, mean, m2: m2.map((value) => Math.max(0, value)) }
 }
 
+/** The deviation of fewer samples, which mostly come from the start of episodes, limits no later one. */
+const LEAST_WINSORISED = 1_000
+
 export class RunningMoments {
   readonly size: number
   /** While true, `add` does nothing. This is used for evaluation. */
@@ -76,6 +79,7 @@ export class RunningMoments {
   readonly #othersM2: Float64Array
   readonly #batchMean: Float64Array
   readonly #batchM2: Float64Array
+  readonly #before: readonly [mean: Float64Array, variance: Float64Array]
 
   constructor(size: number) {
     this.size = size
@@ -86,6 +90,7 @@ export class RunningMoments {
     this.#othersM2 = array()
     this.#batchMean = array()
     this.#batchM2 = array()
+    this.#before = [array(), array()]
     this.memory = [this.#count, this.#ownMean, this.#ownM2, this.#othersMean, this.#othersM2]
   }
 
@@ -163,14 +168,40 @@ export class RunningMoments {
     this.replace({ count: kept, mean, m2: m2.map((value) => (count === 0 ? 0 : (value * kept) / count)) })
   }
 
-  /** Adds the first `rows` samples of `values` [rows, size]. */
-  add(values: Float32Array | Float64Array, rows: number): void {
+  /**
+   * Adds the first `rows` samples of `values` [rows, size]. A value counts as at most `mostDeviations` standard deviations from the mean so
+   * far, unless there are few samples or they have all been equal.
+   */
+  add(values: Float32Array | Float64Array, rows: number, mostDeviations = Number.POSITIVE_INFINITY): void {
     if (this.frozen || rows === 0) return
-    if (this.isStaging) {
-      this.#staged ??= new RunningMoments(this.size)
-      this.#staged.add(values, rows)
-      return
+    this.#describe(values, rows)
+    if (Number.isFinite(mostDeviations)) this.#winsorise(values, rows, mostDeviations)
+    if (this.isStaging) this.#staged ??= new RunningMoments(this.size)
+    const into = this.isStaging ? this.#staged! : this
+    into.#count[0] = merge(into.#ownMean, into.#ownM2, into.#count[0]!, this.#batchMean, this.#batchM2, rows)
+  }
+
+  /** Computes the batch's moments again where it may hold a value beyond the limit. */
+  #winsorise(values: Float32Array | Float64Array, rows: number, mostDeviations: number): void {
+    const { size } = this
+    const [mean, variance] = this.#before
+    if (this.read(mean, variance) < LEAST_WINSORISED) return
+    for (let i = 0; i < size; i++) {
+      const apart = this.#batchMean[i]! - mean[i]!
+      const mostSquared = mostDeviations * mostDeviations * variance[i]!
+      if (this.#batchM2[i]! + rows * apart * apart <= mostSquared || mostSquared === 0) continue
+      const most = Math.sqrt(mostSquared)
+      const column = Float64Array.from({ length: rows }, (_, row) =>
+        Math.min(mean[i]! + most, Math.max(mean[i]! - most, values[row * size + i]!)),
+      )
+      const middle = column.reduce((sum, value) => sum + value) / rows
+      this.#batchMean[i] = middle
+      this.#batchM2[i] = column.reduce((sum, value) => sum + (value - middle) * (value - middle), 0)
     }
+  }
+
+  /** Writes the moments of a batch to `#batchMean` and `#batchM2`. */
+  #describe(values: Float32Array | Float64Array, rows: number): void {
     const { size } = this
     const mean = this.#batchMean
     const m2 = this.#batchM2
@@ -184,7 +215,6 @@ export class RunningMoments {
       mean[i] = middle
       m2[i] = squares
     }
-    this.#count[0] = merge(this.#ownMean, this.#ownM2, this.#count[0]!, mean, m2, rows)
   }
 
   /** Adds the staged samples to this peer's own moments. */
@@ -193,8 +223,8 @@ export class RunningMoments {
     this.#staged = null
   }
 
-  /** Writes the mean and variance over all samples, own and other peers'. Before the first sample they are 0 and 1. */
-  read(mean: Float64Array, variance: Float64Array): void {
+  /** Writes the mean and variance over all samples, own and other peers'. Before the first sample they are 0 and 1. Returns the count. */
+  read(mean: Float64Array, variance: Float64Array): number {
     for (let i = 0; i < this.size; i++) {
       mean[i] = this.#ownMean[i]!
       variance[i] = this.#ownM2[i]!
@@ -202,6 +232,7 @@ export class RunningMoments {
     const count = this.#withRest(mean, variance, this.#count[0]!)
     if (count === 0) mean.fill(0)
     for (let i = 0; i < variance.length; i++) variance[i] = count === 0 ? 1 : variance[i]! / count
+    return count
   }
 
   /** Merges other peers' samples and the visible staged ones into a copy of the own moments, and returns the combined count. */

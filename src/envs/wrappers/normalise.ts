@@ -18,6 +18,12 @@ import { normalisedSpans } from './spans.ts'
 export const MOST_MEAN_RETURN = 5
 
 /**
+ * An observed value enters the statistics as the network sees it: clipped to this many deviations. One episode then cannot flatten the inputs
+ * of all others, whereas the deviation still grows while more than 1 % of the values lie beyond the clip.
+ */
+const COUNTED_DEVIATIONS = 10
+
+/**
  * Subtracts the running mean from observations, divides by the running standard deviation, and clips to +-`clip` (default 10). `epsilon`
  * (default 1e-8) is added to the variance. Each observation updates the statistics before it is normalised; final observations are
  * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged, unless there
@@ -35,6 +41,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const hasTables = spans.some(({ rows }) => rows !== undefined)
   const ofTable = spans.flatMap((span) => Array<boolean>(sampleSize([span])).fill(span.rows !== undefined))
   const moments = shared[0] ?? new RunningMoments(size)
+  const mostDeviations = Math.max(clip, COUNTED_DEVIATIONS)
   const mean = new Float64Array(size)
   const scale = new Float64Array(size)
   /** A buffer for the samples of the counted rows. */
@@ -48,7 +55,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   /** Adds the rows whose flag is 1 to the statistics. Null `flags` mean all rows. */
   const learnFrom = (observations: Float32Array, flags: Uint8Array | null): void => {
     let rows = 0
-    if (flags === null && size === width && !hasTables) moments.add(observations, count)
+    if (flags === null && size === width && !hasTables) moments.add(observations, count, mostDeviations)
     else {
       for (let row = 0; row < count; row++) {
         if (flags !== null && flags[row] !== 1) continue
@@ -62,7 +69,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
           }
         }
       }
-      moments.add(counted, rows)
+      moments.add(counted, rows, mostDeviations)
     }
     readMoments()
   }
