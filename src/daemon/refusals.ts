@@ -39,7 +39,7 @@ export async function requireStartable(settings: PeerSettings, folder: string): 
   // If Grapevine is used as a library, a custom model is built only when the daemon starts, so its shapes cannot be checked yet.
   if (settings.networkModule !== null && plan.network.own === undefined) return
   const { slices, parameterCount } = layout(plan.network)
-  takenWeights(slices, new Float32Array(parameterCount), inheritedWeights(weights, plan.wrappers, run.newRun.logStdInit).tensors, initFrom)
+  takenWeights(slices, new Float32Array(parameterCount), inheritedWeights(weights, plan, run.newRun.logStdInit).tensors, initFrom)
 }
 
 /** A port that the daemon in `folder` holds counts as free, since that daemon is stopped first. */

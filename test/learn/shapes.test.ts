@@ -158,6 +158,6 @@ test('statistics of observations survive a new normaliser of rewards, and a give
     normalisers: [{ count: 9, mean: Float64Array.of(1, 2, 3), m2: Float64Array.of(4, 5, 6) }],
     architecture: { network: plan('Pendulum-v1').network, wrappers: wrappers.slice(0, 1) },
   }
-  const { tensors, normalisers } = inheritedWeights(weights, wrappers, -1)
+  const { tensors, normalisers } = inheritedWeights(weights, { network: weights.architecture!.network, wrappers }, -1)
   assert.deepEqual([[...tensors.logStd!.data], normalisers.map(({ count }) => count)], [[-1], [9, 0]])
 })

@@ -9,6 +9,7 @@ import type { LayerSpec, NetworkSpec } from '../../ports/model.ts'
 import type { Architecture, InitialWeights } from '../../ports/tensors.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { spacesFault } from '../networks/fit.ts'
+import { leastLogStd } from '../networks/heads/movable.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
 
@@ -112,10 +113,14 @@ function textOf(layer: LayerSpec | undefined): string {
 }
 
 /**
- * Adapts the initial weights to a run with `wrappers`. Normalisers are matched by wrapper and not by position, because one run may
- * normalise rewards while the other does not. A given `logStdInit` replaces the learned value.
+ * Adapts the initial weights to a run with this network and these wrappers. Normalisers are matched by wrapper and not by position, because one run may
+ * normalise rewards while the other does not. A given `logStdInit` replaces the learned value, which is otherwise raised to a floor.
  */
-export function inheritedWeights(weights: InitialWeights, wrappers: readonly WrapperUse[], logStdInit: number | undefined): InitialWeights {
+export function inheritedWeights(
+  weights: InitialWeights,
+  { network, wrappers }: Architecture,
+  logStdInit: number | undefined,
+): InitialWeights {
   const { tensors, normalisers, architecture } = weights
   const normalising = (all: readonly WrapperUse[]) => all.map(({ id }) => id).filter((id) => id.startsWith('normalise'))
   const [there, here] = [normalising(architecture?.wrappers ?? []), normalising(wrappers)]
@@ -131,6 +136,7 @@ export function inheritedWeights(weights: InitialWeights, wrappers: readonly Wra
     return emptyNormalisers(id).map((empty, i) => own?.[i] ?? empty)
   })
   const { logStd } = tensors
-  const given = logStd && logStdInit !== undefined && { logStd: { ...logStd, data: new Float32Array(logStd.data.length).fill(logStdInit) } }
-  return { ...weights, tensors: { ...tensors, ...given }, normalisers: areMatched ? matched : normalisers }
+  const least = leastLogStd(network, 'fineTuning')
+  const noise = logStd && { logStd: { ...logStd, data: logStd.data.map((learned) => logStdInit ?? Math.max(least, learned)) } }
+  return { ...weights, tensors: { ...tensors, ...noise }, normalisers: areMatched ? matched : normalisers }
 }

@@ -97,7 +97,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
       const { spaces } = manifest.environment
       // Clears the weights of inputs that never varied, and adapts the last layer to this run's integer actions and action ranges.
       const converted = inUnitsOf(inIntegersOf(withoutConstantInputs(weights), spaces?.integers), manifest, spaces)
-      await initialiseFrom(run, inheritedWeights(converted, manifest.wrappers, newRun.logStdInit), settings.initFrom ?? '', warn)
+      await initialiseFrom(run, inheritedWeights(converted, manifest, newRun.logStdInit), settings.initFrom ?? '', warn)
     }
     return created(run)
   }

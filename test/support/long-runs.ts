@@ -1,0 +1,39 @@
+/** Environments in which something goes wrong after a policy has been learned. Importing this file registers them. */
+import { between, changed, continuous, discrete, episodic, readings } from '../../scripts/bench/small/task.ts'
+import { registerEnv } from '../../src/envs/registry.ts'
+import type { StepResult } from '../../src/envs/types.ts'
+
+/** What all instances share. A test sets these before it trains. */
+export const world = { episodes: 0, unstableEpisode: -1, price: 0 }
+
+/**
+ * Drives a mass to the origin in 50 steps. In the unstable episode its velocity doubles at each step until a guard ends the episode. With
+ * `squared`, the cost runs away too.
+ */
+registerEnv('Toy/Servo', ({ squared = false, switched = false }) => {
+  const servo = episodic(readings(2), switched ? discrete(3) : continuous(1), (random) => {
+    const isUnstable = ++world.episodes === world.unstableEpisode
+    let [x, v] = [between(random, -2, 2), 0]
+    return {
+      look: () => [x, v],
+      act(action) {
+        v = (isUnstable ? -2 : 0.8) * v + 0.3 * (switched ? action - 1 : action) + Number(isUnstable) * 0.01
+        x += 0.2 * v
+        return squared ? -x * x : -Math.min(Math.abs(x), 2)
+      },
+      isOver: (step) => step === 50 || Math.abs(v) > 1e6,
+    }
+  })()
+  return changed(servo, { step: (action) => asTruncation(servo.step(action)) })
+})
+
+const asTruncation = (result: StepResult): StepResult => ({ ...result, terminated: false, truncated: result.terminated })
+
+/** Effort pays itself and costs the price times its square, so the best action is the bound up to a price of 0.5. */
+registerEnv('Toy/Effort', () =>
+  episodic(readings(2), continuous(1), (random) => ({
+    look: () => [random(), random()],
+    act: (effort) => effort - world.price * effort * effort,
+    isOver: (step) => step === 20,
+  }))(),
+)
