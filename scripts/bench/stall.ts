@@ -171,6 +171,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     raiseVersion: (version) => learner.raiseVersion(version),
     setRunTime: (ms) => learner.setRunTime(ms),
     shortenSchedules: (share) => learner.shortenSchedules(share),
+    continueSchedules: (horizon) => learner.continueSchedules(horizon),
     transitions: () => learner.transitions(),
     restartEpisodeWindow: () => learner.restartEpisodeWindow(),
     setOthersSteps: (others) => learner.setOthersSteps(others),

@@ -48,6 +48,7 @@ export abstract class CalledByName implements LearnerCalls {
   readonly setRunTime = this.#named('setRunTime')
   readonly raiseVersion = this.#named('raiseVersion')
   readonly shortenSchedules = this.#named('shortenSchedules')
+  readonly continueSchedules = this.#named('continueSchedules')
   readonly transitions = this.#named('transitions')
   readonly restartEpisodeWindow = this.#named('restartEpisodeWindow')
   readonly setShrink = this.#named('setShrink')
@@ -108,6 +109,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     setRunTime: (ms) => core.setRunTime?.(ms),
     raiseVersion: (version) => core.raiseVersion?.(version),
     shortenSchedules: (share) => core.shortenSchedules?.(share),
+    continueSchedules: (horizon) => core.continueSchedules?.(horizon),
     transitions: () => core.transitions(),
     restartEpisodeWindow: () => core.restartEpisodeWindow?.(),
     setShrink: (times) => core.setShrink?.(times),

@@ -5,10 +5,8 @@ import type { RunPosition } from './position.ts'
 import {
   arenaField,
   normaliserFields,
-  numberField,
   optimiserFields,
   type Room,
-  RUN_TIME_FIELD,
   restoreFields,
   type StateFields,
   saveFields,
@@ -45,8 +43,7 @@ export function learnerFields(fields: StateFields, { parts, selfPlay, population
       position.adoptedSteps = adoptedSteps!
     },
   )
-  if (position.followsTime && (!fields.restoring || fields.has(RUN_TIME_FIELD)))
-    position.runMs = numberField(fields, RUN_TIME_FIELD, position.runMs)
+  position.state(fields)
   episodes.state(fields.under('episodes'))
   // Restore the normalisers before the environments, which may reset and add their first observations to the statistics.
   normaliserFields(fields, normalisers)

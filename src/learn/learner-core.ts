@@ -10,7 +10,7 @@ import { infoStatistics } from '../envs/infos/metrics.ts'
 import { noMoments, type RunningMoments, withCount } from '../envs/wrappers/moments.ts'
 import type { SharedExperience } from '../ports/experience.ts'
 import type { Division, LearnerDescription, OthersSteps, Progress, Transitions } from '../ports/learner.ts'
-import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { Horizon, LearnerSettings } from '../ports/learner-settings.ts'
 import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '../ports/replica.ts'
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -131,6 +131,10 @@ export class LearnerCore {
     this.#position.shortened = share
   }
 
+  continueSchedules(horizon: Horizon): void {
+    this.#position.continued = horizon
+  }
+
   restartEpisodeWindow(): void {
     // The next rollout may have been collected already, before the change that empties the window, so its episodes are kept out too.
     this.#algorithm.episodes.restart(this.#sizer.alone().usualFragment)
@@ -213,6 +217,7 @@ export class LearnerCore {
       ...(absurd.count > 0 && { absurd }),
       ...(hints && { hints }),
       ...(this.member && { position: { steps: this.scheduleSteps, scheduleAt: this.#position.scheduleAt } }),
+      ...(this.#position.continued && { continuedHorizon: this.#position.continued }),
       ...(iteration && { iteration: { ...iteration, growing: this.#sizer.growing } }),
       cpuMs,
       ...(goalWarning && { goalWarning }),

@@ -1,7 +1,10 @@
 /** Where a learner stands in its run: the steps and time that move its schedules, and whether its budget of steps is spent. */
 import type { OthersSteps } from '../ports/learner.ts'
-import type { LearnerSettings } from '../ports/learner-settings.ts'
+import type { Horizon, LearnerSettings } from '../ports/learner-settings.ts'
 import { openPosition, schedulePosition } from './maths/schedules.ts'
+import { GIVEN_HORIZON_FIELD, numberField, RUN_TIME_FIELD, type StateFields } from './state.ts'
+
+const CONTINUED_FIELD = 'continuedHorizon'
 
 export class RunPosition {
   /** The steps that the replica has learned from and this peer did not make. */
@@ -11,6 +14,10 @@ export class RunPosition {
   runMs = 0
   /** The share of the schedules' remainder that is skipped. The peer raises it to anneal early when learning has reached a plateau. */
   shortened = 0
+  /** The horizon of the budget with which the run was continued. It holds where it is further away than the manifest's. */
+  continued: Horizon | null = null
+  /** Whether the run was created with a horizon other than its budget. No later budget replaces that one. */
+  #isHorizonGiven: boolean
   readonly #settings: LearnerSettings
   readonly #own: { readonly steps: number }
   readonly #untilSteps: number
@@ -22,6 +29,7 @@ export class RunPosition {
   constructor(settings: LearnerSettings, own: { readonly steps: number }) {
     this.#settings = settings
     this.#own = own
+    this.#isHorizonGiven = settings.budget?.isStated === false
     this.#untilSteps = settings.untilSteps ?? Number.POSITIVE_INFINITY
     this.#untilTotal = settings.untilTotal ?? Number.POSITIVE_INFINITY
   }
@@ -79,6 +87,24 @@ export class RunPosition {
     this.adoptedSteps += isCounted ? this.#totalSteps - this.learnedSteps : Math.round((1 / share - 1) * steps)
   }
 
+  state(fields: StateFields): void {
+    const has = (name: string, isSaved: boolean): boolean => (fields.restoring ? fields.has(name) : isSaved)
+    if (this.followsTime && has(RUN_TIME_FIELD, true)) this.runMs = numberField(fields, RUN_TIME_FIELD, this.runMs)
+    this.#isHorizonGiven = has(GIVEN_HORIZON_FIELD, this.#isHorizonGiven)
+    if (this.#isHorizonGiven) numberField(fields, GIVEN_HORIZON_FIELD, 1)
+    if (has(CONTINUED_FIELD, this.continued !== null))
+      fields.bytes(
+        CONTINUED_FIELD,
+        () => new TextEncoder().encode(JSON.stringify(this.continued)),
+        (bytes) => {
+          this.continued = JSON.parse(new TextDecoder().decode(bytes.slice())) as Horizon
+        },
+      )
+    const { budget } = this.#settings
+    if (fields.restoring && budget !== undefined && !this.#isHorizonGiven && (this.continued !== null || !budget.isStated))
+      this.continued = budget.horizon
+  }
+
   /**
    * The steps of all trusted peers. The counts in their heartbeats are seconds old. If the replica learns from all peers' steps, its own
    * count is more recent, so the larger of the two is taken.
@@ -88,12 +114,17 @@ export class RunPosition {
   }
 
   get #unshortened(): number {
-    const { algorithm: horizon, deterministic } = this.#settings
-    const { horizonSteps, horizonCounts } = horizon
+    const [stated, { continued }] = [this.#settings.algorithm, this]
+    const position = this.#positionOn(stated)
+    return continued === null ? position : Math.min(position, (stated.horizonSteps * this.#positionOn(continued)) / continued.horizonSteps)
+  }
+
+  #positionOn(horizon: Horizon): number {
+    const { horizonSteps, horizonCounts, horizonSeconds } = horizon
     const ofPeer = Math.max(this.#own.steps, this.others.lead)
     const steps = horizonCounts === undefined ? this.learnedSteps : horizonCounts === 'peer' ? ofPeer : this.#totalSteps
     const position = schedulePosition(horizon, steps, this.runMs)
     // A deterministic learner ignores the clock, so in a run that ends at a time its steps move the schedules on.
-    return deterministic && this.followsTime ? Math.max(position, openPosition(horizonSteps, steps)) : position
+    return this.#settings.deterministic && horizonSeconds !== undefined ? Math.max(position, openPosition(horizonSteps, steps)) : position
   }
 }

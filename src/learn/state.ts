@@ -158,6 +158,9 @@ export function savedScheduleSteps(state: LearnerState): number {
 /** The field for the run's elapsed time. It is saved only in runs whose schedules follow the clock. */
 export const RUN_TIME_FIELD = 'runMs'
 
+/** A field that is present if the run was created with a horizon other than its budget. */
+export const GIVEN_HORIZON_FIELD = 'isHorizonGiven'
+
 /** The run's elapsed time when the learner was saved, in milliseconds, or 0 if it was not saved. */
 export function savedRunMs(state: LearnerState): number {
   return state[RUN_TIME_FIELD]?.[0] ?? 0

@@ -113,6 +113,8 @@ export interface LearnerSettings {
   readonly untilTotal?: number
   /** True if the run is expected to end at a goal or a plateau, before `untilSteps` and `untilTotal`. */
   readonly hasGoal?: boolean
+  /** Only the run's creator has it. */
+  readonly budget?: RunBudget | undefined
 }
 
 /**
@@ -142,6 +144,12 @@ export interface Circumstances {
 
 /** Whose steps the schedules count: one peer's (`peer`), or those of all trusted peers together (`total`). */
 export type HorizonCounts = 'peer' | 'total'
+
+/** The horizon that the present `--until` would give a new run. `isStated` says whether the manifest has the same one. */
+export interface RunBudget {
+  readonly horizon: Horizon
+  readonly isStated: boolean
+}
 
 /** The number of environment steps at which the hyperparameter schedules end. */
 export interface Horizon {

@@ -8,6 +8,7 @@ import type { ExperienceFormat, SharedExperience } from './experience.ts'
 import type { GoalWarning } from './goals.ts'
 import type { AllReduce, GroupCall, GroupDescription, GroupResult, StateDigest } from './group.ts'
 import type { TrainingInfo } from './info.ts'
+import type { Horizon } from './learner-settings.ts'
 import type { MachineUse } from './machine.ts'
 import type { Slice } from './model.ts'
 import type { LearnerState, MomentKind, MomentMix, Normaliser, Replica, SaveOptions, Snapshot } from './replica.ts'
@@ -70,6 +71,8 @@ export interface Progress extends TrainingInfo {
   readonly hints?: Readonly<Record<string, string>>
   /** How far the replica is, if this learner can be in a group. */
   readonly position?: Pick<StateDigest, 'steps' | 'scheduleAt'>
+  /** The horizon of the schedules, if the run was continued with another budget than its first. */
+  readonly continuedHorizon?: Horizon
   /** The size of the next iteration in a group, if the run's sizes change as it goes on. */
   readonly iteration?: GroupDescription
   /** The CPU time of the learner's shards in milliseconds, or null if it is unknown. */
@@ -153,6 +156,8 @@ export interface LearnerCalls {
    * `share`, which starts at 0 and is not saved in checkpoints.
    */
   shortenSchedules(share: number): Promise<void>
+  /** Sets `Progress.continuedHorizon`, which checkpoints keep. */
+  continueSchedules(horizon: Horizon): Promise<void>
   /** A few thousand recent steps of training. Null if none were recorded. */
   transitions(): Promise<Transitions | null>
   /** Empties the window of recent episodes, because the environment has changed. Episodes that began before the change do not enter it. */

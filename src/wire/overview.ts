@@ -15,6 +15,13 @@ const budgetSchema = z.object({
   minutes: z.optional(positive),
 })
 
+const horizonSchema = z.object({
+  horizonSteps: positive,
+  horizonCounts: z.exactOptional(z.enum(['peer', 'total'])),
+  horizonSeconds: z.exactOptional(positive),
+  horizonOpen: z.exactOptional(z.literal(true)),
+})
+
 const schema = z.object({
   /** How long the run has trained. Null if the sender does not know. */
   seconds: z.nullable(z.number().check(z.nonnegative())),
@@ -22,6 +29,8 @@ const schema = z.object({
   alone: z.nullable(positive),
   /** Absent unless the sender itself ends with the run's budget. */
   budget: z.optional(budgetSchema),
+  /** The horizon of the schedules, if the creator has continued the run with another budget, in its start with this number. */
+  continued: z.optional(z.object({ incarnation: z.number(), horizon: horizonSchema })),
   /** The reason with which the sender stops because the budget is spent, or the goal is reached. */
   ended: z.optional(z.string().check(z.regex(/^[\w .+-]{1,64}$/))),
 })

@@ -84,6 +84,29 @@ test("a joiner's own limit is kept, ends nobody else, and is not called the run'
   await close()
 })
 
+/** The position of the schedules, as a share of their horizon. */
+const shareOf = ({ peer }: VirtualPeer) => peer.run.learner.progress().position!.scheduleAt / peer.run.manifest.algorithm!.horizonSteps
+
+for (const [name, set, expected] of [
+  ['a larger budget moves the horizon, for trusted joiners too', {}, 0.25],
+  ['a horizon that was given stays', { horizonSteps: 900, horizonCounts: 'total' }, 2.2],
+] as const)
+  test(name, async () => {
+    const storage = new MemoryStorage()
+    const { swarm, first, add, join, close } = await created(
+      { until: 'total=1000', preset: 'modern' },
+      { storage, set: { ...SET, ...set } },
+    )
+    await swarm.until(() => first.end.reason !== undefined, 90_000, 'the first budget ends')
+    await swarm.clock.run(5_000)
+    const resumed = await add({ storage, resume: { as: 1 }, flags: { resume: true, until: 'total=8000' } })
+    const joiner = await join({}, resumed)
+    await swarm.until(() => stepsOf(resumed) + stepsOf(joiner) >= 2_000, 90_000, 'a quarter is made')
+    for (const one of [resumed, joiner]) assert.ok(Math.abs(shareOf(one) / expected - 1) < 0.1, String(shareOf(one)))
+    assert.deepEqual(resumed.peer.run.manifestBytes, first.peer.run.manifestBytes)
+    await close()
+  })
+
 test('a creator that is stopped and resumed only for its verdict ends nobody, and a larger budget replaces the first', async () => {
   const storage = new MemoryStorage()
   const { swarm, first, add, join, close } = await created({ until: 'total=1500' }, { storage })

@@ -70,9 +70,7 @@ class Policies(InHome):
         with self.assertRaisesRegex(ValueError, "safetensors or .onnx"):
             policy.save(self.folder / "policy.zip")
 
-        with self.assertLogs("grapevine") as logs:
-            more = train(Coin, 256, **call)
-        self.assertRegex(logs.output[0], "fell from 0.003 to 0.001 by step 4,096")
+        more = train(Coin, 256, **call)
         self.assertEqual((more.facts["run"], more.facts["steps"]), (policy.facts["run"], 4_096 + 256))
         with self.assertRaisesRegex(ValueError, "learning_rate is 0.003 there and 0.01 here, and the network or its wrappers differ"):
             train(Coin, 256, learning_rate=0.01, layers=[8], **call)

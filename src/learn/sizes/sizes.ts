@@ -157,8 +157,9 @@ export function mostEnvironments(run: RunSizes, steps: number): number {
 export function expectedSteps(horizon: Horizon, steps: number, scheduleAt: number): number {
   const { horizonSteps, horizonCounts, horizonSeconds, horizonOpen } = horizon
   if (horizonOpen) return steps
-  const members = horizonCounts === 'peer' && scheduleAt > 0 ? Math.max(1, steps / scheduleAt) : 1
-  if (horizonSeconds === undefined) return members * horizonSteps
+  // The steps run ahead of the position if several peers each have the budget, or if the run was continued with a larger one.
+  const times = horizonCounts !== undefined && scheduleAt > 0 ? Math.max(1, steps / scheduleAt) : 1
+  if (horizonSeconds === undefined) return times * horizonSteps
   const inTime = steps / Math.min(1, scheduleAt / horizonSteps + CLOCK_DELAY_SECONDS / horizonSeconds)
   return horizonCounts === 'total' ? Math.min(inTime, horizonSteps) : inTime
 }

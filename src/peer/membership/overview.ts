@@ -1,13 +1,13 @@
 /**
- * What belongs to the run and not to one peer: how long it has trained, the speed of its fastest peer alone, and its budget. Trusted
- * neighbours swap these figures when they connect, and periodically afterwards. Peers up to version 0.7.0 do not take part.
+ * What belongs to the run and not to one peer: how long it has trained, the speed of its fastest peer alone, its budget, and the
+ * horizon with which it was continued. Trusted neighbours swap these figures when they connect, and periodically afterwards. Peers up to version 0.7.0 do not take part.
  *
  * The budget is the `--until` of the run's creator. A joiner that was given none follows the budget: it enforces the limits itself, so that
  * it also ends without the creator, and it ends at once when a neighbour reports the end. A joiner with another `--until` keeps its own.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Until } from '../../settings/settings.ts'
-import { type Budget, decodeOverview, encodeOverview, MAX_OVERVIEW_BYTES } from '../../wire/overview.ts'
+import { type Budget, decodeOverview, encodeOverview, MAX_OVERVIEW_BYTES, type Overview } from '../../wire/overview.ts'
 import { overviewProtocol } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
 import { REQUEST_TIMEOUT_MS } from './limits.ts'
@@ -39,6 +39,7 @@ export class RunOverview {
   readonly #gain: AloneSpeeds
   readonly #until: Limits
   #budget: Budget | undefined
+  #continued: Overview['continued']
   #ended: string | undefined
   #follower: Follower | null = null
   /** False until a joiner has heard how long the run trained before it came. */
@@ -79,6 +80,8 @@ export class RunOverview {
     // A limit that the creator has reached already only asks for its final evaluation, and must not end the other peers.
     if (!run.joined && kind !== 'forever' && learner.progress().steps < steps && totalSteps < total)
       this.#budget = { ...this.#until, incarnation }
+    const { continuedHorizon: horizon } = learner.progress()
+    if (!run.joined && horizon !== undefined) this.#continued = { incarnation, horizon }
     network.serve(overviewProtocol(run.id), MAX_OVERVIEW_BYTES, async (peer, bytes) => {
       if (this.#believes(peer)) this.#take(bytes)
       return trusted.has(peer) ? this.#encoded() : new Uint8Array()
@@ -130,7 +133,7 @@ export class RunOverview {
 
   #encoded(): Uint8Array {
     const ofBudget = this.endsWithRun && { budget: this.#budget, ended: this.#ended }
-    return encodeOverview({ seconds: this.seconds, alone: this.#gain.measuredAlone, ...ofBudget })
+    return encodeOverview({ seconds: this.seconds, alone: this.#gain.measuredAlone, continued: this.#continued, ...ofBudget })
   }
 
   async #swap(peer: PeerId): Promise<void> {
@@ -141,10 +144,15 @@ export class RunOverview {
   }
 
   #take(bytes: Uint8Array): void {
-    const { seconds = null, alone = null, budget, ended } = decodeOverview(bytes) ?? {}
+    const { seconds = null, alone = null, continued, budget, ended } = decodeOverview(bytes) ?? {}
+    const { run, learner, onFailure } = this.#context
     if (seconds !== null) this.noteSeconds(seconds)
     if (alone !== null) this.#gain.heardAlone = Math.max(alone, this.#gain.heardAlone ?? 0)
-    if (budget === undefined || !this.#context.run.joined) return
+    if (run.joined && continued !== undefined && continued.incarnation > (this.#continued?.incarnation ?? -1)) {
+      this.#continued = continued
+      learner.continueSchedules(continued.horizon).catch(onFailure)
+    }
+    if (budget === undefined || !run.joined) return
     if (budget.incarnation > (this.#budget?.incarnation ?? -1)) {
       this.#budget = budget
       this.#follower?.onBudget(budget)

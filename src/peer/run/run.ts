@@ -27,6 +27,7 @@ import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
 import { type Manifest, type ProgramManifest, type RunManifest, requireOwn, runId } from '../../wire/manifest.ts'
 import { type AveragingRule, ruleOf } from '../../wire/rule.ts'
+import { budgetOf } from './continued-horizon.ts'
 
 /** The ports through which a peer reaches the outside world. */
 export interface PeerPorts {
@@ -162,5 +163,6 @@ export function learnerSettings(
     untilSteps: ('steps' in settings.until ? settings.until.steps : null) ?? null,
     ...('total' in settings.until ? { untilTotal: settings.until.total } : {}),
     ...(hasGoal(settings.until) && { hasGoal: true }),
+    ...(!joined && manifest.search === undefined && { budget: budgetOf(manifest.algorithm, settings.until) }),
   }
 }

@@ -5,7 +5,7 @@ import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
 import { schedulePosition } from '../../learn/maths/schedules.ts'
-import { savedRunMs, savedScheduleSteps } from '../../learn/state.ts'
+import { GIVEN_HORIZON_FIELD, savedRunMs, savedScheduleSteps } from '../../learn/state.ts'
 import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/create.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
@@ -36,20 +36,21 @@ export async function continuedRun({ dataDir, join, keywords }: TrainRequest): P
   const manifest = requireOwn(decodeManifest(stored.manifestBytes))
   const { run, steps } = stored.facts
   const heard = Object.values(await loadSteps(folderStorage(dataDir), run)).reduce((sum, others) => sum + others, steps)
-  return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)), runMs: savedRunMs(stored.state) }
+  const { horizonCounts, horizonSeconds } = manifest.algorithm
+  const followsBudget = join === null && (horizonCounts ?? horizonSeconds) !== undefined && !(GIVEN_HORIZON_FIELD in stored.state)
+  return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)), runMs: savedRunMs(stored.state), followsBudget }
 }
 
-/** A warning if the learning rate has already reached its final value, or else null. A run's schedules cannot be changed later. */
-export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runMs = 0 }: Continued): string | null {
+/** A warning if the learning rate has reached its final value, and this call's budget does not move the horizon. Otherwise null. */
+export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runMs = 0, followsBudget }: Continued): string | null {
+  if (followsBudget) return null
   const { learningRate, finalLearningRate = learningRate } = algorithm.hyperparameters
   const { horizonSteps, horizonCounts, horizonSeconds } = algorithm
   const isTimeUp = horizonSeconds !== undefined && Math.round(runMs / 1_000) >= horizonSeconds
   const isOver = isTimeUp || schedulePosition(algorithm, horizonCounts === 'total' ? totalSteps : steps, 0) >= horizonSteps
   if (!isOver || Number(finalLearningRate) >= Number(learningRate)) return null
-  const [when, remedy] = isTimeUp
-    ? [`in ${count(horizonSeconds)} s`, `the time of all calls as ${keyword('horizon_seconds')}`]
-    : [`by step ${count(horizonSteps)}`, `the steps of all calls as ${keyword('horizon_steps')}`]
-  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. To train in several calls, give ${remedy} in the first call; ${keyword('init_from')} begins a new schedule with what was learned.`
+  const when = isTimeUp ? `in ${count(horizonSeconds)} s` : `by step ${count(horizonSteps)}`
+  return `This run's learning rate fell from ${learningRate} to ${finalLearningRate} ${when}, and stays there. Only the run's creator moves the horizon, and never one that was given; ${keyword('init_from')} begins a new schedule with what was learned.`
 }
 
 /**

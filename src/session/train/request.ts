@@ -59,6 +59,8 @@ export interface Continued {
   readonly totalSteps: number
   /** The run's time so far in milliseconds. It is 0 or absent if the run's schedules do not follow the clock. */
   readonly runMs?: number
+  /** Whether this call's budget moves the horizon of the schedules. */
+  readonly followsBudget?: boolean
 }
 
 /** The parameters of `train` itself, listed so that a misspelt one can be recognised. */

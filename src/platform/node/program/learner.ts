@@ -189,6 +189,7 @@ export class ProgramLearner implements Learner {
 
   async setRunTime(): Promise<void> {}
   async shortenSchedules(): Promise<void> {}
+  async continueSchedules(): Promise<void> {}
 
   readonly transitions = async (): Promise<null> => null
   async restartEpisodeWindow(): Promise<void> {}
