@@ -116,7 +116,7 @@ export function watchLearning(
     // On a few noisy episodes, a good policy often trails by chance.
     const isBeaten = beats(baselines!.random, greedy) || beats(baselines!.constant, greedy)
     if (greedy.count < SURE_EPISODES && greedy.std > 0 && !isBeaten && greedy.mean !== baselines!.constant.mean) return null
-    const own = greedy.count === 0 ? 'its episodes do not end' : `it returns ${mean(greedy.mean)}`
+    const own = greedy.count <= greedy.cut ? 'its episodes do not end' : `it returns ${mean(greedy.mean)}`
     return `${own}, and they return ${mean(baselines!.random.mean)} and ${mean(baselines!.constant.mean)}`
   }
   const look = (progress: Progress) => {

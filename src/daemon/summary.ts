@@ -98,7 +98,9 @@ export class Summariser {
       { ...figuresOf(judged, this.#trainingMeanAt(judged.steps, progress)), ...ofRun },
       { ...notesOf(judged, progress.steps), bestMean: best?.mean ?? undefined },
     )
-    return best === null ? last : summary({ ...best, ...ofRun, last }, notesOf(earlierBest!, progress.steps))
+    return best === null
+      ? last
+      : summary({ ...best, ...ofRun, last, ...(evaluations!.hasFallen && { hasFallen: true }) }, notesOf(earlierBest!, progress.steps))
   }
 
   #ofSwarm(status: PeerStatus, end: string | null): Pick<RunSummary, 'seconds' | 'aloneStepsPerSecond' | 'continuingPeers'> {
@@ -156,10 +158,11 @@ function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFig
   }
 }
 
-function notesOf({ baselines, greedy, sampled, steps }: Judged, presentSteps: number): ResultNotes {
+function notesOf({ baselines, greedy, sampled, needsSampling, steps }: Judged, presentSteps: number): ResultNotes {
   return {
+    bound: (needsSampling ? sampled! : greedy).bound,
     constants: baselines?.hasAllConstants ? undefined : baselines?.constants,
-    sampling: sampled?.count ? { greedy: greedy.count === 0 ? null : greedy.mean, sampled: sampled.mean } : undefined,
+    sampling: sampled?.count ? { greedy: greedy.count <= greedy.cut ? null : greedy.mean, sampled: sampled.mean } : undefined,
     earlierSteps: steps < presentSteps ? steps : undefined,
   }
 }

@@ -19,6 +19,8 @@ export interface ResultNotes {
   readonly judging?: string | undefined
   /** True if the evaluation's episodes were not drawn from its seeds. */
   readonly ignoresSeed?: boolean | undefined
+  /** Set if the mean is a bound, because episodes were cut short. */
+  readonly bound?: 'lower' | 'upper' | undefined
   /** The number of constant actions that were tried, unless those were all. */
   readonly constants?: number | undefined
   /** The mean returns with both kinds of actions, if sampled ones are better. `greedy` is null if no such episode ended. */
@@ -31,6 +33,8 @@ export interface ResultNotes {
 
 /** The most peers whose steps are listed one by one, which fills a line. */
 const LISTED_PEERS = 8
+
+const BOUNDS = { lower: 'at least ', upper: 'at most ' }
 
 const ENDS: Readonly<Record<string, string>> = {
   steps: 'it reached its limit of steps',
@@ -86,11 +90,12 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   const { cutEpisodes = 0, episodes, last } = figures
   const { sampling, earlierSteps, bestMean, outdated } = notes
   const beaten = last === undefined ? '' : `, which has beaten the last one${last.mean === null ? '' : ` (${mean(last.mean)})`}`
+  const counted = episodes === 0 ? '' : ', and counted their returns so far'
   const keeping = byCaller({ shell: '--of best', python: 'keep="best"', typescript: 'keep: "best"' })
   const sentences = [
     verdictText(figures, notes),
     figures.inEvalEnv && figures.source === 'evaluation' && sideBySide(figures),
-    cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(cutEpisodes + episodes, 'episode')} short, and did not score them.`,
+    cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(episodes || cutEpisodes, 'episode')} short${counted}.`,
     sampling !== undefined && samplingText(sampling),
     earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
     outdated && `The policy from step ${count(outdated.steps)} returned ${mean(outdated.mean)} with greedy actions.`,
@@ -101,11 +106,11 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   return sentences.filter(Boolean).join(' ')
 }
 
-function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresSeed, noReturn }: ResultNotes): string {
+function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresSeed, noReturn, bound }: ResultNotes): string {
   const { source, std, episodes, randomMean, constantMean, learned, sampled } = figures
   if (figures.mean === null && randomMean === null) return noReturn ?? 'No episode has ended, so the return is unknown.'
   const error = episodes > 1 && std !== null && !ignoresSeed ? ` ± ${mean(std / Math.sqrt(episodes))} (standard error)` : ''
-  const result = `${mean(figures.mean)}${error} over ${plural(episodes, 'episode')}`
+  const result = `${bound ? BOUNDS[bound] : ''}${mean(figures.mean)}${error} over ${plural(episodes, 'episode')}`
   if (source === 'training') return `The training return is ${result}. The policy was not evaluated, because ${unevaluated}.`
   if (randomMean === null) return `With greedy actions the policy returns ${result}. No baseline was measured.`
   const own = figures.mean === null ? 'its return is not known' : `${sampled ? 'with sampled actions ' : ''}it returns ${result}`

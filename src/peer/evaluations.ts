@@ -17,7 +17,7 @@ import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import { type Constants, carriedOver, clearWin, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
-import { BestPolicy, type BestStore } from './evaluating/best.ts'
+import { BestPolicy, type BestStore, fallWarning } from './evaluating/best.ts'
 import type { EvaluationBudget } from './evaluating/budget.ts'
 import type { Patience } from './evaluating/contest.ts'
 import { CHALLENGE_ROUNDS, CUT, EPISODES, FINAL_PATIENCE, GLANCE, LEAST_JUDGED_STEPS, MOST_FAILURES } from './evaluating/limits.ts'
@@ -99,6 +99,11 @@ export class Evaluations {
     return this.#warned.has('evaluation_repeats')
   }
 
+  /** Whether the latest policy is clearly worse than the best. */
+  get hasFallen(): boolean {
+    return Boolean(this.#best?.fall)
+  }
+
   /**
    * Why there would be no final evaluation if the run ended now, or null if there would be one. The text completes the sentence "The policy
    * was not evaluated, because".
@@ -114,7 +119,7 @@ export class Evaluations {
 
   /** From now on, evaluations choose the best policy, and keep it in `store`. */
   keepBestIn(store: BestStore): void {
-    this.#best = new BestPolicy(store)
+    this.#best = new BestPolicy(store, () => this.latest?.baselines?.random.mean)
   }
 
   /** The returned function unsubscribes. */
@@ -240,6 +245,7 @@ export class Evaluations {
     const hasTime = plan === ASKED ? () => true : budget!.patience(budget!.leftMs)
     const mayGoOn: Patience = (standing) => standing.state === 'leads' && standing.rounds < CHALLENGE_ROUNDS && hasTime(standing)
     await this.#best?.challenge(policy, this.#referee.contestAfter(policy, played), mayGoOn)
+    this.#warnOfFall()
   }
 
   async #compare(wantedMs: number): Promise<void> {
@@ -279,6 +285,7 @@ export class Evaluations {
     const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
     await contest.played(atItsBest)
     const winner = await this.#best?.settle(atItsBest, contest, budget.patience(budget.finalMs, mostMs))
+    this.#warnOfFall()
     if (winner !== undefined && winner !== atItsBest) this.earlierBest = await verdictOn(winner)
   }
 
@@ -317,7 +324,7 @@ export class Evaluations {
   }
 
   async #play(policy: Policy, plan: EvaluationPlan, retryMs: number): Promise<Played> {
-    const { budget, emit } = this.#options
+    const { budget } = this.#options
     const played = await this.#referee.evaluate(policy, plan, retryMs)
     const obstacle = this.#options.obstacle?.()
     if (obstacle) throw new Error(obstacle)
@@ -326,10 +333,8 @@ export class Evaluations {
       budget!.needed(played.plan.mostLength)
       this.#knowsLength = true
     }
-    for (const warning of [...seedingWarnings(this.#referee.seeding, played.episodes, this.inEvalEnv), ...(played.warnings ?? [])]) {
-      if (!this.#warned.has(warning.code)) emit({ event: 'warning', ...warning, message: this.#withAdvice(warning.message) })
-      this.#warned.add(warning.code)
-    }
+    for (const warning of [...seedingWarnings(this.#referee.seeding, played.episodes, this.inEvalEnv), ...(played.warnings ?? [])])
+      this.#warnOnce({ ...warning, message: this.#withAdvice(warning.message) })
     return played
   }
 
@@ -346,6 +351,15 @@ export class Evaluations {
       if (!this.#compared?.needsSampling) this.latest = { ...carriedOver(this.#compared, outcomes), steps, version: replica.version }
     }
     for (const listener of [...this.#listeners]) await listener({ ...played, ...policy })
+  }
+
+  #warnOfFall(): void {
+    if (this.#best?.fall) this.#warnOnce(fallWarning(this.#best.fall))
+  }
+
+  #warnOnce(warning: { readonly code: string; readonly message: string }): void {
+    if (!this.#warned.has(warning.code)) this.#options.emit({ event: 'warning', ...warning })
+    this.#warned.add(warning.code)
   }
 
   #failed(error: unknown): void {

@@ -4,7 +4,7 @@
 export interface RunSummary {
   /** Where `mean` comes from: an evaluation, or the last training episodes, which include exploration. */
   readonly source: 'evaluation' | 'training'
-  /** The mean return of `episodes` whole episodes, and their standard deviation. Null if no episode has ended. */
+  /** The mean return of `episodes` episodes, and their standard deviation. Null if no episode has a known return. */
   readonly mean: number | null
   readonly std: number | null
   readonly episodes: number
@@ -12,7 +12,7 @@ export interface RunSummary {
   readonly trainingMean?: number | null | undefined
   /** True if evaluations play the environment of `--eval-env`. */
   readonly inEvalEnv?: boolean | undefined
-  /** The evaluation's episodes that were cut before their end, which `mean` leaves out. */
+  /** The evaluation's episodes that were cut before their end. They count with their return so far, so `mean` is then a bound. */
   readonly cutEpisodes?: number | undefined
   /** True if the policy has learned only with sampled actions, and `mean` is theirs. An evaluation's actions are greedy otherwise. */
   readonly sampled?: boolean | undefined
@@ -20,6 +20,8 @@ export interface RunSummary {
   readonly version?: number | undefined
   /** The summary of the last policy, if an earlier one has beaten it. */
   readonly last?: RunSummary | undefined
+  /** True if `last` is so much worse that `train` returns this policy, unless it is given `keep`. */
+  readonly hasFallen?: true | undefined
   /** The mean returns of random actions and of the best constant action that was tried. Null if they were not measured. */
   readonly randomMean: number | null
   readonly constantMean: number | null

@@ -23,6 +23,8 @@ export interface Evaluated {
   readonly episodes: number
   /** Set if the run's last policy, which had this version, has had its turn: this checkpoint is that policy, or has beaten it. */
   readonly lastVersion?: number | undefined
+  /** True if the run's latest policy is clearly worse than this one. */
+  readonly hasFallen?: true | undefined
 }
 
 /** The run and the peer that a saved state belongs to, and its training progress. */
@@ -55,7 +57,9 @@ const schema = z.object({
   /** The mean return of the last 100 training episodes. */
   returnMean: z.nullable(z.number()),
   /** Null if the checkpoint was not evaluated. */
-  evaluation: z.nullable(z.object({ mean: z.number(), episodes: count, lastVersion: z.optional(count) })),
+  evaluation: z.nullable(
+    z.object({ mean: z.number(), episodes: count, lastVersion: z.optional(count), hasFallen: z.optional(z.literal(true)) }),
+  ),
   /** Set if this peer joined the run. Absent for the run's creator, and in older files. */
   joined: z.optional(z.literal(true)),
   /** Set in the last policy that a peer serves, if that peer also has an earlier one that may be better. */

@@ -54,6 +54,19 @@ test('a cut episode decides only what its rest could not undo', async () => {
   assert.deepEqual([learned, greedy.count], [null, 0])
 })
 
+test('episodes that never end count with their return so far, as a bound', () => {
+  const outcomes = (soFar: number) => [...Array(7).fill({ value: soFar, isCut: true }), ...Array(3).fill({ value: 10, isCut: false })]
+  const scores = [1_000, -1_000, 0].map((soFar) => scoreOf(outcomes(soFar)))
+  assert.deepEqual(
+    scores.map(({ mean, count, cut, bound }) => [mean, count, cut, bound]),
+    [
+      [703, 10, 7, 'lower'],
+      [-697, 10, 7, 'upper'],
+      [3, 10, 7, undefined],
+    ],
+  )
+})
+
 test('every constant action is tried where that is cheap, and the verdict says if not', async () => {
   const gears = () => contestOf((player) => (player === 'greedy' ? 19 : Math.floor(9 * Number(player)) === 2 ? 20 : 0))
   const judged = async (facts: object, cheapMs: number) => {
@@ -126,4 +139,22 @@ test('the best policy outlasts a slow decline, and a restart', async () => {
   const declining = (version: number, episode: number) => Math.sin(episode * (version + 1)) - 0.05 * version
   assert.deepEqual(await bestAfter(Array(12).fill(declining)), Array(12).fill(0))
   assert.deepEqual(await bestAfter([(version) => version, (version) => version], 7), [7, 7])
+})
+
+test('a fall must be large and last, is stored with the best policy, and ends when the policy recovers', async () => {
+  const returns = [-5, -6, -6, -40, -5.1, -40, -40, -5.1, -40]
+  const policyOf = (version: number) => ({ steps: version, replica: { version, parameters: Float32Array.of(version) } }) as Policy
+  let isMarked = false
+  const saveBest = async (_: Policy, { hasFallen }: { hasFallen?: true | undefined }) => {
+    isMarked = hasFallen === true
+  }
+  const best = new BestPolicy({ loadBest: async () => null, saveBest }, () => -50)
+  const marks = []
+  for (const version of returns.keys()) {
+    const [policy, contest] = [policyOf(version), contestOf<Player | Baseline>((player) => returns[(player as Policy).steps]!)]
+    await contest.played(policy)
+    await (version < returns.length - 1 ? best.challenge(policy, contest, never) : best.settle(policy, contest, always))
+    marks.push(Number(isMarked))
+  }
+  assert.deepEqual([marks.join(''), best.fall], ['000000101', { steps: 0, best: -5, latest: -40 }])
 })

@@ -48,6 +48,7 @@ class Signs(gym.Env):
     """Repeat the sign that is shown. Each episode also has an income that no action changes."""
 
     observation_space = action_space = gym.spaces.Discrete(2)
+    inverted = False
 
     def __init__(self, length, luck):
         self.length, self.luck = length, luck
@@ -58,7 +59,7 @@ class Signs(gym.Env):
         return self.sign, {}
 
     def step(self, action):
-        reward, self.steps = self.income + float(action == self.sign), self.steps + 1
+        reward, self.steps = self.income + float((action == self.sign) != self.inverted), self.steps + 1
         self.sign = int(self.np_random.integers(2))
         return self.sign, reward, False, self.steps == self.length, {}
 
@@ -104,6 +105,28 @@ class Summaries(unittest.TestCase):
             call = {"horizon_steps": 11_000, "data_dir": folder, "max_steps_per_second": 3_000, "keep": "best"}
             best, _ = self.train(Largest, steps, callback=lambda now, count=count: now.set_attr("count", count), **call)
         self.assertGreater(best.facts["steps"], 10_000)
+
+    def test_a_policy_that_has_fallen_is_reported_and_not_returned(self):
+        def invert(now):
+            if now.eval_mean == 10:
+                now.set_attr("inverted", True)
+
+        policy, warnings = self.train(Signs(10, 0), 16_000, callback=invert, eval_every=1_000, max_steps_per_second=3_000, ent_coef=0.1)
+        self.assertEqual(len([text for text in warnings if "clearly worse since step" in text]), 1)
+        self.assertEqual(policy.summary.mean, 10)
+        self.assertIn("has beaten the last one", str(policy.summary))
+        with self.assertLogs("grapevine") as logs:
+            loaded = grapevine.load_policy(policy.data_dir)
+        self.assertIn("so the best is loaded", logs.output[0])
+        last = grapevine.load_policy(policy.data_dir, keep="last")
+        self.assertEqual([each.predict(1, deterministic=True)[0] for each in (policy, loaded, last)], [1, 1, 0])
+
+    def test_only_a_given_horizon_stays_when_the_run_is_continued(self):
+        for given, expected in ({}, 0), ({"horizon_steps": 200, "horizon_counts": "peer"}, 1):
+            folder = self.folder()
+            self.train(Signs(10, 0), 256, data_dir=folder, **given)
+            _, warnings = self.train(Signs(10, 0), 256, data_dir=folder)
+            self.assertEqual(len([text for text in warnings if "and stays there" in text]), expected)
 
     def test_a_plateau_ends_the_run_and_the_callback_sees_evaluations(self):
         seen = []

@@ -55,7 +55,8 @@ export async function trainHere(request: TrainRequest, leaving: AbortSignal, say
   const { chosenCheckpoint, policyOfChosen } = await import('../../daemon/results/run-policy.ts')
   const { policyFileOf } = await import('../results.ts')
   const asked = { path: folder, choice: { options: typedOptions(earlyAssignments([request.set])) }, warn, fetchHosts }
-  const chosen = winner === undefined ? await chosenCheckpoint(request.keep === 'best' ? 'best' : 'self', asked) : null
+  const { keep = summary.hasFallen ? 'best' : 'last' } = request
+  const chosen = winner === undefined ? await chosenCheckpoint(keep === 'best' ? 'best' : 'self', asked) : null
   const policy = policyFileOf(winner ?? (await policyOfChosen(chosen, asked)))
   return { policy, summary: summaryOfPolicy(policy.facts, chosen, summary), isUnsolved: code === UNSOLVED }
 }

@@ -67,7 +67,7 @@ export interface OwnOptions {
   readonly dataDir?: string | URL
   /** Called up to four times a second, and at the end. Training ends when it returns false. It is not called again while it is awaited. */
   readonly callback?: (now: Statistics) => unknown
-  /** The policy to return: the last (the default), or the best by evaluations. */
+  /** The policy to return: the last, or the best by evaluations. By default the last, unless it is clearly worse than the best. */
   readonly keep?: 'last' | 'best'
   /** The invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters. */
   readonly join?: string | readonly string[]

@@ -29,7 +29,7 @@ export function train<Env = unknown>(env: string | URL, options: TrainOptions): 
 export function train(env: EnvironmentLike, options: TrainOptions): Promise<TrainedPolicy>
 export async function train(env: EnvironmentLike, options: TrainOptions = {}): Promise<TrainedPolicy> {
   const asked = requestOf(options)
-  const { config, dataDir, envKwargs, processes, keep = 'last', signal } = options
+  const { config, dataDir, envKwargs, processes, keep, signal } = options
   const trained = named(env, envKwargs)
   const evaluated = evalEnvOf(env, options)
   requireUsableInThread({ ...asked.keywords, env, evalEnv: options.evalEnv })
@@ -45,7 +45,7 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
     const local = processes === undefined ? [] : [`processes=${processes}`]
     const result = await call.run({
       ...asked,
-      keep,
+      ...(keep && { keep }),
       env: thread.flagOf(trained),
       set: [...[...trained.options, ...local].map((one) => `env.${one}`), ...(evaluated?.options.map((one) => `evalEnv.${one}`) ?? [])],
       keywords: { ...asked.keywords, ...(evaluated?.named && { evalEnv: thread.flagOf(evaluated.named) }) },

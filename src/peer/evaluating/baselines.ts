@@ -20,9 +20,11 @@ export interface Baselines {
   readonly hasAllConstants: boolean
 }
 
-/** Statistics of the returns of a policy's complete episodes. `cut` counts the episodes that were stopped at the step limit. */
+/** Statistics of a policy's returns. `cut` counts the episodes that were stopped at the step limit, which enter with their return so far. */
 export interface Score extends Sample {
   readonly cut: number
+  /** Set if all those episodes were gaining, which makes the mean a lower bound, or all were losing. */
+  readonly bound?: 'lower' | 'upper'
 }
 
 export interface Verdict {
@@ -46,8 +48,12 @@ export interface Constants {
 }
 
 export function scoreOf(outcomes: readonly (Outcome | null)[]): Score {
-  const whole = outcomes.flatMap((outcome) => (outcome === null || outcome.isCut ? [] : outcome.value))
-  return { ...sampleOf(whole), cut: outcomes.filter((outcome) => outcome?.isCut).length }
+  const played = outcomes.filter((outcome) => outcome !== null)
+  const soFar = played.flatMap(({ isCut, value }) => (isCut ? value : []))
+  // If no episode has ended or earned anything, their rewards may all be still to come.
+  const isUnknown = played.every(({ isCut, value }) => isCut && value === 0)
+  const bound = soFar.every((value) => value > 0) ? 'lower' : soFar.every((value) => value < 0) ? 'upper' : undefined
+  return { ...sampleOf(isUnknown ? [] : played.map(({ value }) => value)), cut: soFar.length, ...(soFar.length > 0 && bound && { bound }) }
 }
 
 /** The verdict on a policy that was compared with nothing. */
@@ -62,7 +68,10 @@ export function unjudged(greedy: Score): Verdict {
 export function carriedOver(earlier: Verdict | null, outcomes: readonly (Outcome | null)[]): Verdict {
   const [greedy, baselines] = [scoreOf(outcomes), earlier?.baselines ?? null]
   if (baselines === null) return unjudged(greedy)
-  const isWon = [baselines.random, baselines.constant].every((other) => (earlier!.learned ? !beats(other, greedy) : beats(greedy, other)))
+  const mayWin = greedy.cut === 0 || greedy.bound === 'lower'
+  const isWon = [baselines.random, baselines.constant].every((other) =>
+    earlier!.learned ? !beats(other, greedy) : mayWin && beats(greedy, other),
+  )
   return { ...unjudged(greedy), baselines, learned: isWon || (greedy.cut > 0 || isUnsure(greedy, baselines) ? null : false) }
 }
 

@@ -5,8 +5,10 @@
  *
  * `mayGoOn` says whether there is time for another round of episodes.
  */
+import { count, mean } from '../../observe/format.ts'
 import type { Evaluated } from '../../store/checkpoint-file.ts'
 import type { Patience } from './contest.ts'
+import { FALL } from './limits.ts'
 import type { Policy, PolicyContest } from './referee.ts'
 
 /** Persistent storage for the best policy. Neither method rejects. */
@@ -15,12 +17,26 @@ export interface BestStore {
   saveBest(policy: Policy, evaluation: Evaluated): Promise<void>
 }
 
-export class BestPolicy {
-  readonly #store: BestStore
-  #holder: Policy | null = null
+/** The mean returns of the best and the latest policy. `steps` are this peer's when it had the best one. */
+export interface Fall {
+  readonly steps: number
+  readonly best: number
+  readonly latest: number
+}
 
-  constructor(store: BestStore) {
+export class BestPolicy {
+  /** Null unless the latest policy is clearly worse than the best. */
+  fall: Fall | null = null
+  readonly #store: BestStore
+  readonly #randomMean: () => number | undefined
+  #holder: Policy | null = null
+  /** The policies in a row that were clearly worse. */
+  #fallen = 0
+
+  /** `randomMean` gives the return of random actions, if it is known. */
+  constructor(store: BestStore, randomMean: () => number | undefined = () => undefined) {
     this.#store = store
+    this.#randomMean = randomMean
   }
 
   /**
@@ -30,7 +46,12 @@ export class BestPolicy {
   async challenge(challenger: Policy, contest: PolicyContest, mayGoOn: Patience): Promise<void> {
     const holder = await this.#rivalOf(challenger)
     const takesOver = holder === challenger || (await contest.wins(challenger, holder, mayGoOn)) || playedAlike(contest, challenger, holder)
-    if (takesOver || this.#holder === null) await this.#keep(takesOver ? challenger : holder, contest, {})
+    const hadFallen = this.fall !== null
+    const fall = !takesOver && (await contest.wins(holder, challenger, () => false)) ? this.#fallOf(challenger, holder, contest) : null
+    this.#fallen = fall === null ? 0 : this.#fallen + 1
+    this.fall = this.#fallen >= FALL.evaluations ? fall : null
+    if (takesOver || this.#holder === null || hadFallen !== (this.fall !== null))
+      await this.#keep(takesOver ? challenger : holder, contest, {})
   }
 
   /**
@@ -40,8 +61,16 @@ export class BestPolicy {
   async settle(last: Policy, contest: PolicyContest, mayGoOn: Patience): Promise<Policy> {
     const holder = await this.#rivalOf(last)
     const winner = (await contest.wins(holder, last, mayGoOn)) ? holder : last
+    this.fall = winner === last ? null : this.#fallOf(last, holder, contest)
     await this.#keep(winner, contest, { lastVersion: last.replica.version })
     return winner
+  }
+
+  /** For a `latest` policy that `holder` has beaten. Without a baseline, the loss is compared with the size of the return. */
+  #fallOf(latest: Policy, holder: Policy, contest: PolicyContest): Fall | null {
+    const fall = { steps: holder.steps, best: contest.meanOf(holder), latest: contest.meanOf(latest) }
+    const gained = Math.abs(fall.best - (this.#randomMean() ?? 0))
+    return fall.best - fall.latest > FALL.share * gained ? fall : null
   }
 
   /** The best policy so far. Returns `policy` itself if there is no best policy yet, or if both have the same weights. */
@@ -56,8 +85,18 @@ export class BestPolicy {
     const episodes = contest.outcomesOf(policy).length
     if (episodes === 0) return
     this.#holder = policy
-    await this.#store.saveBest(policy, { mean: contest.meanOf(policy), episodes, ...settled })
+    await this.#store.saveBest(policy, { mean: contest.meanOf(policy), episodes, ...settled, ...(this.fall && { hasFallen: true }) })
   }
+}
+
+interface FallWarning {
+  readonly code: 'policy_fell'
+  readonly message: string
+}
+
+export function fallWarning({ steps, best, latest }: Fall): FallWarning {
+  const message = `The policy has become clearly worse since step ${count(steps)}: it returns ${mean(latest)}, where the policy of that step returns ${mean(best)}. The better one is kept as the best policy. If the return does not recover, look for a change in the environment, or lower the learning rate.`
+  return { code: 'policy_fell', message }
 }
 
 function playedAlike(contest: PolicyContest, a: Policy, b: Policy): boolean {

@@ -81,6 +81,12 @@ export const FOLLOW_UP_SHARE = 0.2
 export const CHALLENGE_ROUNDS = 3
 
 /**
+ * A policy has fallen if it has lost this `share` of what the best policy gained over random actions. During training, that must hold in
+ * so many `evaluations` in a row, because a learning policy often dips for a moment.
+ */
+export const FALL = { share: 0.1, evaluations: 2 }
+
+/**
  * An episode without a time limit is cut after `times` the mean length of the training episodes, or after `least` steps if that is more.
  * While time allows, the final evaluation tries again with `times` as many steps.
  */

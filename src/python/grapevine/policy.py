@@ -45,7 +45,7 @@ log = logging.getLogger("grapevine")
 State = tuple[np.ndarray, ...]
 
 
-def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None, *, keep: str = "last") -> Policy:
+def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None, *, keep: str | None = None) -> Policy:
     """The policy of a safetensors file that `save` or `grapevine export` wrote, of a checkpoint, or of a data folder's whole run. Raises OSError and BadPolicy.
 
     env: an environment of Gymnasium, or a vector of them, in whose own types the policy then takes observations and gives actions. Without it, those are
@@ -53,12 +53,12 @@ def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None 
         counted from 0 in actions, pictures as [height, width, channels]. A detached or unfinished run needs its custom environment here, in any
         form that `train` takes, because a data folder never names code to run
     seed: of the actions that are drawn
-    keep: of a data folder: the run's "last" policy, or the "best". If the run has not settled which is best, its policies play copies of `env`,
-        which must be its `eval_env` if it has one
+    keep: of a data folder: the run's "last" policy, or the "best". By default the last, unless it is clearly worse. If the run has not
+        settled which is best, its policies play copies of `env`, which must be its `eval_env` if it has one
     """
-    if keep not in ("last", "best"):
+    if keep not in (None, "last", "best"):
         raise ValueError(f'keep must be "last" or "best", not {keep!r}.')
-    policy = policy_of(saved.export_at(Path(path), env, keep), seed)
+    policy = policy_of(saved.export_at(Path(path), env, keep or saved.usual_keep(Path(path))), seed)
     policy.data_dir = os.path.abspath(path) if os.path.isdir(path) else None
     if env is not None:
         if saved.has_spaces(env):

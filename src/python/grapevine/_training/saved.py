@@ -58,6 +58,19 @@ def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str
     return Environment("", stated["id"], env_kwargs or {}, is_stated=True)
 
 
+def usual_keep(folder: Path) -> str:
+    """The policy to take of a data folder: the "last", unless the run has marked its best checkpoint as clearly better."""
+    newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default="")
+    try:
+        header = json.loads(read((folder / "checkpoints" / f"best-{newest.partition('-')[2]}").read_bytes())[1]["header"])
+    except (OSError, ValueError, KeyError):
+        return "last"
+    if not (header.get("evaluation") or {}).get("hasFallen"):
+        return "last"
+    log.warning('Grapevine: the last policy of %s is clearly worse than that of step %s, so the best is loaded; keep="last" gives the last.', folder, f"{header['steps']:,}")
+    return "best"
+
+
 def kept_export(folder: Path, keep: str) -> bytes | None:
     """What `train` left, unless the run was continued since: session/train/kept-exports.ts."""
     newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default=None)

@@ -92,7 +92,7 @@ class Summary:
     text: str = field(repr=False)
     #: True if the policy has learned only with `deterministic=False`, which `mean` then describes.
     sampled: bool = False
-    #: The evaluation's episodes that were cut before their end, which `mean` leaves out.
+    #: The evaluation's episodes that were cut before their end. They count with their return so far, so `mean` is then a bound.
     cut_episodes: int = 0
     #: The mean return of the last training episodes when the policy was taken, to compare with `mean`. None if it is not known.
     training_mean: float | None = None

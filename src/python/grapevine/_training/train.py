@@ -58,7 +58,7 @@ def train(
     callback: Callable[[Statistics], object] | None = None,
     demonstrations: Any = None,
     until: str | None = None,
-    keep: str = "last",
+    keep: str | None = None,
     hosts: str | os.PathLike[str] | Sequence[str] | None = None,
     requirements: str | os.PathLike[str] | None = None,
     join: str | Sequence[str] | None = None,
@@ -96,7 +96,7 @@ def train(
     demonstrations: episodes from which the policy is cloned first: those of `grapevine.record`, an .npz file or its arrays, a list of trajectories
         (such as the imitation library's), a Stable-Baselines3 replay buffer, or a local Minari dataset or its id
     until: an earlier end: "solved" (see `threshold=`), "success=0.9", or "plateau" when evaluations have stopped improving
-    keep: the policy to return: the "last", or the "best" by evaluations. `policy.summary` says whether the run worked
+    keep: the policy to return: the "last", or the "best" by evaluations. By default the last, unless it is clearly worse. `policy.summary` says whether the run worked
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
     requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
     join: the invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters
@@ -115,7 +115,7 @@ def train(
     """
     if callback is not None and not callable(callback):
         raise TypeError(f"callback must be a function that takes grapevine.Statistics, not {callback!r}.")
-    if keep not in ("last", "best"):
+    if keep not in (None, "last", "best"):
         raise ValueError(f'keep must be "last" or "best", not {keep!r}.')
     if steps is not None and total_steps is not None:
         raise TypeError("train() takes either steps= (of each peer) or total_steps= (of all peers together); leave one out.")
@@ -133,7 +133,7 @@ def train(
         "totalSteps": None if total_steps is None else _whole("total_steps", total_steps),
         "minutes": None if minutes is None else float(minutes),
         "join": [join] if isinstance(join, str) else _plain("join", join),
-        "keep": keep,
+        "keep": keep or "last",
         "needsEnd": needs_end,
         "hasFolder": data_dir is not None,
         "keywords": {name: _plain(name, value) for name, value in {**given, **settings}.items()},
@@ -198,7 +198,7 @@ class _Call:
         #: The last figures that had episodes.
         self._with_episodes: Message | None = None
 
-    def result(self, keep: str) -> Policy:
+    def result(self, keep: str | None) -> Policy:
         try:
             self._follow()
         except KeyboardInterrupt:
@@ -220,6 +220,7 @@ class _Call:
             goal = f'until="{self._keywords["until"]}"' if "until" in self._keywords else "its goal"
             self._display.warn(f"Training ended at its limit, before {goal} was reached.")
         folder = Path(self._ready["dataDir"])
+        keep = keep or ("best" if self._summary and self._summary.get("hasFallen") else "last")
         # The export that a search leaves is already its best candidate. Otherwise the command says whose policy it chose, for the summary.
         is_own_last = keep == "last" and not (folder / "hosts.json").exists()
         data, summary = saved.kept_export(folder, keep) if is_own_last or "search" in self._keywords else None, self._kept_summary or self._summary
