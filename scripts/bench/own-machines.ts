@@ -5,6 +5,8 @@
  *   computing   four peers on InvertedDoublePendulum, whose steps block for 10 ms each, which stands in for a core
  *   waiting     four peers with four copies each of an asynchronous arm, whose steps wait for 40 ms
  *   fast        two peers on HalfCheetah at full speed, each pinned to a core; run it on an idle machine, with one job
+ *   long        the same two on Swimmer, for the first half of 1M steps. The second peer joins a few seconds late, so a gain is reported.
+ *               With `--sides one --jobs 2`, two separate runs have a core each
  *
  * A task runs on a LAN. With `-30ms`, a round trip takes that long. With `-unequal`, every second peer is about three times slower. The side
  * `default` lets the peers choose, and `group` keeps them in a group whatever it costs.
@@ -37,6 +39,11 @@ const KINDS = {
   },
 }
 
+const LONG: Partial<RaceRun> = {
+  ...{ env: SLOWED, peers: 2, steps: 1_000_000, times: 0.5, evalEvery: 25_000, episodes: 1, isPinned: true, waits: false },
+  flags: { 'set.env.name': 'Swimmer-v5', 'set.env.processes': '1' },
+}
+
 const HEAD = '| task | side | threshold | seconds | times sooner | times the steps | reported | share in a group | final return |'
 
 const tasks = Object.entries(KINDS).flatMap(([name, { slowerMs, ...kind }]): [string, Partial<RaceRun>][] => {
@@ -50,14 +57,15 @@ const tasks = Object.entries(KINDS).flatMap(([name, { slowerMs, ...kind }]): [st
 
 export const study: Study<RaceRun> = {
   setup: { algo: 'ppo', hasBudget: true },
-  tasks: Object.fromEntries(tasks),
+  tasks: { ...Object.fromEntries(tasks), long: LONG },
+  defaultTasks: tasks.map(([name]) => name),
   sides: {
     one: { peers: 1 },
     default: { flags: { listen: LISTEN } },
     gossip: { flags: { listen: LISTEN, cooperation: 'gossip' } },
     group: { flags: { listen: LISTEN }, isForced: true },
   },
-  applies: (task, side) => side !== 'one' || task in KINDS,
+  applies: (task, side) => side !== 'one' || !task.includes('-'),
   seeds: { first: 1_010, count: 5 },
   figure: { name: 'stepsPerSecond', better: 'higher' },
   measure: measureRace,

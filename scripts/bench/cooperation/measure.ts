@@ -35,7 +35,7 @@ export interface RaceRun extends DaemonRun, Run<'algo' | 'steps' | 'evalEvery' |
   /** The milliseconds that a step blocks or waits on each peer in turn. */
   readonly stepMs?: readonly number[]
   readonly roundTripMs?: number
-  /** If true, each peer is pinned to a core of its own. */
+  /** If true, each of two peers is pinned to a core of its own. Single peers of neighbouring seeds get different cores. */
   readonly isPinned?: true
   /** If true, the peers stay in a group whatever it costs. */
   readonly isForced?: true
@@ -53,7 +53,7 @@ export async function measureRace(run: RaceRun): Promise<Result> {
   const suffixes = Array.from({ length: peers }, (_, i) => ['--cores=1', ...(i > 0 ? ['--eval-every=0'] : [])])
   const ofPeer = (prefix: readonly string[], i: number): string[] => [
     ...prefix,
-    ...(run.isPinned ? ['taskset', '-c', String(i)] : []),
+    ...(run.isPinned ? ['taskset', '-c', String((run.seed + i) % 2)] : []),
     ...['env', `BENCH_STEP_MS=${stepMs[i % stepMs.length]}`, ...(run.isForced ? ['BENCH_FORCES_GROUP=1'] : [])],
     `NODE_OPTIONS=--require=${inCheckout('src/platform/node/strip-cache.cjs')}`,
   ]

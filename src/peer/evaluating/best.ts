@@ -47,7 +47,8 @@ export class BestPolicy {
     const holder = await this.#rivalOf(challenger)
     const takesOver = holder === challenger || (await contest.wins(challenger, holder, mayGoOn)) || playedAlike(contest, challenger, holder)
     const hadFallen = this.fall !== null
-    const fall = !takesOver && (await contest.wins(holder, challenger, () => false)) ? this.#fallOf(challenger, holder, contest) : null
+    const isBeaten = !takesOver && (await contest.wins(holder, challenger, () => false))
+    const fall = isBeaten ? this.#fallOf(challenger, holder, contest, FALL.inTraining) : null
     this.#fallen = fall === null ? 0 : this.#fallen + 1
     this.fall = this.#fallen >= FALL.evaluations ? fall : null
     if (takesOver || this.#holder === null || hadFallen !== (this.fall !== null))
@@ -61,16 +62,16 @@ export class BestPolicy {
   async settle(last: Policy, contest: PolicyContest, mayGoOn: Patience): Promise<Policy> {
     const holder = await this.#rivalOf(last)
     const winner = (await contest.wins(holder, last, mayGoOn)) ? holder : last
-    this.fall = winner === last ? null : this.#fallOf(last, holder, contest)
+    this.fall = winner === last ? null : this.#fallOf(last, holder, contest, FALL.atEnd)
     await this.#keep(winner, contest, { lastVersion: last.replica.version })
     return winner
   }
 
   /** For a `latest` policy that `holder` has beaten. Without a baseline, the loss is compared with the size of the return. */
-  #fallOf(latest: Policy, holder: Policy, contest: PolicyContest): Fall | null {
+  #fallOf(latest: Policy, holder: Policy, contest: PolicyContest, share: number): Fall | null {
     const fall = { steps: holder.steps, best: contest.meanOf(holder), latest: contest.meanOf(latest) }
     const gained = Math.abs(fall.best - (this.#randomMean() ?? 0))
-    return fall.best - fall.latest > FALL.share * gained ? fall : null
+    return fall.best - fall.latest > share * gained ? fall : null
   }
 
   /** The best policy so far. Returns `policy` itself if there is no best policy yet, or if both have the same weights. */

@@ -81,10 +81,10 @@ export const FOLLOW_UP_SHARE = 0.2
 export const CHALLENGE_ROUNDS = 3
 
 /**
- * A policy has fallen if it has lost this `share` of what the best policy gained over random actions. During training, that must hold in
- * so many `evaluations` in a row, because a learning policy often dips for a moment.
+ * A policy has fallen if it has lost this share of what the best policy gained over random actions. A policy that is still learning often
+ * dips for a while, so during training the share is larger, and must be lost in so many `evaluations` in a row.
  */
-export const FALL = { share: 0.1, evaluations: 2 }
+export const FALL = { atEnd: 0.1, inTraining: 0.5, evaluations: 2 }
 
 /**
  * An episode without a time limit is cut after `times` the mean length of the training episodes, or after `least` steps if that is more.
