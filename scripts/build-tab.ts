@@ -21,12 +21,12 @@ const withoutGossipMetrics: Plugin = {
   },
 }
 
-/** Leaves out the flags' help texts, which only the command line prints. */
+/** Leaves out the help texts of flags and hyperparameters, which only the command line prints. */
 const withoutHelp: Plugin = {
   name: 'without-help',
   setup(bundler) {
-    bundler.onLoad({ filter: /flag-table\.ts$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(/\bhelp: ('[^']*'|"[^"]*")/g, "help: ''"),
+    bundler.onLoad({ filter: /(flag-table|algorithms.(rules|\w+.hyperparameters))\.ts$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/\b(help|about):\s+('[^']*'|"[^"]*")/g, "$1: ''"),
       loader: 'ts',
     }))
   },

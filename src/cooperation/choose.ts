@@ -38,7 +38,7 @@ export function chooseCooperation(run: CooperationRequest | Cooperation, facts: 
 export function againstGroup(group: GroupFacts): Reason | null {
   // Iteration times: each member's alone (`ownMs`, `othersMs`), the group's if this peer is in it (`measuredMs`), and this peer's before it
   // joined (`beforeMs`). `cost` is the factor by which the group's larger minibatches raise the steps needed.
-  const { ownMs, othersMs, measuredMs, beforeMs = ownMs, cost = 1 } = group
+  const { ownMs, othersMs, measuredMs, beforeMs = ownMs, cost = 1, rolloutCost = 1 } = group
   const all = [ownMs, ...othersMs]
   const { mostOfGossip, mostExchanging, leastGain } = measuredMs === undefined ? GROUP.joining : GROUP.staying
   const togetherMs = groupMs(all, group)
@@ -47,6 +47,7 @@ export function againstGroup(group: GroupFacts): Reason | null {
   // `gossips` is true if the alternative to the group is to gossip parameter deltas.
   const pays = group.gossips ? expectedMs <= mostOfGossip * gossipMs(all, group) : exchangeMs(all, group) / togetherMs <= mostExchanging
   if (!pays || expectedMs > aloneMs) return 'slow_exchange'
+  if (group.gossips && rolloutCost * expectedMs > mostOfGossip * gossipMs(all, group)) return 'large_rollout'
   return groupMs(othersMs, group) < leastGain * togetherMs ? 'slows_group' : null
 }
 

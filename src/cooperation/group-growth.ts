@@ -7,7 +7,7 @@
  * before it is enlarged, and `room` is how many times that fits into a member's memory. `ownMs` and `othersMs` are the members' times for
  * an iteration alone, and `cost` is the factor by which a growth raises the steps needed.
  */
-import { groupGrowths, growthsOf } from '../learn/sizes/sizes.ts'
+import { groupGrowths, growthsOf, rolloutCostOf } from '../learn/sizes/sizes.ts'
 import type { GroupDescription } from '../ports/group.ts'
 import type { MemberStatus } from '../wire/group/messages.ts'
 import { againstGroup } from './choose.ts'
@@ -44,6 +44,7 @@ export function withBestGrowth(facts: GroupFacts, next: GroupDescription, before
   const possible = growthsOf(next.growing, (next.growing?.room ?? 0) / largestShare).map(({ growth, cost }) => ({
     ...withGrowth(facts, next, growth),
     cost,
+    rolloutCost: rolloutCostOf(next.growing, all.length, growth),
   }))
   const admitting = possible.filter((each) => againstGroup(each) === null)
   const msOf = (each: (typeof possible)[number]): number => groupMs(all, each) * each.cost * (each.growth === before ? 1 - LEAST_SAVING : 1)

@@ -3,7 +3,7 @@
  * For comparison, it also predicts the time that the same peers would need if they gossiped parameter deltas asynchronously.
  */
 import type { GroupDescription, Speedup } from '../ports/group.ts'
-import { pow } from '../util/maths.ts'
+import { log } from '../util/maths.ts'
 import { MAX_STREAM_WINDOW_BYTES } from '../wire/limits.ts'
 
 /**
@@ -28,14 +28,11 @@ const VALUE_MS = 0.000_035
 /** A gossiped snapshot takes about this many times the CPU time of a gradient, because it is also signed, hashed and forwarded. */
 const SNAPSHOT_COST = 4
 
-/** The bytes per model parameter in a gossiped parameter delta, including the parameter values that are sent along to correct drift. */
-const CHANGE_BYTES = 0.4
-
 /**
- * N gossiping peers are assumed to learn N^exponent times as fast as one peer. The exponent is `divided` if they split one rollout among
- * them, and `whole` if each collects a full rollout.
+ * The share by which gossip needs more steps than a group for the same return, for each doubling of the peers. Four real peers needed 1.2
+ * times the steps of a group with one learner's rollout (scripts/bench/own-machines.ts).
  */
-const GOSSIP_WORTH = { divided: 0.75, whole: 0.3 }
+const GOSSIP_STEPS_PER_DOUBLING = 0.1
 
 export interface Link {
   /** The one-way latency. */
@@ -66,6 +63,8 @@ export interface GroupFacts extends GroupDescription {
   readonly growth?: number
   /** The factor by which `growth` raises the environment steps needed to reach a given return. The default is 1. */
   readonly cost?: number
+  /** The same factor for a rollout that is enlarged to give all members' environments their fragments. The default is 1. */
+  readonly rolloutCost?: number
   /** True if the same peers would otherwise gossip parameter deltas with PPO's general defaults. */
   readonly gossips?: boolean
 }
@@ -127,14 +126,12 @@ export function groupMs(aloneMs: readonly number[], facts: GroupFacts): number {
 
 /**
  * The predicted time that a group's members would need with asynchronous gossip to learn as much as the group does in one iteration. With
- * gossip no peer waits, but learning takes more environment steps. If sending a delta takes longer than collecting a share of the rollout,
- * the peers also have to collect larger shares.
+ * gossip no peer waits, but learning takes more environment steps. A link that limits gossip is left out, because it slows a group far more.
  */
-export function gossipMs(aloneMs: readonly number[], { values, link }: GroupFacts): number {
-  const [peers, fastestMs] = [aloneMs.length, Math.min(...aloneMs)]
-  const dividedMs = workMs(aloneMs) * pow(peers, 1 - GOSSIP_WORTH.divided) + (peers - 1) * SNAPSHOT_COST * (MEMBER_MS + values * VALUE_MS)
-  const linkMs = transferMs(CHANGE_BYTES * values, peers - 1, link)
-  return Math.max(dividedMs, Math.min(linkMs, fastestMs / pow(peers, GOSSIP_WORTH.whole)))
+export function gossipMs(aloneMs: readonly number[], { values }: GroupFacts): number {
+  const peers = aloneMs.length
+  const steps = 1 + (GOSSIP_STEPS_PER_DOUBLING * log(peers)) / Math.LN2
+  return steps * workMs(aloneMs) + (peers - 1) * SNAPSHOT_COST * (MEMBER_MS + values * VALUE_MS)
 }
 
 /** The group's speed-up from one more peer like this one. This peer currently waits for `waitingMs` in each iteration. */

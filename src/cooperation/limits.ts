@@ -3,13 +3,12 @@
 /**
  * When a peer joins, or stays in, a synchronous group that averages gradients. The thresholds for staying are the looser ones.
  * - `mostOfGossip`: the group may take this multiple of the time that gossiping parameter deltas is predicted to need for the same return.
- *   This favours the group, because a group learns exactly as one learner does, whereas gossip falls short on some tasks.
  * - `mostExchanging`: in a run without such gossip, all-reduces may take this fraction of an iteration.
  * - `leastGain`: the smallest speed-up that the peer must bring to the group.
  */
 export const GROUP = {
-  joining: { mostOfGossip: 1.1, mostExchanging: 0.4, leastGain: 1.02 },
-  staying: { mostOfGossip: 1.5, mostExchanging: 0.6, leastGain: 0.95 },
+  joining: { mostOfGossip: 1, mostExchanging: 0.4, leastGain: 1.02 },
+  staying: { mostOfGossip: 1.15, mostExchanging: 0.6, leastGain: 0.95 },
 } as const
 
 /** Factor by which two timings of the same work, minutes apart, may differ on a shared machine. */

@@ -52,6 +52,7 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
     no_streams: 'its network cannot carry the messages of a group',
     fast_link: 'the link is fast beside an iteration',
     slow_exchange: 'gradients would take too long to travel for iterations this short',
+    large_rollout: "a rollout of all peers' environments would be too large for a run this short",
     slows_group: 'this peer would slow the others down',
   }
   const suggestsSearch = reason === 'changes_agree' && findAlgorithm(algorithm)?.search !== undefined

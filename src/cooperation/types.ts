@@ -29,7 +29,7 @@ export type Reason =
     )
   // Why one peer cannot use the run's way at the moment.
   | ('untrusted' | 'late_rollouts' | 'observing' | 'none_ready' | 'group_off' | 'large_model' | 'no_streams')
-  | ('slow_exchange' | 'slows_group')
+  | ('slow_exchange' | 'large_rollout' | 'slows_group')
 
 export interface Cooperation extends Pick<Manifest, 'experience'> {
   readonly way: WayName

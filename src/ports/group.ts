@@ -85,6 +85,8 @@ export interface Growing {
   readonly runSteps: number
   /** How many times that rollout and its minibatches fit into this learner's memory. */
   readonly room: number
+  /** The fewest steps that this learner adds to a group's rollout, since it cannot step fewer environments. */
+  readonly leastSteps?: number
 }
 
 export interface GroupDescription {

@@ -39,6 +39,15 @@ test('minibatches do not grow for slow steps, with given sizes, beyond the memor
   )
 })
 
+test("peers gossip if their environments would enlarge a short run's rollout, and form a group in a long run", () => {
+  const against = (runSteps: number, leastSteps: number) => {
+    const growing = { ...next(runSteps).growing, leastSteps }
+    return againstGroup(withBestGrowth({ ...factsOf(4, 100), gossips: true }, { ...ITERATION, growing }))
+  }
+  const [share, short, long] = [ITERATION.steps / 4, 100 * ITERATION.steps, 1_000 * ITERATION.steps]
+  assert.deepEqual([against(short, share), against(short, 2.5 * share), against(long, 2.5 * share)], [null, 'large_rollout', null])
+})
+
 test('members take the largest growth that one of them wants and all have room for', () => {
   const agreed = (...members: number[][]) =>
     agreedGrowth(members.map(([share, wanted, room]) => ({ share, growth: { wanted, room } })) as never)

@@ -147,10 +147,15 @@ async function simulated(flags: object) {
 }
 
 test('eight peers learn more than one, and when seven vanish at once, the return of the last does not collapse', async () => {
-  const alone = await simulated({ nodes: 1, rounds: 3 })
-  const { means, muted } = await simulated({ nodes: 8, rounds: 3, scenario: [{ at: '8s', do: 'crash', peers: '1-7' }] })
-  assert.ok(means[0]! > 2 * alone.means[0]! && means[1]! > means[0]! && means[2]! > means[1]!, `${means} against ${alone.means}`)
-  assert.deepEqual(muted, [])
+  const gains = []
+  for (const seed of [1, 2, 3]) {
+    const alone = await simulated({ nodes: 1, rounds: 3, seed })
+    const { means, muted } = await simulated({ nodes: 8, rounds: 3, seed, scenario: [{ at: '8s', do: 'crash', peers: '1-7' }] })
+    assert.ok(means[1]! > means[0]! && means[2]! > means[1]!, String(means))
+    assert.deepEqual(muted, [])
+    gains.push(means[0]! / alone.means[0]!)
+  }
+  assert.ok(gains.reduce((sum, gain) => sum + gain) / gains.length > 2, String(gains))
 })
 
 for (const kind of ['sign-flip', 'sybil', 'stale-replay'])

@@ -111,10 +111,10 @@ test('a rollout is divided down to its floor, as far as workers, shards and the 
   assert.equal(sizesAlone(run, { environments: 8, shards: 1 }, 0, 8).minibatch, 64)
 })
 
-test('peers form a group unless gossip is clearly sooner', () => {
+test('peers form a group unless gossip is sooner', () => {
   const facts = { steps: 2_048, updates: 8, exchanges: 9, values: 10_000, ownMs: 4_000, othersMs: [4_000], overlap: 0 }
   const against = (latencyMs: number, gossips: boolean) => againstGroup({ ...facts, gossips, link: { latencyMs, msPerByte: 0 } })
-  assert.deepEqual([against(1, true), against(50, true), against(100, true), against(100, false)], [null, null, 'slow_exchange', null])
+  assert.deepEqual([against(1, true), against(15, true), against(30, true), against(100, false)], [null, null, 'slow_exchange', null])
 })
 
 test('a block has its mean magnitude as its scale, and the kernels give the bytes and sums of plain TypeScript', () => {

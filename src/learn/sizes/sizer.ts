@@ -67,7 +67,7 @@ export class Sizer {
 
   get growing(): Growing | undefined {
     const [steps, scheduleAt] = this.position()
-    return growingOf(this.run, this.layout, this.#grown(expectedSteps(this.#horizon, steps, scheduleAt)), this.leastEach)
+    return growingOf(this.run, this.layout, this.#grown(expectedSteps(this.#horizon, steps, scheduleAt)), this.leastEach, this.demand)
   }
 
   alone(): IterationSizes {

@@ -218,14 +218,22 @@ export function shrinkFor(peers: number, shrink: number): number {
   return times
 }
 
-/** Undefined if the run's minibatch is fixed. `leastEach` is as in `Membership`. */
-export function growingOf(run: RunSizes, layout: Layout, steps: number, leastEach: number): Growing | undefined {
+/** Undefined if the run's minibatch is fixed. `leastEach` is as in `Membership`, and `own` is this peer's demand. */
+export function growingOf(run: RunSizes, layout: Layout, steps: number, leastEach: number, own: Demand = [0, 0]): Growing | undefined {
   if (run.rule?.keepsMinibatch !== false) return undefined
   const base = baseSizes(run, steps)
   const { shards } = sizesInGroup(run, layout, steps, { share: 1, demand: [0, 0], leastEach })
   const mostEach = Math.min(run.rule.most.minibatch, GROUP_GROWTH.room * base.minibatch)
   const room = run.isRecurrent ? 1 : Math.min((shards * mostEach) / base.minibatch, run.rule.most.fragment / base.fragment)
-  return { rollout: run.environments * run.agents * base.fragment, runSteps: steps, room }
+  const leastSteps = SLOW_FRAGMENT_SHARE * own[1] * run.agents * fragmentFloor(run, base)
+  return { rollout: run.environments * run.agents * base.fragment, runSteps: steps, room, leastSteps }
+}
+
+/** How many times the steps a group needs for the same return, if the environments of its `members` enlarge the rollout beyond `growth`. */
+export function rolloutCostOf(growing: Growing | undefined, members: number, growth: number): number {
+  if (growing === undefined) return 1
+  const { rollout, runSteps, leastSteps = 0 } = growing
+  return 1 + (SERIAL_ITERATIONS * Math.max(0, members * leastSteps - growth * rollout)) / Math.max(rollout, runSteps)
 }
 
 /**
