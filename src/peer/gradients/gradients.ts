@@ -1,8 +1,8 @@
 /**
  * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. A peer joins only if
  * that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts). An
- * iteration is one rollout and its updates. In the code, `cards` are the statuses that the members exchange before each iteration, and
- * `driven` means that a simulation runs the peers in lock step.
+ * iteration is one rollout and its updates. Within a rollout, a member's normalisers see only its own new samples. In the code, `cards` are
+ * the statuses that the members exchange before each iteration, and `driven` means that a simulation runs the peers in lock step.
  *
  * `view()` lists the live peers, including this one. A learner is `holding` while it is paused. An `author` is this peer's record of
  * another peer, and its `beacon` is that peer's latest heartbeat.
