@@ -101,7 +101,7 @@ export class RunPosition {
         },
       )
     const { budget } = this.#settings
-    if (fields.restoring && budget !== undefined && !this.#isHorizonGiven && (this.continued !== null || !budget.isStated))
+    if (fields.restoring && budget?.horizon && !this.#isHorizonGiven && (this.continued !== null || !budget.isStated))
       this.continued = budget.horizon
   }
 

@@ -145,9 +145,9 @@ export interface Circumstances {
 /** Whose steps the schedules count: one peer's (`peer`), or those of all trusted peers together (`total`). */
 export type HorizonCounts = 'peer' | 'total'
 
-/** The horizon that the present `--until` would give a new run. `isStated` says whether the manifest has the same one. */
+/** The horizon that the present `--until` would give a new run, or null without a budget. `isStated` says whether the manifest has the same one. */
 export interface RunBudget {
-  readonly horizon: Horizon
+  readonly horizon: Horizon | null
   readonly isStated: boolean
 }
 

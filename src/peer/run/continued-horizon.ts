@@ -1,14 +1,11 @@
 /**
  * A run that is continued with a larger budget gets the schedules that it would have had with that budget from its start. The manifest
- * keeps the first horizon.
+ * keeps the first horizon. A run that is resumed without a budget keeps its schedules.
  */
 import type { Horizon, RunBudget } from '../../ports/learner-settings.ts'
 import { horizonAtEnd, secondsOf } from '../../settings/horizon.ts'
 import type { Until } from '../../settings/settings.ts'
 import { hasGoal } from '../../settings/until.ts'
-
-/** The horizon of a new run without a budget, in the general defaults. */
-const OPEN: Horizon = { horizonSteps: 1_000_000, horizonOpen: true }
 
 /** Undefined if the manifest's horizon `stated` cannot have come from a budget. `until` is the creator's. */
 export function budgetOf(stated: Horizon, until: Until): RunBudget | undefined {
@@ -19,5 +16,5 @@ export function budgetOf(stated: Horizon, until: Until): RunBudget | undefined {
   // Only a run whose first budget was a time keeps a clock.
   const seconds = horizonSeconds !== undefined && limits?.minutes !== undefined ? secondsOf(limits.minutes) : undefined
   const isStated = seconds === horizonSeconds && (horizonCounts === undefined || end?.horizonSteps === horizonSteps)
-  return { isStated, horizon: seconds === undefined ? (end ?? OPEN) : { horizonSteps, ...end, horizonSeconds: seconds } }
+  return { isStated, horizon: seconds === undefined ? (end ?? null) : { horizonSteps, ...end, horizonSeconds: seconds } }
 }
