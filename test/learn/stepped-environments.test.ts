@@ -23,12 +23,14 @@ const KINDS = {
   'a vector': [settingsOf({ wholeVectors: true }), ENVIRONMENTS],
   'numbered instances': [settingsOf({}, [], { file: 'prices-{index}.csv' }), ENVIRONMENTS],
   'a given n_envs': [settingsOf({}, [`n_envs=${ENVIRONMENTS}`]), ENVIRONMENTS],
+  'a given n_envs and n_steps': [settingsOf({}, [`n_envs=${ENVIRONMENTS}`, 'n_steps=64']), ENVIRONMENTS],
+  'computing, with a given n_steps': [settingsOf({}, ['n_steps=64']), 2],
   'asynchronous, with a given n_steps': [settingsOf({ step: { waitsTogether: true } }, ['n_steps=64']), ENVIRONMENTS],
 } as const
 
 const WAYS = {
   alone: (sizer: Sizer) => sizer.alone(),
-  gossip: (sizer: Sizer) => Object.assign(sizer, { division: { peers: PEERS, leastSteps: 0, shortens: sizer.run.rule === null } }).alone(),
+  gossip: (sizer: Sizer) => Object.assign(sizer, { division: { peers: PEERS, leastSteps: 0, shortens: false } }).alone(),
   group: (sizer: Sizer) => Object.assign(sizer, { groupDemand: sizer.demand.map((each) => PEERS * each) }).inGroup(1 / PEERS),
 }
 
@@ -53,3 +55,11 @@ for (const kind of ['asynchronous', 'numbered instances', 'a given n_envs', 'a v
     })
     assert.deepEqual([fast, slow], [60, 20])
   })
+
+test("a joiner keeps the creator's n_envs, although a manifest with a given n_steps does not say what was given", () => {
+  const settings = { ...settingsOf({ environments: 3 }, ['n_envs=3', 'n_steps=32']), chosen: [] }
+  for (const sizesOf of Object.values(WAYS)) {
+    const sizer = new Sizer(settings, (agents) => runSizesOf(settings, agents))
+    assert.equal(steppedEnvironments(sizesOf(sizer), 3, sizer.leastEach), 3)
+  }
+})

@@ -51,9 +51,20 @@ export function keepsEnvironments(settings: LearnerSettings, run: RunSizes): boo
   const names = changedByMoreEnvironments(algorithm.id)
   if (deterministic || hasIndex(environment.options) || names.some((name) => chosen.includes(name))) return true
   if (algorithm.sizing !== undefined) return algorithm.sizing.given.includes('environments')
-  // A manifest without a rule does not say what the user gave, so any size that is no default counts as given.
-  const isDefault = (name: Chosen): boolean => defaultsOf(name, settings, run).includes(Number(algorithm.hyperparameters[name]))
-  return algorithmNamed(algorithm.id).widens === undefined || run.isRecurrent || !names.every(isDefault)
+  return algorithmNamed(algorithm.id).widens === undefined || run.isRecurrent || !names.every((name) => isDefault(name, settings, run))
+}
+
+/** Whether the user gave `n_envs`, or numbers the environments with `{index}`. */
+export function hasGivenEnvironments(settings: LearnerSettings, run: RunSizes): boolean {
+  const { algorithm, environment, chosen = [] } = settings
+  if (hasIndex(environment.options)) return true
+  if (algorithm.sizing !== undefined) return algorithm.sizing.given.includes('environments')
+  return chosen.includes('environments') || !isDefault('environments', settings, run)
+}
+
+/** A manifest without a rule does not say what the user gave, so any size that is no default counts as given. */
+function isDefault(name: Chosen, settings: LearnerSettings, run: RunSizes): boolean {
+  return defaultsOf(name, settings, run).includes(Number(settings.algorithm.hyperparameters[name]))
 }
 
 /** The values that the presets would give the size `name` in this run. */

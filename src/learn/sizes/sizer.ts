@@ -1,10 +1,10 @@
 /** Keeps what a running learner's sizes depend on, and asks sizes.ts for those of each iteration. */
-import { hasIndex } from '../../envs/indexed.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import type { Growing } from '../../ports/group.ts'
 import type { Division } from '../../ports/learner.ts'
 import type { Circumstances, Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
+import { hasGivenEnvironments } from '../machine/run-sizes.ts'
 import { numberField, type StateFields } from '../state.ts'
 import {
   type Demand,
@@ -47,7 +47,7 @@ export class Sizer {
     const { environments = this.run.environments, shards = 1, workers = 1, wholeVectors } = settings.machine ?? {}
     this.layout = { environments, shards }
     this.leastEach = wholeVectors ? environments / shards : Math.max(workers / shards, Number(settings.environment.options.processes) || 1)
-    const isGiven = hasIndex(settings.environment.options) || settings.algorithm.sizing?.given.includes('environments') === true
+    const isGiven = hasGivenEnvironments(settings, this.run)
     const isDriven = sourceOf(settings.environment.id).kind === 'program'
     this.#keepsAll = isGiven || isDriven || hasTrials(settings.environment.options) || settings.machine?.step?.waitsTogether === true
     this.demand = [workers > 1 ? environments : 0, this.#keepsAll ? environments : this.leastEach]
