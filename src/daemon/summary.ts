@@ -90,7 +90,12 @@ export class Summariser {
       const unknown = { randomMean: null, constantMean: null, learned: null }
       return summary(
         { source: 'training', mean, trainingMean: mean, std, episodes, ...unknown, ...ofRun },
-        { unevaluated: this.#unevaluated ?? why, noReturn: this.#whyNoReturn(progress), outdated: history.at(-1) },
+        {
+          unevaluated: this.#unevaluated ?? why,
+          noReturn: this.#whyNoReturn(progress),
+          outdated: history.at(-1),
+          bound: progress.returnBound,
+        },
       )
     }
     const best = earlierBest && figuresOf(earlierBest, this.#trainingMeanAt(earlierBest.steps, progress))

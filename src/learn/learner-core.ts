@@ -184,7 +184,7 @@ export class LearnerCore {
    */
   progress(holding: boolean, cpuMs: number | null, within: number | null = null): Progress {
     const episodes = (within !== null && this.member?.shard?.preview()) || this.#algorithm.episodes
-    const { returnMean, lengthMean, infos } = episodes
+    const { reported, lengthMean, infos } = episodes
     if (within === null && !this.member?.isIterating) {
       this.#statistics = this.#algorithm.statistics()
       for (const [name, value] of Object.entries(this.#statistics)) if (!Number.isFinite(value)) delete this.#statistics[name]
@@ -192,7 +192,7 @@ export class LearnerCore {
     const statistics = { ...this.#statistics, ...infoStatistics(infos), ...this.selfPlay?.statistics() }
     statistics['train/n_updates'] = this.#counts.updates
     statistics['train/skipped_updates'] = this.#counts.badUpdates
-    if (returnMean !== null) statistics['rollout/ep_rew_mean'] = returnMean
+    if (reported.returnMean !== null) statistics['rollout/ep_rew_mean'] = reported.returnMean
     if (lengthMean !== null) statistics['rollout/ep_len_mean'] = lengthMean
     const { replaced, absurd, hints } = this.#faults
     if (replaced.restarts > 0) statistics['environment/restarts'] = replaced.restarts
@@ -204,7 +204,7 @@ export class LearnerCore {
       steps: within === null || this.#algorithm.actor ? this.steps : Math.max(this.steps, this.#stepsBefore + within),
       updates: this.#counts.updates,
       episodes: episodes.finished,
-      returnMean,
+      ...reported,
       lengthMean,
       ...infos,
       signs: { ...episodes.signs.read(), window: episodes.window },

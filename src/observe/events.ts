@@ -1,7 +1,7 @@
 /** A daemon's events and status. They are a public contract: `--json` prints one event per line. Unknown numbers are null. */
 import type { Speedup } from '../ports/group.ts'
 import type { HostRow } from '../ports/hosts.ts'
-import type { InfoMetrics } from '../ports/info.ts'
+import type { Bound, InfoMetrics } from '../ports/info.ts'
 import type { MachineUse } from '../ports/machine.ts'
 import type { SearchEvent, SearchStatus } from '../ports/search.ts'
 import type { Contribution, RunSummary } from '../ports/summary.ts'
@@ -71,6 +71,7 @@ export type PeerEvent =
       readonly updates: number
       readonly stepsPerSecond: number | null
       readonly returnMean: number | null
+      readonly returnBound?: Bound
       readonly episodes: number
       readonly peers: number
       readonly consensusDistance: number | null
@@ -130,6 +131,7 @@ export type PeerEvent =
       readonly steps: number
       readonly seconds: number
       readonly returnMean: number
+      readonly returnBound?: Bound
       /** Set if other peers played some or all of the episodes. */
       readonly pooled?: true
     }
@@ -178,6 +180,8 @@ export interface PeerStatus extends InfoMetrics {
   readonly updates: number
   readonly stepsPerSecond: number | null
   readonly returnMean: number | null
+  /** Set if `returnMean` includes episodes that may never end. */
+  readonly returnBound?: Bound
   readonly episodes: number
   /** The steps of all trusted peers. Present only with `--until total=N`. */
   readonly totalSteps?: number

@@ -1,6 +1,9 @@
 /** Numbers, times and names as a person reads them in a terminal. Unknown (null) is a dash. */
+import type { Bound } from '../ports/info.ts'
 
 const UNKNOWN = '-'
+
+const BOUNDS = { lower: 'at least ', upper: 'at most ' }
 
 /** 143000 -> "143,000" */
 export function count(value: number | null): string {
@@ -25,6 +28,11 @@ export function compact(value: number | null): string {
 export function mean(value: number | null): string {
   if (value === null) return UNKNOWN
   return value === 0 || Math.abs(value) >= 10 ? value.toFixed(1) : value.toPrecision(3)
+}
+
+/** A mean return that may be a bound: "at least 612.0". */
+export function bounded(value: number | null, bound: Bound | undefined): string {
+  return `${bound ? BOUNDS[bound] : ''}${mean(value)}`
 }
 
 /** A rate: 0.873 -> "87.3%", 1 -> "100%" */

@@ -1,8 +1,9 @@
 /** A run's summary in sentences. */
+import type { Bound } from '../ports/info.ts'
 import type { RunSummary } from '../ports/summary.ts'
 import { assignment, byCaller } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
-import { count, duration, mean, plural } from './format.ts'
+import { bounded, count, duration, mean, plural } from './format.ts'
 import { findingsText, nextStep } from './next-step.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
@@ -20,7 +21,7 @@ export interface ResultNotes {
   /** True if the evaluation's episodes were not drawn from its seeds. */
   readonly ignoresSeed?: boolean | undefined
   /** Set if the mean is a bound, because episodes were cut short. */
-  readonly bound?: 'lower' | 'upper' | undefined
+  readonly bound?: Bound | undefined
   /** The number of constant actions that were tried, unless those were all. */
   readonly constants?: number | undefined
   /** The mean returns with both kinds of actions, if sampled ones are better. `greedy` is null if no such episode ended. */
@@ -33,8 +34,6 @@ export interface ResultNotes {
 
 /** The most peers whose steps are listed one by one, which fills a line. */
 const LISTED_PEERS = 8
-
-const BOUNDS = { lower: 'at least ', upper: 'at most ' }
 
 const ENDS: Readonly<Record<string, string>> = {
   steps: 'it reached its limit of steps',
@@ -110,7 +109,7 @@ function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresS
   const { source, std, episodes, randomMean, constantMean, learned, sampled } = figures
   if (figures.mean === null && randomMean === null) return noReturn ?? 'No episode has ended, so the return is unknown.'
   const error = episodes > 1 && std !== null && !ignoresSeed ? ` ± ${mean(std / Math.sqrt(episodes))} (standard error)` : ''
-  const result = `${bound ? BOUNDS[bound] : ''}${mean(figures.mean)}${error} over ${plural(episodes, 'episode')}`
+  const result = `${bounded(figures.mean, bound)}${error} over ${plural(episodes, 'episode')}`
   if (source === 'training') return `The training return is ${result}. The policy was not evaluated, because ${unevaluated}.`
   if (randomMean === null) return `With greedy actions the policy returns ${result}. No baseline was measured.`
   const own = figures.mean === null ? 'its return is not known' : `${sampled ? 'with sampled actions ' : ''}it returns ${result}`

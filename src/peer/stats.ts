@@ -49,6 +49,7 @@ export class Stats {
       updates: progress.updates,
       stepsPerSecond: this.stepsPerSecond,
       returnMean: progress.returnMean,
+      ...(progress.returnBound && { returnBound: progress.returnBound }),
       ...infoMetrics(progress),
       episodes: progress.episodes,
       peers: peers(),

@@ -67,6 +67,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     updates: progress.updates,
     stepsPerSecond: peer.stats.stepsPerSecond,
     returnMean: progress.returnMean,
+    ...(progress.returnBound && { returnBound: progress.returnBound }),
     ...infoMetrics(progress),
     episodes: progress.episodes,
     swarm: peer.stats.swarm(),

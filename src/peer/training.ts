@@ -35,7 +35,7 @@ export class Training {
   watch(solved: Solved): () => void {
     const { clock, emit } = this.#options
     this.#startedAtMs = clock.now()
-    return solved.on(({ steps, returnMean }) => {
+    return solved.on(({ steps, returnMean, returnBound }) => {
       if (this.#solvedReported) return
       this.#solvedReported = true
       emit({
@@ -43,6 +43,7 @@ export class Training {
         steps,
         seconds: (clock.now() - this.#startedAtMs) / 1_000,
         returnMean,
+        ...(returnBound && { returnBound }),
         // `pooled` means that the episodes of several peers were counted together.
         ...(solved.isPooled && { pooled: true }),
       })

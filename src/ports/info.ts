@@ -16,3 +16,6 @@ export interface TrainingInfo extends InfoMetrics {
   /** How many of these episodes succeeded, and how many did not report `is_success`. Absent whenever `successRate` is. */
   readonly successes?: { readonly count: number; readonly unreported: number }
 }
+
+/** Marks a mean return that includes unfinished episodes, each with its return so far. */
+export type Bound = 'lower' | 'upper'

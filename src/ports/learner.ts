@@ -7,7 +7,7 @@
 import type { ExperienceFormat, SharedExperience } from './experience.ts'
 import type { GoalWarning } from './goals.ts'
 import type { AllReduce, GroupCall, GroupDescription, GroupResult, StateDigest } from './group.ts'
-import type { TrainingInfo } from './info.ts'
+import type { Bound, TrainingInfo } from './info.ts'
 import type { Horizon } from './learner-settings.ts'
 import type { MachineUse } from './machine.ts'
 import type { Slice } from './model.ts'
@@ -47,9 +47,11 @@ export interface Progress extends TrainingInfo {
   readonly updates: number
   readonly episodes: number
   readonly returnMean: number | null
+  /** Set if `returnMean` includes episodes that may never end. */
+  readonly returnBound?: Bound
   readonly lengthMean: number | null
   /** The step count and the mean return when the 100-episode mean first reached the threshold. Null until then. */
-  readonly solved: { readonly steps: number; readonly returnMean: number } | null
+  readonly solved: { readonly steps: number; readonly returnMean: number; readonly returnBound?: Bound } | null
   /** The ring buffer of the returns in `returnMean`, and how many have entered it. `successes` has those episodes' `is_success`. */
   readonly recent?: { readonly returns: Float64Array; readonly successes?: Float64Array; readonly recorded: number }
   readonly holding: boolean

@@ -118,3 +118,41 @@ test('a preview has the episodes of all shards before they are pooled, and chang
   leader.pool(leader.takeLog(2), [follower.takeLog(2)])
   assert.deepEqual(figures(leader), [2, 3, 2])
 })
+
+/** Two environments crash ten times after ten steps, and then go on for `steps` steps, with `reward` in each. */
+function afterCrashes(episodes: Episodes, steps: number, reward = 1): Episodes {
+  const rewards = Float32Array.of(reward, reward)
+  for (let step = 1; step <= 100 + steps; step++)
+    episodes.record(rewards, step <= 100 && step % 10 === 0 ? Uint8Array.of(1, 1) : none, none)
+  return episodes
+}
+
+test('episodes that never end count with their return so far, as a bound', () => {
+  assert.deepEqual(afterCrashes(new Episodes(2, null), 999).reported, { returnMean: 10 })
+  // Twenty episodes of 10, and two of 1,110.
+  assert.deepEqual(afterCrashes(new Episodes(2, null), 1_110).reported, { returnMean: 110, returnBound: 'lower' })
+  assert.deepEqual(afterCrashes(new Episodes(2, null), 1_110, -1).reported, { returnMean: -110, returnBound: 'upper' })
+})
+
+test('an episode is not overdue while others have been as long', () => {
+  const episodes = new Episodes(1, null)
+  for (let step = 1; step < 6_000; step++) episodes.record(Float32Array.of(1), Uint8Array.of(Number(step === 2_000)), Uint8Array.of(0))
+  assert.deepEqual(episodes.reported, { returnMean: 2_000 })
+})
+
+test('episodes that never end solve a task, although the window never fills', () => {
+  // A hundred episodes of 10 and two of 4,600 have a mean of 100.
+  assert.equal(afterCrashes(new Episodes(2, 100), 4_599).solved, null)
+  assert.equal(afterCrashes(new Episodes(2, 100), 5_100).solved?.returnBound, 'lower')
+})
+
+test("the leader counts the other shards' overdue episodes", () => {
+  const [leader, follower] = [new Episodes(2, null), new Episodes(2, null)]
+  for (const shard of [leader, follower]) {
+    shard.keepLog()
+    afterCrashes(shard, 1_110)
+  }
+  assert.deepEqual(leader.preview([follower.peekLog(2)]).reported, { returnMean: 110, returnBound: 'lower' })
+  leader.pool(leader.takeLog(2), [follower.takeLog(2)])
+  assert.deepEqual(leader.reported, { returnMean: 110, returnBound: 'lower' })
+})

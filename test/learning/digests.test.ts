@@ -29,7 +29,7 @@ const OF_PPO = 'learning/collapse training/delayed training/invariance python/de
 const RUNS = [
   ['ppo', 'Small/Lottery', 20_000, '000ccbeed783', OF_PPO],
   ['ppo', 'Small/Dispatch', 4_000, '2848c330f438', OF_PPO],
-  ['ppo', 'Small/Acrobot', 4_000, '08d0bbb22474', OF_PPO],
+  ['ppo', 'Small/Acrobot', 4_000, '522b2b3b44e2', OF_PPO],
   ['ppo', 'Small/Arm', 4_000, '59007e0b0eca', OF_PPO],
   ['ppo', 'Small/WideDials', 4_000, 'c9b348190d45', OF_PPO],
   ['ppo', 'Small/Portfolio', 2_000, 'ccc17e42bf24', 'learning/'],

@@ -24,6 +24,8 @@ export class RunningEpisodes {
    */
   readonly missed: Int32Array
   readonly #ended: EpisodeEnd
+  /** The rows of one environment, as of the last step. */
+  #agents = 1
 
   constructor(rows: number, ended: EpisodeEnd) {
     this.returns = new Float64Array(rows)
@@ -37,6 +39,7 @@ export class RunningEpisodes {
    */
   add(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo, first = 0): void {
     const agents = team?.agents ?? 1
+    this.#agents = agents
     for (let at = 0; at < rewards.length; at += agents) {
       if (wasIdle(team, at)) continue
       for (let i = at; i < at + agents; i++) {
@@ -62,6 +65,12 @@ export class RunningEpisodes {
       if (this.missed[row]! < this.lengths[row]!) players++
     }
     return sum / Math.max(1, players)
+  }
+
+  /** Calls `visit` for each running episode that has lasted `steps` steps or more, with its return so far. */
+  eachFrom(steps: number, visit: EpisodeEnd): void {
+    for (let row = 0; row < this.lengths.length; row += this.#agents)
+      if (this.lengths[row]! >= steps) visit(row, this.returnOf(row, this.#agents), this.lengths[row]!)
   }
 
   /** Discards the running episodes of `count` rows starting at `first`; by default those of all rows. */

@@ -7,11 +7,13 @@
 import { type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
 import { InfoTable, infoTableBytes } from '../../envs/infos/table.ts'
 import type { TeamStep } from '../../envs/types.ts'
-import type { EpisodeInfo, TrainingInfo } from '../../ports/info.ts'
+import type { Bound, EpisodeInfo, TrainingInfo } from '../../ports/info.ts'
+import type { Progress } from '../../ports/learner.ts'
 import type { LearnerState } from '../../ports/replica.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { ABSURD_RETURN_RATIO, ABSURD_THRESHOLD_RATIO, EPISODE_WINDOW, MAX_ABSURD_RETURNS } from '../limits.ts'
 import { numberField, restoreFields, type StateFields, saveFields } from '../state.ts'
+import { boundOf, OVERDUE, overdueReturns, type Running } from './overdue.ts'
 import { type EpisodeSigns, Signs } from './signs.ts'
 
 /** A shard reports this many times its even share of the window. More would rarely enter it, and would cost the leader time. */
@@ -25,6 +27,8 @@ export interface EpisodeLog {
   readonly steps: number
   readonly signs: EpisodeSigns
   readonly last: readonly Logged[]
+  /** The episodes in progress that are long enough to be overdue. */
+  readonly running: readonly Running[]
 }
 
 export class Episodes {
@@ -33,12 +37,17 @@ export class Episodes {
   /** Episodes finished. */
   finished = 0
   /** When the mean of a full window first reached the threshold, not counting outliers (see `soundMean`). Null until then. */
-  solved: { readonly steps: number; readonly returnMean: number } | null = null
+  solved: Progress['solved'] = null
   /** True in self-play, whose returns say nothing about progress. Only `recordFinished` then adds episodes to the window. */
   isSelfPlay = false
   readonly signs = new Signs()
   readonly #threshold: number | null
+  readonly #counted: Uint8Array | null
   readonly #running: RunningEpisodes
+  /** `EpisodeLog.running` of the other shards. */
+  #runningElsewhere: readonly Running[] = []
+  /** The count of `steps` from which on overdue episodes are next compared with the threshold. */
+  #overdueCheckAt = 0
   readonly #lastReturns = new Float64Array(EPISODE_WINDOW)
   readonly #lastLengths = new Float64Array(EPISODE_WINDOW)
   /** null until an episode has an info. */
@@ -62,9 +71,10 @@ export class Episodes {
    */
   constructor(environments: number, threshold: number | null, counted: Uint8Array | null = null) {
     this.#threshold = threshold
+    this.#counted = counted
     this.#running = new RunningEpisodes(environments, (row, episodeReturn, length, info) => {
       this.#count(episodeReturn, length)
-      if (this.isSelfPlay || (counted !== null && counted[row] !== 1) || !this.#isFresh(length)) return
+      if (!this.#isScored(row, length)) return
       if (this.#log === null) this.#enter(episodeReturn, length, info)
       else this.#log.episodes.push([this.#ownSteps - this.#log.from, episodeReturn, length, info])
     })
@@ -73,6 +83,13 @@ export class Episodes {
   /** Mean raw return over the last 100 finished episodes, fewer at the start; null before the first and when it is not finite. */
   get returnMean(): number | null {
     return this.#mean(this.#lastReturns)
+  }
+
+  /** The training return that the user sees: `returnMean`, with the overdue episodes (overdue.ts) counted too. */
+  get reported(): Pick<Progress, 'returnMean' | 'returnBound'> {
+    const [{ returnMean }, overdue] = [this, this.#overdue()]
+    if (returnMean === null || overdue.length === 0) return { returnMean }
+    return withOverdue(returnMean, Math.min(this.#recorded, EPISODE_WINDOW), overdue)
   }
 
   /** The mean length, in steps, of the last 100 finished episodes. */
@@ -135,6 +152,9 @@ export class Episodes {
   ): void {
     this.steps += rewards.length
     this.#running.add(rewards, terminated, truncated, team, finalInfo, first)
+    if (this.steps < this.#overdueCheckAt) return
+    this.#overdueCheckAt = this.steps + OVERDUE.leastSteps
+    if (this.#overdue().length > 0) this.#checkSolved()
   }
 
   /** Discards the running episodes of `count` rows starting at `first`, because their environments were reset. */
@@ -146,6 +166,7 @@ export class Episodes {
   clear(): void {
     this.#recorded = 0
     this.#lastInfos = null
+    this.#runningElsewhere = []
   }
 
   /** Empties the window, and keeps out the episodes whose reset comes with or before each environment's next `length` steps. */
@@ -171,7 +192,7 @@ export class Episodes {
   peekLog(shards: number): EpisodeLog {
     const { from, episodes } = this.#log!
     const last = episodes.slice(-Math.ceil(EPISODE_WINDOW * Math.min(1, LOGGED_SHARES / shards)))
-    return { steps: this.#ownSteps - from, signs: this.signs.peek(), last }
+    return { steps: this.#ownSteps - from, signs: this.signs.peek(), last, running: this.#longRunning() }
   }
 
   /** A copy that includes all shards' unfinished rollouts. It is only shown, because what PPO reads must not depend on timing. */
@@ -180,13 +201,16 @@ export class Episodes {
     const state = saveFields((fields) => this.state(fields))
     restoreFields(state, (fields) => copy.state(fields))
     copy.signs.atBounds = this.signs.atBounds
-    copy.pool(this.peekLog(others.length + 1), others)
+    const own = this.peekLog(others.length + 1)
+    copy.pool(own, others)
+    copy.#runningElsewhere = [...copy.#runningElsewhere, ...own.running]
     return copy
   }
 
   /** Counts the other shards' rollouts, and adds all shards' episodes to the window in the order in which they ended. */
   pool(own: EpisodeLog, others: readonly EpisodeLog[]): void {
     this.signs.add(own.signs)
+    this.#runningElsewhere = others.flatMap(({ running }) => running)
     for (const { steps, signs } of others) {
       this.steps += steps
       this.#pooledSteps += steps
@@ -223,6 +247,7 @@ export class Episodes {
       () => [this.steps, this.finished, this.#recorded, this.solved?.steps ?? -1, this.solved?.returnMean ?? 0],
       ([steps, finished, recorded, solvedSteps, returnMean]) => {
         this.steps = steps!
+        this.#overdueCheckAt = 0
         if (this.#log !== null) this.keepLog()
         this.finished = finished!
         this.#recorded = recorded!
@@ -263,6 +288,22 @@ export class Episodes {
     return this.#ownSteps - length * this.#running.returns.length > this.#freshFrom
   }
 
+  #isScored(row: number, length: number): boolean {
+    return !this.isSelfPlay && (this.#counted === null || this.#counted[row] === 1) && this.#isFresh(length)
+  }
+
+  #longRunning(): Running[] {
+    const running: Running[] = []
+    this.#running.eachFrom(OVERDUE.leastSteps, (row, returnSoFar, length) => {
+      if (this.#isScored(row, length) && Number.isFinite(returnSoFar)) running.push([returnSoFar, length])
+    })
+    return running
+  }
+
+  #overdue(): number[] {
+    return overdueReturns([...this.#longRunning(), ...this.#runningElsewhere], this.#lastLengths.subarray(0, this.#recorded))
+  }
+
   #enter(episodeReturn: number, length: number, info: EpisodeInfo | undefined): void {
     const slot = this.#recorded++ % EPISODE_WINDOW
     this.#lastReturns[slot] = episodeReturn
@@ -271,9 +312,18 @@ export class Episodes {
     if (info !== undefined) this.#lastInfos ??= new InfoTable(EPISODE_WINDOW)
     this.#lastInfos?.set(slot, info)
     if (this.solved !== null || this.#threshold === null || this.#recorded < EPISODE_WINDOW) return
-    if ((this.returnMean ?? Number.NEGATIVE_INFINITY) < this.#threshold) return
-    const returnMean = soundMean(this.#lastReturns, this.#threshold)
-    if (returnMean >= this.#threshold) this.solved = { steps: this.steps, returnMean }
+    if ((this.returnMean ?? Number.NEGATIVE_INFINITY) >= this.#threshold) this.#checkSolved()
+  }
+
+  /** If no episode ends any more, the window may never fill. Its empty places then count with its lowest return. */
+  #checkSolved(): void {
+    if (this.solved !== null || this.#threshold === null) return
+    const ended = soundMean(
+      this.#lastReturns.slice().fill(Math.min(...this.#lastReturns.subarray(0, this.#recorded)), this.#recorded),
+      this.#threshold,
+    )
+    const { returnMean, returnBound } = withOverdue(ended, EPISODE_WINDOW, this.#overdue())
+    if (returnMean >= this.#threshold) this.solved = { steps: this.steps, returnMean, ...(returnBound && { returnBound }) }
   }
 
   #count(episodeReturn: number, length: number): void {
@@ -288,6 +338,13 @@ export class Episodes {
     for (let i = 0; i < count; i++) sum += values[i]!
     return Number.isFinite(sum) ? sum / count : null
   }
+}
+
+/** The mean of `count` episodes that have ended with the mean return `ended`, and of the `overdue` ones. */
+function withOverdue(ended: number, count: number, overdue: readonly number[]): { returnMean: number; returnBound?: Bound } {
+  const returnBound = boundOf(overdue)
+  const excess = overdue.reduce((sum, each) => sum + each - ended, 0)
+  return { returnMean: ended + excess / (count + overdue.length), ...(returnBound && { returnBound }) }
 }
 
 /**

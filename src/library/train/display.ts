@@ -1,6 +1,6 @@
 /** What a person sees of `train`, all on stderr: a few lines, warnings, and a progress bar. Without a terminal the bar is a rare line. */
 
-import { compact, count, duration, mean, percent, terminalSafeLines } from '../../observe/format.ts'
+import { bounded, compact, count, duration, mean, percent, terminalSafeLines } from '../../observe/format.ts'
 import { PLAIN_PERIOD_MS } from '../../session/limits.ts'
 import type { Ready } from '../../session/train/events.ts'
 import type { Statistics } from './options.ts'
@@ -69,7 +69,7 @@ export class Display {
 
 /** The last rollout is finished, so `made` may exceed `steps`. Figures that do not fit into `width` are left out. */
 export function progressLine(
-  { seconds, returnMean, successRate, info, peers }: Statistics,
+  { seconds, returnMean, returnBound, successRate, info, peers }: Statistics,
   made: number,
   steps: number | null,
   width = Number.POSITIVE_INFINITY,
@@ -82,7 +82,7 @@ export function progressLine(
     steps === null
       ? `${count(made)} steps`
       : `${String(Math.floor(100 * share)).padStart(3)}% |${bar}| ${count(Math.min(made, steps))} steps`,
-    ...(returnMean === null ? [] : [`return ${mean(returnMean)}`]),
+    ...(returnMean === null ? [] : [`return ${bounded(returnMean, returnBound)}`]),
     ...(successRate === null ? [] : [`success ${percent(successRate)}`]),
     ...left,
     `${compact(made / seconds)}/s`,

@@ -22,6 +22,8 @@ export interface Statistics {
   readonly seconds: number
   /** Null before the first episode has ended. */
   readonly returnMean: number | null
+  /** Set if `returnMean` includes episodes that may never end. */
+  readonly returnBound?: 'lower' | 'upper'
   /** From `info.is_success`. Null if the environment has none. */
   readonly successRate: number | null
   /** The means of the other numbers in the last `info` of an episode. */

@@ -1,7 +1,7 @@
 /** The terminal output of `grapevine status`: the run, this peer's progress, and a table of the other peers. */
 
 import type { Gain, PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
-import { compact, count, distance, duration, mean, percent, plural, terminalSafe } from '../format.ts'
+import { bounded, compact, count, distance, duration, mean, percent, plural, terminalSafe } from '../format.ts'
 import { candidateRows, namesIn, spaceText } from '../search/text.ts'
 import { addressLines } from './addresses-text.ts'
 import { infoTexts } from './info-text.ts'
@@ -34,7 +34,7 @@ export function statusText(status: PeerStatus): string[] {
     ...row('gain', status.gain && gainText(status.gain)),
     [
       'mean return',
-      `${mean(status.returnMean)} over the last 100 ${status.opponent === undefined ? 'episodes' : `games against ${terminalSafe(status.opponent)}`}`,
+      `${bounded(status.returnMean, status.returnBound)} over the last 100 ${status.opponent === undefined ? 'episodes' : `games against ${terminalSafe(status.opponent)}`}`,
     ],
     ...row('success rate', status.successRate === undefined ? undefined : percent(status.successRate)),
     ...summaryRows(status.summary),

@@ -4,7 +4,19 @@
 
 import { renderUnicodeCompact } from 'uqr'
 import type { PeerEvent, PeerStatus } from '../events.ts'
-import { compact, count, distance, duration, mean, peerLabel, percent, plural, terminalSafe, terminalSafeLines } from '../format.ts'
+import {
+  bounded,
+  compact,
+  count,
+  distance,
+  duration,
+  mean,
+  peerLabel,
+  percent,
+  plural,
+  terminalSafe,
+  terminalSafeLines,
+} from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
 import { copyText, latestScore, spaceText } from '../search/text.ts'
 import { bestAddress, isLoopback } from './addresses-text.ts'
@@ -98,7 +110,7 @@ function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
 
 /** A peer's progress: the fields that a `stats` event and a status have in common. */
 export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers' | 'consensusDistance'> &
-  Pick<PeerStatus, 'observing' | 'swarm' | 'successRate' | 'info' | 'search'> & {
+  Pick<PeerStatus, 'observing' | 'returnBound' | 'swarm' | 'successRate' | 'info' | 'search'> & {
     /** The names of the other peers that have one. */
     readonly names?: readonly string[]
   }
@@ -119,7 +131,7 @@ export function liveLine(progress: LiveStatus, curve: string, columns: number): 
   const learned = [
     `${compact(steps)} steps`,
     ...(stepsPerSecond === null ? [] : [`${compact(stepsPerSecond)}/s`]),
-    `return ${mean(returnMean)}${curve === '' ? '' : ` ${curve}`}`,
+    `return ${bounded(returnMean, progress.returnBound)}${curve === '' ? '' : ` ${curve}`}`,
     ...(successRate === undefined ? [] : [`success ${percent(successRate)}`]),
   ]
   const parts = [
@@ -145,7 +157,11 @@ export function plainLine(progress: LiveStatus): string {
   const { steps, stepsPerSecond, returnMean, episodes, peers, consensusDistance } = progress
   const rate = stepsPerSecond === null ? '' : ` (${count(stepsPerSecond)}/s)`
   const apart = consensusDistance === null || peers === 0 ? '' : `, consensus distance ${distance(consensusDistance)}`
-  const learned = [`mean return ${mean(returnMean)}`, ...successText(progress), ...infoTexts(progress, MAX_INFOS_IN_LINE)]
+  const learned = [
+    `mean return ${bounded(returnMean, progress.returnBound)}`,
+    ...successText(progress),
+    ...infoTexts(progress, MAX_INFOS_IN_LINE),
+  ]
   const own =
     progress.observing === true ? 'following' : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, ${learned.join(', ')},`
   const swarm = swarmText(progress, (total, rate) => `swarm ${plural(total, 'step')}${rate === null ? '' : ` (${count(rate)}/s)`}`)
@@ -171,7 +187,7 @@ function namesText({ names = [] }: LiveStatus): string[] {
 /** `afterwards` says what happens next, such as "going on, Ctrl-C stops". It is empty if the daemon exits. */
 export function solvedLine(solved: EventNamed<'solved'>, environment: string, afterwards: string): string {
   const whose = solved.pooled ? ' of the swarm, when this peer had made' : ' after'
-  const facts = `mean return ${mean(solved.returnMean)} over 100 episodes${whose} ${plural(solved.steps, 'step')} in ${duration(solved.seconds)}`
+  const facts = `mean return ${bounded(solved.returnMean, solved.returnBound)} over 100 episodes${whose} ${plural(solved.steps, 'step')} in ${duration(solved.seconds)}`
   return `solved ${terminalSafe(environment)}: ${facts}${afterwards === '' ? '' : `; ${afterwards}`}`
 }
 

@@ -6,7 +6,9 @@
  * A comparison (contest.ts) plays rounds of episodes until one side wins by a statistically significant margin. An episode is "cut" if the
  * evaluation stopped it at a step limit before it ended.
  */
+import { boundOf } from '../../learn/collect/overdue.ts'
 import type { Baseline, EvaluatorFacts, Outcome } from '../../ports/evaluator.ts'
+import type { Bound } from '../../ports/info.ts'
 import type { Contest, Patience } from './contest.ts'
 import { CONSTANTS, SURE_EPISODES } from './limits.ts'
 import { beats, type Sample, sampleOf } from './verdict.ts'
@@ -24,7 +26,7 @@ export interface Baselines {
 export interface Score extends Sample {
   readonly cut: number
   /** Set if all those episodes were gaining, which makes the mean a lower bound, or all were losing. */
-  readonly bound?: 'lower' | 'upper'
+  readonly bound?: Bound
 }
 
 export interface Verdict {
@@ -52,8 +54,8 @@ export function scoreOf(outcomes: readonly (Outcome | null)[]): Score {
   const soFar = played.flatMap(({ isCut, value }) => (isCut ? value : []))
   // If no episode has ended or earned anything, their rewards may all be still to come.
   const isUnknown = played.every(({ isCut, value }) => isCut && value === 0)
-  const bound = soFar.every((value) => value > 0) ? 'lower' : soFar.every((value) => value < 0) ? 'upper' : undefined
-  return { ...sampleOf(isUnknown ? [] : played.map(({ value }) => value)), cut: soFar.length, ...(soFar.length > 0 && bound && { bound }) }
+  const bound = boundOf(soFar)
+  return { ...sampleOf(isUnknown ? [] : played.map(({ value }) => value)), cut: soFar.length, ...(bound && { bound }) }
 }
 
 /** The verdict on a policy that was compared with nothing. */

@@ -18,6 +18,7 @@ export interface Ready extends Pick<PeerStatus, 'environment' | 'algorithm' | 's
 /** Sent every LIVE_PERIOD_MS, and at the end. */
 export interface Progress extends Pick<PeerStatus, 'steps' | 'updates' | 'episodes' | 'returnMean'> {
   readonly event: 'progress'
+  readonly returnBound: PeerStatus['returnBound']
   readonly swarm: PeerStatus['swarm']
   readonly successRate: number | undefined
   readonly info: Readonly<Record<string, number>> | undefined

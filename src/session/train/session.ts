@@ -158,7 +158,7 @@ class Reporter {
 
   #progress(): void {
     const status = this.#daemon.status()
-    const { steps, updates, episodes, returnMean, successRate, info, swarm, totalSteps = 0 } = status
+    const { steps, updates, episodes, returnMean, returnBound, successRate, info, swarm, totalSteps = 0 } = status
     const { until } = this.#settings
     const totalLeft = 'total' in until ? until.total - totalSteps : null
     this.#say({
@@ -167,6 +167,7 @@ class Reporter {
       updates,
       episodes,
       returnMean,
+      returnBound,
       successRate,
       info,
       swarm,

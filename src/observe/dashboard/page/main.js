@@ -113,7 +113,7 @@ function showFigures(standing) {
   const trains = stateOfOthers(standing) === null
   const isShared = trains && totals.steps !== steps
   const figures = {
-    return: mean(returnOfRun(standing)),
+    return: `${standing.returnBound ? { lower: '≥ ', upper: '≤ ' }[standing.returnBound] : ''}${mean(returnOfRun(standing))}`,
     evaluation: mean(standing.summary?.source === 'evaluation' ? standing.summary.mean : curves.latest(EVALUATION)),
     success: percent(standing.successRate ?? curves.latest(SUCCESS_RATE)),
     steps: compact(totals.steps),

@@ -50,7 +50,7 @@ class Display:
         if self._bar is None:
             return
         shown = {
-            "return": _number(now.return_mean),
+            {"lower": "return at least", "upper": "return at most"}.get(now.return_bound or "", "return"): _number(now.return_mean),
             "success": None if now.success_rate is None else f"{now.success_rate:.0%}",
             **{name: _number(now.info[name]) for name in list(now.info)[:INFO_SHOWN] if name not in ("return", "success")},
             "peers": now.peers or None,

@@ -43,6 +43,8 @@ class Statistics:
     eval_mean: float | None = None
     #: This peer's steps at that evaluation.
     eval_steps: int | None = None
+    #: "lower" or "upper" if `return_mean` includes episodes that may never end.
+    return_bound: str | None = None
 
     def set_attr(self, name: str, value: Any) -> None:
         """

@@ -341,6 +341,7 @@ class _Call:
             episodes=latest["episodes"],
             seconds=time.monotonic() - self._began,
             return_mean=None if latest["returnMean"] is None else float(latest["returnMean"]),
+            return_bound=latest.get("returnBound"),
             **info_metrics(latest),
             peers=latest["peers"],
             data_dir=ready["dataDir"],
