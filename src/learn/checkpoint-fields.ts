@@ -43,8 +43,9 @@ export function learnerFields(fields: StateFields, { parts, selfPlay, population
       position.adoptedSteps = adoptedSteps!
     },
   )
-  position.state(fields)
   episodes.state(fields.under('episodes'))
+  // The position needs the episodes' count of steps.
+  position.state(fields)
   // Restore the normalisers before the environments, which may reset and add their first observations to the statistics.
   normaliserFields(fields, normalisers)
   shardFields(fields, parts, replay)

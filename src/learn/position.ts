@@ -6,6 +6,9 @@ import { GIVEN_HORIZON_FIELD, numberField, RUN_TIME_FIELD, type StateFields } fr
 
 const CONTINUED_FIELD = 'continuedHorizon'
 
+/** The horizon that the general defaults give a new run without a budget. */
+const WITHOUT_BUDGET: Horizon = { horizonSteps: 1_000_000, horizonOpen: true }
+
 export class RunPosition {
   /** The steps that the replica has learned from and this peer did not make. */
   adoptedSteps = 0
@@ -101,8 +104,10 @@ export class RunPosition {
         },
       )
     const { budget } = this.#settings
-    if (fields.restoring && budget?.horizon && !this.#isHorizonGiven && (this.continued !== null || !budget.isStated))
-      this.continued = budget.horizon
+    if (!fields.restoring || budget === undefined || this.#isHorizonGiven || (this.continued === null && budget.isStated)) return
+    // A run that was only interrupted needs no budget to go on with its schedules.
+    const hasEnded = this.#unshortened >= this.#settings.algorithm.horizonSteps
+    this.continued = budget.horizon ?? (hasEnded ? WITHOUT_BUDGET : this.continued)
   }
 
   /**

@@ -8,8 +8,8 @@ import { settingsOfFlags } from '../support/machine.ts'
 import { greedyReturn } from '../support/tank.ts'
 
 /** `before` gets the share of the budget that is spent, before each iteration. */
-async function trained(env: string, steps: number, set: string[], before = (_: number) => {}, seed = 1) {
-  const settings = settingsOfFlags({ env, algo: 'ppo', seed, until: `steps=${steps}`, set })
+async function trained(env: string, steps: number, set: string[], before = (_: number) => {}, seed = 1, algo = 'ppo') {
+  const settings = settingsOfFlags({ env, algo, seed, until: `steps=${steps}`, set })
   const learner = await createLearner(settings)
   world.episodes = 0
   while (learner.steps < steps) {
@@ -29,6 +29,12 @@ for (const squared of [false, true])
     assert.ok(greedy > -7, String(greedy))
     assert.match(progress.absurd!.last, /^gave .* although all earlier values lay between/)
   })
+
+test('SAC does not replay the steps of an episode that runs away', async () => {
+  world.unstableEpisode = 60
+  const { greedy } = await trained('Toy/Servo', 6_000, ['env.squared=true'], undefined, 1, 'sac')
+  assert.ok(greedy > -7, String(greedy))
+})
 
 test('an action that was best at its bound comes back when it gets expensive', async () => {
   const raisePrice = (spent: number) => {

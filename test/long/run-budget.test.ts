@@ -87,9 +87,10 @@ test("a joiner's own limit is kept, ends nobody else, and is not called the run'
 /** The position of the schedules, as a share of their horizon. */
 const shareOf = ({ peer }: VirtualPeer) => peer.run.learner.progress().position!.scheduleAt / peer.run.manifest.algorithm!.horizonSteps
 
-for (const [name, set, expected] of [
-  ['a larger budget moves the horizon, for trusted joiners too', {}, 0.25],
-  ['a horizon that was given stays', { horizonSteps: 900, horizonCounts: 'total' }, 2.2],
+for (const [name, set, until, expected] of [
+  ['a larger budget moves the horizon, for trusted joiners too', {}, 'total=8000', 0.25],
+  ['a horizon that was given stays', { horizonSteps: 900, horizonCounts: 'total' }, 'total=8000', 2.2],
+  ['a finished run that is resumed without a budget gets the schedules of a run without one', {}, undefined, 2_000 / 1_000_000],
 ] as const)
   test(name, async () => {
     const storage = new MemoryStorage()
@@ -99,7 +100,7 @@ for (const [name, set, expected] of [
     )
     await swarm.until(() => first.end.reason !== undefined, 90_000, 'the first budget ends')
     await swarm.clock.run(5_000)
-    const resumed = await add({ storage, resume: { as: 1 }, flags: { resume: true, until: 'total=8000' } })
+    const resumed = await add({ storage, resume: { as: 1 }, flags: { resume: true, ...(until && { until }) } })
     const joiner = await join({}, resumed)
     await swarm.until(() => stepsOf(resumed) + stepsOf(joiner) >= 2_000, 90_000, 'a quarter is made')
     for (const one of [resumed, joiner]) assert.ok(Math.abs(shareOf(one) / expected - 1) < 0.1, String(shareOf(one)))

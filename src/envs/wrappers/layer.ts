@@ -32,6 +32,8 @@ export interface Layer {
   readonly values?: ValueNormaliser
   /** [n] rewards of the last step as they were before this wrapper changed them. */
   readonly rawRewards?: Float32Array
+  /** [n] 1 where the last step's outcome is not the environment's, because its values were running away and were held back. */
+  readonly held?: Uint8Array
   readonly scaling?: Scaling
   /**
    * Offered by a reward normaliser with the option `deferred`, which passes rewards on unscaled. Scales stored rewards in place with the

@@ -23,8 +23,9 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
   const width = inner.observationSpace.low.length
   const spans = spansOf(inner.observationSpace).filter((span) => span.kind === 'vector' && rangesOf(span) <= MAX_SCREENED_VALUES)
   const clock: ScreenClock = { steps: new Float64Array(1), longestEpisode: 0 }
-  const rewards = new Ranges('reward', [{ kind: 'vector', from: 0, size: 1, shape: [1] }], clock, training.warn)
-  const observations = new Ranges('observation', spans, clock, training.warn)
+  const held = new Uint8Array(inner.count)
+  const rewards = new Ranges('reward', [{ kind: 'vector', from: 0, size: 1, shape: [1] }], clock, training.warn, held)
+  const observations = new Ranges('observation', spans, clock, training.warn, held)
   const rawRewards = new Float32Array(inner.count)
   /** The step at which each row's episode began. */
   const began = new Float64Array(inner.count)
@@ -41,6 +42,7 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
       ...changes,
       step(actions, out) {
         const now = ++clock.steps[0]!
+        held.fill(0)
         changes.step!(actions, out)
         for (let row = 0; row < rawRewards.length; row++) {
           const reward = out.rewards[row]!
@@ -52,5 +54,5 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
     },
     [clock.steps, ...rewards.memory, ...observations.memory],
   )
-  return { environment, rawRewards }
+  return { environment, rawRewards, held }
 }

@@ -76,6 +76,7 @@ export class Ranges {
   readonly #spans: readonly Span[]
   readonly #clock: ScreenClock
   readonly #warn: (message: string) => void
+  readonly #held: Uint8Array
   readonly #low: Float32Array
   readonly #high: Float32Array
   readonly #occasions: Uint8Array
@@ -84,12 +85,20 @@ export class Ranges {
   /** By row and element. They are not saved, so a restored episode may jump once more. */
   readonly #excursions: (Map<number, Excursion> | undefined)[] = []
 
-  constructor(kind: 'reward' | 'observation', spans: readonly Span[], clock: ScreenClock, warn: (message: string) => void) {
+  /** A row's flag in `held` is set when one of its values is held at the range from before its episode. */
+  constructor(
+    kind: 'reward' | 'observation',
+    spans: readonly Span[],
+    clock: ScreenClock,
+    warn: (message: string) => void,
+    held: Uint8Array,
+  ) {
     const count = spans.reduce((sum, span) => sum + rangesOf(span), 0)
     this.#kind = kind
     this.#spans = spans
     this.#clock = clock
     this.#warn = warn
+    this.#held = held
     this.#low = new Float32Array(count).fill(Number.POSITIVE_INFINITY)
     this.#high = new Float32Array(count).fill(Number.NEGATIVE_INFINITY)
     this.#occasions = new Uint8Array(count)
@@ -134,6 +143,7 @@ export class Ranges {
     if (isJump) excursion.jump = far
     else if (isFar && far > JUMP.runaway * jump) {
       values[at] = nearestIn(excursion, value)
+      this.#held[row] = 1
       if (!excursion.hasRunAway) this.#takeBack(i, excursion, this.#text(value, excursion, element))
       return true
     }
@@ -142,6 +152,7 @@ export class Ranges {
     if (distance <= ranges * width || excursion.hasRunAway) {
       if (!isFar || isJump) return this.#accept(i, value)
       values[at] = nearestIn(excursion, value)
+      this.#held[row] = 1
       return false
     }
     const counted = this.#since[i]

@@ -62,6 +62,8 @@ export interface WrappedVector extends VectorEnvironment {
    * wrapper changes rewards.
    */
   readonly rawRewards: Float32Array | null
+  /** [n] 1 where screenOutliers held back values of the last step that were running away. Null without that wrapper. */
+  readonly held: Uint8Array | null
   /** The scaling of normaliseObservations. Null without that wrapper, or if a later wrapper changes the observations. */
   readonly scaling: Scaling | null
   /** Scales stored rewards in place, if normaliseRewards has the option `deferred` and so passes them on unscaled. Otherwise null. */
@@ -104,6 +106,7 @@ export function wrapVector(
   const moments: RunningMoments[] = []
   let wrapped = environment
   let rawRewards: Float32Array | null = null
+  let held: Uint8Array | null = null
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
   let scaleRewards: WrappedVector['scaleRewards'] = null
@@ -116,6 +119,7 @@ export function wrapVector(
     moments.push(...(layer.moments ?? []))
     values ??= layer.values ?? null
     rawRewards ??= layer.rawRewards ?? null
+    held ??= layer.held ?? null
     scaleRewards ??= layer.scaleRewards ?? null
     discount ??= layer.discount
     statistics = layer.statistics ?? statistics
@@ -124,6 +128,7 @@ export function wrapVector(
     ...overlay(wrapped, { observationSpace: forNetworks(wrapped.observationSpace) }),
     moments,
     rawRewards,
+    held,
     scaling,
     scaleRewards,
     values,

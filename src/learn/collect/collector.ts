@@ -299,6 +299,7 @@ export class Collector {
     const { steps, environments, values } = into.shape
     environment.step(this.#policy.executable(step.actions), out)
     copy(environment.rawRewards ?? out.rewards, rawRewards)
+    if (environment.held) step.held.set(environment.held)
     team?.absent.set(environment.team!.absent)
     team?.over.set(environment.team!.over)
     if (step.handedOver !== null) noteHandovers(step.handedOver, out, environment.movers!)

@@ -48,6 +48,7 @@ export interface ExperienceStep {
   readonly masks: Uint8Array | null
   readonly logProbs: Float32Array
   readonly rawRewards: Float32Array
+  readonly held: Uint8Array
   readonly bestQ: Float32Array
   readonly actionQ: Float32Array
   readonly values: Float32Array
@@ -87,6 +88,8 @@ export class Experience {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
+  /** [T * B], 1 where values that were running away were held back, so that the step's outcome is false. */
+  readonly held: Uint8Array
   /**
    * 1 for a step that no loss counts: that of an agent that took no part in the step, or another policy's move in a game [T * B]. Null
    * without agents or players.
@@ -154,7 +157,8 @@ export class Experience {
     this.memory = floats(count * memory)
     this.terminated = new Uint8Array(buffer, at, rows)
     this.truncated = new Uint8Array(buffer, at + rows, rows)
-    at += 2 * rows
+    this.held = new Uint8Array(buffer, at + 2 * rows, rows)
+    at += 3 * rows
     this.absent = hasSeveral(shape) ? new Uint8Array(buffer, at, rows) : null
     this.#over = shape.agents === undefined ? null : new Uint8Array(buffer, at + rows, rows)
     this.handedOver = shape.players === undefined ? null : new Uint8Array(buffer, at + rows, rows)
@@ -189,6 +193,7 @@ export class Experience {
         masks: this.masks === null ? null : perStep(this.masks, maskSize),
         logProbs: perStep(this.logProbs),
         rawRewards: perStep(this.rawRewards),
+        held: perStep(this.held),
         bestQ: perStep(bestQ),
         actionQ: perStep(actionQ),
         values: perStep(this.values),
@@ -265,7 +270,7 @@ export function experienceBytes(shape: ExperienceShape): number {
   const observations = rows + environments + (shape.values ? environments : rows)
   const perRow = actionWidth + 3 + (qValues ? 3 : 0) + (shape.values ? 2 : 0)
   const floats = HEAD_FLOATS + observations * observationSize + rows * perRow + environments * memory
-  const flags = rows * ((hasSeveral(shape) ? 4 : 2) + maskSize * (qValues ? 2 : 1))
+  const flags = rows * ((hasSeveral(shape) ? 5 : 3) + maskSize * (qValues ? 2 : 1))
   return Math.ceil((floats * Float32Array.BYTES_PER_ELEMENT + flags) / 8) * 8 + goalInfoBytes(shape)
 }
 

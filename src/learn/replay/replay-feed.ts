@@ -1,7 +1,8 @@
 /**
  * Feeds actors' rollouts into the replay buffer as n-step transitions, and counts their steps and episodes. Initial priorities come from
  * the actors' own Q values; actors without Q values must use uniform replay. In a multi-agent environment, the rows of agents that took no
- * part in a step are left out.
+ * part in a step are left out. So are steps whose values were running away and were held back: a critic would bootstrap from these false
+ * transitions for as long as the buffer keeps them.
  */
 import { readGoalInfo } from '../../envs/goals/infos.ts'
 import { boxSpace } from '../../envs/spaces.ts'
@@ -57,7 +58,7 @@ export class ReplayFeed {
     }
     if (!shape.discrete) this.#episodes.signs.noteActions(taken, SQUASHED)
     let final = 0
-    for (const { observations, actions, masks, rawRewards, bestQ, actionQ, out, team, finalInfo, goalInfos } of steps) {
+    for (const { observations, actions, masks, rawRewards, held, bestQ, actionQ, out, team, finalInfo, goalInfos } of steps) {
       const { rewards, terminated, truncated } = out
       for (let i = 0; i < count; i++) {
         if (team?.absent[i] === 1) continue
@@ -65,8 +66,8 @@ export class ReplayFeed {
         hindsight?.follow(firstRow + i, this.#replay.pushed - 1)
         this.#replay.act(slot, actions, i)
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
-        if (terminated[i] === 1 && this.#units?.countsSteps) transitions.cut(firstRow + i, bestQ[i] ?? 0)
-        transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
+        if (held[i] === 1 || (terminated[i] === 1 && this.#units?.countsSteps)) transitions.cut(firstRow + i, bestQ[i] ?? 0)
+        if (held[i] !== 1) transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
       }
       hindsight?.countGoals(observations)
       this.#episodes.recordFrom(firstRow, rawRewards, terminated, truncated, team, finalInfo)

@@ -1,6 +1,6 @@
 /**
  * A run that is continued with a larger budget gets the schedules that it would have had with that budget from its start. The manifest
- * keeps the first horizon. A run that is resumed without a budget keeps its schedules.
+ * keeps the first horizon.
  */
 import type { Horizon, RunBudget } from '../../ports/learner-settings.ts'
 import { horizonAtEnd, secondsOf } from '../../settings/horizon.ts'
