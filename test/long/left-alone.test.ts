@@ -27,13 +27,14 @@ for (const squared of [false, true])
     const { greedy, progress } = await trained('Toy/Servo', 30_000, [`env.squared=${squared}`])
     // Without that episode the return is about -5, and random actions return less than -50.
     assert.ok(greedy > -7, String(greedy))
-    assert.match(progress.absurd!.last, /^gave .* although all earlier values lay between/)
+    assert.match(progress.absurd!.last, /^gave .* although the values of earlier episodes lay between/)
   })
 
 test('SAC does not replay the steps of an episode that runs away', async () => {
   world.unstableEpisode = 60
-  const { greedy } = await trained('Toy/Servo', 6_000, ['env.squared=true'], undefined, 1, 'sac')
-  assert.ok(greedy > -7, String(greedy))
+  const { greedy } = await trained('Toy/Point', 4_000, [], undefined, 1, 'sac')
+  // Without that episode the return is about -6, and doing nothing returns about -43.
+  assert.ok(greedy > -9, String(greedy))
 })
 
 test('an action that was best at its bound comes back when it gets expensive', async () => {

@@ -37,3 +37,21 @@ registerEnv('Toy/Effort', () =>
     isOver: (step) => step === 20,
   }))(),
 )
+
+/** Steers a point to a goal in 40 steps. In the unstable episode its position doubles at each step, and no guard ends that. */
+registerEnv('Toy/Point', () => {
+  const point = episodic(readings(2), continuous(1), (random) => {
+    const isUnstable = ++world.episodes === world.unstableEpisode
+    const goal = between(random, -1, 1)
+    let x = between(random, -2, 2)
+    return {
+      look: () => [x, goal],
+      act(action) {
+        x = isUnstable ? 2 * x + Math.sign(x) : x + 0.2 * action
+        return -Math.abs(x - goal)
+      },
+      isOver: (step) => step === 40,
+    }
+  })()
+  return changed(point, { step: (action) => asTruncation(point.step(action)) })
+})

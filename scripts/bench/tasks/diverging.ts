@@ -11,7 +11,7 @@ const GUARD = 1e6
 
 export const id = 'Diverging-v0'
 
-export function make({ name, role, trigger }: Readonly<Record<'name' | 'role' | 'trigger', string>>): Environment {
+export function make({ name = 'CartPole-v1', role = '', trigger = '' }: Readonly<Record<string, string>>): Environment {
   const inner = makeEnv(name)
   let error = 0
   return changed(inner, {

@@ -24,6 +24,9 @@ export interface Training {
   readonly warn: Warn
 }
 
+/** Why a step's values were held back: they were growing too fast, or so fast that the whole episode counts as a fault. */
+export const HELD = { step: 1, runaway: 2 } as const
+
 /** A wrapped environment, and the parts of its wrapper that other code needs. */
 export interface Layer {
   readonly environment: VectorEnvironment
@@ -32,7 +35,7 @@ export interface Layer {
   readonly values?: ValueNormaliser
   /** [n] rewards of the last step as they were before this wrapper changed them. */
   readonly rawRewards?: Float32Array
-  /** [n] 1 where the last step's outcome is not the environment's, because its values were running away and were held back. */
+  /** [n] A value of HELD where the last step's outcome is not the environment's, and otherwise 0. */
   readonly held?: Uint8Array
   readonly scaling?: Scaling
   /**

@@ -4,6 +4,7 @@
  */
 import type { StateArray } from '../memory.ts'
 import { presentRows, strideOf } from './columns.ts'
+import { HELD } from './layer.ts'
 import type { Span } from './spans.ts'
 
 /**
@@ -143,8 +144,8 @@ export class Ranges {
     if (isJump) excursion.jump = far
     else if (isFar && far > JUMP.runaway * jump) {
       values[at] = nearestIn(excursion, value)
-      this.#held[row] = 1
-      if (!excursion.hasRunAway) this.#takeBack(i, excursion, this.#text(value, excursion, element))
+      this.#held[row] = HELD.runaway
+      if (!excursion.hasRunAway) this.#takeBack(i, excursion, this.#text(value, excursion, element, 'the values of earlier episodes'))
       return true
     }
     const [nearest, distance, width] = [nearestIn(now, value), distanceFrom(now, value), this.#widthOf(now)]
@@ -152,7 +153,7 @@ export class Ranges {
     if (distance <= ranges * width || excursion.hasRunAway) {
       if (!isFar || isJump) return this.#accept(i, value)
       values[at] = nearestIn(excursion, value)
-      this.#held[row] = 1
+      this.#held[row] ||= HELD.step
       return false
     }
     const counted = this.#since[i]
@@ -160,7 +161,7 @@ export class Ranges {
     if (this.#isReal(i, excursion, occasions, REMEMBERED_STEPS[this.#kind])) return this.#accept(i, value)
     const isAbsurd = distance > ABSURD_RANGES * Math.max(1, width)
     values[at] = isAbsurd ? nearest : nearest + Math.sign(value - nearest) * kept * width
-    if (isAbsurd && this.#since[i] !== counted) this.#warn(this.#text(value, now, element))
+    if (isAbsurd && this.#since[i] !== counted) this.#warn(this.#text(value, now, element, 'all earlier values'))
     return isAbsurd
   }
 
@@ -208,10 +209,10 @@ export class Ranges {
     return ofRow.get(i)!
   }
 
-  #text(value: number, { low, high }: Range, element: number): string {
+  #text(value: number, { low, high }: Range, element: number, earlier: string): string {
     const short = (number: number) => Number(number.toPrecision(4)).toLocaleString('en-US', { maximumSignificantDigits: 4 })
     const what = this.#kind === 'reward' ? `the reward ${short(value)}` : `${short(value)} as element ${element} of an observation`
-    return `gave ${what}, although all earlier values lay between ${short(low)} and ${short(high)}. Training used the nearer of these instead, and takes such values as real if they keep coming. If the value is a fault, correct the environment.`
+    return `gave ${what}, although ${earlier} lay between ${short(low)} and ${short(high)}. Training used the nearer of these instead, and takes such values as real if they keep coming. If the value is a fault, correct the environment.`
   }
 }
 

@@ -62,7 +62,7 @@ export interface WrappedVector extends VectorEnvironment {
    * wrapper changes rewards.
    */
   readonly rawRewards: Float32Array | null
-  /** [n] 1 where screenOutliers held back values of the last step that were running away. Null without that wrapper. */
+  /** [n] A value of HELD where screenOutliers held back values of the last step, and otherwise 0. Null without that wrapper. */
   readonly held: Uint8Array | null
   /** The scaling of normaliseObservations. Null without that wrapper, or if a later wrapper changes the observations. */
   readonly scaling: Scaling | null

@@ -88,7 +88,7 @@ export class Experience {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
-  /** [T * B], 1 where values that were running away were held back, so that the step's outcome is false. */
+  /** [T * B], a value of HELD where the step's outcome is not the environment's, and otherwise 0. */
   readonly held: Uint8Array
   /**
    * 1 for a step that no loss counts: that of an agent that took no part in the step, or another policy's move in a game [T * B]. Null

@@ -1,11 +1,12 @@
 /**
  * Feeds actors' rollouts into the replay buffer as n-step transitions, and counts their steps and episodes. Initial priorities come from
  * the actors' own Q values; actors without Q values must use uniform replay. In a multi-agent environment, the rows of agents that took no
- * part in a step are left out. So are steps whose values were running away and were held back: a critic would bootstrap from these false
- * transitions for as long as the buffer keeps them.
+ * part in a step are left out. So are steps whose values were held back, and the steps before them once their episode has run away. A
+ * critic would bootstrap from such transitions for as long as the buffer keeps them.
  */
 import { readGoalInfo } from '../../envs/goals/infos.ts'
 import { boxSpace } from '../../envs/spaces.ts'
+import { HELD } from '../../envs/wrappers/layer.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Experience } from '../collect/experience.ts'
 import type { StateFields } from '../state.ts'
@@ -15,6 +16,9 @@ import type { RewardUnits } from './units.ts'
 
 /** The range of stored continuous actions, which are not yet scaled to the environment's bounds. */
 const SQUASHED = boxSpace([1], -1, 1)
+
+/** At least this many steps of an episode are discarded when it runs away. Values that grow by 3 % a step get that far in fewer. */
+const DISCARDED_STEPS = 256
 
 export interface ReplayFeedOptions {
   /** The total environments of all actors. */
@@ -34,11 +38,14 @@ export class ReplayFeed {
   readonly #episodes: Episodes
   readonly #transitions: NStepTransitions
   readonly #units: RewardUnits | undefined
+  /** For each row, the slots of its running episode's last steps. */
+  readonly #recentSlots: readonly number[][]
 
   constructor({ rows, nStep, gamma, replay, episodes, units }: ReplayFeedOptions) {
     this.#replay = replay
     this.#episodes = episodes
     this.#units = units
+    this.#recentSlots = Array.from({ length: rows }, () => [])
     this.#transitions = new NStepTransitions(rows, nStep, gamma, {
       transition: (slot, action, reward, discount, nextSlot, tdError) =>
         replay.transition(slot, action, reward, discount, nextSlot, units?.tdError(tdError, reward, discount) ?? tdError),
@@ -66,8 +73,12 @@ export class ReplayFeed {
         hindsight?.follow(firstRow + i, this.#replay.pushed - 1)
         this.#replay.act(slot, actions, i)
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
-        if (held[i] === 1 || (terminated[i] === 1 && this.#units?.countsSteps)) transitions.cut(firstRow + i, bestQ[i] ?? 0)
-        if (held[i] !== 1) transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
+        if (held[i] !== 0 || (terminated[i] === 1 && this.#units?.countsSteps)) transitions.cut(firstRow + i, bestQ[i] ?? 0)
+        if (held[i] === 0) transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
+        const recent = this.#recentSlots[firstRow + i]!
+        if (recent.push(slot) >= 2 * DISCARDED_STEPS) recent.splice(0, DISCARDED_STEPS)
+        if (held[i] === HELD.runaway) for (const each of recent.splice(0)) this.#replay.discard(each)
+        if ((terminated[i]! | truncated[i]!) !== 0) recent.length = 0
       }
       hindsight?.countGoals(observations)
       this.#episodes.recordFrom(firstRow, rawRewards, terminated, truncated, team, finalInfo)

@@ -172,6 +172,11 @@ export class PrioritisedReplay implements TransitionSink {
     this.#priorities.set(slot, this.#priority(tdError))
   }
 
+  /** The transition in `slot` is never drawn again. */
+  discard(slot: number): void {
+    this.#priorities.set(slot, 0)
+  }
+
   /** Fills `batch` with transitions drawn by priority, one from each of n equal strata of the total priority. Throws `replay_empty`. */
   sample(random: Random, beta: number, batch: ReplayBatch<Actions>): void {
     const { slots, weights } = batch
