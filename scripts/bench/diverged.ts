@@ -33,7 +33,7 @@ export const study: Study<DaemonRun & Run<'steps'>> = {
     // A limit beside a goal is no budget, and ends the peers if the benchmark is killed.
     const suffixes = Array.from({ length: run.peers }, () => ['--until=solved,minutes=60', '--threshold=1e9'])
     try {
-      return await withDaemons({ ...run, flags, suffixes }, (all) => watch(all, run, trigger))
+      return await withDaemons({ ...run, flags, suffixes, joiner: LAUNCHER }, (all) => watch(all, run, trigger))
     } finally {
       rmSync(folder, { recursive: true })
     }

@@ -30,7 +30,7 @@ export type PacedCore = Pick<
   | 'normalisers'
   | 'dispose'
 > &
-  Partial<Pick<LearnerCore, Exclude<CallName, keyof Pacer> | 'member' | 'population' | 'share'>>
+  Partial<Pick<LearnerCore, Exclude<CallName, keyof Pacer> | 'member' | 'population' | 'rolloutFraction'>>
 
 export type CallName = keyof LearnerCalls
 export type CallArguments<Name extends CallName> = Parameters<LearnerCalls[Name]>

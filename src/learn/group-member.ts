@@ -8,7 +8,7 @@ import type { GroupAnswer, GroupOrder, GroupState, Part, Share, StateDigest } fr
 import { digestOf } from '../util/digest.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { alone, type GroupAlgorithm, type Portion, type Reducing } from './algorithms/reducing.ts'
+import { type Assignment, alone, type GroupAlgorithm, type Reducing } from './algorithms/reducing.ts'
 import type { Iteration } from './algorithms/update.ts'
 import type { Shard } from './shards/shard.ts'
 import type { Sizer } from './sizes/sizer.ts'
@@ -28,7 +28,7 @@ export class GroupMember {
   /** Null if the peer has one shard. */
   shard: Shard | null = null
   /** What the last iteration was asked to do, or null before the first. */
-  portion: Portion | null = null
+  assignment: Assignment | null = null
   readonly #sizer: Sizer
   readonly #algorithm: Algorithm
   readonly #group: GroupAlgorithm
@@ -95,24 +95,24 @@ export class GroupMember {
    * Runs this learner's part of one iteration. The first all-reduce also carries the step counts, the new normaliser statistics, and the
    * members' demand for environments.
    */
-  *iterate(portion: Portion): Reducing<void> {
+  *iterate(assignment: Assignment): Reducing<void> {
     const { episodes, update } = this.#algorithm
     const stepsBefore = episodes.steps
     const known = this.#normalisers.map(setAside)
-    this.portion = portion
-    update.agreedSteps = portion.scheduleAt
-    const work = this.#group.iterate(this.#counters.scheduleSteps, portion)
+    this.assignment = assignment
+    update.agreedSteps = assignment.scheduleAt
+    const work = this.#group.iterate(this.#counters.scheduleSteps, assignment)
     const first = work.next().value as Part
     update.agreedSteps = null
     const seen = this.#normalisers.flatMap((moments, i) => sumsAround(known[i]!.all.mean, moments.own()))
-    const isLeader = portion.rank % portion.sizes.shards === 0
+    const isLeader = assignment.rank % assignment.sizes.shards === 0
     const demand = this.#ifSized(this.#sizer.demand).map((count) => (isLeader ? count : 0))
     const total = yield { ...first, sums: Float64Array.from([...first.sums, episodes.steps - stepsBefore, ...seen, ...demand]) }
     const take = reading(total.sums)
     const [sums, [steps = 0]] = [take(first.sums.length), take(1)]
     for (const [i, moments] of this.#normalisers.entries()) {
       const added = take(1 + 2 * moments.size)
-      if (portion.inGroup) moments.replace(withSums(known[i]!.all, added))
+      if (assignment.inGroup) moments.replace(withSums(known[i]!.all, added))
       else addToOwn(moments, known[i]!, added)
     }
     this.#takeDemand(take)
@@ -143,9 +143,9 @@ export class GroupMember {
     )
   }
 
-  #lead(asked: Omit<Portion, 'needsMore'>): Reducing<void> {
-    const portion = { ...asked, needsMore: this.#counters.needsMoreAfter(asked.share * asked.sizes.rollout * this.#sizer.run.agents) }
-    return this.shard?.lead(portion) ?? this.iterate(portion)
+  #lead(asked: Omit<Assignment, 'needsMore'>): Reducing<void> {
+    const assignment = { ...asked, needsMore: this.#counters.needsMoreAfter(asked.share * asked.sizes.rollout * this.#sizer.run.agents) }
+    return this.shard?.lead(assignment) ?? this.iterate(assignment)
   }
 
   /** Released peers know no demand, so it travels only in runs with a rule for their sizes, whose groups they do not join. */

@@ -166,7 +166,7 @@ export class LearnerCore {
     this.#stepsBefore = before
     if (this.member?.shard) this.member.iterateAlone(this.#rateFactor)
     else this.count(this.#algorithm.iterate(scheduleSteps, this.#rateFactor))
-    if (this.#sizer.division !== null) this.#position.addGossiped(this.steps - before, this.share)
+    if (this.#sizer.division !== null) this.#position.addGossiped(this.steps - before, this.rolloutFraction)
   }
 
   /** Updates the counters after an iteration. Throws like `update`. */
@@ -279,7 +279,7 @@ export class LearnerCore {
       critic.keepValues(() => {
         this.#merge(others)
         // However many peers were heard, their statistics stand for the rest of the rollout.
-        const rest = Math.max(1, 1 / this.share - 1)
+        const rest = Math.max(1, 1 / this.rolloutFraction - 1)
         for (const moments of critic.normalisers) moments.setOthers([withCount(moments.others(), Math.ceil(rest * moments.own().count))])
       })
   }
@@ -306,8 +306,8 @@ export class LearnerCore {
   }
 
   /** The fraction of one learner's rollout that this peer collects next, outside a group. */
-  get share(): number {
-    return this.#sizer.division === null ? 1 : (this.#sizer.alone().share ?? 1)
+  get rolloutFraction(): number {
+    return this.#sizer.division === null ? 1 : (this.#sizer.alone().fraction ?? 1)
   }
 
   /** Continues from a search's candidate, whose normaliser statistics replace all of this learner's. */

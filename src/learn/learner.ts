@@ -85,7 +85,7 @@ export async function createLearner(
     overlap: {
       tempo: watch?.tempo,
       isParallel: settings.machine?.overlaps === true,
-      needsMore: (): boolean => (link ? core.member!.portion!.needsMore : core.needsMoreAfter(0)),
+      needsMore: (): boolean => (link ? core.member!.assignment!.needsMore : core.needsMoreAfter(0)),
     },
     remaking: { least: sizer.leastEach, make },
     sizer,

@@ -80,14 +80,14 @@ export class RunPosition {
   }
 
   /**
-   * Counts the other gossip peers' steps, after this peer has made `steps` as its `share` of a rollout. They count as the rest of that
+   * Counts the other gossip peers' steps, after this peer has made `steps` as its `fraction` of a rollout. They count as the rest of that
    * rollout, unless a budget needs their exact number.
    */
-  addGossiped(steps: number, share: number): void {
+  addGossiped(steps: number, fraction: number): void {
     const { horizonCounts } = this.#settings.algorithm
     if (horizonCounts === 'peer') return
     const isCounted = horizonCounts === 'total' || this.hasTotalLimit
-    this.adoptedSteps += isCounted ? this.#totalSteps - this.learnedSteps : Math.round((1 / share - 1) * steps)
+    this.adoptedSteps += isCounted ? this.#totalSteps - this.learnedSteps : Math.round((1 / fraction - 1) * steps)
   }
 
   state(fields: StateFields): void {

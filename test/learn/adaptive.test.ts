@@ -5,6 +5,7 @@ import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { Adaptation, type Observed } from '../../src/learn/algorithms/ppo/adaptation.ts'
 import { ppo } from '../../src/learn/algorithms/ppo/definition.ts'
+import { DividedRollout } from '../../src/learn/algorithms/ppo/divided-rollout.ts'
 import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.ts'
 import { PolicyRate } from '../../src/learn/algorithms/ppo/policy-rate.ts'
 import { withDefaults } from '../../src/learn/algorithms/rules.ts'
@@ -24,7 +25,7 @@ const ROBOT = {
 }
 const fitted = (more: Partial<Situation> = {}) => fittedPreset(ppo.presets['*'], { ...ROBOT, ...more })
 const adapting = (given: Situation['given'], actions = 0) => new Adaptation(withDefaults(HYPERPARAMETERS, given), actions)
-const SEEN: Observed = { kl: 0.01, rateShare: 1, entropy: 1, steps: 100, terminated: false, isUnrewarded: false, gains: false }
+const SEEN: Observed = { kl: 0.01, annealing: 1, entropy: 1, steps: 100, terminated: false, isUnrewarded: false, gains: false }
 
 test('rollouts grow with the budget, and have eight updates', () => {
   const sizes = [1e3, 1e5, 1e6, 1e8].map((budget) => fitted({ budget }).hyperparameters)
@@ -49,13 +50,13 @@ test('what is given or searched is not adapted, and a low learning rate leaves t
 })
 
 test('the rate settles where the divergence is the wanted one, and never above the schedule', () => {
-  for (const [klAtFullRate, rateShare, expected] of [
+  for (const [klAtFullRate, annealing, expected] of [
     [1, 1, 0.1],
     [1, 0.25, 0.05],
     [0.001, 1, 1],
   ] as const) {
     const adaptation = adapting({ adaptiveKl: 0.01 })
-    for (let i = 0; i < 100; i++) adaptation.observe({ ...SEEN, rateShare, kl: klAtFullRate * adaptation.policyRate ** 2 }, 0)
+    for (let i = 0; i < 100; i++) adaptation.observe({ ...SEEN, annealing, kl: klAtFullRate * adaptation.policyRate ** 2 }, 0)
     adaptation.observe({ ...SEEN, kl: Number.NaN }, 0)
     assert.ok(Math.abs(adaptation.policyRate - expected) < 1e-6)
   }
@@ -101,16 +102,16 @@ test('an amount shares its gradient with its neighbours, and with no other compo
 
 test('the short horizon holds until an episode terminates, and a copy goes on alike', () => {
   const [adaptation, copy] = [0, 1].map(() => adapting({ endlessGamma: 0.9, endlessLambda: 0.5 })) as [Adaptation, Adaptation]
-  assert.deepEqual([adaptation.gamma, adaptation.lambda, adaptation.atLeastRecent(100)], [0.9, 0.5, 100])
+  assert.deepEqual([adaptation.gamma, adaptation.lambda, adaptation.runningVariance(100).toFixed(6)], [0.9, 0.5, '10.000000'])
   for (const terminated of [true, false]) adaptation.observe({ ...SEEN, terminated }, 0)
   copy.numbers = adaptation.numbers
-  assert.deepEqual([copy.gamma, copy.lambda, copy.atLeastRecent(0).toFixed(6)], [0.99, 0.95, '9.000000'])
+  assert.deepEqual([copy.gamma, copy.lambda, copy.runningVariance(0).toFixed(6)], [0.99, 0.95, '9.000000'])
 })
 
 test("a gossip peer's fragment with a rare event is standardised as the whole rollout would be", () => {
-  const adaptation = adapting({})
-  for (let i = 0; i < 100; i++) adaptation.atLeastRecent(1, 1 / 8)
-  assert.equal(adaptation.atLeastRecent(800, 1 / 8), 100)
+  const divided = Object.assign(new DividedRollout(withDefaults(HYPERPARAMETERS, {}), adapting({}), null, null), { fraction: 1 / 8 })
+  for (let i = 0; i < 100; i++) divided.variance(1)
+  assert.equal(divided.variance(800), 100)
 })
 
 test("the adapted rate scales the policy's step alone", () => {

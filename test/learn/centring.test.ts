@@ -3,7 +3,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { ValueNormaliser } from '../../src/envs/wrappers/values/normaliser.ts'
+import { Adaptation } from '../../src/learn/algorithms/ppo/adaptation.ts'
+import { DividedRollout } from '../../src/learn/algorithms/ppo/divided-rollout.ts'
+import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.ts'
 import { PopArt } from '../../src/learn/algorithms/ppo/pop-art.ts'
+import { withDefaults } from '../../src/learn/algorithms/rules.ts'
 import { differenceOf, withCritics } from '../../src/peer/averaging/statistics.ts'
 import { settingsOfFlags } from '../support/machine.ts'
 import { assertClose } from './helpers.ts'
@@ -43,7 +47,8 @@ test('a peer that hears of the first termination moves its values to the level o
 
 test('the peer that sees the first termination takes the level from the share of terminations', () => {
   const { normaliser, popArt } = peerWith(CENTRED)
-  popArt.remember(0.99, true)
+  const settings = withDefaults(HYPERPARAMETERS, {})
+  popArt.remember(0.99, new DividedRollout(settings, new Adaptation(settings, 0), normaliser, null))
   normaliser.moments[0].add(Float64Array.of(-1, 1, 1), 1)
   // Every second step terminates.
   assertClose([popArt.units.mean], [-1 / (1 - 0.99 * 0.5)])

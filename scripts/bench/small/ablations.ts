@@ -27,7 +27,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-larger-kl': { tasks: ['Signals', 'Lamps'], set: { adaptiveKl: '0.016' } },
   'no-running-variance': {
     tasks: ['Machine', 'Farm', 'Cliff', 'Unicycle'],
-    patch: [`${PPO}/adaptation.ts`, 'Math.max(share * variance, this.#variance)', 'variance'],
+    patch: [`${PPO}/advantages.ts`, 'Math.max(own, adaptation.runningVariance(own))', 'own'],
   },
   'no-adaptive-lambda': { tasks: ['Dispatch', 'Trading', 'Machine'], set: { adaptiveLambda: 'false' } },
   'no-correlated-noise': { tasks: ['MountainCar', 'Unicycle', 'Pendulum'], set: { noiseCorrelation: '0' } },

@@ -11,7 +11,7 @@ import type { Iteration } from './update.ts'
 export type Reducing<Result> = Generator<Part, Result, Part>
 
 /** What a member or a shard is asked to do in one iteration. */
-export interface Portion extends Share {
+export interface Assignment extends Share {
   readonly sizes: IterationSizes
   /** The schedules' position, and the factor for the learning rate. */
   readonly scheduleAt: number
@@ -31,7 +31,7 @@ export interface GroupAlgorithm {
    * Like `Algorithm.iterate`. The rollout is collected before the first yield. Whether it yields again depends only on the totals, so all
    * members yield equally often.
    */
-  iterate(steps: number, portion: Portion): Reducing<Iteration>
+  iterate(steps: number, assignment: Assignment): Reducing<Iteration>
   /** Adaptive state, other than the optimiser's, that must be equal on all members. */
   readonly adapted?: { numbers: readonly number[] }
 }

@@ -114,24 +114,21 @@ export class UpdateStep {
     return total
   }
 
-  /**
-   * The norm to which the gradient of a gossip peer's `share` of a rollout is clipped, or null. The limit applies to what the share would add
-   * to one learner's gradient. A fragment with a rare event would otherwise be clipped where the whole rollout is not.
-   */
-  normLimit(share: number): number | null {
+  /** The norm to which a gradient is clipped, or null. `maxGradientNorm` limits the gradient times its `weight`. */
+  normLimit(weight: number): number | null {
     const { maxGradientNorm = null } = this.#settings
-    return maxGradientNorm === null ? null : maxGradientNorm / share
+    return maxGradientNorm === null ? null : maxGradientNorm / weight
   }
 
-  /** Makes one optimiser step. If the gradient is not finite, changes nothing and returns false. `share` is as in `normLimit`. */
-  apply(gradient: Arena, share = 1): boolean {
+  /** Makes one optimiser step. If the gradient is not finite, changes nothing and returns false. `weight` is as in `normLimit`. */
+  apply(gradient: Arena, weight = 1): boolean {
     const { actorPeriod } = this.#settings
     this.gradientNorm = this.#network.step(
       this.optimiser,
       this.#parameters,
       gradient,
       this.learningRate,
-      this.normLimit(share),
+      this.normLimit(weight),
       actorPeriod,
     )
     const finite = Number.isFinite(this.gradientNorm)

@@ -3,7 +3,7 @@
  * iteration by giving the followers its state, so whatever changes the learner between iterations needs to reach only the leader. The
  * followers give the leader their episodes. If the peer is in a group, the shards' total is its one contribution.
  */
-import type { Portion, Reducing } from '../algorithms/reducing.ts'
+import type { Assignment, Reducing } from '../algorithms/reducing.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Faults } from '../faults.ts'
 import { restoreFields, type StateFields } from '../state.ts'
@@ -17,7 +17,7 @@ export interface ShardLearner {
   readonly member: {
     /** Saves or restores what is equal on all shards. */
     commonState(fields: StateFields): void
-    iterate(portion: Portion): Reducing<void>
+    iterate(assignment: Assignment): Reducing<void>
     collectAhead(): boolean
   }
   /** Saves or restores the earlier snapshot that plays one side of a game. */
@@ -26,7 +26,7 @@ export interface ShardLearner {
 
 /** What the leader asks of the followers. It travels as JSON. */
 interface Order {
-  readonly portion: Portion
+  readonly assignment: Assignment
   readonly fragments: readonly number[]
 }
 
@@ -51,9 +51,9 @@ export class Shard {
   }
 
   /** The leader's side of an iteration. It yields the shards' totals only if the peer is in a group. */
-  *lead(portion: Portion): Reducing<void> {
-    const { shards, fragment } = portion.sizes
-    const order: Order = { portion, fragments: this.#balance?.fragments(fragment, shards) ?? [] }
+  *lead(assignment: Assignment): Reducing<void> {
+    const { shards, fragment } = assignment.sizes
+    const order: Order = { assignment, fragments: this.#balance?.fragments(fragment, shards) ?? [] }
     this.#link.lead(shards, (fields) => {
       fields.array(ORDER_FIELD, new TextEncoder().encode(JSON.stringify(order)))
       this.#commonState(fields)
@@ -62,7 +62,7 @@ export class Shard {
     for (let next = work.next(), isFirst = true; !next.done; isFirst = false) {
       let total = this.#link.allReduce(next.value)
       if (isFirst) this.#gather(shards)
-      if (portion.inGroup) {
+      if (assignment.inGroup) {
         const askedMs = this.#link.workedMs()
         total = yield total
         this.#beganMs += this.#link.workedMs() - askedMs
@@ -77,15 +77,15 @@ export class Shard {
     const [link, learner] = [this.#link, this.#learner]
     const idle = (): boolean => this.#inGroup && learner.member.collectAhead()
     const state = link.follow(idle)
-    const { portion, fragments } = JSON.parse(new TextDecoder().decode(state[ORDER_FIELD]!.slice())) as Order
+    const { assignment, fragments } = JSON.parse(new TextDecoder().decode(state[ORDER_FIELD]!.slice())) as Order
     restoreFields(state, (fields) => this.#commonState(fields))
-    this.#inGroup = portion.inGroup
-    const work = this.#work({ portion, fragments })
+    this.#inGroup = assignment.inGroup
+    const work = this.#work({ assignment, fragments })
     let next = work.next()
-    link.report({ episodes: learner.episodes.takeLog(portion.sizes.shards), faults: learner.faults.take(), stepMs: this.#stepMs })
+    link.report({ episodes: learner.episodes.takeLog(assignment.sizes.shards), faults: learner.faults.take(), stepMs: this.#stepMs })
     while (!next.done) {
       const total = link.allReduce(next.value)
-      next = work.next(portion.inGroup ? link.receiveTotal(idle) : total)
+      next = work.next(assignment.inGroup ? link.receiveTotal(idle) : total)
     }
   }
 
@@ -100,12 +100,12 @@ export class Shard {
   }
 
   /** This shard's part of the iteration, which it also times. */
-  *#work({ portion, fragments }: Order): Reducing<void> {
+  *#work({ assignment, fragments }: Order): Reducing<void> {
     const link = this.#link
-    const { sizes } = portion
+    const { sizes } = assignment
     const fragment = fragments[link.rank] ?? sizes.fragment
     this.#beganMs = link.workedMs()
-    yield* this.#learner.member.iterate({ ...portion, rank: portion.rank * sizes.shards + link.rank, sizes: { ...sizes, fragment } })
+    yield* this.#learner.member.iterate({ ...assignment, rank: assignment.rank * sizes.shards + link.rank, sizes: { ...sizes, fragment } })
     this.#stepMs = (link.workedMs() - this.#beganMs) / fragment
   }
 

@@ -109,8 +109,8 @@ export interface IterationSizes extends Sizes {
   readonly shortFragment: number
   /** The fragment that a member makes even if its share of the rollout is smaller. */
   readonly leastFragment: number
-  /** If gossip peers divide a rollout, `rollout` counts only this peer's steps, and `share` is their fraction of the whole. */
-  readonly share?: number
+  /** If gossip peers divide a rollout, `rollout` counts only this peer's steps, and `fraction` is their part of the whole. */
+  readonly fraction?: number
   /** `Division.peers` of a gossip peer, also if its rollout is whole. */
   readonly peers?: number
 }
@@ -208,7 +208,7 @@ export function sizesInGossip(run: RunSizes, layout: Layout, steps: number, divi
   const rollout = Math.round(
     stepped * within(Math.round(wanted / stepped), floor, run.isRecurrent || isFixed ? whole.fragment : MOST_STEPS),
   )
-  return { ...sizes, ...dealing(run, rollout, base), fragment: rollout / all, share: rollout / whole.rollout }
+  return { ...sizes, ...dealing(run, rollout, base), fragment: rollout / all, fraction: rollout / whole.rollout }
 }
 
 /** The factor by which `peers` shorten their rollouts in a run whose manifest has `shrink`: a power of two that exceeds neither. */

@@ -202,7 +202,7 @@ export class InlineLearner extends CalledByName implements Learner {
   #schedule(startMs: number): void {
     if (this.#control.stands) return
     const { isOn, stage } = this.#control
-    const share = stage?.kind === 'begin' ? partOf(stage) : stage === null ? (this.#core.share ?? 1) : 0
+    const share = stage?.kind === 'begin' ? partOf(stage) : stage === null ? (this.#core.rolloutFraction ?? 1) : 0
     const updateMs = share * this.#pace.updateMs - (stage === null ? 0 : this.#ahead.ms)
     const due = updateMs === 0 ? 0 : Math.floor((this.#clock.now() - startMs) / updateMs)
     const updates = isOn ? 1 : Math.min(this.#pace.sliceUpdates, Math.max(1, due, this.#waiters.next - this.#core.updates))

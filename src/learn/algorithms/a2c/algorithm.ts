@@ -18,7 +18,7 @@ import type { IterationSizes } from '../../sizes/sizes.ts'
 import type { StateFields } from '../../state.ts'
 import { ActorCriticWorker } from '../actor-critic-worker.ts'
 import type { Algorithm, AlgorithmContext } from '../algorithm.ts'
-import type { GroupAlgorithm, Portion, Reducing } from '../reducing.ts'
+import type { Assignment, GroupAlgorithm, Reducing } from '../reducing.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration, UpdateStep } from '../update.ts'
 import { HYPERPARAMETERS } from './hyperparameters.ts'
@@ -58,10 +58,10 @@ export class A2C implements Algorithm {
     this.#rollouts = new SizedRollouts({ ...sized, policy, actor: this.actor, tempo: overlap.tempo }, own.environments, remaking)
     this.#worker = new ActorCriticWorker(own, this.network, policy, this.#rollouts.next(sizer.alone()))
     const description = { steps: rows, updates: 1, exchanges: own.normaliseAdvantages ? 2 : 1 }
-    this.group = { description, iterate: (steps, portion) => this.#iterateInGroup(steps, portion) }
+    this.group = { description, iterate: (steps, assignment) => this.#iterateInGroup(steps, assignment) }
   }
 
-  *#iterateInGroup(steps: number, { sizes, inGroup, rateFactor }: Portion): Reducing<Iteration> {
+  *#iterateInGroup(steps: number, { sizes, inGroup, rateFactor }: Assignment): Reducing<Iteration> {
     const iteration = this.update.begin(steps, rateFactor)
     this.#collect(sizes, inGroup)
     const { rollout, gradient, loss } = this.#worker

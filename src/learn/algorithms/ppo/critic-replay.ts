@@ -22,12 +22,9 @@ import type { Hyperparameters } from './hyperparameters.ts'
 /**
  * An iteration draws as many rollouts as make one learner's, but at most `mostDrawn`, from `keptTimes` as many. The newest rollouts alone
  * would all belong to one or two episodes. It then makes `updatesPerEpoch` updates for each epoch, as one learner with two minibatches does.
- * A minibatch has the size of this peer's rollout, but at most `batchShare` of one learner's.
+ * A minibatch has the size of this peer's rollout, but at most `batchFraction` of one learner's.
  */
-const REPLAY = { mostDrawn: 8, keptTimes: 4, updatesPerEpoch: 2, batchShare: 0.25 }
-
-/** A larger share of one learner's rollout holds enough episodes, and needs no replay. */
-export const MOST_REPLAYED_SHARE = 0.6
+const REPLAY = { mostDrawn: 8, keptTimes: 4, updatesPerEpoch: 2, batchFraction: 0.25 }
 
 interface Kept extends Trajectory {
   readonly observations: Float32Array
@@ -91,13 +88,13 @@ export class CriticReplay {
     this.#ofHead = this.#canonical.subarray(offset, offset + this.#room.length - this.#shared)
   }
 
-  /** Keeps a rollout that has just been collected, and that is this `share` of one learner's. Draws the rollouts of this iteration. */
-  keep({ trajectory, observations, absent, gamma }: Rollout, { centre, deviation }: ValueUnits, share: number): void {
+  /** Keeps a rollout that has just been collected, and that is this `fraction` of one learner's. Draws the rollouts of this iteration. */
+  keep({ trajectory, observations, absent, gamma }: Rollout, { centre, deviation }: ValueUnits, fraction: number): void {
     const { rewards, discounts, truncated, values, nextValues } = trajectory
     const rises = values.map((value, i) => deviation * (nextValues[i]! - value))
     const copies = { rewards: rewards.slice(), discounts: discounts.slice(), truncated: truncated.slice(), absent: absent?.slice() }
     const room = { values: values.slice(), nextValues: values.slice(), targets: values.slice() }
-    const count = Math.min(REPLAY.mostDrawn, Math.ceil(1 / share))
+    const count = Math.min(REPLAY.mostDrawn, Math.ceil(1 / fraction))
     this.#kept.unshift({ ...trajectory, ...copies, ...room, centre, rises, observations: observations.slice() })
     this.#kept.splice(REPLAY.keptTimes * count)
     this.#drawn = this.#kept.slice()
@@ -128,10 +125,10 @@ export class CriticReplay {
    * Trains the critic as `estimate` found it, and writes it to `parameters`. That undoes the iteration's own updates of the critic, unless
    * the peer has several `shards`, whose other environments reach the critic only through those updates.
    */
-  learn(parameters: Arena, { share = 1, shards }: IterationSizes, { epochs, valueCoefficient }: Hyperparameters): void {
+  learn(parameters: Arena, { fraction = 1, shards }: IterationSizes, { epochs, valueCoefficient }: Hyperparameters): void {
     if (this.#drawn.length === 0) return
     const network = this.#network
-    const rows = Math.min(network.maxBatch, Math.ceil(Math.min(1, REPLAY.batchShare / share) * this.#kept[0]!.targets.length))
+    const rows = Math.min(network.maxBatch, Math.ceil(Math.min(1, REPLAY.batchFraction / fraction) * this.#kept[0]!.targets.length))
     const width = network.inputs.length / network.maxBatch
     const [inputs, targets] = [network.inputs.subarray(0, rows * width), new Float32Array(rows)]
     if (shards > 1) this.#copyCritic(parameters)
@@ -150,14 +147,14 @@ export class CriticReplay {
         network.read(this.#gradient, this.#room)
         network.write(this.#gradient, this.#room.fill(0, 0, this.#shared))
       }
-      network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, this.#update.normLimit(share))
+      network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, this.#update.normLimit(fraction))
     }
     network.read(this.#parameters, this.#room)
     this.#ofHead.set(this.#room.subarray(this.#shared))
     this.#whole.write(parameters, this.#canonical)
   }
 
-  /** Call in an iteration that does not divide its rollout, so that the rollouts of a much older policy are never drawn. */
+  /** Drops the kept rollouts. */
   forget(): void {
     this.#kept = []
   }

@@ -334,7 +334,7 @@ try {
   const { member } = core
   // Other learners have short iterations, or do not choose when their environments step, and are paced between updates.
   if (member !== null && core.population === null && agents === null) {
-    watch.onSteps = (steps) => tempo.count(steps * (member.portion?.sizes.shards ?? 1))
+    watch.onSteps = (steps) => tempo.count(steps * (member.assignment?.sizes.shards ?? 1))
     tempo.count(0)
   }
   post({ kind: 'ready', description: core.description, kernels: shareKernelRanking(), progress: core.progress(true, threadCpuMs()) })
