@@ -26,7 +26,6 @@ export function describeLearner(
     ...(moments.length === 0 ? {} : { moments }),
     ...(experience === undefined ? {} : { experience }),
     ...(ofCritic && { criticNormaliser: normalisers.indexOf(ofCritic) }),
-    ...(algorithm.replaysCritic && { replaysCritic: true }),
     ...(algorithm.group && {
       group: timed({ ...algorithm.group.description, ...(algorithm.actor && { collectsAhead: true }) }, settings),
     }),

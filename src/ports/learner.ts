@@ -32,8 +32,6 @@ export interface LearnerDescription {
   readonly group?: GroupDescription
   /** If PopArt normalises the critic, the index of the first of the two normalisers that give the critic's units. */
   readonly criticNormaliser?: number
-  /** Set if the critic of a gossip peer makes all the updates of one learner's iteration, also on a part of a rollout. */
-  readonly replaysCritic?: true
   /** True once a user's training loop has reported that it learns from whole rollouts. */
   readonly iterates?: boolean
 }

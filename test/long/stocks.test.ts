@@ -40,7 +40,7 @@ for (const flags of [{ env: 'Pendulum-v1' }, { env: 'Pendulum-v1', engine: 'tfjs
   test(`${JSON.stringify(flags)}: the replay changes the value head, and nothing that the policy uses`, async () => {
     const set = ['layers=8', 'criticWarmupSteps=100000', 'horizonSteps=100000', 'horizonCounts=total']
     const core = await createLearner(settingsOfFlags({ ...flags, algo: 'ppo', preset: 'modern', set }))
-    const { slices, parameterCount, replaysCritic } = core.description
+    const { slices, parameterCount } = core.description
     const [before, after] = [new Float32Array(parameterCount), new Float32Array(parameterCount)]
     core.setDivision({ peers: 8, leastSteps: 0 })
     core.snapshot({ parameters: before, target: null })
@@ -48,7 +48,7 @@ for (const flags of [{ env: 'Pendulum-v1' }, { env: 'Pendulum-v1', engine: 'tfjs
     core.snapshot({ parameters: after, target: null })
     core.dispose()
     const moved = slices.filter(({ offset, length }) => after.subarray(offset, offset + length).some((x, i) => x !== before[offset + i]))
-    assert.deepEqual([replaysCritic, moved], [true, slices.filter(isOfValueHead)])
+    assert.deepEqual(moved, slices.filter(isOfValueHead))
     assert.ok(after.every((value, i) => Math.abs(value - before[i]!) < 100))
   })
 
@@ -67,4 +67,21 @@ test('peers in lock step divide their first rollout too', async () => {
   }
   const [whole] = await firstSteps(1)
   assert.deepEqual(await firstSteps(2), [whole! / 2, whole! / 2])
+})
+
+test('the slow start follows the fraction of the rollout, so long rounds do not prolong it', async () => {
+  const rateAfter = async (leastSteps: number) => {
+    const set = ['horizonSteps=33600', 'horizonCounts=total']
+    const core = await createLearner(settingsOfFlags({ env: 'Pendulum-v1', algo: 'ppo', preset: 'modern', set }))
+    for (const steps of [0, leastSteps]) {
+      core.setDivision({ peers: 8, leastSteps: steps })
+      core.update()
+    }
+    const { statistics } = core.progress(false, null)
+    core.dispose()
+    return statistics['train/policy_learning_rate']! / statistics['train/learning_rate']!
+  }
+  // An eighth of the rollout starts at an eighth of the usual 0.25, and half of it at half. Two iterations add up to a third.
+  const [short, long] = [await rateAfter(0), await rateAfter(128)]
+  assert.ok(short < 0.042 && long > 0.12, String([short, long]))
 })

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Agreement, cautiousWeightOf, pieceStart, weightOf } from '../../src/average/changes.ts'
+import { Agreement, pieceStart, weightOf } from '../../src/average/changes.ts'
 import { againstGroup } from '../../src/cooperation/choose.ts'
 import { arrayMaths } from '../../src/engines/wasm/kernels/arrays.ts'
 import { plain } from '../../src/engines/wasm/kernels/plain.ts'
@@ -27,10 +27,6 @@ const moments = (count: number, mean: number, variance: number) => ({
   count,
   mean: Float64Array.of(mean),
   m2: Float64Array.of(count * variance),
-})
-
-test("a critic's weight is from one to two times that of a plain mean", () => {
-  assert.deepEqual([cautiousWeightOf(2), cautiousWeightOf(8), cautiousWeightOf(32), cautiousWeightOf(8, 4)], [1 / 2, 2 / 8, 2 / 32, 1 / 8])
 })
 
 test('a round is so long that messages take a tenth of the CPU time that the peer gets', () => {

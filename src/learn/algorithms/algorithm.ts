@@ -66,8 +66,6 @@ export interface Algorithm {
   readonly sharing?: Sharing | null
   /** How the algorithm averages gradients with a group of peers at every update. Absent or null if it cannot. */
   readonly group?: GroupAlgorithm | null
-  /** See `LearnerDescription.replaysCritic`. */
-  readonly replaysCritic?: boolean
   /** Collects the next rollout during the update. Absent or null unless the hyperparameter `policyLag` is 1. */
   readonly actor?: LaggingActor | null
   /** Normalises the critic's targets. Absent or null if nothing does. */

@@ -81,7 +81,7 @@ export class Sizer {
     const ofSwarm = horizonCounts === 'peer' && horizonSeconds === undefined ? division.peers * horizonSteps : 0
     const sized = this.#grown(Math.max(runSteps, ofSwarm), ofSwarm > 0 ? division.peers * ownSteps : 0)
     const sizes = sizesInGossip(run, layout, sized, division, this.#keepsAll ? layout.environments : this.leastEach)
-    return { ...sizes, peers: division.peers, ...(this.#keepsAll && { shortFragment: 0 }) }
+    return this.#keepsAll ? { ...sizes, shortFragment: 0 } : sizes
   }
 
   /** `scheduleAt` is the schedules' position that the members have agreed on. */

@@ -111,8 +111,6 @@ export interface IterationSizes extends Sizes {
   readonly leastFragment: number
   /** If gossip peers divide a rollout, `rollout` counts only this peer's steps, and `fraction` is their part of the whole. */
   readonly fraction?: number
-  /** `Division.peers` of a gossip peer, also if its rollout is whole. */
-  readonly peers?: number
 }
 
 /** The rule's sizes for a run of `steps` steps that collects `rows` samples at a time. */

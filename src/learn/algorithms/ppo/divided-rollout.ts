@@ -16,9 +16,6 @@ import type { CriticReplay } from './critic-replay.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { RARE } from './novelty.ts'
 
-/** The iterations in which the policy's learning rate can rise from its least value to its highest. */
-const START_ITERATIONS = 33
-
 /** A larger fraction of one learner's rollout holds enough episodes for the critic, and needs no replay. */
 const MOST_REPLAYED_FRACTION = 0.6
 
@@ -47,9 +44,9 @@ export class DividedRollout {
    * Call before each divided iteration. `updates` counts this peer's optimiser steps so far. Only the leading shard replays, since the others
    * copy its parameters.
    */
-  begin({ fraction = 1, peers = 1, minibatches }: IterationSizes, updates: number, isLeader: boolean): void {
+  begin({ fraction = 1, minibatches }: IterationSizes, updates: number, isLeader: boolean): void {
+    this.#limitStart(fraction, updates / (this.#settings.epochs * minibatches))
     this.fraction = fraction
-    this.#limitStart(peers, updates / (this.#settings.epochs * minibatches))
     this.#isReplaying = isLeader && fraction <= MOST_REPLAYED_FRACTION && this.#makeReplay !== null
     if (this.#isReplaying) this.#replay ??= this.#makeReplay!()
     else this.#replay?.forget()
@@ -146,11 +143,13 @@ export class DividedRollout {
 
   /**
    * While a new critic foresees nothing, all peers push the policy the same way, towards what pays at once. Their steps then add up, which
-   * the KL divergence of one peer does not show. So the rate stays within what it could have reached from a start `peers` times lower.
+   * the KL divergence of one peer does not show. So the rate stays within what it could have reached from `fraction` of its usual start.
+   * Longer rounds have a larger fraction, and so leave that start after about as many steps.
    */
-  #limitStart(peers: number, iterations: number): void {
-    if (this.#settings.adaptiveKl === null || iterations > START_ITERATIONS) return
-    const first = Math.max(POLICY_RATE.least, POLICY_RATE.first / peers)
-    this.#adaptation.policyRate = Math.min(this.#adaptation.policyRate, first * pow(RATE_CHANGE.most, iterations))
+  #limitStart(fraction: number, iterations: number): void {
+    const most = Math.max(POLICY_RATE.least, fraction * POLICY_RATE.first) * pow(RATE_CHANGE.most, iterations)
+    if (this.#settings.adaptiveKl === null || most >= POLICY_RATE.most) return
+    // A peer learns the length of its rounds only after the first ones, so the rate grows with the fraction.
+    this.#adaptation.policyRate = Math.min(most, this.#adaptation.policyRate * Math.max(1, fraction / this.fraction))
   }
 }
