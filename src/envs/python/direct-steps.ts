@@ -2,6 +2,15 @@
  * The short path of a step: the caller writes the actions to a Python worker and reads the answer itself (answer-file.ts). The bridge
  * thread, which owns the worker processes, only watches the deadline, and clears the shared flag READY if a worker fails. A lane is the
  * group of environments that one worker steps.
+ *
+ * 1. learn/collect/collector.ts runs the policy on a lane.
+ * 2. The actions pass the wrappers and envs/workers/vector.ts, and this module writes them to the worker's pipe.
+ * 3. The Python bridge's rows.py steps the environments. Its answer_file.py writes the result to a mapped file, and a receipt to a pipe
+ *    that all workers share.
+ * 4. The shard's thread sleeps on that pipe, and returns to step 1. With a policy lag, the update calls learn/collect/lagging-actor.ts
+ *    between its passes to take the answers that have arrived.
+ *
+ * The bridge thread (serve.ts) relays steps only where workers cannot reach the file and the pipe, as on Windows.
  */
 import { readSync, writeSync } from 'node:fs'
 import { parsedJson } from '../../util/json.ts'
