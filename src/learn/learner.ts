@@ -13,13 +13,12 @@ import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect
 import type { TrainingVector } from './collect/lanes.ts'
 import { Faults } from './faults.ts'
 import { LearnerCore } from './learner-core.ts'
-import { runSizesOf } from './machine/run-sizes.ts'
+import { sizerOf } from './machine/run-sizes.ts'
 import { Population } from './search/population.ts'
 import type { ShardLink } from './shards/link.ts'
 import { shardSettings } from './shards/settings.ts'
 import { Shard } from './shards/shard.ts'
 import { requireSharing } from './sharing-support.ts'
-import { Sizer } from './sizes/sizer.ts'
 import type { StateFields } from './state.ts'
 
 /**
@@ -36,7 +35,7 @@ export async function createLearner(
   before: NonNullable<Progress['actors']> = NO_FAULTS,
   link?: ShardLink,
 ): Promise<LearnerCore> {
-  const sizer = new Sizer(ofPeer, (agents) => runSizesOf(ofPeer, agents))
+  const sizer = sizerOf(ofPeer)
   const { settings, firstEnvironment } = shardSettings(ofPeer, sizer.layout, link?.rank ?? 0)
   const { deterministic, backend } = settings
   const used = engine ?? (await createEngine(settings.engine, { deterministic, backend, threads: settings.threads }))

@@ -12,11 +12,10 @@ import { PpoLoss } from '../../src/learn/algorithms/ppo/loss.ts'
 import { withDefaults } from '../../src/learn/algorithms/rules.ts'
 import { UpdateStep } from '../../src/learn/algorithms/update.ts'
 import { createLearner } from '../../src/learn/learner.ts'
-import { runSizesOf } from '../../src/learn/machine/run-sizes.ts'
+import { sizerOf } from '../../src/learn/machine/run-sizes.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
-import { Sizer } from '../../src/learn/sizes/sizer.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { assertClose } from './helpers.ts'
 import { OBSERVED, settings, THREE } from './ppo-fixtures.ts'
@@ -119,7 +118,7 @@ test('a truncated episode bootstraps from its final observation, a terminated on
       remaking: { least: 1, make: () => assert.fail() },
       ...{ settings: own, engine, threads: null, makeEnvironments },
       warn: assert.fail,
-      sizer: new Sizer(own, (agents) => runSizesOf(own, agents)),
+      sizer: sizerOf(own),
       makeUpdateStep: (network, parameters) =>
         new UpdateStep(network, parameters, adamSpec(hyperparameters), { ...own.algorithm, hyperparameters }),
     })

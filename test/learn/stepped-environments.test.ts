@@ -1,8 +1,8 @@
 /** Which of its environments a peer steps, for every kind of environment and every way to cooperate. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { runSizesOf } from '../../src/learn/machine/run-sizes.ts'
-import { Sizer } from '../../src/learn/sizes/sizer.ts'
+import { sizerOf } from '../../src/learn/machine/run-sizes.ts'
+import type { Sizer } from '../../src/learn/sizes/sizer.ts'
 import { fragmentWith, steppedEnvironments } from '../../src/learn/sizes/sizes.ts'
 import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import { machineOf, settingsOfFlags } from '../support/machine.ts'
@@ -37,7 +37,7 @@ const WAYS = {
 for (const [kind, [settings, inSwarm]] of Object.entries(KINDS))
   for (const [way, sizesOf] of Object.entries(WAYS))
     test(`${way}, ${kind}`, () => {
-      const sizer = new Sizer(settings, (agents) => runSizesOf(settings, agents))
+      const sizer = sizerOf(settings)
       const sizes = sizesOf(sizer)
       const stepped = steppedEnvironments(sizes, ENVIRONMENTS, sizer.leastEach)
       assert.equal(stepped, way === 'alone' ? ENVIRONMENTS : inSwarm)
@@ -49,7 +49,7 @@ for (const kind of ['asynchronous', 'numbered instances', 'a given n_envs', 'a v
   test(`in a group, a member that is three times slower makes a third of the steps: ${kind}`, () => {
     const [settings] = KINDS[kind]
     const [fast, slow] = [3 / 8, 1 / 8].map((share) => {
-      const sizer = new Sizer(settings, (agents) => runSizesOf(settings, agents))
+      const sizer = sizerOf(settings)
       sizer.groupDemand = [PEERS * sizer.demand[0], PEERS * sizer.demand[1]]
       return fragmentWith(sizer.inGroup(share), ENVIRONMENTS, ENVIRONMENTS)
     })
@@ -59,7 +59,7 @@ for (const kind of ['asynchronous', 'numbered instances', 'a given n_envs', 'a v
 test("a joiner keeps the creator's n_envs, although a manifest with a given n_steps does not say what was given", () => {
   const settings = { ...settingsOf({ environments: 3 }, ['n_envs=3', 'n_steps=32']), chosen: [] }
   for (const sizesOf of Object.values(WAYS)) {
-    const sizer = new Sizer(settings, (agents) => runSizesOf(settings, agents))
+    const sizer = sizerOf(settings)
     assert.equal(steppedEnvironments(sizesOf(sizer), 3, sizer.leastEach), 3)
   }
 })

@@ -1,9 +1,8 @@
 /** Learners with a plan that the test chooses. */
 import { sumOf } from '../../src/learn/algorithms/reducing.ts'
 import { createLearner } from '../../src/learn/learner.ts'
-import { runSizesOf } from '../../src/learn/machine/run-sizes.ts'
+import { sizerOf } from '../../src/learn/machine/run-sizes.ts'
 import type { ShardLink } from '../../src/learn/shards/link.ts'
-import { Sizer } from '../../src/learn/sizes/sizer.ts'
 import { restoreFields, saveFields } from '../../src/learn/state.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { learnerSettings } from '../../src/peer/run/run.ts'
@@ -38,7 +37,7 @@ export async function inlineShards(settings: LearnerSettings) {
   const { shards, environments } = settings.machine!
   const make = (_: unknown, rank: number) => createLearner(settings, undefined, undefined, undefined, undefined, { rank } as ShardLink)
   const cores = await Promise.all(Array.from({ length: shards }, make))
-  const sizer = new Sizer(settings, (agents) => runSizesOf(settings, agents))
+  const sizer = sizerOf(settings)
   sizer.setAgents(cores[0]!.description.group!.steps / environments / sizer.run.fragment)
   const iterate = () => {
     const state = saveFields((fields) => cores[0]!.member!.commonState(fields))

@@ -8,6 +8,7 @@ import { activationsOf } from '../footprint.ts'
 import { resolveHyperparameters } from '../hyperparameters.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { forHindsight, preset, presetNames } from '../presets.ts'
+import { Sizer } from '../sizes/sizer.ts'
 import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, type RunSizes, sizesByRule, traceStepsOf } from '../sizes/sizes.ts'
 
 /** A minibatch grows until its inputs and activations take this many bytes. */
@@ -15,6 +16,10 @@ const MINIBATCH_BYTES = 64 * 1_048_576
 
 /** The largest rollout that PPO's general defaults gave in versions 0.3.0 and 0.4.0, in steps. */
 const RELEASED_MOST_ROLLOUT = 16_384
+
+export function sizerOf(settings: LearnerSettings): Sizer {
+  return new Sizer(settings, (agents) => runSizesOf(settings, agents), hasGivenEnvironments(settings, runSizesOf(settings, 1)))
+}
 
 /** `agents` is the number of samples in one environment step. */
 export function runSizesOf({ algorithm, network }: Pick<LearnerSettings, 'algorithm' | 'network'>, agents: number): RunSizes {
@@ -55,7 +60,7 @@ export function keepsEnvironments(settings: LearnerSettings, run: RunSizes): boo
 }
 
 /** Whether the user gave `n_envs`, or numbers the environments with `{index}`. */
-export function hasGivenEnvironments(settings: LearnerSettings, run: RunSizes): boolean {
+function hasGivenEnvironments(settings: LearnerSettings, run: RunSizes): boolean {
   const { algorithm, environment, chosen = [] } = settings
   if (hasIndex(environment.options)) return true
   if (algorithm.sizing !== undefined) return algorithm.sizing.given.includes('environments')

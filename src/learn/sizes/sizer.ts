@@ -4,7 +4,6 @@ import { hasTrials } from '../../envs/trials/option.ts'
 import type { Growing } from '../../ports/group.ts'
 import type { Division } from '../../ports/learner.ts'
 import type { Circumstances, Horizon, LearnerSettings } from '../../ports/learner-settings.ts'
-import { hasGivenEnvironments } from '../machine/run-sizes.ts'
 import { numberField, type StateFields } from '../state.ts'
 import {
   type Demand,
@@ -41,13 +40,12 @@ export class Sizer {
   readonly #horizon: Horizon & Circumstances
   readonly #runFor: (agents: number) => RunSizes
 
-  /** `runFor` gives the run's sizes if one environment has this many agents. */
-  constructor(settings: LearnerSettings, runFor: (agents: number) => RunSizes) {
+  /** `runFor` gives the run's sizes for a number of agents. `isGiven` is true if the user counts or numbers the environments. */
+  constructor(settings: LearnerSettings, runFor: (agents: number) => RunSizes, isGiven: boolean) {
     this.run = runFor(1)
     const { environments = this.run.environments, shards = 1, workers = 1, wholeVectors } = settings.machine ?? {}
     this.layout = { environments, shards }
     this.leastEach = wholeVectors ? environments / shards : Math.max(workers / shards, Number(settings.environment.options.processes) || 1)
-    const isGiven = hasGivenEnvironments(settings, this.run)
     const isDriven = sourceOf(settings.environment.id).kind === 'program'
     this.#keepsAll = isGiven || isDriven || hasTrials(settings.environment.options) || settings.machine?.step?.waitsTogether === true
     this.demand = [workers > 1 ? environments : 0, this.#keepsAll ? environments : this.leastEach]
