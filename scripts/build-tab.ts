@@ -21,13 +21,17 @@ const withoutGossipMetrics: Plugin = {
   },
 }
 
-/** Leaves out the help texts of flags and hyperparameters, which only the command line prints. */
+/** Leaves out the help texts of flags and hyperparameters, and the presets' measured results. A tab prints no help, and creates no run. */
 const withoutHelp: Plugin = {
   name: 'without-help',
   setup(bundler) {
-    bundler.onLoad({ filter: /(flag-table|algorithms.(rules|\w+.hyperparameters))\.ts$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace(/\b(help|about):\s+('[^']*'|"[^"]*")/g, "$1: ''"),
+    bundler.onLoad({ filter: /(flag-table|algorithms.(rules|conversions|\w+.hyperparameters))\.ts$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/\b(help|about):\s+('[^']*'|"[^"]*"|`[^`]*`)/g, "$1: ''"),
       loader: 'ts',
+    }))
+    bundler.onLoad({ filter: /algorithms.\w+.presets\.json$/ }, ({ path }) => ({
+      contents: JSON.stringify(JSON.parse(readFileSync(path, 'utf8')), (key, value) => (key === 'result' ? null : value)),
+      loader: 'json',
     }))
   },
 }

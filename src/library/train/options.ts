@@ -22,8 +22,6 @@ export interface Statistics {
   readonly seconds: number
   /** Null before the first episode has ended. */
   readonly returnMean: number | null
-  /** Set if `returnMean` includes episodes that may never end. */
-  readonly returnBound?: 'lower' | 'upper'
   /** From `info.is_success`. Null if the environment has none. */
   readonly successRate: number | null
   /** The means of the other numbers in the last `info` of an episode. */
@@ -38,6 +36,8 @@ export interface Statistics {
   /** The mean return of the latest evaluation with greedy actions, and this peer's steps then. Null before the first. */
   readonly evalMean: number | null
   readonly evalSteps: number | null
+  /** Set if `returnMean` includes episodes that may never end. */
+  readonly returnBound?: 'lower' | 'upper'
   /**
    * Sets a property of every training instance, here and on `hosts`, before that instance's next reset. The value must be plain data. It
    * also holds when the run is continued. Evaluations keep the environment as it was given.
