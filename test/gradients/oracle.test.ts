@@ -11,7 +11,13 @@ import { createLearner } from '../../src/learn/learner.ts'
 import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import type { Part } from '../../src/ports/group.ts'
 import { NATIVE_BUILDS } from '../support/kernel-builds.ts'
-import { inlineShards, inShards, SMALL_PPO as PPO, SMALL_RUNS as RUNS, settingsOfFlags } from '../support/machine.ts'
+import { inlineShards, inShards, SMALL_PPO as PPO, SMALL_RUNS, settingsOfFlags } from '../support/machine.ts'
+
+/** With the general defaults, members step fewer environments only if their number was not given. */
+const RUNS = {
+  ...SMALL_RUNS,
+  'the adaptive PPO': { ...SMALL_RUNS['the adaptive PPO'], set: ['rolloutLength=32', 'batchSize=128', 'epochs=2'] },
+}
 
 const ENGINES = (['deterministic', 'relaxed', ...NATIVE_BUILDS.toReversed()] as const).map((kernels) =>
   createWasmEngine({ deterministic: false, kernels }),
@@ -57,8 +63,8 @@ function assertSameMove(start: Float32Array, expected: Float32Array, actual: Flo
 
 const joined = (arrays: readonly ArrayLike<number>[]) => arrays.flatMap((array) => Array.from(array))
 
-for (const [name, flags] of Object.entries(RUNS)) {
-  for (const [kind, shares] of ['members', 'shards'].flatMap((kind) => SHARES.map((shares) => [kind, shares] as const))) {
+for (const [kind, runs] of Object.entries({ members: RUNS, shards: SMALL_RUNS })) {
+  for (const [name, flags, shares] of Object.entries(runs).flatMap((run) => SHARES.map((shares) => [...run, shares] as const))) {
     test(`${shares.length} ${kind} make one learner's update: ${name}`, async (t) => {
       const { cores, iterate } = await (kind === 'members'
         ? group(flags, shares)

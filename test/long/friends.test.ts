@@ -76,9 +76,12 @@ test("a forwarder's claim of a slow link slows only the peers that trust it", as
 })
 
 test('an only guest whose rewards have the wrong sign is left out and named, and an honest one is not', async () => {
-  const faulty = await swarm(2, 50, 90, { guests: '1' }, (all) => flipWhileLearning(all[1]!, rewards))
+  const besideFaulty = (seconds: number) => swarm(2, 50, seconds, { guests: '1' }, (all) => flipWhileLearning(all[1]!, rewards))
+  const { greedy } = (await besideFaulty(90)).peers[0]!
   // Without the guard, the creator returns about -290.
-  assert.ok(faulty.peers[0]!.greedy > -200, String(faulty.peers[0]!.greedy))
+  assert.ok(greedy > -200, String(greedy))
+  // The guard takes up to 50 messages to notice, and the warning needs 20 more.
+  const faulty = await besideFaulty(120)
   assert.ok(
     faulty.warnings.some(({ node, code, message }) => node === 0 && code === 'guest_left_out' && message.includes(faulty.peers[1]!.id)),
   )

@@ -64,6 +64,8 @@ function hasGivenEnvironments(settings: LearnerSettings, run: RunSizes): boolean
   const { algorithm, environment, chosen = [] } = settings
   if (hasIndex(environment.options)) return true
   if (algorithm.sizing !== undefined) return algorithm.sizing.given.includes('environments')
+  // With a tuned preset or an rl-zoo3 entry, `n_envs` times `n_steps` is the rollout that a swarm divides.
+  if (algorithm.hyperparameters.recipeVersion === undefined || run.environments === 1) return false
   return chosen.includes('environments') || !isDefault('environments', settings, run)
 }
 
