@@ -176,9 +176,10 @@ export interface Network {
   isCongested?(): boolean
   /**
    * Forwards the accepted messages of `topic` without delay to the `neighbours` that want their authors, and counts their bytes there. A
-   * copy is dropped if it would queue for long. The caller may keep changing the map.
+   * copy is dropped if it would queue for long. The caller may keep changing the map. `isForwarder` says whether a neighbour does the same
+   * for this peer, so that its queue does not count as this peer's congestion.
    */
-  forwardAtOnce?(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>): void
+  forwardAtOnce?(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>, isForwarder: (peer: PeerId) => boolean): void
 }
 
 /** The authors whose messages a neighbour gets only through this peer, and the bytes of those messages that were due and that were sent. */

@@ -218,8 +218,8 @@ class Swarm implements Network {
     return this.#refusals.counts()
   }
 
-  forwardAtOnce(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>): void {
-    this.#gossip.forwardAtOnce(topic, neighbours)
+  forwardAtOnce(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>, isForwarder: (peer: PeerId) => boolean): void {
+    this.#gossip.forwardAtOnce(topic, neighbours, isForwarder)
   }
 
   isCongested(): boolean {

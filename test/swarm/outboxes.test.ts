@@ -225,3 +225,14 @@ test('browser tabs share a part of the line in turns, a daemon beside them gets 
   // 4,000 bytes a millisecond for 25 tabs are 4.3 snapshots a second for each.
   for (const tab of tabs) assert.ok(Math.abs(got.get(tab)! - 60 * 4.3) < 10, `${got.get(tab)}`)
 })
+
+test("an acknowledgement that waits in a forwarder's queue is no congestion of this peer's link", async () => {
+  const { clock, outboxes, publish } = behindOneLine(['hub'], 0)
+  publish(SNAPSHOT_BYTES)
+  await clock.run(400)
+  assert.equal(outboxes.isCongested, true)
+  outboxes.isForwarder = (peer) => peer === 'hub'
+  assert.equal(outboxes.isCongested, false)
+  await clock.run(1_200)
+  assert.equal(outboxes.isCongested, true)
+})

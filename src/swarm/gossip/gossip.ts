@@ -151,9 +151,10 @@ export class Gossip {
   }
 
   /** Sets the neighbours that get the messages of certain authors on topic `name` without delay. */
-  forwardAtOnce(name: string, neighbours: ReadonlyMap<PeerId, Forwarded>): void {
+  forwardAtOnce(name: string, neighbours: ReadonlyMap<PeerId, Forwarded>, isForwarder: (peer: PeerId) => boolean): void {
     this.#urgentTopic = name
     this.#outboxes.dependents = neighbours
+    this.#outboxes.isForwarder = isForwarder
   }
 
   unsubscribe(name: string): void {

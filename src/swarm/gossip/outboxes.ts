@@ -69,6 +69,8 @@ export class Outboxes {
   load: Load | null = null
   /** The neighbours that receive some peers' messages only through this peer. */
   dependents: ReadonlyMap<PeerId, Forwarded> = new Map()
+  /** Whether this peer is a dependent of `peer`, whose acknowledgements then wait behind the messages that it forwards. */
+  isForwarder = (_peer: PeerId): boolean => false
 
   constructor(clock: Clock, random: Random, linkOf: (peer: PeerId) => Line | null, tabs: () => ReadonlySet<PeerId> = () => new Set()) {
     this.#clock = clock
@@ -172,7 +174,7 @@ export class Outboxes {
     while (first > 0 && left > 0) left -= outbox.copies[--first]!.bytes
     const arrived = outbox.copies.slice(0, first)
     outbox.copies = outbox.copies.slice(first)
-    for (const { atMs, isFirst } of arrived) this.#arrived(outbox, link, this.#clock.now() - atMs, isFirst && !this.dependents.has(peer))
+    for (const { atMs, isFirst } of arrived) this.#arrived(outbox, link, this.#clock.now() - atMs, isFirst && !this.#hasQueue(peer))
   }
 
   #arrived(outbox: Outbox, link: Line | null, tookMs: number, isFirst: boolean): void {
@@ -191,6 +193,11 @@ export class Outboxes {
     outbox.pausedUntilMs = this.#clock.now() + 2 * this.#random.uniform() * pauseMs
   }
 
+  /** Whether forwarded messages may queue on the link to `peer`, in either direction. */
+  #hasQueue(peer: PeerId): boolean {
+    return this.dependents.has(peer) || this.isForwarder(peer)
+  }
+
   #awaitsTabTurn(peer: PeerId): boolean {
     return this.#clock.now() < this.#outboxOf(peer).turnAtMs
   }
@@ -207,7 +214,7 @@ export class Outboxes {
   }
 
   /** The number of copies that a connected neighbour should have acknowledged by now. */
-  #overdue(peer: PeerId, queuedMs = this.dependents.has(peer) ? limits.DEPENDENT_QUEUE_MS.own : 0): number {
+  #overdue(peer: PeerId, queuedMs = this.#hasQueue(peer) ? limits.DEPENDENT_QUEUE_MS.own : 0): number {
     const link = this.#linkOf(peer)!
     // A neighbour acknowledges only once it has more than SMALL_MESSAGE_BYTES, so the oldest small copies may have arrived long ago.
     let bytes = 0

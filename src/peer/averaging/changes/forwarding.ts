@@ -51,7 +51,7 @@ export class Forwarding {
     this.#judgedAtMs = clock.now()
     // `driven` means that a simulation starts all peers' rounds in lock step.
     if (network.forwardAtOnce === undefined || context.driven) return
-    network.forwardAtOnce(changeTopic(run.id), this.#dependents)
+    network.forwardAtOnce(changeTopic(run.id), this.#dependents, (id) => Boolean(this.#sources.get(id)?.wanted.length))
     network.serve(forwardingProtocol(run.id), MAX_FORWARDING_BYTES, async (id, bytes) => this.#answer(id, decodeForwarding(bytes)))
     repeat(context, () => this.#refreshRequests()).catch(onFailure)
   }
