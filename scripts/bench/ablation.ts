@@ -1,23 +1,49 @@
-/** The worth of each heuristic of PPO's defaults: each side leaves one out, on the small tasks that it can affect (small/ablations.ts). */
+/**
+ * The worth of each rule of PPO's defaults and of gossip. Each side leaves one rule out, on the tasks that the rule can affect
+ * (small/ablations.ts). A task such as `Dials/eight` runs as that side of worth.ts does.
+ */
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import type { Run, Study } from './runner/study.ts'
 import { ABLATIONS } from './small/ablations.ts'
 import { measureIn } from './small/measure.ts'
 import { patchedSources } from './small/patched.ts'
 import { worthTable } from './small/tables.ts'
 import { studyTasks, TASKS } from './small/tasks.ts'
+import type { WorthRun } from './worth/measure.ts'
 
-export const study: Study<Run<'flags' | 'steps'> & { readonly task: string; readonly ablation?: string }> = {
+interface AblatedRun extends Run<'flags' | 'steps'> {
+  readonly task: string
+  /** A side of worth.ts. If absent, one learner trains without a network. */
+  readonly swarm?: string
+  readonly ablation?: string
+}
+
+const ALONE = studyTasks()
+const NAMES = [...new Set(Object.values(ABLATIONS).flatMap(({ tasks }) => tasks))]
+
+function taskOf(name: string): Partial<AblatedRun> {
+  const [task, swarm] = name.split('/')
+  return { ...ALONE[task!], ...(swarm && { swarm }) }
+}
+
+export const study: Study<AblatedRun> = {
   setup: { flags: {} },
-  tasks: studyTasks(),
-  defaultTasks: [...new Set(Object.values(ABLATIONS).flatMap(({ tasks }) => tasks))],
+  tasks: { ...ALONE, ...Object.fromEntries(NAMES.map((name) => [name, taskOf(name)])) },
+  defaultTasks: NAMES,
   sides: { default: {}, ...Object.fromEntries(Object.keys(ABLATIONS).map((ablation) => [ablation, { ablation }])) },
   applies: (task, side) => ABLATIONS[side]?.tasks.includes(task) ?? true,
   seeds: { first: 1, count: 10 },
   figure: { name: 'score', better: 'higher' },
   isLight: true,
-  measure({ ablation = '', task, seed, steps, flags }) {
+  isUntimed: true,
+  async measure({ ablation = '', task, swarm, seed, steps, flags }) {
     const { patch, set } = ABLATIONS[ablation] ?? {}
-    return measureIn(patchedSources(patch), TASKS[task]!, seed, steps, { ...set, ...flags })
+    const root = patchedSources(patch)
+    if (swarm === undefined) return measureIn(root, TASKS[task]!, seed, steps, { ...set, ...flags })
+    const { study: worth }: { study: Study<WorthRun> } = await import(pathToFileURL(join(root, 'scripts/bench/worth.ts')).href)
+    const side = worth.sides![swarm]!
+    return worth.measure({ ...worth.setup, ...side, env: task, seed, steps, flags: { ...side.flags, ...flags } } as WorthRun)
   },
   overall: (rows) => ({ text: worthTable(rows) }),
 }

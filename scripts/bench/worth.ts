@@ -11,13 +11,14 @@
  *   8S        one peer with 8 S steps, and likewise for other multiples
  *   eight     eight peers that gossip
  *   group     eight trusted peers on a LAN, which average every gradient; `grouped` is the share of the run in which all eight did
- *   two-8S    two peers that make 8 S together, and likewise `thirty-two-8S`
+ *   two-8S    two peers that make 8 S together, and likewise `thirty-two-8S`, `two-32S` and `eight-32S`
  *   guest     a creator and one guest, which make 4 S each; with `faulty-guest`, the guest's rewards have the wrong sign
  *   lossy     eight peers at 100 ms and 10 % loss
  *   unequal   four of eight peers are three times slower, and all together make 8 S
  *   churn     three of eight peers crash, one after the other, and come back 2 s later with nothing
  *   partition eight peers in two halves, for the middle third of the run; `four` is one half alone
  *   thin      eight peers at 5 Mbit/s and 50 ms
+ *   star      eight peers at 1 Mbit/s, of which only the first has an open port
  *   sybil     eight honest guests beside two liars of that kind, and likewise for the other kinds of `--hostile`
  *   replay    four peers that share their replay, at four times the pace; it needs `--algo sac` or `--algo apex`
  */
@@ -93,10 +94,13 @@ export const study: Study<WorthRun> = {
     four: { peers: 4, times: 4 },
     replay: { peers: 4, times: 4, pace: 4, flags: { cooperation: 'auto', 'share-experience': 'all' } },
     partition: { ...EIGHT, flags: { scenario: JSON.stringify([PARTITION]) } },
+    star: { ...EIGHT, flags: { bandwidth: '1Mbit/s', unreachable: '7' } },
     thin: { ...EIGHT, flags: { bandwidth: '5Mbit/s', latency: '50ms' } },
     ...Object.fromEntries(ATTACK_KINDS.map((kind) => [kind, { ...EIGHT, liars: 2, flags: { hostile: `2:${kind}` } }])),
     '16S': { peers: 1, times: 16 },
     '32S': { peers: 1, times: 32 },
+    'two-32S': { peers: 2, times: 32, pace: 16 },
+    'eight-32S': { peers: 8, times: 32, pace: 4 },
     'thirty-two': { peers: 32, times: 32 },
   },
   defaultSides: ['8S', '1S', 'eight'],

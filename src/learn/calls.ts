@@ -30,11 +30,14 @@ export type PacedCore = Pick<
   | 'normalisers'
   | 'dispose'
 > &
-  Partial<Pick<LearnerCore, Exclude<CallName, keyof Pacer> | 'member' | 'population' | 'rolloutFraction'>>
+  Partial<Pick<LearnerCore, Exclude<CallName, keyof Pacer> | 'member' | 'population' | 'rolloutFraction' | 'takeArrivalsWith'>>
 
 export type CallName = keyof LearnerCalls
 export type CallArguments<Name extends CallName> = Parameters<LearnerCalls[Name]>
 export type CallAnswer<Name extends CallName> = Awaited<ReturnType<LearnerCalls[Name]>>
+
+/** The calls that bring other peers' learning. A gossip peer answers them within an iteration too (`LearnerCore.takeArrivalsWith`). */
+export const ARRIVING: readonly string[] = ['mix', 'mergeNormalisers'] satisfies CallName[]
 
 /** A base class that routes all of a learner's calls through the one method `call`. */
 export abstract class CalledByName implements LearnerCalls {

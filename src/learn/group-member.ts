@@ -8,7 +8,7 @@ import type { GroupAnswer, GroupOrder, GroupState, Part, Share, StateDigest } fr
 import { digestOf } from '../util/digest.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { type Assignment, alone, type GroupAlgorithm, type Reducing } from './algorithms/reducing.ts'
+import { ARRIVALS, type Assignment, alone, type GroupAlgorithm, type Reducing } from './algorithms/reducing.ts'
 import type { Iteration } from './algorithms/update.ts'
 import type { Shard } from './shards/shard.ts'
 import type { Sizer } from './sizes/sizer.ts'
@@ -98,16 +98,21 @@ export class GroupMember {
   *iterate(assignment: Assignment): Reducing<void> {
     const { episodes, update } = this.#algorithm
     const stepsBefore = episodes.steps
-    const known = this.#normalisers.map(setAside)
+    let known = this.#normalisers.map(setAside)
     this.assignment = assignment
     update.agreedSteps = assignment.scheduleAt
     const work = this.#group.iterate(this.#counters.scheduleSteps, assignment)
-    const first = work.next().value as Part
+    let first = work.next().value as Part
     update.agreedSteps = null
-    const seen = this.#normalisers.flatMap((moments, i) => sumsAround(known[i]!.all.mean, moments.own()))
+    const ownSteps = episodes.steps - stepsBefore
     const isLeader = assignment.rank % assignment.sizes.shards === 0
+    if (first === ARRIVALS) {
+      known = yield* this.#shareArrivals(known, isLeader)
+      first = work.next(first).value as Part
+    }
+    const seen = this.#normalisers.flatMap((moments, i) => sumsAround(known[i]!.all.mean, moments.own()))
     const demand = this.#ifSized(this.#sizer.demand).map((count) => (isLeader ? count : 0))
-    const total = yield { ...first, sums: Float64Array.from([...first.sums, episodes.steps - stepsBefore, ...seen, ...demand]) }
+    const total = yield { ...first, sums: Float64Array.from([...first.sums, ownSteps, ...seen, ...demand]) }
     const take = reading(total.sums)
     const [sums, [steps = 0]] = [take(first.sums.length), take(1)]
     for (const [i, moments] of this.#normalisers.entries()) {
@@ -120,6 +125,26 @@ export class GroupMember {
     while (!next.done) next = work.next(yield next.value)
     // By now the leader's steps include those of its followers.
     this.#counters.count({ ...next.value, othersSteps: steps - (episodes.steps - stepsBefore) })
+  }
+
+  /**
+   * Lets the leading shard take in what gossip has brought, and gives the other shards its parameters and statistics. Each shard's new
+   * samples stay apart. Returns the statistics without those samples, in place of `known`.
+   */
+  *#shareArrivals(known: readonly Known[], isLeader: boolean): Reducing<Known[]> {
+    const { network, parameters, update } = this.#algorithm
+    const fresh = this.#normalisers.map((moments) => moments.own())
+    for (const [i, moments] of this.#normalisers.entries()) putBack(moments, known[i]!)
+    if (isLeader) update.takeArrivals()
+    const sums = Float64Array.from(this.#statistics(), (value) => (isLeader ? value : 0))
+    const total = yield { weight: Number(isLeader), sums, values: this.#read() }
+    if (!isLeader) {
+      network.write(parameters, total.values)
+      this.#takeStatistics(reading(total.sums))
+    }
+    const now = this.#normalisers.map(setAside)
+    for (const [i, moments] of this.#normalisers.entries()) moments.setOwn(fresh[i]!)
+    return now
   }
 
   /** Saves or restores the replica for this peer's other shards. Unlike a group's state, it keeps other peers' statistics apart. */
@@ -197,14 +222,21 @@ export class GroupMember {
     return values
   }
 
+  #statistics(): number[] {
+    return this.#normalisers.map((moments) => moments.all()).flatMap(({ count, mean, m2 }) => [count, ...mean, ...m2])
+  }
+
+  #takeStatistics(take: (length: number) => Float64Array): void {
+    for (const moments of this.#normalisers) moments.replace({ count: take(1)[0]!, mean: take(moments.size), m2: take(moments.size) })
+  }
+
   #numbers(): Float64Array {
     const { version, scheduleSteps } = this.#counters
-    const seen = this.#normalisers.map((moments) => moments.all()).flatMap(({ count, mean, m2 }) => [count, ...mean, ...m2])
     return Float64Array.from([
       version,
       scheduleSteps,
       this.#algorithm.update.optimiser.count,
-      ...seen,
+      ...this.#statistics(),
       ...this.#ifSized(this.#sizer.groupDemand),
       ...(this.#group.adapted?.numbers ?? []),
     ])
@@ -216,7 +248,7 @@ export class GroupMember {
     requireLength('values of a state', values, this.#arenas.length * network.parameterCount)
     const [take, takeValues] = [reading(sums), reading(values)]
     const [version = 0, scheduleSteps = 0, count = 0] = take(3)
-    for (const moments of this.#normalisers) moments.replace({ count: take(1)[0]!, mean: take(moments.size), m2: take(moments.size) })
+    this.#takeStatistics(take)
     this.#takeDemand(take)
     for (const arena of this.#arenas) network.write(arena, takeValues(network.parameterCount))
     update.optimiser.count = count
@@ -248,11 +280,16 @@ function setAside(moments: RunningMoments): Known {
   return known
 }
 
-/** Undoes `setAside`, and counts the shards' new samples as this peer's own. Other peers' samples must not be sent back to them. */
-function addToOwn(moments: RunningMoments, { all, own, others }: Known, sums: Float64Array): void {
+/** Undoes `setAside`, and drops the new samples. */
+function putBack(moments: RunningMoments, { own, others }: Known): void {
   moments.setOwn(own)
   moments.setOthers([others])
-  moments.addOwn(withSums({ count: 0, mean: all.mean, m2: new Float64Array(moments.size) }, sums))
+}
+
+/** Undoes `setAside`, and counts the shards' new samples as this peer's own. Other peers' samples must not be sent back to them. */
+function addToOwn(moments: RunningMoments, known: Known, sums: Float64Array): void {
+  putBack(moments, known)
+  moments.addOwn(withSums({ count: 0, mean: known.all.mean, m2: new Float64Array(moments.size) }, sums))
 }
 
 /** The count, then the sums of the deviations from `centre` and of their squares. Unlike means, these can be added across members. */

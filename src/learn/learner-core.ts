@@ -279,8 +279,9 @@ export class LearnerCore {
       critic.keepValues(() => {
         this.#merge(others)
         // However many peers were heard, their statistics stand for the rest of the rollout.
-        const rest = Math.max(1, 1 / this.rolloutFraction - 1)
-        for (const moments of critic.normalisers) moments.setOthers([withCount(moments.others(), Math.ceil(rest * moments.own().count))])
+        const { rollout, fraction = 1 } = this.#sizer.alone()
+        const rest = Math.ceil(this.#sizer.run.agents * rollout * Math.max(1, 1 / fraction - 1))
+        for (const moments of critic.normalisers) moments.setOthers([withCount(moments.others(), rest)])
       })
   }
 
@@ -299,6 +300,11 @@ export class LearnerCore {
   /** Shrinks rollouts and batches by this factor. Does nothing if the algorithm cannot shrink. */
   setShrink(times: number): void {
     this.#algorithm.shrink?.(times, times)
+  }
+
+  /** `take` answers the calls of averaging that are waiting. A gossip peer runs it between collecting a rollout and learning from it. */
+  takeArrivalsWith(take: () => void): void {
+    this.#algorithm.update.takeArrivals = take
   }
 
   setDivision(division: Division): void {

@@ -101,10 +101,10 @@ export function changeTopic(run: string): string {
 
 /**
  * The version of the messages within a group (peers that train synchronously by all-reduce). The version is part of their topic and
- * protocol names. Grapevine 0.2.0 and 0.3.0 use other names and messages, so their peers never form a group with newer ones, and only
+ * protocol names. Grapevine 0.7.0 and earlier use other names and messages, so their peers never form a group with newer ones, and only
  * average parameters with them.
  */
-const GROUP_VERSION = 3
+const GROUP_VERSION = 4
 
 /** Gossip topic on which a run's peers announce that they can be in a group: see group/messages.ts. */
 export function groupTopic(run: string): string {

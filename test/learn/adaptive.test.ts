@@ -5,7 +5,7 @@ import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { Adaptation, type Observed } from '../../src/learn/algorithms/ppo/adaptation.ts'
 import { ppo } from '../../src/learn/algorithms/ppo/definition.ts'
-import { DividedRollout } from '../../src/learn/algorithms/ppo/divided-rollout.ts'
+import { DividedRollout, type Parts } from '../../src/learn/algorithms/ppo/divided-rollout.ts'
 import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.ts'
 import { PolicyRate } from '../../src/learn/algorithms/ppo/policy-rate.ts'
 import { withDefaults } from '../../src/learn/algorithms/rules.ts'
@@ -24,8 +24,8 @@ const ROBOT = {
   searched: [],
 }
 const fitted = (more: Partial<Situation> = {}) => fittedPreset(ppo.presets['*'], { ...ROBOT, ...more })
-const adapting = (given: Situation['given'], actions = 0) => new Adaptation(withDefaults(HYPERPARAMETERS, given), actions)
-const SEEN: Observed = { kl: 0.01, annealing: 1, entropy: 1, steps: 100, terminated: false, isUnrewarded: false, gains: false }
+const adapting = (given: Situation['given']) => new Adaptation(withDefaults(HYPERPARAMETERS, given))
+const SEEN: Observed = { kl: 0.01, annealing: 1, steps: 100, terminated: false }
 
 test('rollouts grow with the budget, and have eight updates', () => {
   const sizes = [1e3, 1e5, 1e6, 1e8].map((budget) => fitted({ budget }).hyperparameters)
@@ -60,15 +60,6 @@ test('the rate settles where the divergence is the wanted one, and never above t
     adaptation.observe({ ...SEEN, kl: Number.NaN }, 0)
     assert.ok(Math.abs(adaptation.policyRate - expected) < 1e-6)
   }
-})
-
-test('the floor under the entropy waits for a reward, and then falls away', () => {
-  const adaptation = adapting({ explorationSteps: 400 })
-  const bonuses = [true, true, true, false, false, false, false].map((isUnrewarded, i) => {
-    adaptation.observe({ ...SEEN, isUnrewarded, entropy: i === 0 ? 1 : 0.2 }, 100 * i)
-    return Number(adaptation.entropyBonus.toFixed(4))
-  })
-  assert.deepEqual(bonuses, [0, 0.15, 0.15, 0.0975, 0.045, 0, 0])
 })
 
 test('the horizon grows from the length of an episode, and a copy goes on alike', () => {
@@ -109,7 +100,7 @@ test('the short horizon holds until an episode terminates, and a copy goes on al
 })
 
 test("a gossip peer's fragment with a rare event is standardised as the whole rollout would be", () => {
-  const divided = Object.assign(new DividedRollout(withDefaults(HYPERPARAMETERS, {}), adapting({}), null, null), { fraction: 1 / 8 })
+  const divided = Object.assign(new DividedRollout({ adaptation: adapting({}) } as Parts), { fraction: 1 / 8 })
   for (let i = 0; i < 100; i++) divided.variance(1)
   assert.equal(divided.variance(800), 100)
 })

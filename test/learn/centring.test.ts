@@ -3,11 +3,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { ValueNormaliser } from '../../src/envs/wrappers/values/normaliser.ts'
-import { Adaptation } from '../../src/learn/algorithms/ppo/adaptation.ts'
-import { DividedRollout } from '../../src/learn/algorithms/ppo/divided-rollout.ts'
-import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.ts'
 import { PopArt } from '../../src/learn/algorithms/ppo/pop-art.ts'
-import { withDefaults } from '../../src/learn/algorithms/rules.ts'
+import { ARRIVALS, alone, type Reducing } from '../../src/learn/algorithms/reducing.ts'
 import { differenceOf, withCritics } from '../../src/peer/averaging/statistics.ts'
 import { settingsOfFlags } from '../support/machine.ts'
 import { assertClose } from './helpers.ts'
@@ -45,13 +42,19 @@ test('a peer that hears of the first termination moves its values to the level o
   assertClose(hear(CENTRED), [0, 2, -100])
 })
 
-test('the peer that sees the first termination takes the level from the share of terminations', () => {
-  const { normaliser, popArt } = peerWith(CENTRED)
-  const settings = withDefaults(HYPERPARAMETERS, {})
-  popArt.remember(0.99, new DividedRollout(settings, new Adaptation(settings, 0), normaliser, null))
-  normaliser.moments[0].add(Float64Array.of(-1, 1, 1), 1)
-  // Every second step terminates.
-  assertClose([popArt.units.mean], [-1 / (1 - 0.99 * 0.5)])
+test('the values of a rollout move to the level of whole rewards once, whoever saw the first termination', () => {
+  const meanAfter = (isOwn: boolean) => {
+    const { normaliser, popArt, hear } = peerWith(CENTRED)
+    popArt.remember(0.99)
+    if (isOwn) normaliser.moments[0].add(Float64Array.of(-1, 1, 1), 1)
+    function* merging(): Reducing<void> {
+      yield ARRIVALS
+      hear(isOwn ? CENTRED : WHOLE)
+    }
+    alone(popArt.follow(merging()))
+    return popArt.units.mean
+  }
+  assertClose([meanAfter(true), meanAfter(false)], [5 - 1 / (1 - 0.99), -100])
 })
 
 test('centred and whole values are neither pooled nor compared by their level', () => {

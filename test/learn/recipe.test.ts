@@ -92,6 +92,6 @@ for (const [algorithm, given] of [
 test('every ablation still fits the sources, and uses no unseen task', () => {
   for (const { patch, tasks } of Object.values(ABLATIONS)) {
     if (patch) assert.doesNotThrow(() => applied(patch))
-    for (const task of tasks) assert.equal(TASKS[task]!.isUnseen, undefined)
+    for (const task of tasks) assert.equal(TASKS[task.split('/')[0]!]!.isUnseen, undefined)
   }
 })

@@ -57,7 +57,7 @@ test('PopArt standardises the targets, and the values of the critic stay what th
   const popArt = new PopArt(normaliser, network, parameters)
   const returns = Float32Array.of(99, 103)
   popArt.count(returns, null)
-  popArt.normalise({ returns, values: new Float32Array(2) } as Samples, 2, false)
+  popArt.normalise({ returns, values: new Float32Array(2) } as Samples, 2)
   // Of -1, 3, 99 and 103 the mean is 51, and the variance 2,504.
   assertClose(returns, [48 / Math.sqrt(2_504), 52 / Math.sqrt(2_504)])
   assertClose(values(), before, 0, 1e-4)
@@ -75,7 +75,7 @@ test('the first termination of an endless task ends the centring, and leaves the
   assertClose(Object.values(popArt.units), [0, -100, 2])
   const returns = Float32Array.of(-102, -98)
   popArt.count(returns, null)
-  popArt.normalise({ returns, values: new Float32Array(2) } as Samples, 2, false)
+  popArt.normalise({ returns, values: new Float32Array(2) } as Samples, 2)
   popArt.remember()
   assertClose([...returns, ...Object.values(popArt.units)], [-1, 1, 0, -100, 2])
 })

@@ -40,7 +40,7 @@ test("one lucky visit of the goal does not end a gossip peer's novelty bonus", a
   learner.dispose()
 })
 
-test("the gradient of an eighth of a rollout is clipped only where it alone would exceed the whole rollout's limit", () => {
+test("a custom algorithm's gradient is clipped where that gradient times its weight exceeds the limit", () => {
   const network = createWasmEngine({ deterministic: true }).build(settings.network, 1)
   const hyperparameters = { learningRate: 1, maxGradientNorm: 0.5 }
   const stepLength = (norm: number, share: number) => {

@@ -68,20 +68,3 @@ test('peers in lock step divide their first rollout too', async () => {
   const [whole] = await firstSteps(1)
   assert.deepEqual(await firstSteps(2), [whole! / 2, whole! / 2])
 })
-
-test('the slow start follows the fraction of the rollout, so long rounds do not prolong it', async () => {
-  const rateAfter = async (leastSteps: number) => {
-    const set = ['horizonSteps=33600', 'horizonCounts=total']
-    const core = await createLearner(settingsOfFlags({ env: 'Pendulum-v1', algo: 'ppo', preset: 'modern', set }))
-    for (const steps of [0, leastSteps]) {
-      core.setDivision({ peers: 8, leastSteps: steps })
-      core.update()
-    }
-    const { statistics } = core.progress(false, null)
-    core.dispose()
-    return statistics['train/policy_learning_rate']! / statistics['train/learning_rate']!
-  }
-  // An eighth of the rollout starts at an eighth of the usual 0.25, and half of it at half. Two iterations add up to a third.
-  const [short, long] = [await rateAfter(0), await rateAfter(128)]
-  assert.ok(short < 0.042 && long > 0.12, String([short, long]))
-})

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Agreement, pieceStart, weightOf } from '../../src/average/changes.ts'
+import { pieceStart, weightOf } from '../../src/average/changes.ts'
 import { againstGroup } from '../../src/cooperation/choose.ts'
 import { arrayMaths } from '../../src/engines/wasm/kernels/arrays.ts'
 import { plain } from '../../src/engines/wasm/kernels/plain.ts'
@@ -35,18 +35,12 @@ test('a round is so long that messages take a tenth of the CPU time that the pee
   assert.deepEqual([roundMs(1, 0), roundMs(900, 0), roundMs(20, 1_000)], [70, 280, 700], 'a measurement is believed within bounds')
 })
 
-test('the weight is the root of 2 r over N, and at most 1', () => {
+test('the weight is the root of 2 N over N, and at most 1', () => {
+  assert.deepEqual([weightOf(1), weightOf(8), weightOf(32)], [1, 0.5, 0.25])
   assert.deepEqual(
-    [weightOf(1, 0), weightOf(8, 0), weightOf(32, -1), weightOf(8, 1), weightOf(4, 1 / 3)],
-    [1, 0.5, 0.25, Math.SQRT2 / 8, 0.5],
-  )
-  assert.deepEqual(
-    [0.5, 4, 100].map((iterations) => weightOf(8, 0, iterations)),
+    [0.5, 4, 100].map((iterations) => weightOf(8, iterations)),
     [0.5, 0.25, 0.125],
   )
-  const agreement = new Agreement(CRITIC.slices)
-  agreement.observe(Float32Array.of(1, 2, 0), Float32Array.of(3, -1, 5))
-  assert.deepEqual([...agreement.cosines], [1, -1, 0])
 })
 
 test('critics are compared in units of return, and their difference is in the larger units', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { addRepair, owe, pay, pieceGap, pieceOf, pieceStart, weightOf } from '../../src/average/changes.ts'
+import { addRepair, pay, pieceGap, pieceOf, pieceStart, weightOf } from '../../src/average/changes.ts'
 import { squaredDistance } from '../../src/average/distance.ts'
 import { arrayMaths } from '../../src/engines/wasm/kernels/arrays.ts'
 import { Blocks } from '../../src/peer/averaging/changes/blocks.ts'
@@ -34,7 +34,7 @@ test('replicas reach the optimum and each other although messages are lost, repe
         // Each peer sees only its own values of the optimum, so none can reach it alone. The learning rate is annealed, as PPO's is.
         const rate = 0.1 * Math.max(0, 1 - round / 300)
         const change = replica.map((value, at) => (at % count === i ? rate * (optimum[at]! - value) : 0))
-        owe(owed, change, blocks.tensors, [weightOf(count, 0)])
+        for (const [i, value] of change.entries()) owed[i]! += weightOf(count) * value
         const { rounded, sent } = pay(owed, blocks, { bits, first: 0, count: blocks.count })
         arrayMaths().axpy(replica, 1, sent)
         const start = pieceStart(String(i), round, SIZE)

@@ -7,6 +7,7 @@ import { restoreFields, saveFields } from '../../src/learn/state.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { learnerSettings } from '../../src/peer/run/run.ts'
 import type { Part } from '../../src/ports/group.ts'
+import type { Division } from '../../src/ports/learner.ts'
 import type { LearnerSettings } from '../../src/ports/learner-settings.ts'
 import type { MachineUse } from '../../src/ports/machine.ts'
 import type { NewRun } from '../../src/settings/new-run.ts'
@@ -33,11 +34,12 @@ export function inShards(
 }
 
 /** A peer's shards in this thread, where `iterate` makes their first iteration without shared memory. */
-export async function inlineShards(settings: LearnerSettings) {
+export async function inlineShards(settings: LearnerSettings, division: Division | null = null) {
   const { shards, environments } = settings.machine!
   const make = (_: unknown, rank: number) => createLearner(settings, undefined, undefined, undefined, undefined, { rank } as ShardLink)
   const cores = await Promise.all(Array.from({ length: shards }, make))
   const sizer = sizerOf(settings)
+  sizer.division = division
   sizer.setAgents(cores[0]!.description.group!.steps / environments / sizer.run.fragment)
   const iterate = () => {
     const state = saveFields((fields) => cores[0]!.member!.commonState(fields))

@@ -21,7 +21,7 @@ export function patchedSources(patch: Patch | undefined): string {
   if (patch === undefined) return ROOT
   const folder = copies.get(patch) ?? scratchFolder()
   if (copies.has(patch)) return folder
-  for (const name of ['src', 'package.json']) cpSync(join(ROOT, name), join(folder, name), { recursive: true })
+  for (const name of ['src', 'scripts', 'test/support', 'package.json']) cpSync(join(ROOT, name), join(folder, name), { recursive: true })
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction')
   writeFileSync(join(folder, 'src', patch[0]), applied(patch))
   copies.set(patch, folder)

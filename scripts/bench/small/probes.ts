@@ -25,6 +25,14 @@ function spiked(kind: 'reward' | 'observation'): SmallTask {
   }
 }
 
+const AMOUNTS = {
+  kind: 'composite',
+  choices: [100, 100, 100],
+  ordered: [true, true, true],
+  low: new Float32Array(),
+  high: new Float32Array(),
+} as const
+
 const SIDE = 8
 const IMAGE: BoxSpace = { ...boxSpace([SIDE, SIDE, 1], 0, 255), parts: [{ name: 'image', kind: 'picture', shape: [SIDE, SIDE, 1] }] }
 
@@ -53,6 +61,21 @@ export const PROBES: Readonly<Record<string, SmallTask>> = {
     ...{ thousands: 8, episodes: 8, maxEpisodeSteps: 20, reference: ([sign]) => Number(sign! > 0) },
     make: () => illegal(true),
     makeEvaluated: () => illegal(false),
+  },
+  /** Three integer amounts from 0 to 99 should each meet a demand that is shown, and costs are noisy. */
+  Amounts: {
+    ...{ thousands: 20, episodes: 16, maxEpisodeSteps: 30, reference: (demands) => demands.map(Math.round) },
+    make: episodic(readings(3), AMOUNTS, (random) => {
+      let demands = [50, 50, 50]
+      return {
+        look: () => demands,
+        act(_first, _step, all) {
+          const missed = demands.reduce((sum, demand, i) => sum + Math.abs(all[i]! - demand), 0)
+          demands = demands.map(() => 20 + 60 * random())
+          return -2 * random() * missed
+        },
+      }
+    }),
   },
   /** The action says whether two neighbouring cells of a board lie in a row or in a column. A third cell distracts. */
   Board: {

@@ -44,7 +44,7 @@ export function worthTable(rows: readonly Row[]): string {
   const lines = Object.entries(sides).map(([side, all = []]) => {
     const changes = all.map((row) => ({ task: row.task, ...difference(row, usual.find(({ task }) => task === row.task)!) }))
     const error = Math.sqrt(mean(changes.map(({ variance }) => variance)) / changes.length)
-    const each = changes.map(({ task, by }) => `${task} ${by.toFixed(2)}`)
+    const each = changes.map(({ task, by, variance }) => `${task} ${by.toFixed(3)} ± ${Math.sqrt(variance).toFixed(3)}`)
     return [side, `${mean(changes.map(({ by }) => by)).toFixed(2)} ± ${error.toFixed(2)}`, each.join(', ')]
   })
   return markdownTable(['side', 'change of the score', 'by task'], lines)

@@ -1,4 +1,5 @@
 /** The small tasks by kind. About a third of each kind is unseen. */
+import { DESIGNED } from '../tables/tasks.ts'
 import { COLLAPSING } from './collapsing.ts'
 import { CONTROL } from './control.ts'
 import { CYCLIC } from './cyclic.ts'
@@ -9,10 +10,11 @@ import { IMMEDIATE, NOISY } from './immediate.ts'
 import { PROBES } from './probes.ts'
 import { SPARSE } from './sparse.ts'
 import type { SmallTask } from './task.ts'
+import { TRAPS } from './traps.ts'
 
 export const SMALL = { ...IMMEDIATE, ...NOISY, ...DELAYED, ...COSTLY, ...CYCLIC, ...FALLING, ...SPARSE, ...CONTROL }
 
-export const TASKS: Readonly<Record<string, SmallTask>> = { ...SMALL, ...PROBES, ...HIDDEN, ...COLLAPSING }
+export const TASKS: Readonly<Record<string, SmallTask>> = { ...SMALL, ...PROBES, ...HIDDEN, ...COLLAPSING, ...TRAPS, ...DESIGNED }
 
 export function studyTasks(tasks = TASKS): Record<string, { readonly task: string; readonly steps: number }> {
   return Object.fromEntries(Object.entries(tasks).map(([task, { thousands }]) => [task, { task, steps: 1_000 * thousands }]))

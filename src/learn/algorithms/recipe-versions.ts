@@ -6,8 +6,6 @@ export interface RecipeVersion {
   readonly smoothsAmounts: boolean
   /** Whether the target of the KL divergence grows with the discrete components of an action, as it does with the continuous ones. */
   readonly countsComponents: boolean
-  /** Whether PopArt remembers more rollouts while rewards are rare. */
-  readonly remembersRareRewards: boolean
   /** The share of the log-barrier that stays. Without it, an action that has once become very rare is never tried again. */
   readonly lastingBarrier: number
   /**
@@ -32,7 +30,6 @@ const VERSIONS: readonly RecipeVersion[] = [
   {
     smoothsAmounts: false,
     countsComponents: false,
-    remembersRareRewards: true,
     lastingBarrier: 0,
     traceDecay: 0.95,
     exploresEqualRewards: false,
@@ -43,7 +40,6 @@ const VERSIONS: readonly RecipeVersion[] = [
   {
     smoothsAmounts: true,
     countsComponents: true,
-    remembersRareRewards: false,
     lastingBarrier: 0.05,
     traceDecay: 0.98,
     exploresEqualRewards: true,

@@ -38,6 +38,9 @@ export interface GroupAlgorithm {
 
 const NO_VALUES = new Float32Array(0)
 
+/** A gossip peer's shards yield this first, and resume once all of them have what `UpdateStep.takeArrivals` gave their leader. */
+export const ARRIVALS: Part = { weight: 0, sums: new Float64Array(0), values: NO_VALUES }
+
 export function* summed(numbers: readonly number[]): Reducing<readonly number[]> {
   return [...(yield { weight: 0, sums: Float64Array.from(numbers), values: NO_VALUES }).sums]
 }

@@ -50,6 +50,11 @@ export class UpdateStep {
   /** Whether the weights came trained, from an initial policy or from another peer. The learner replaces this function. */
   cameTrained = (): boolean => false
   /**
+   * Adds the other gossip peers' changes and statistics that have arrived since this iteration began. The loop that runs the learner
+   * replaces this function.
+   */
+  takeArrivals = (): void => undefined
+  /**
    * The schedules' position that a group of peers has agreed on for an iteration in which they average their gradients. Null outside such
    * an iteration.
    */
@@ -115,7 +120,7 @@ export class UpdateStep {
   }
 
   /** The norm to which a gradient is clipped, or null. `maxGradientNorm` limits the gradient times its `weight`. */
-  normLimit(weight: number): number | null {
+  normLimit(weight = 1): number | null {
     const { maxGradientNorm = null } = this.#settings
     return maxGradientNorm === null ? null : maxGradientNorm / weight
   }

@@ -112,12 +112,6 @@ export class Episodes {
     }
   }
 
-  /** True if the window has episodes, and all of them have the same return. */
-  get haveOneReturn(): boolean {
-    const returns = this.#lastReturns.subarray(0, this.#recorded)
-    return returns.length > 0 && returns.every((each) => each === returns[0])
-  }
-
   /** The share of the window's episodes whose return is the lowest ever seen. 0 before the first episode. */
   get shareOfLowest(): number {
     const returns = this.#lastReturns.subarray(0, this.#recorded)

@@ -111,7 +111,9 @@ export class Experience {
   #steps: readonly ExperienceStep[] | null = null
   /** The final info of each episode that ended with one, by row. */
   readonly finalInfos = new Map<number, EpisodeInfo>()
-  /** The rollout's whole buffer. It holds everything except `finalInfos` and `finalRows`. */
+  /** With `values`, copies of the final observations of the truncated episodes, by row. */
+  readonly valuedFinals = new Map<number, Float32Array>()
+  /** The rollout's whole buffer. It holds everything except `finalInfos`, `valuedFinals` and `finalRows`. */
   readonly bytes: Uint8Array
   /** The row of each final observation. Valid only while the rollout is being written. */
   finalRows: number[] = []
@@ -231,6 +233,7 @@ export class Experience {
     this.#head[0] = version
     this.#head[1] = fresh ? 1 : 0
     this.finalRows.length = 0
+    if (this.valuedFinals.size > 0) this.valuedFinals.clear()
     if (this.finalInfos.size > 0) this.finalInfos.clear()
   }
 

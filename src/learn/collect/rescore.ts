@@ -16,13 +16,13 @@ export interface Rescoring {
 }
 
 /**
- * Writes `logProbs` [T * B], the rollout's `values`, and the `nextValues` of its truncated steps. Returns the recurrent state after the
+ * Writes any `logProbs` [T * B], the rollout's `values`, and the `nextValues` of its truncated steps. Returns the recurrent state after the
  * last step, which is recomputed from the actor's state at the first step.
  */
 export function rescore(
   rollout: Experience,
   { network, policy, parameters, finals, begins }: Rescoring,
-  logProbs: Float32Array,
+  logProbs: Float32Array | null,
 ): Float32Array {
   const { observations, actions, masks, truncated, values, nextValues } = rollout
   const { environments, observationSize: width, memory: units = 0 } = rollout.shape
@@ -37,7 +37,7 @@ export function rescore(
     network.forward(parameters, of(observations), to - from, memory)
     values.set(network.output('value'), from)
     forbidChoices(network, masks && of(masks))
-    policy.evaluate(of(actions), of(logProbs))
+    if (logProbs) policy.evaluate(of(actions), of(logProbs))
 
     const cut: number[] = []
     for (let row = from; row < to; row++) if (truncated[row] === 1) cut.push(row)

@@ -94,6 +94,8 @@ export class Rollout {
   readonly #experience: Experience
   /** The buffer that the collector fills in one call: a short piece, or the whole rollout. */
   readonly #piece: Experience
+  /** The final observations of the truncated episodes, if a `LaggingActor` collected them. */
+  #actorsFinals: Float32Array | null = null
 
   /** `before` is a rollout of another length whose episodes continue in this one. Without it, the environments are reset. */
   constructor(options: RolloutOptions, before: Rollout | null = null) {
@@ -147,10 +149,30 @@ export class Rollout {
     const rollout = length === steps ? this : new Rollout({ ...this.#options, gamma: this.gamma, length }, this)
     if (collected !== rollout.#experience) rollout.#place(collected, 0, length)
     if (!actor && this.#piece !== collected) rollout.#experience.lastObservations.set(collected.lastObservations)
-    const finals = actor ? collected.finalObservations.slice(0, collected.finalRows.length * collected.shape.observationSize) : null
+    if (actor) rollout.#actorsFinals = collected.finalObservations.slice(0, collected.finalRows.length * collected.shape.observationSize)
     actor?.begin(parameters)
-    rollout.#complete(parameters, finals)
+    rollout.#complete(parameters, rollout.#actorsFinals, rollout.currentLogProbs)
     return rollout
+  }
+
+  /** Computes the completed rollout's values again, after `parameters` have changed. Its log-probabilities stay. */
+  revalue(parameters: Arena): void {
+    this.#complete(parameters, this.finalObservations, null)
+  }
+
+  /** The final observations of the completed rollout's truncated episodes, in the order of their rows. */
+  get finalObservations(): Float32Array {
+    if (this.#actorsFinals) return this.#actorsFinals
+    const { valuedFinals, shape } = this.#experience
+    const finals = new Float32Array(valuedFinals.size * shape.observationSize)
+    const inOrder = [...valuedFinals].sort(([a], [b]) => a - b)
+    for (const [i, [, observation]] of inOrder.entries()) finals.set(observation, i * shape.observationSize)
+    return finals
+  }
+
+  /** The observations that follow the last step [B, d]. */
+  get lastObservations(): Float32Array {
+    return this.#experience.lastObservations
   }
 
   /** Steps the environments with the learner's own network, and returns the number of steps. */
@@ -166,8 +188,8 @@ export class Rollout {
     return length
   }
 
-  /** Computes discounts and values. With a policy lag, `finals` has the final observations of the truncated episodes. */
-  #complete(parameters: Arena, finals: Float32Array | null): void {
+  /** Computes discounts and values. Given the truncated episodes' `finals`, it also replaces the values that were recorded, and writes any `logProbs`. */
+  #complete(parameters: Arena, finals: Float32Array | null, logProbs: Float32Array | null): void {
     const { network, policy } = this.#options
     const { environments: count, discounts } = this.trajectory
     const { lastObservations, terminated, truncated, handedOver, values, nextValues } = this.#experience
@@ -175,7 +197,7 @@ export class Rollout {
     discountsOf(terminated, this.gamma, discounts, handedOver)
     if (this.memory !== null) for (let i = 0; i < beforeLast; i++) this.memory.begins[i + count] = terminated[i]! | truncated[i]!
     const begins = this.memory?.begins
-    const states = finals && rescore(this.#experience, { network, policy, parameters, finals, begins }, this.currentLogProbs!)
+    const states = finals && rescore(this.#experience, { network, policy, parameters, finals, begins }, logProbs)
     network.forward(parameters, lastObservations, count, begins && states ? { states } : this.#collector.memory)
     const last = network.output('value')
     for (let i = 0; i < this.rows; i++) {
@@ -216,7 +238,11 @@ export class Rollout {
       whole[name]?.set(piece[name]!.subarray(0, width * steps), width * step)
     }
     whole.lastObservations.set(piece.steps[steps - 1]!.out.observations)
-    if (step === 0) whole.memory.set(piece.memory)
+    if (step === 0) {
+      whole.memory.set(piece.memory)
+      whole.valuedFinals.clear()
+    }
+    for (const [row, observation] of piece.valuedFinals) whole.valuedFinals.set(step * whole.shape.environments + row, observation)
   }
 }
 
@@ -233,6 +259,7 @@ function valuingPolicy(options: CollectorOptions, head: PolicyHead, scores: bool
     bootstrap({ out: { truncated }, nextValues }, { into, parameters, remembered }, from, to) {
       const size = into.shape.observationSize
       network.forward(parameters, into.finalObservations.subarray(from * size, to * size), to - from, remembered?.ahead(truncated))
+      for (let i = from; i < to; i++) into.valuedFinals.set(into.finalRows[i]!, into.finalObservations.slice(i * size, (i + 1) * size))
       const finals = network.output('value')
       for (let row = 0, i = 0; row < truncated.length; row++) if (truncated[row] === 1) nextValues[row] = finals[i++]!
     },

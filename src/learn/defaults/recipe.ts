@@ -55,12 +55,12 @@ const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
  */
 const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
 
-/** A discrete policy's log-barrier, or its entropy floor, falls over this share of the budget, but at most `mostSteps` steps. */
+/** A discrete policy's log-barrier falls over this share of the budget, but at most `mostSteps` steps. */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /**
  * The log-barrier's first weight, for each choice of a discrete action and at `most`. A larger one slows a task that needs precise timing.
- * Observations that are not normalised get the entropy floor and the novelty bonus instead, since the barrier harms on MiniGrid.
+ * Observations that are not normalised get the novelty bonus instead, since the barrier harms on MiniGrid.
  */
 const LOG_BARRIER = { each: 0.015, most: 0.1 }
 
@@ -137,11 +137,11 @@ function exploration(actions: number, { actionSpace, budget, isNormalised }: Sit
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
   if (actions > 0)
     return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
-  if (!isNormalised) return { explorationSteps: stepsOf(EXPLORATION), prolongsExploration: false }
+  if (!isNormalised) return {}
   // A lower barrier falls at the same pace, and so ends sooner.
   const logBarrier = firstBarrier(actionSpace)
   const share = Math.max(leastBarrierShare, EXPLORATION.share * (logBarrier / LOG_BARRIER.most))
-  return { logBarrier, explorationSteps: stepsOf({ ...EXPLORATION, share }), prolongsExploration: false }
+  return { logBarrier, explorationSteps: stepsOf({ ...EXPLORATION, share }) }
 }
 
 function firstBarrier(space: Space): number {

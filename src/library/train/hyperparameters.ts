@@ -69,7 +69,7 @@ export interface Hyperparameters {
   readonly explorationFraction?: number | null
   /** Epsilon at the start of that schedule; null: 1. Before learningStarts all actions are random. An initial policy starts at the final epsilon. */
   readonly explorationInitialEps?: number | null
-  /** Steps over which logBarrier, or without it a floor under the entropy, falls away. */
+  /** Steps over which logBarrier falls away. */
   readonly explorationSteps?: number
   /** Clip range from horizonSteps on. */
   readonly finalClipRange?: number
@@ -198,7 +198,7 @@ export interface Hyperparameters {
   readonly policyRhoBar?: number
   /** Alpha of prioritised replay; 0: uniform. */
   readonly priorityExponent?: number
-  /** Steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps. */
+  /** Has no effect; earlier releases read it. */
   readonly prolongsExploration?: boolean
   readonly qLr?: Value
   readonly rateCap?: Value

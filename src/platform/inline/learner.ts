@@ -10,6 +10,7 @@
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import {
   type Answers,
+  ARRIVING,
   answer,
   answersOf,
   type CallAnswer,
@@ -41,7 +42,7 @@ export interface Pace {
   readonly steps?: Pick<StepPace, 'waitMs'>
   /**
    * True if the time before a slice stands for the slice's own work, as in a simulation. What averaging hands over during that time then
-   * takes effect after the slice, as it does in a learner's thread.
+   * takes effect after the slice, or after a gossip peer's rollout, as it does in a learner's thread.
    */
   readonly isSimulated?: boolean
 }
@@ -88,6 +89,7 @@ export class InlineLearner extends CalledByName implements Learner {
     const pacer = { holding: () => !this.#running, run: () => this.#begin(), hold: () => this.#halt(), release: () => this.#release() }
     this.#control = new IterationControl(core)
     this.#answers = answersOf(core, pacer, (length) => new Float32Array(length))
+    core.takeArrivalsWith?.(() => this.#handOver(ARRIVING))
   }
 
   describe(): LearnerDescription {
@@ -166,10 +168,12 @@ export class InlineLearner extends CalledByName implements Learner {
     return answer(this.#answers, name, args)
   }
 
-  #handOver(): void {
-    const waiting = [...this.#waiting]
-    this.#waiting.clear()
-    for (const [name, args] of waiting) this.#answer(name, args)
+  #handOver(names: readonly string[] = OF_AVERAGING): void {
+    for (const [name, args] of this.#waiting) {
+      if (!names.includes(name)) continue
+      this.#waiting.delete(name)
+      this.#answer(name, args)
+    }
   }
 
   #begin(): void {

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { startLearnerThread } from '../../../src/platform/node/learner/learner-thread.ts'
 import { TestDaemon } from '../../support/daemon.ts'
+import { inShards, settingsOfFlags } from '../../support/machine.ts'
 
 const DEADLINE_MS = 90_000
 const ROUNDS = 20
@@ -26,4 +28,23 @@ for (const [name, algo, flags, stepsPerIteration] of [
     assert.ok(last.peers[0]!.mixes - first.peers[0]!.mixes >= ROUNDS / 2)
     if (algo === 'ppo') assert.ok(last.counters.published! - first.counters.published! >= rounds - 1)
     await Promise.all([creator.terminate(), joiner.terminate()])
+  })
+
+for (const shards of [1, 2])
+  test(`a learner's thread with ${shards} shards learns on from a change that arrives during its rollout`, async (context) => {
+    const set = ['layers=8', 'environments=2', 'horizonSteps=100000', 'maxStepsPerSecond=25']
+    const settings = settingsOfFlags({ env: 'Pendulum-v1', algo: 'ppo', preset: 'modern', set })
+    const learner = await startLearnerThread(inShards({ ...settings, untilSteps: 1 }, shards))
+    context.after(() => learner.stop())
+    const { parameterCount, slices } = learner.describe()
+    const { offset } = slices.find(({ name }) => name === 'mean/bias')!
+    await learner.setDivision({ peers: 8, leastSteps: 0 })
+    const isCollecting = new Promise((resolve) => learner.onProgress(({ steps }) => steps > 0 && resolve(true)))
+    await learner.run()
+    await isCollecting
+    await learner.mix(new Float32Array(parameterCount).with(offset, 1))
+    const { statistics } = await learner.reach(Number.MAX_SAFE_INTEGER)
+    // Moving the mean by 1 at a standard deviation of 0.8 gives a KL divergence of 0.78. The updates alone give about 0.01.
+    assert.ok(statistics['train/approx_kl']! > 0.2, String(statistics['train/approx_kl']))
+    assert.ok(Math.abs((await learner.snapshot()).parameters[offset]! - 1) < 0.05)
   })

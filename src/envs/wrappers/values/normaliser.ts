@@ -5,7 +5,7 @@
 import { RunningMoments } from '../moments.ts'
 import { GUESSED_HORIZON_SIZE } from './released/horizon.ts'
 import { sampleSize } from './steps-left.ts'
-import { constantValue, isCentred, RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './units.ts'
+import { isCentred, RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './units.ts'
 
 /** The learner's interface to the wrapper's statistics. */
 export class ValueNormaliser {
@@ -36,11 +36,6 @@ export class ValueNormaliser {
 
   get hasTerminated(): boolean {
     return this.terminatedShare > 0
-  }
-
-  /** The value of earning `reward` in every step, if episodes terminate as often as they have recently. */
-  constantValue(reward: number, gamma: number): number {
-    return constantValue(reward, gamma, this.terminatedShare)
   }
 
   /**

@@ -20,8 +20,9 @@ import type { UpdateStep } from '../update.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 
 /**
- * An iteration draws as many rollouts as make one learner's, but at most `mostDrawn`, from `keptTimes` as many. The newest rollouts alone
- * would all belong to one or two episodes. It then makes `updatesPerEpoch` updates for each epoch, as one learner with two minibatches does.
+ * An iteration draws as many rollouts as make one learner's, but at most `mostDrawn`. Up to `keptTimes` as many are kept, as far as a whole
+ * episode needs them. Older rollouts would teach the critic the values of an older policy. The iteration then makes `updatesPerEpoch` updates
+ * for each epoch, as one learner with two minibatches does.
  * A minibatch has the size of this peer's rollout, but at most `batchFraction` of one learner's.
  */
 const REPLAY = { mostDrawn: 8, keptTimes: 4, updatesPerEpoch: 2, batchFraction: 0.25 }
@@ -31,8 +32,9 @@ interface Kept extends Trajectory {
   readonly absent: Uint8Array | undefined
   /** The mean reward at that time. The present mean would give an older policy's rewards a common error. */
   readonly centre: number
-  /** The next value minus the value, in units of return. It stands in for the observation after a fragment or a truncation. */
-  readonly rises: Float32Array
+  /** The observations that follow the truncated steps, and those that follow the last step. */
+  readonly finalObservations: Float32Array
+  readonly lastObservations: Float32Array
   readonly targets: Float32Array
 }
 
@@ -43,6 +45,12 @@ interface Kept extends Trajectory {
  */
 function setGamma({ discounts }: Trajectory, gamma: number): void {
   for (let i = 0; i < discounts.length; i++) discounts[i] = Math.sign(discounts[i]!) * gamma
+}
+
+/** How many of the newest rollouts hold a whole episode, from one end to the next. */
+function rolloutsOfEpisode(kept: readonly Kept[]): number {
+  const withEnd = kept.flatMap(({ discounts, truncated }, i) => (discounts.includes(0) || truncated.includes(1) ? i + 1 : []))
+  return withEnd[1] ?? kept.length
 }
 
 function criticOf(spec: NetworkSpec): NetworkSpec {
@@ -89,14 +97,14 @@ export class CriticReplay {
   }
 
   /** Keeps a rollout that has just been collected, and that is this `fraction` of one learner's. Draws the rollouts of this iteration. */
-  keep({ trajectory, observations, absent, gamma }: Rollout, { centre, deviation }: ValueUnits, fraction: number): void {
-    const { rewards, discounts, truncated, values, nextValues } = trajectory
-    const rises = values.map((value, i) => deviation * (nextValues[i]! - value))
+  keep({ trajectory, observations, finalObservations, lastObservations, absent, gamma }: Rollout, centre: number, fraction: number): void {
+    const { rewards, discounts, truncated, values } = trajectory
+    const seen = { observations: observations.slice(), finalObservations, lastObservations: lastObservations.slice() }
     const copies = { rewards: rewards.slice(), discounts: discounts.slice(), truncated: truncated.slice(), absent: absent?.slice() }
     const room = { values: values.slice(), nextValues: values.slice(), targets: values.slice() }
     const count = Math.min(REPLAY.mostDrawn, Math.ceil(1 / fraction))
-    this.#kept.unshift({ ...trajectory, ...copies, ...room, centre, rises, observations: observations.slice() })
-    this.#kept.splice(REPLAY.keptTimes * count)
+    this.#kept.unshift({ ...trajectory, ...copies, ...room, ...seen, centre })
+    this.#kept.splice(Math.min(REPLAY.keptTimes * count, Math.max(count, rolloutsOfEpisode(this.#kept))))
     this.#drawn = this.#kept.slice()
     while (this.#drawn.length > count) this.#drawn.splice(1 + this.#random.below(this.#drawn.length - 1), 1)
     for (const kept of this.#drawn) setGamma(kept, gamma)
@@ -107,12 +115,12 @@ export class CriticReplay {
     this.#network.reserve(this.#whole.maxBatch)
     this.#copyCritic(parameters)
     for (const kept of this.#drawn) {
-      const { values, nextValues, truncated, rises, targets, environments } = kept
-      this.#evaluate(kept)
-      for (let i = 0; i < values.length; i++) {
-        const isCut = truncated[i] === 1 || i + environments >= values.length
-        nextValues[i] = isCut ? values[i]! + rises[i]! / units.deviation : values[i + environments]!
-      }
+      const { values, nextValues, truncated, targets, environments } = kept
+      values.set(this.#valuesOf(kept.observations))
+      nextValues.set(values.subarray(environments))
+      nextValues.set(this.#valuesOf(kept.lastObservations), values.length - environments)
+      const finals = this.#valuesOf(kept.finalObservations)
+      for (let i = 0, final = 0; i < values.length; i++) if (truncated[i] === 1) nextValues[i] = finals[final++]!
       // Rewards are no longer centred once the lengths of episodes have varied.
       const centre = units.centre === 0 ? 0 : kept.centre
       generalisedAdvantages(kept, lambda, new Float32Array(values.length), targets, null, { ...units, centre })
@@ -147,7 +155,7 @@ export class CriticReplay {
         network.read(this.#gradient, this.#room)
         network.write(this.#gradient, this.#room.fill(0, 0, this.#shared))
       }
-      network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, this.#update.normLimit(fraction))
+      network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, this.#update.normLimit())
     }
     network.read(this.#parameters, this.#room)
     this.#ofHead.set(this.#room.subarray(this.#shared))
@@ -170,13 +178,15 @@ export class CriticReplay {
     this.#network.write(this.#parameters, this.#room)
   }
 
-  #evaluate({ observations, values }: Kept): void {
+  #valuesOf(observations: Float32Array): Float32Array {
     const network = this.#network
-    const width = observations.length / values.length
+    const width = network.inputs.length / network.maxBatch
+    const values = new Float32Array(observations.length / width)
     for (let from = 0; from < values.length; from += network.maxBatch) {
       const to = Math.min(values.length, from + network.maxBatch)
       network.forward(this.#parameters, observations.subarray(from * width, to * width), to - from)
       values.set(network.output('value'), from)
     }
+    return values
   }
 }

@@ -1,83 +1,87 @@
 /**
  * Everything that PPO does differently while gossip peers divide one learner's rollout. A lone learner and a group have no such object.
  *
- * This peer's `fraction` of the rollout is often one fragment of one episode. PPO standardises, clips and adapts by statistics of its
- * rollout, and those of a fragment are mostly the fragment's own luck. So each method here answers as the whole rollout would have, mostly
- * from this peer's recent fragments. sizes.ts chooses the fraction, and average/changes.ts weights what was learned from it.
+ * The other peers keep learning while this peer collects, so it catches up with them before it learns. Its updates then follow theirs, as one
+ * learner's minibatches follow each other.
+ *
+ * This peer's `fraction` of the rollout is often one fragment of one episode, whose statistics are mostly its own luck. So the other methods
+ * answer as the whole rollout would have. sizes.ts chooses the fraction, and average/changes.ts weights what was learned from it.
  */
 import type { Arena } from '../../../engines/engine.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
-import type { ValueUnits } from '../../../envs/wrappers/values/units.ts'
-import { pow } from '../../../util/maths.ts'
 import type { Rollout } from '../../collect/rollout.ts'
 import type { IterationSizes } from '../../sizes/sizes.ts'
-import { type Adaptation, POLICY_RATE, RATE_CHANGE } from './adaptation.ts'
+import { ARRIVALS, type Reducing } from '../reducing.ts'
+import type { UpdateStep } from '../update.ts'
+import type { Adaptation } from './adaptation.ts'
 import type { CriticReplay } from './critic-replay.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { RARE } from './novelty.ts'
+import type { PopArt } from './pop-art.ts'
 
 /** A larger fraction of one learner's rollout holds enough episodes for the critic, and needs no replay. */
 const MOST_REPLAYED_FRACTION = 0.6
 
+/** The KL divergence that a gossip peer measures spans two moves: that of the other peers during its rollout, and its own. */
+const MEASURED_MOVES = 2
+
+/** The parts of PPO that a divided rollout reads or changes. */
+export interface Parts {
+  readonly settings: Hyperparameters
+  readonly adaptation: Adaptation
+  readonly parameters: Arena
+  readonly update: UpdateStep
+  /** `critic` and `values` are null if value targets are not normalised. */
+  readonly critic: PopArt | null
+  readonly values: ValueNormaliser | null
+  /** Null if the critic cannot be trained alone. */
+  readonly makeReplay: (() => CriticReplay) | null
+}
+
 export class DividedRollout {
   /** This peer's steps over those of one learner's rollout, in this iteration. */
   fraction = 1
-  readonly #settings: Hyperparameters
-  readonly #adaptation: Adaptation
-  readonly #values: ValueNormaliser | null
-  readonly #makeReplay: (() => CriticReplay) | null
+  readonly #parts: Parts
   #replay: CriticReplay | null = null
   #isReplaying = false
-  /** The mean advantage, and the mean of lambda's evidence, over as many recent fragments as make one learner's rollout. */
+  /** The mean advantage over as many recent fragments as make one learner's rollout. */
   #recentMean = 0
-  #recentEvidence: readonly number[] = []
 
-  /** `values` is null if value targets are not normalised, and `makeReplay` is null if the critic cannot be trained alone. */
-  constructor(settings: Hyperparameters, adaptation: Adaptation, values: ValueNormaliser | null, makeReplay: (() => CriticReplay) | null) {
-    this.#settings = settings
-    this.#adaptation = adaptation
-    this.#values = values
-    this.#makeReplay = makeReplay
+  constructor(parts: Parts) {
+    this.#parts = parts
   }
 
-  /**
-   * Call before each divided iteration. `updates` counts this peer's optimiser steps so far. Only the leading shard replays, since the others
-   * copy its parameters.
-   */
-  begin({ fraction = 1, minibatches }: IterationSizes, updates: number, isLeader: boolean): void {
-    this.#limitStart(fraction, updates / (this.#settings.epochs * minibatches))
+  /** Call before each divided iteration. Only the leading shard replays, since the others copy its parameters. */
+  begin({ fraction = 1 }: IterationSizes, isLeader: boolean): void {
+    const { makeReplay } = this.#parts
     this.fraction = fraction
-    this.#isReplaying = isLeader && fraction <= MOST_REPLAYED_FRACTION && this.#makeReplay !== null
-    if (this.#isReplaying) this.#replay ??= this.#makeReplay!()
+    this.#isReplaying = isLeader && fraction <= MOST_REPLAYED_FRACTION && makeReplay !== null
+    if (this.#isReplaying) this.#replay ??= makeReplay!()
     else this.#replay?.forget()
   }
 
   /** Call before an iteration that is not divided, so that the fragments of a much older policy are never used. */
   forget(): void {
     this.#recentMean = 0
-    this.#recentEvidence = []
     this.#replay?.forget()
   }
 
   /**
-   * The mean reward to subtract, given the units from `before` the fragment, or null for the usual one. The fragment would move the mean
-   * towards its own, and so hide a part of how it differs from other episodes.
+   * Adds the changes that arrived while `rollout` was collected, and values the rollout with the resulting critic. Otherwise every peer would
+   * correct the same error, and the sum of their corrections would overshoot. The log-probabilities stay those from before, so PPO's clip
+   * limits how far all peers together move the policy.
    */
-  centre(before: ValueUnits): number | null {
-    return before.centre !== 0 && !this.#values!.lengthsVary ? before.centre : null
+  *catchUp(rollout: Rollout, hasShards: boolean): Reducing<void> {
+    const { critic, parameters } = this.#parts
+    const taking = this.#takeArrivals(hasShards)
+    yield* critic?.follow(taking) ?? taking
+    rollout.revalue(parameters)
+    if (this.#isReplaying) this.#replay!.keep(rollout, critic!.units.centre, this.fraction)
   }
 
-  /**
-   * The amount by which values move when a first termination ends the centring of rewards. This peer may have seen only one fragment
-   * without a termination, so its values move to the level that the observed share of terminations implies.
-   */
-  uncentring(before: ValueUnits, gamma: number): number {
-    return this.#values!.constantValue(before.centre, gamma) - before.mean
-  }
-
-  /** The steps that stand for a rollout when the critic's statistics fade. Other peers' statistics make up the rest. */
-  rememberedSteps(steps: number): number {
-    return Math.ceil(this.fraction * steps)
+  /** The KL divergence by which the policy's learning rate adapts, given the one that the last epoch has `measured`. */
+  kl(measured: number): number {
+    return measured / MEASURED_MOVES
   }
 
   /**
@@ -97,59 +101,35 @@ export class DividedRollout {
 
   /** The variance with which to standardise advantages. A fragment with a rare event would scale that event down, if it counted in full. */
   variance(own: number): number {
-    return Math.max(this.fraction * own, this.#adaptation.runningVariance(own, (1 - this.fraction) * own))
-  }
-
-  /** The sums against which lambda's evidence is weighed. Many uneventful fragments, whose tiny terms have one sign, must count little. */
-  usualEvidence(sums: readonly number[]): readonly number[] {
-    this.#recentEvidence = sums.map((sum, i) => (1 - this.fraction) * (this.#recentEvidence[i] ?? sum) + this.fraction * sum)
-    return this.#recentEvidence
+    return Math.max(this.fraction * own, this.#parts.adaptation.runningVariance(own, (1 - this.fraction) * own))
   }
 
   /**
-   * Whether the goal counts as not found yet, because steps cost something and terminations are rare. A swarm starts at a low learning
-   * rate, and may pass the goal once without learning the way.
+   * Whether the goal counts as not found yet, because steps cost something and terminations are rare. One peer may pass the goal once
+   * without the swarm learning the way.
    */
   hasLostGoal(reward: number): boolean {
-    return reward < 0 && this.#values !== null && this.#values.terminatedShare * RARE.stepsApart < 1
+    const { values } = this.#parts
+    return reward < 0 && values !== null && values.terminatedShare * RARE.stepsApart < 1
   }
 
-  /**
-   * The weight at which the gradient counts against `maxGradientNorm`. A fragment with a rare event would otherwise be clipped where the
-   * whole rollout is not. A preset keeps the limit with which it was tuned.
-   */
-  get gradientWeight(): number {
-    return this.#makeReplay === null ? 1 : this.fraction
+  /** Computes the value targets of the recent fragments (critic-replay.ts). Call this before the iteration's updates. */
+  estimate(): void {
+    const { parameters, adaptation, values } = this.#parts
+    if (this.#isReplaying) this.#replay!.estimate(parameters, adaptation.lambda, values!.units())
   }
 
-  /** Keeps the fragment that has just been collected, for the critic (critic-replay.ts). */
-  keep(rollout: Rollout, units: ValueUnits | undefined): void {
-    if (this.#isReplaying) this.#replay!.keep(rollout, units!, this.fraction)
-  }
-
-  /** Computes the value targets of the kept fragments. Call this before the iteration's updates. */
-  estimate(parameters: Arena): void {
-    if (this.#isReplaying) this.#replay!.estimate(parameters, this.#adaptation.lambda, this.#values!.units())
-  }
-
-  /** Trains the critic on the kept fragments. Call this after the iteration's updates. */
-  learn(parameters: Arena, sizes: IterationSizes): void {
-    if (this.#isReplaying) this.#replay!.learn(parameters, sizes, this.#settings)
+  /** Trains the critic on the recent fragments, in place of the newest alone. Call this after the iteration's updates. */
+  learn(sizes: IterationSizes): void {
+    if (this.#isReplaying) this.#replay!.learn(this.#parts.parameters, sizes, this.#parts.settings)
   }
 
   dispose(): void {
     this.#replay?.dispose()
   }
 
-  /**
-   * While a new critic foresees nothing, all peers push the policy the same way, towards what pays at once. Their steps then add up, which
-   * the KL divergence of one peer does not show. So the rate stays within what it could have reached from `fraction` of its usual start.
-   * Longer rounds have a larger fraction, and so leave that start after about as many steps.
-   */
-  #limitStart(fraction: number, iterations: number): void {
-    const most = Math.max(POLICY_RATE.least, fraction * POLICY_RATE.first) * pow(RATE_CHANGE.most, iterations)
-    if (this.#settings.adaptiveKl === null || most >= POLICY_RATE.most) return
-    // A peer learns the length of its rounds only after the first ones, so the rate grows with the fraction.
-    this.#adaptation.policyRate = Math.min(most, this.#adaptation.policyRate * Math.max(1, fraction / this.fraction))
+  *#takeArrivals(hasShards: boolean): Reducing<void> {
+    if (hasShards) yield ARRIVALS
+    else this.#parts.update.takeArrivals()
   }
 }

@@ -98,13 +98,13 @@ export class Epochs {
       clipRange: linearSchedule(clipRange, finalClipRange, this.#horizonSteps, update.scheduleSteps),
       valueClipRange,
       valueCoefficient,
-      entropyCoefficient: entropyCoefficient + adaptation.entropyBonus,
+      entropyCoefficient,
       logBarrier: linearSchedule(logBarrier, logBarrier * recipeOf(this.#settings).lastingBarrier, explorationSteps, steps),
     })
   }
 
-  /** `assignment` is null for a learner without shards or a group. `gradientWeight` is as in `UpdateStep.normLimit`. */
-  *run({ minibatches, normalise }: PpoSamples, assignment: Assignment | null, gradientWeight = 1): Reducing<void> {
+  /** `assignment` is null for a learner without shards or a group. */
+  *run({ minibatches, normalise }: PpoSamples, assignment: Assignment | null): Reducing<void> {
     this.sums = new Sums()
     for (let epoch = 0; epoch < this.#settings.epochs; epoch++) {
       this.sums.beginEpoch()
@@ -117,7 +117,7 @@ export class Epochs {
       for (let i = 0; i < minibatches.count; i++) {
         const batch = minibatches.take(i)
         const terms = assignment ? yield* this.#differentiateInGroup(batch, assignment) : (this.#givenUp() ?? this.#differentiate(batch))
-        if (terms === GIVEN_UP || (terms !== null && !this.#descend(terms, gradientWeight))) return
+        if (terms === GIVEN_UP || (terms !== null && !this.#descend(terms))) return
       }
     }
   }
@@ -164,7 +164,7 @@ export class Epochs {
   }
 
   /** Makes one optimiser step, unless the loss is not finite. Returns false if a limit is exceeded, which ends the iteration. */
-  #descend(terms: PpoTerms, gradientWeight: number): boolean {
+  #descend(terms: PpoTerms): boolean {
     const { update, actor, adaptation } = this.#learning
     if (!Number.isFinite(terms.loss)) {
       update.skip(badTerms(terms))
@@ -177,7 +177,7 @@ export class Epochs {
     if (this.#limitsEntropy && terms.entropy > (ENTROPY_RISE.times * entropy) / updates + ENTROPY_RISE.nats) return false
     const step = (): boolean => {
       actor?.keepUp()
-      const isTaken = update.apply(this.#gradient, gradientWeight)
+      const isTaken = update.apply(this.#gradient)
       actor?.keepUp()
       return isTaken
     }

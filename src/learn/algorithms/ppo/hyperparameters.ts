@@ -105,7 +105,7 @@ export const HYPERPARAMETERS = {
     min: 0,
     max: 1e12,
     added: true,
-    about: 'steps over which logBarrier, or without it a floor under the entropy, falls away',
+    about: 'steps over which logBarrier falls away',
   },
   logBarrier: {
     kind: 'number',
@@ -119,7 +119,7 @@ export const HYPERPARAMETERS = {
     kind: 'boolean',
     initial: true,
     added: true,
-    about: 'steps in which all episodes have the same return, or rewards are rare, do not count towards explorationSteps',
+    about: 'has no effect; earlier releases read it',
   },
   noveltyBonus: {
     kind: 'number',

@@ -49,14 +49,11 @@ export function addImmediacy(
   }
 }
 
-/**
- * Adds one iteration's `sums` to the `evidence` of earlier ones, which fades by `decay`. `usualSquares` is the sum of squares that has a weight
- * of 1. Returns whether rewards are immediate.
- */
-export function weighImmediacy(evidence: Float64Array, sums: readonly number[], decay: number, usualSquares = sums[SQUARES]!): boolean {
-  const deviation = Math.sqrt(usualSquares)
+/** Adds one iteration's `sums` to the `evidence` of earlier ones, which fades by `decay`. Returns whether rewards are immediate. */
+export function weighImmediacy(evidence: Float64Array, sums: readonly number[], decay: number): boolean {
+  const deviation = Math.sqrt(sums[SQUARES]!)
   if (!(deviation > 0)) return false
   for (const at of [HEAD, TAIL]) evidence[at] = decay * evidence[at]! + sums[at]! / deviation
-  evidence[SQUARES] = decay * decay * evidence[SQUARES]! + sums[SQUARES]! / usualSquares
+  evidence[SQUARES] = decay * decay * evidence[SQUARES]! + 1
   return evidence[HEAD]! > MARGIN * (Math.abs(evidence[TAIL]!) + Math.sqrt(evidence[SQUARES]))
 }

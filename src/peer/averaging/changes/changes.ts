@@ -3,7 +3,7 @@
  * adds the other peers' changes to its parameters. N peers then learn roughly like one learner with all their environments.
  * average/changes.ts has the equations. `#publish` sends this peer's change, and `#receive` handles another peer's.
  *
- * The learner never waits for the network. It trains on with its own raw change, until `#handOver` replaces that with the weighted and
+ * The learner never waits for the network. It collects with its own raw change, until `#handOver` replaces that with the weighted and
  * quantised change that was published. `beside()` is the synchronous group with which this peer averages gradients, if it has one. An
  * "author" is the record of a sending peer, its `beacon` is its last heartbeat, and a "guest" is an untrusted peer.
  */
@@ -136,7 +136,7 @@ export class Changes implements Rule {
     const plan = outbox.plan(change !== null, last, round)
     if (outbox.traffic.isCutByForwarder) this.#forwarding.limited()
     // `owe` adds the weighted change to the buffer `owed`. `pay` takes out what quantisation can express, and the rest waits there.
-    const due = change && outbox.owe(change, round.updates - last.updates, plan, company, inbox.latest)
+    const due = change && outbox.owe(change, round.updates - last.updates, plan, company)
     const { rounded, sent } = pay(outbox.owed, this.#blocks, plan)
     if (due !== null && company.outsiders > 0) {
       inbox.takeOwn(due, sent, company.members)

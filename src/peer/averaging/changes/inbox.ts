@@ -54,8 +54,6 @@ export class Inbox {
   readonly replica: Float32Array
   /** What has been added to the replica, and not yet handed to the learner. */
   readonly pending: Float32Array
-  /** The last change that was accepted in this round. */
-  latest: Rounded | null = null
   /** The root mean square of this peer's recent changes. */
   size: number
   #clipped = 0
@@ -111,7 +109,6 @@ export class Inbox {
     const clipped = this.#clipped
     this.guard.bound(this.guard.own, rounded)
     this.guard.next(sent, present)
-    this.latest = null
     this.#clipped = 0
     return clipped
   }
@@ -133,9 +130,7 @@ export class Inbox {
     // `sender.piece` estimates how far the sender's parameters are from this replica.
     sender.piece = Math.max(PULL.fading * sender.piece, rootMeanSquare(gap))
     addRepair(step, start, gap, this.#mostPull('piece', sender.isGuest ? 1 : PULL.ofDistanceIfTrusted))
-    if (!this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round)) return false
-    this.latest = change
-    return true
+    return this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round)
   }
 
   /**

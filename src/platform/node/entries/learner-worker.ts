@@ -17,7 +17,7 @@ import { loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
 import { watchCalls } from '../../../envs/python/life/instances.ts'
 import { hasTemplate } from '../../../envs/python/life/template.ts'
 import { inheritDescriptions } from '../../../envs/python/tasks/description.ts'
-import { type Answers, answer, answersOf } from '../../../learn/calls.ts'
+import { type Answers, ARRIVING, answer, answersOf } from '../../../learn/calls.ts'
 import { CollectingTime } from '../../../learn/collecting-time.ts'
 import { IterationControl } from '../../../learn/iteration-control.ts'
 import { createLearner } from '../../../learn/learner.ts'
@@ -63,6 +63,8 @@ const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'raiseVe
 /** Calls that return the learner's state, so the state need not also be published in shared memory. */
 const TELLING: readonly ThreadCallName[] = ['snapshot', 'saveState']
 
+type Message = Exclude<LearnerMessage, { kind: 'build' }>
+
 class LearnerThread {
   readonly #core: LearnerCore
   readonly #answers: Answers
@@ -86,6 +88,8 @@ class LearnerThread {
   #lastMix = -1
   /** The answers to this boundary's calls. They are posted together, after the state has been published once. */
   readonly #answered: { readonly id: number; readonly name: ThreadCallName; readonly value: unknown }[] = []
+  /** Messages that were read within an iteration, and wait for its end. */
+  readonly #postponed: Message[] = []
   #leaveAtMs = 0
   /** The update count that each pending `reach` waits for, by the id of the call. */
   readonly #waiters = new Map<number, number>()
@@ -103,6 +107,7 @@ class LearnerThread {
     const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold(), release: () => this.#control.release() }
     this.#control = new IterationControl(core)
     this.#answers = answersOf(core, pacer, sharedVector)
+    core.takeArrivalsWith(() => this.#takeArrivals())
   }
 
   /** Runs until asked to stop. */
@@ -189,13 +194,24 @@ class LearnerThread {
     // from its group.
     if (Atomics.exchange(mailbox, REDUCED, 0) === 1)
       this.#orderStage(this.#reducing!.id, { kind: 'continue', total: readPart(this.#reducing!.buffer) })
-    drain(port, (message: Exclude<LearnerMessage, { kind: 'build' }>) => {
-      if (message.kind === 'call') this.#answer(message.id, message.call)
-      else this.#stopping = true
-    })
+    for (const message of this.#postponed.splice(0)) this.#handle(message)
+    drain(port, (message: Message) => this.#handle(message))
     this.#postAnswers()
     if (this.#stopping) this.#core.dispose()
     else this.#settleWaiters(this.#holding ? Number.POSITIVE_INFINITY : this.#core.updates)
+  }
+
+  /** The mailbox still counts these messages as unhandled, so `#drain` follows the iteration, and posts the answers. */
+  #takeArrivals(): void {
+    drain(port, (message: Message) => {
+      if (message.kind === 'call' && ARRIVING.includes(message.call.name)) this.#handle(message)
+      else this.#postponed.push(message)
+    })
+  }
+
+  #handle(message: Message): void {
+    if (message.kind === 'call') this.#answer(message.id, message.call)
+    else this.#stopping = true
   }
 
   #postAnswers(): void {

@@ -1,0 +1,27 @@
+/** In a short run, gossip peers learn about what one learner does with all their steps. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { median } from '../../scripts/bench/runner/statistics.ts'
+import { measureWorth } from '../../scripts/bench/worth/measure.ts'
+
+async function ofThreeSeeds(env: string, steps: number, figure: string, flags = {}) {
+  const figures: number[] = []
+  for (const seed of [1, 2, 3])
+    figures.push((await measureWorth({ algo: 'ppo', env, peers: 8, times: 8, steps, episodes: 8, flags, seed })).figures[figure]!)
+  return median(figures)
+}
+
+test('eight peers set the dials as well as one learner, which scores about 0.82', async () => {
+  const score = await ofThreeSeeds('Dials', 20_000, 'score')
+  assert.ok(score > 0.75, String(score))
+})
+
+// One of these peers alone returns about -1,050.
+for (const [name, flags, least] of [
+  ['and keep it', { bandwidth: '5Mbit/s' }, -350],
+  ['in the rounds of 2 s that slow_line advises', { 'set.minPeriodMs': '2000' }, -700],
+] as const)
+  test(`eight peers learn Pendulum ${name}`, async () => {
+    const greedy = await ofThreeSeeds('Pendulum', 33_600, 'greedy', flags)
+    assert.ok(greedy > least, String(greedy))
+  })
