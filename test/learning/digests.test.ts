@@ -18,8 +18,7 @@ import { seededRandom } from '../../src/util/random.ts'
 import { lottery } from '../support/lottery.ts'
 import { filesOf } from '../support/tiers.ts'
 
-for (const [name, { make, maxEpisodeSteps = null }] of Object.entries(TASKS))
-  registerEnv(`Small/${name}`, { make, maxEpisodeSteps })
+for (const [name, { make, maxEpisodeSteps = null }] of Object.entries(TASKS)) registerEnv(`Small/${name}`, { make, maxEpisodeSteps })
 registerEnv('Small/Lottery', () => lottery({ usual: -1, rare: 1_000 }))
 
 const OF_PPO = 'learning/collapse training/delayed training/invariance python/defaults'
