@@ -24,7 +24,6 @@ for (const more of [{ engine: 'tfjs', set: ['layers=16'] }, { set: ['memory=8'] 
       'normalised-values',
       'recipe-2',
       'reported-ends',
-      'timed-exploration',
     ])
     const learner = await createLearner({ ...learnerSettings(plan, settings, 'self', false), deterministic: settings.engine === 'wasm' })
     while (learner.steps < STEPS) learner.update()
