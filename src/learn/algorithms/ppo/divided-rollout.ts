@@ -119,7 +119,10 @@ export class DividedRollout {
     if (this.#isReplaying) this.#replay!.estimate(parameters, adaptation.lambda, values!.units())
   }
 
-  /** Trains the critic on the recent fragments, in place of the newest alone. Call this after the iteration's updates. */
+  /**
+   * Trains the critic on the recent fragments. Call this after the iteration's updates. With one shard, the result replaces what those updates
+   * taught the critic.
+   */
   learn(sizes: IterationSizes): void {
     if (this.#isReplaying) this.#replay!.learn(this.#parts.parameters, sizes, this.#parts.settings)
   }

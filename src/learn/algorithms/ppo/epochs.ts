@@ -36,7 +36,7 @@ const KL_TOLERANCE = 1.5
  */
 const ENTROPY_RISE = { times: 1.5, nats: 0.005 }
 
-/** Ends the updates of a learner for which a group waits. Its rollout may have been cut after a few steps, too few to learn from. */
+/** Ends the updates of a learner that is about to enter a waiting group. Its rollout may have been cut too short to learn from. */
 const GIVEN_UP = 'given up'
 
 export interface Learning {
@@ -64,7 +64,7 @@ export class Epochs {
   readonly #loss: PpoLoss
   /** Null if the policy has the same learning rate as the critic. */
   readonly #policyRate: PolicyRate | null
-  /** The action space, if the gradient of its amounts is smoothed. */
+  /** The action space, if it has integer actions whose neighbouring values share their gradient. */
   readonly #amounts: Space | null
   /** The action space, if means beyond its bounds are drawn back. A preset keeps the loss with which it was tuned. */
   readonly #bounded: Exclude<Space, { kind: 'discrete' }> | null
