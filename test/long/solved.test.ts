@@ -9,10 +9,8 @@ import { settingsOfFlags } from '../support/machine.ts'
 registerEnv('Coin', { make: () => new Coin() } as never)
 
 /** The number of iterations, after the first tenth of 200, that leave a wrong greedy action. */
-async function unsolved(seed: number, isRevised: boolean) {
-  const settings = settingsOfFlags({ env: 'Coin', seed: String(seed) })
-  const { revision: _, ...stored } = settings.algorithm
-  const core = await createLearner(isRevised ? settings : { ...settings, algorithm: stored })
+async function unsolved(seed: number, set: string[] = []) {
+  const core = await createLearner(settingsOfFlags({ env: 'Coin', seed: String(seed), set }))
   const { network, parameters } = core.parts.algorithm
   let count = 0
   for (let i = 0; i < 200; i++) {
@@ -26,11 +24,14 @@ async function unsolved(seed: number, isRevised: boolean) {
 }
 
 test('a task of two actions stays solved after every iteration', async () => {
-  const counts = { revised: 0, stored: 0 }
-  for (let seed = 1; seed <= 10; seed++) {
-    counts.revised += await unsolved(seed, true)
-    counts.stored += await unsolved(seed, false)
-  }
-  assert.equal(counts.revised, 0, JSON.stringify(counts))
-  assert.ok(counts.stored > 0, 'a run of version 0.6.0 keeps its recipe, which shows that this test can fail')
+  for (let seed = 1; seed <= 10; seed++) assert.equal(await unsolved(seed), 0, `seed ${seed}`)
+  assert.ok(
+    (await unsolved(1, ['entropyCoefficient=10', 'learningRate=0.1'])) > 0,
+    'far too much exploration at a high rate shows that this test can fail',
+  )
+})
+
+test('the log-barrier does not unsettle that task either', async () => {
+  for (let seed = 1; seed <= 10; seed++)
+    assert.equal(await unsolved(seed, ['logBarrier=0.03', 'explorationSteps=10000']), 0, `seed ${seed}`)
 })
