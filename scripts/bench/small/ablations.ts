@@ -43,7 +43,6 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-image-rates': { tasks: ['Board', 'Wave'], patch: [RECIPE, '...byObservation(situation),', ''] },
   'no-frames': { tasks: ['Wave'], set: { frameStack: '1' } },
   'no-fault-penalty': { tasks: ['Illegal'], patch: ['envs/limits.ts', 'BROKEN_SHARE_OF_TASK = 0.1', 'BROKEN_SHARE_OF_TASK = 2'] },
-  'no-weight-cap': { tasks: ['Lagged'], patch: [`${PPO}/samples.ts`, 'MAX_WEIGHT = 100', 'MAX_WEIGHT = Infinity'] },
   'no-equal-rewards': { tasks: ['Cliff', 'Key'], patch: [`${PPO}/advantages.ts`, 'return mayBeStuck &&', 'return false &&'] },
   'no-smoothing': { tasks: ['Amounts'], patch: [`${PPO}/epochs.ts`, 'if (this.#amounts)', 'if (false)'] },
   'no-table-rates': {
@@ -53,11 +52,10 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-lag': { tasks: ['Lagged'], set: { policyLag: '0' } },
 
   'no-catching-up': { tasks: ['Dials/eight', 'Trading/eight'], patch: [DIVIDED, 'else this.#parts.update.takeArrivals()', ''] },
-  'no-joint-kl': { tasks: ['Dials/two-8S'], patch: [`${PPO}/algorithm.ts`, 'divided?.kl(lastKl) ??', ''] },
+  'no-joint-kl': { tasks: ['Dials/eight'], patch: [`${PPO}/algorithm.ts`, 'estimated.othersKl +', ''] },
   'no-replay': { tasks: ['Advertising/eight', 'Dials/eight'], patch: [DIVIDED, 'FRACTION = 0.6', 'FRACTION = 0'] },
   'no-recent-mean': { tasks: ['Pendulum/eight', 'Dials/eight'], patch: [`${PPO}/advantages.ts`, 'divided?.aroundRecentMean(sums) ??', ''] },
   'no-weighted-variance': { tasks: ['Insurance/eight'], patch: [`${PPO}/advantages.ts`, 'divided?.variance(own) ??', ''] },
-  'no-lost-goal': { tasks: ['Cliff/eight'], patch: [DIVIDED, 'return reward < 0 &&', 'return false &&'] },
   'no-reweighting': { tasks: ['Advertising/eight'], patch: ['learn/learner-core.ts', 'of critic.normalisers)', 'of [])'] },
   'no-division': { tasks: ['Dials/eight'], patch: [`${CHANGES}/limits.ts`, 'mostPeers: 64', 'mostPeers: 1'] },
   'no-last-layer': { tasks: ['Pendulum/eight'], patch: [`${CHANGES}/blocks.ts`, 'usesPopArt && isCriticOutput(slice)', 'false'] },
