@@ -19,7 +19,7 @@ export function watchLine(network: Pick<Network, 'load'>, clock: Clock, lagMs: (
     const cause =
       lagMs() >= BUSY_LAG_MS
         ? `This machine's CPU is so busy that messages wait ${Math.round(lagMs())} ms for it; stop other work here, or lower ${flag('cores')}.`
-        : `The connection is too slow, or other peers are too busy to read; longer rounds send less, as with ${assignment('minPeriodMs', 2_000)}.`
+        : `The connection is too slow, or other peers are too busy to read; longer rounds send less, as with ${assignment('minPeriodMs', 2_000)}, but the run may then need more steps.`
     const message = `This peer has ${hourly(load.wantedBytes)} to send in an hour, of which ${hourly(load.sentBytes)} are sent and the rest is dropped. ${cause}`
     emit({ event: 'warning', code: 'slow_line', message })
   }

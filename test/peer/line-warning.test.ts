@@ -22,7 +22,7 @@ test('a line that is slower than the run is told of once, when it is measured', 
   load = { ms: 60_000, wantedBytes: 11_040_000, sentBytes: 7_000_000 }
   await clock.run(600_000)
   const message =
-    'This peer has 662 MB to send in an hour, of which 420 MB are sent and the rest is dropped. The connection is too slow, or other peers are too busy to read; longer rounds send less, as with --set minPeriodMs=2000.'
+    'This peer has 662 MB to send in an hour, of which 420 MB are sent and the rest is dropped. The connection is too slow, or other peers are too busy to read; longer rounds send less, as with --set minPeriodMs=2000, but the run may then need more steps.'
   assert.deepEqual(told, [{ event: 'warning', code: 'slow_line', message }])
 })
 

@@ -4,8 +4,8 @@
  * The other peers keep learning while this peer collects, so it catches up with them before it learns. Its updates then follow theirs, as one
  * learner's minibatches follow each other.
  *
- * This peer's `fraction` of the rollout is often one fragment of one episode, whose statistics are mostly its own luck. So the other methods
- * answer as the whole rollout would have. sizes.ts chooses the fraction, and average/changes.ts weights what was learned from it.
+ * This peer's `fraction` of the rollout is often one fragment of one episode, whose statistics are mostly its own luck. So the statistics of
+ * recent fragments stand in for the rest. sizes.ts chooses the fraction, and average/changes.ts weights what was learned from it.
  */
 import type { Arena } from '../../../engines/engine.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
@@ -98,7 +98,8 @@ export class DividedRollout {
 
   /** The variance with which to standardise advantages. A fragment with a rare event would scale that event down, if it counted in full. */
   variance(own: number): number {
-    return Math.max(this.fraction * own, this.#parts.adaptation.runningVariance(own, (1 - this.fraction) * own))
+    const assumedOfOthers = (1 - this.fraction) * own
+    return Math.max(this.fraction * own, this.#parts.adaptation.runningVariance(own, assumedOfOthers))
   }
 
   /** Computes the value targets of the recent fragments (critic-replay.ts). Call this before the iteration's updates. */
@@ -109,7 +110,7 @@ export class DividedRollout {
 
   /**
    * Trains the critic on the recent fragments. Call this after the iteration's updates. With one shard, the result replaces what those updates
-   * taught the critic.
+   * taught the critic. With several shards, the result is added to that.
    */
   learn(sizes: IterationSizes): void {
     if (this.#isReplaying) this.#replay!.learn(this.#parts.parameters, sizes, this.#parts.settings)

@@ -29,7 +29,7 @@ import { badTerms, meansOf, Sums, weighted } from './sums.ts'
 /** The updates on a rollout stop early at this multiple of `targetKl`, so the policy may overshoot a little. [Stable-Baselines3] */
 const KL_TOLERANCE = 1.5
 
-/** Ends the updates of a learner that is about to enter a waiting group. Its rollout may have been cut too short to learn from. */
+/** Marks an update that is dropped, because a group is waiting for this learner to join it. The rollout may have been cut short for that. */
 const GIVEN_UP = 'given up'
 
 export interface Learning {
@@ -122,7 +122,7 @@ export class Epochs {
     const { observations, masks, memory, advantages, weights, absent = null } = batch
     const rows = advantages.length
     if (rows === 0 || absent?.includes(0) === false) return null
-    // A weight is positive, so weighting an advantage weights the sample's whole clipped surrogate.
+    // A weight is positive, so weighting an advantage weights the sample's whole clipped surrogate. Each epoch has a new copy of the advantages.
     if (weights) for (let i = 0; i < rows; i++) advantages[i]! *= weights[i]!
     actor?.keepUp()
     network.forward(parameters, observations, rows, memory)
