@@ -30,14 +30,10 @@ for (const length of [410, 416])
       const [revalued, expected] = [older, newer].map((parameters) => {
         const environment = wrapVector(makeVectorEnv('Pendulum-v1', 2, {}), [])
         const acting = { environment, network, policy: createPolicyHead(network, environment.actionSpace), random: seededRandom(1) }
-        return new Rollout({ ...acting, episodes: new Episodes(2, null), length, gamma: 0.9, seed: 1, scores: true }).collectUntil(
-          parameters,
-        )
+        return new Rollout({ ...acting, episodes: new Episodes(2, null), length, gamma: 0.9, seed: 1 }).collectUntil(parameters)
       })
       assert.notDeepEqual(revalued!.values, expected!.values)
-      const logProbs = new Float32Array(revalued!.rows)
-      revalued!.revalue(newer, logProbs)
-      assertClose(logProbs, [...expected!.logProbs!], 1e-4)
+      revalued!.revalue(newer)
       for (const name of ['values', 'nextValues'] as const) assertClose(revalued!.trajectory[name], [...expected!.trajectory[name]], 1e-4)
     })
 
@@ -53,25 +49,23 @@ test('arrivals are taken between the rollout and its updates, and only by a goss
   core.dispose()
 })
 
-for (const lag of [0, 1])
-  test(`with a policy lag of ${lag}, the updates are clipped against the policy after the arrivals, whose move lowers the rate`, async () => {
-    const after = async (shift: number) => {
-      const core = await createLearner(settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, `policyLag=${lag}`] }))
-      const { parameterCount, slices } = core.description
-      const { offset } = slices.find(({ name }) => name === 'mean/bias')!
-      core.takeArrivalsWith(() => core.mix(new Float32Array(parameterCount).with(offset, shift)))
-      core.setDivision(DIVISION)
-      core.update()
-      const { statistics } = core.progress(false, null)
-      core.dispose()
-      return { kl: statistics['train/approx_kl']!, rate: statistics['train/policy_learning_rate']! / statistics['train/learning_rate']! }
-    }
-    // The noise has a deviation of 0.8, so the shift alone is a KL divergence of 0.5. The rate starts at 0.25, and falls by at most 0.6.
-    const [still, moved] = [await after(0), await after(0.8)]
-    assert.ok(moved.kl < 0.02, String(moved.kl))
-    assertClose([moved.rate], [0.15])
-    assert.ok(still.rate > 0.25)
-  })
+test("a large move of the other peers lowers the rate, although this peer's updates undo it", async () => {
+  const after = async (shift: number) => {
+    const core = await createLearner(settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, 'epochs=100'] }))
+    const { parameterCount, slices } = core.description
+    const { offset } = slices.find(({ name }) => name === 'mean/bias')!
+    core.takeArrivalsWith(() => core.mix(new Float32Array(parameterCount).with(offset, shift)))
+    core.setDivision(DIVISION)
+    core.update()
+    const { statistics } = core.progress(false, null)
+    core.dispose()
+    return { kl: statistics['train/approx_kl']!, rate: statistics['train/policy_learning_rate']! / statistics['train/learning_rate']! }
+  }
+  // The noise has a deviation of 0.8, so the shift is a KL divergence of 0.28. The rate starts at 0.25, and falls by at most 0.6.
+  const { kl, rate } = await after(0.6)
+  assert.ok(kl < 0.1, String(kl))
+  assertClose([rate], [0.15])
+})
 
 test("all shards learn on from the leader's arrivals, and count no sample twice", async () => {
   const { cores, iterate } = await inlineShards(inShards(settingsOfFlags(SMALL_RUNS['the adaptive PPO']), 2), DIVISION)

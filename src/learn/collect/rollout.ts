@@ -155,9 +155,9 @@ export class Rollout {
     return rollout
   }
 
-  /** Computes the completed rollout's values again, after `parameters` have changed. Writes the new log-probabilities to `logProbs` [rows]. */
-  revalue(parameters: Arena, logProbs: Float32Array): void {
-    this.#complete(parameters, this.finalObservations, logProbs)
+  /** Computes the completed rollout's values again, after `parameters` have changed. Its log-probabilities stay. */
+  revalue(parameters: Arena): void {
+    this.#complete(parameters, this.finalObservations, null)
   }
 
   /** The final observations of the completed rollout's truncated episodes, in the order of their rows. */

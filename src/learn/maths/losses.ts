@@ -74,16 +74,6 @@ export function clippedSurrogateLoss(
   statistics.clipFraction = outside / n
 }
 
-/** The estimate of KL(old, new) that `clippedSurrogateLoss` reports, without a loss. Both arrays [n]. It is 0 if they are empty. */
-export function approximateKl(logProbs: Float32Array, oldLogProbs: Float32Array): number {
-  let sum = 0
-  for (let i = 0; i < logProbs.length; i++) {
-    const logRatio = logProbs[i]! - oldLogProbs[i]!
-    sum += exp(logRatio) - 1 - logRatio
-  }
-  return sum / Math.max(1, logProbs.length)
-}
-
 /**
  * PPO's clipped value loss mean(max((v - R)^2, (vOld + clip(v - vOld, -epsilon, epsilon) - R)^2)). Writes coefficient * dL/dv [n].
  * All arrays [n]. [Schulman's implementation; "The 37 implementation details of PPO", 9]

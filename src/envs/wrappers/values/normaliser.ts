@@ -29,8 +29,13 @@ export class ValueNormaliser {
     return !isCentred(this.moments[0].all())
   }
 
+  /** The share of all peers' recent steps that terminated an episode. */
+  get terminatedShare(): number {
+    return this.moments[0].all().mean[STEP.terminated]!
+  }
+
   get hasTerminated(): boolean {
-    return this.moments[0].all().mean[STEP.terminated]! > 0
+    return this.terminatedShare > 0
   }
 
   /**

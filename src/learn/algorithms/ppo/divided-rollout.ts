@@ -9,19 +9,21 @@
  */
 import type { Arena } from '../../../engines/engine.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
-import { ofPresent } from '../../maths/absent.ts'
-import { approximateKl } from '../../maths/losses.ts'
+import type { Rollout } from '../../collect/rollout.ts'
 import type { IterationSizes } from '../../sizes/sizes.ts'
 import { ARRIVALS, type Reducing } from '../reducing.ts'
 import type { UpdateStep } from '../update.ts'
 import type { Adaptation } from './adaptation.ts'
 import type { CriticReplay } from './critic-replay.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
+import { RARE } from './novelty.ts'
 import type { PopArt } from './pop-art.ts'
-import type { PpoSamples } from './samples.ts'
 
 /** A larger fraction of one learner's rollout holds enough episodes for the critic, and needs no replay. */
 const MOST_REPLAYED_FRACTION = 0.6
+
+/** The KL divergence that a gossip peer measures spans two moves: that of the other peers during its rollout, and its own. */
+const MEASURED_MOVES = 2
 
 /** The parts of PPO that a divided rollout reads or changes. */
 export interface Parts {
@@ -39,8 +41,6 @@ export interface Parts {
 export class DividedRollout {
   /** This peer's steps over those of one learner's rollout, in this iteration. */
   fraction = 1
-  /** The KL divergence by which the other peers moved the policy during this rollout. The learning rate adapts to their move too. */
-  othersKl = 0
   readonly #parts: Parts
   #replay: CriticReplay | null = null
   #isReplaying = false
@@ -67,18 +67,24 @@ export class DividedRollout {
   }
 
   /**
-   * Adds the changes that arrived while the rollout was collected. Otherwise every peer would correct the same error, and the sum of their
-   * corrections would overshoot. The rollout then gets the values and log-probabilities of the new parameters, as with a policy lag
-   * (`weighSamples`). If PPO clipped against the policy that collected, each peer would undo the others' move, and the swarm would oscillate.
+   * Adds the changes that arrived while `rollout` was collected, and values the rollout with the resulting critic. Otherwise every peer would
+   * correct the same error, and the sum of their corrections would overshoot. The log-probabilities stay those from before, so PPO's clip
+   * limits how far all peers together move the policy.
    */
-  *catchUp({ rollout, samples, actorLogProbs }: PpoSamples, hasShards: boolean): Reducing<void> {
+  *catchUp(rollout: Rollout, hasShards: boolean): Reducing<void> {
     const { critic, parameters } = this.#parts
-    const before = rollout.currentLogProbs?.slice() ?? actorLogProbs
     const taking = this.#takeArrivals(hasShards)
     yield* critic?.follow(taking) ?? taking
-    rollout.revalue(parameters, samples.logProbs)
-    this.othersKl = approximateKl(ofPresent(samples.logProbs, rollout.absent), ofPresent(before, rollout.absent))
+    rollout.revalue(parameters)
     if (this.#isReplaying) this.#replay!.keep(rollout, critic!.units.centre, this.fraction)
+  }
+
+  /**
+   * The KL divergence by which the policy's learning rate adapts, given those before the `first` update and in the `last` epoch. If the other
+   * peers have moved the policy beyond the clip, this peer's updates pull it back. The last epoch alone would hide such an oscillation.
+   */
+  kl(first: number, last: number): number {
+    return Math.max(first, last) / MEASURED_MOVES
   }
 
   /**
@@ -100,6 +106,15 @@ export class DividedRollout {
   variance(own: number): number {
     const assumedOfOthers = (1 - this.fraction) * own
     return Math.max(this.fraction * own, this.#parts.adaptation.runningVariance(own, assumedOfOthers))
+  }
+
+  /**
+   * Whether the goal counts as not found yet, because steps cost something and terminations are rare. One peer may pass the goal once
+   * without the swarm learning the way.
+   */
+  hasLostGoal(reward: number): boolean {
+    const { values } = this.#parts
+    return reward < 0 && values !== null && values.terminatedShare * RARE.stepsApart < 1
   }
 
   /** Computes the value targets of the recent fragments (critic-replay.ts). Call this before the iteration's updates. */

@@ -17,9 +17,7 @@ const NORMALISED_SAMPLES = 64
 export interface PpoSamples {
   readonly rollout: Rollout
   readonly samples: Samples
-  /** The log-probabilities of the actions under the policy that took them. Those of `samples` may belong to newer parameters. */
-  readonly actorLogProbs: Float32Array
-  /** The unshuffled samples with `actorLogProbs`, in views of minibatch size. They cannot be used with a recurrent network. */
+  /** The unshuffled samples, in views of minibatch size. They cannot be used with a recurrent network. */
   readonly stretches: readonly Samples[]
   readonly minibatches: Minibatches
   /** Whether the advantages of a minibatch are standardised. */
@@ -34,7 +32,7 @@ export interface Spread extends Dealing {
   readonly normalise: boolean
 }
 
-/** `inputs` is the input buffer of the network that learns. `catchesUp` is true if gossip changes the parameters before the updates. */
+/** `inputs` is the input buffer of the network that learns. */
 export function samplesOf(
   rollout: Rollout,
   batchSize: number,
@@ -42,23 +40,20 @@ export function samplesOf(
   random: SeededRandom,
   inputs: Float32Array,
   spread?: Spread,
-  catchesUp = false,
 ): PpoSamples {
   const { rows, observations, actions, masks, memory, logProbs, values, absent } = rollout
-  const actorLogProbs = logProbs ?? new Float32Array(rows)
-  const newerLogProbs = rollout.currentLogProbs ?? (catchesUp ? new Float32Array(rows) : null)
   const samples = {
     ...{ observations, actions, masks, absent, memory, values },
-    logProbs: newerLogProbs ?? actorLogProbs,
-    weights: newerLogProbs && new Float32Array(rows),
+    logProbs: rollout.currentLogProbs ?? logProbs ?? new Float32Array(rows),
+    weights: rollout.currentLogProbs ? new Float32Array(rows) : null,
     advantages: new Float32Array(rows),
     returns: new Float32Array(rows),
     tails: adaptiveLambda ? new Float32Array(rows) : null,
   }
   const starts = Array.from({ length: Math.ceil(rows / batchSize) }, (_, i) => i * batchSize)
   return {
-    ...{ rollout, samples, actorLogProbs },
-    stretches: starts.map((start) => rowsOf({ ...samples, logProbs: actorLogProbs }, start, Math.min(start + batchSize, rows))),
+    ...{ rollout, samples },
+    stretches: starts.map((start) => rowsOf(samples, start, Math.min(start + batchSize, rows))),
     minibatches: new Minibatches(samples, batchSize, random, inputs, spread),
     normalise: spread?.normalise ?? normalises(normalise, Math.max(batchSize, memory?.steps ?? 0)),
   }
@@ -73,10 +68,10 @@ export function normalises(setting: Hyperparameters['normaliseAdvantages'], samp
  * Sets the weights of the decoupled loss, which corrects for a rollout that older parameters collected. PPO then clips against the policy
  * at the start of the update, and weights each sample by that policy's probability over the actor's. [Hilton et al. 2021, arXiv 2110.00641]
  */
-export function weighSamples({ actorLogProbs, samples: { logProbs, weights, tails } }: PpoSamples): void {
+export function weighSamples({ rollout, samples: { logProbs, weights, tails } }: PpoSamples): void {
   if (!weights) return
   for (let i = 0; i < weights.length; i++) {
-    weights[i] = exp(logProbs[i]! - actorLogProbs[i]!)
+    weights[i] = exp(logProbs[i]! - rollout.logProbs![i]!)
     if (tails) tails[i]! *= weights[i]!
   }
 }
