@@ -71,7 +71,7 @@ export class Keeper implements BestStore {
   /** The addresses that were saved last. */
   #known = ''
   /** The update and step counts of the last checkpoint. */
-  #saved = { version: -1, steps: -1 }
+  #saved = { version: -1, steps: -1, learnedSteps: 0 }
   readonly #inTurn = turns()
   /** True while a final checkpoint is due, and has been neither written nor reported as missing. */
   #owesLast = false
@@ -208,7 +208,9 @@ export class Keeper implements BestStore {
       // The final checkpoint is written even if only the elapsed time has changed, unless there is a replay buffer: the final checkpoint
       // may lack the buffer, and would supersede one that has it.
       const isLater = isLast && Boolean(runClock) && !run.learner.progress().statistics['replay/size']
-      const isSame = steps === this.#saved.steps && version === this.#saved.version && !isLater
+      // A paused peer makes no steps, but still adds the other peers' changes.
+      const learnedSteps = facts.learned?.steps ?? 0
+      const isSame = steps === this.#saved.steps && version === this.#saved.version && learnedSteps === this.#saved.learnedSteps && !isLater
       // The state that a failed learner left behind may be older than the last checkpoint.
       if (steps < this.#saved.steps || isSame) return
       const hasReplay = 'algorithm/replay/counters' in state && steps > 0
@@ -219,7 +221,7 @@ export class Keeper implements BestStore {
       const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
       // The last argument is the margin within which two mean returns count as equal when the best checkpoint is chosen.
       const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
-      this.#saved = { version, steps }
+      this.#saved = { version, steps, learnedSteps }
       this.#hasReplay = hasReplay
       emit({ event: 'checkpoint', path: pathOf(name) })
       await saveSteps(ports.storage, run.id, othersSteps?.() ?? {})

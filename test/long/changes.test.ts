@@ -4,6 +4,7 @@ import { test } from 'node:test'
 import { cooperationText } from '../../src/cooperation/texts.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { InlineLearner } from '../../src/platform/inline/learner.ts'
+import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import type { SimulatedNode } from '../../src/sim/node.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
@@ -195,6 +196,22 @@ test('a few values that are far apart are repaired while the peers learn', async
   const values = await Promise.all(learners.map(async (learner) => (await learner.snapshot()).parameters[0]!))
   assert.ok(Math.max(...values) - Math.min(...values) < 0.1, String(values))
   for (const peer of peers) await peer.leave()
+})
+
+test('a paused peer saves the changes that it has added', async () => {
+  const swarm = new VirtualSwarm()
+  const flags = { ...RUN, cooperation: 'gossip' }
+  const creator = await swarm.add({ ...PACE, flags })
+  const guest = await swarm.add({ ...PACE, join: creator.network.addresses(), flags: { trust: false }, storage: new MemoryStorage() })
+  await guest.peer.run.learner.hold()
+  const savesAfter = async (ms: number) => {
+    await swarm.clock.run(ms)
+    const before = guest.of('checkpoint').length
+    await guest.keeper.checkpoint()
+    return guest.of('checkpoint').length - before
+  }
+  assert.deepEqual([await savesAfter(10_000), await savesAfter(10_000), await savesAfter(0)], [1, 1, 0])
+  for (const peer of [creator, guest]) await peer.leave()
 })
 
 test('replicas that have stopped learning become equal, also from far apart', async () => {
