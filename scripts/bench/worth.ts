@@ -13,6 +13,7 @@
  *   group     eight trusted peers on a LAN, which average every gradient; `grouped` is the share of the run in which all eight did
  *   two-8S    two peers that make 8 S together, and likewise `thirty-two-8S`, `two-32S` and `eight-32S`
  *   guest     a creator and one guest, which make 4 S each; with `faulty-guest`, the guest's rewards have the wrong sign
+ *   two-guests a creator and two guests; `three-8S` trusts them. Likewise `seven-guests` beside `eight`, and `late-guest`, which joins after 20 s
  *   lossy     eight peers at 100 ms and 10 % loss
  *   unequal   four of eight peers are three times slower, and all together make 8 S
  *   churn     three of eight peers crash, one after the other, and come back 2 s later with nothing
@@ -63,6 +64,8 @@ const ZOO_ENTRY = {
 const CRASHES = [1, 2, 3].map((peer) => ({ at: `${25 * peer}%`, do: 'crash', peers: [peer], for: '2s' }))
 const PARTITION = { at: '33%', do: 'partition', peers: '0-3', for: '33%' }
 const GUEST = { peers: 2, times: 8, pace: 4, flags: { guests: '1' } }
+const LATE = { at: '0s', do: 'crash', peers: 1, for: '20s' }
+const THREE = { peers: 3, times: 8, pace: 8 / 3 }
 const EIGHT = { peers: 8, times: 8 }
 
 export const study: Study<WorthRun> = {
@@ -84,6 +87,10 @@ export const study: Study<WorthRun> = {
     guest: GUEST,
     'faulty-guest': { ...GUEST, hasWrongSign: true },
     'slow-guest': { peers: 3, times: 8, pace: 4, flags: { guests: '2', slow: '1:10' } },
+    'three-8S': THREE,
+    'two-guests': { ...THREE, flags: { guests: '2' } },
+    'late-guest': { ...GUEST, flags: { guests: '1', scenario: JSON.stringify([LATE]) } },
+    'seven-guests': { ...EIGHT, flags: { guests: '7' } },
     eight: EIGHT,
     group: { ...EIGHT, isOnLan: true, flags: { cooperation: 'auto' } },
     'two-8S': { peers: 2, times: 8, pace: 4 },

@@ -280,7 +280,7 @@ export class SimulatedNode {
     if (this.#life === null || !this.#context.learning) return
     const { run, peer } = this.#life
     this.#saved = {
-      run: { ...run, learned: peer.learned() },
+      run: { ...run, source: undefined, learned: peer.learned() },
       state: this.#core!.saveState({ replay: true }),
       addresses: peer.membership.addressBook(),
     }

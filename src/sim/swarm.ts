@@ -86,7 +86,10 @@ export async function populate(context: SwarmContext, { known, ...surroundings }
   let first: Run | null = null
   for (const node of nodes) {
     const ports = await node.open()
-    const run: Run = first === null ? await createRun(settings.peer, settings.peer.run.newRun, ports) : await node.ownCopy(first, ports)
+    const run: Run =
+      first === null
+        ? await createRun(settings.peer, settings.peer.run.newRun, ports)
+        : { ...(await node.ownCopy(first, ports)), source: ids[0] }
     first ??= run
     if (settings.init === 'independent') await adoptOwn(seed, node.index, run)
     if (settings.initial) await run.learner.adopt(settings.initial)

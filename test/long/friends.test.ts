@@ -19,9 +19,9 @@ registerEnv('Lamps', { make: () => signed(TASKS.Lamps!.make(), rewards), maxEpis
 type Prepare = (nodes: readonly SimulatedNode[]) => void
 
 /** The peers after so many virtual `seconds`, in each of which a peer makes `rate` steps. */
-async function swarm(nodes: number, rate: number, seconds: number, more: Record<string, string>, prepare?: Prepare) {
+async function swarm(nodes: number, rate: number, seconds: number, more: Record<string, string>, prepare?: Prepare, env = 'Lamps') {
   const flags = { mode: 'free', cooperation: 'gossip', 'set.maxStepsPerSecond': String(rate), ...more }
-  const cell = { algo: 'ppo', env: 'Lamps', nodes, seed: 11, episodes: 8, greedy: true, whole: true, threshold: null, flags } as const
+  const cell = { algo: 'ppo', env, nodes, seed: 11, episodes: 8, greedy: true, whole: true, threshold: null, flags } as const
   const plan = await planHere({ ...cell, steps: 1e6, evalEvery: 1e6 })
   const evaluate = await evaluatorFor(plan, { ...cell, steps: 1e6, evalEvery: 1e6, seed: 0 })
   const over = new AbortController()
@@ -75,17 +75,56 @@ test("a forwarder's claim of a slow link slows only the peers that trust it", as
   assert.ok(guest!.published > 3 * trusting!.published, `${guest!.published} and ${trusting!.published}`)
 })
 
-test('an only guest whose rewards have the wrong sign is left out and named, and an honest one is not', async () => {
-  const besideFaulty = (seconds: number) => swarm(2, 50, seconds, { guests: '1' }, (all) => flipWhileLearning(all[1]!, rewards))
-  const { greedy } = (await besideFaulty(90)).peers[0]!
-  // Without the guard, the creator returns about -290.
-  assert.ok(greedy > -200, String(greedy))
-  // The guard takes up to 50 messages to notice, and the warning needs 20 more.
-  const faulty = await besideFaulty(120)
-  assert.ok(
-    faulty.warnings.some(({ node, code, message }) => node === 0 && code === 'guest_left_out' && message.includes(faulty.peers[1]!.id)),
-  )
+test('an only guest whose rewards have the wrong sign is left out at once, and both peers are told why', async () => {
+  const { peers, warnings } = await swarm(2, 50, 90, { guests: '1' }, (all) => flipWhileLearning(all[1]!, rewards))
+  assert.ok(peers[0]!.heard[0]!.taken <= 3, JSON.stringify(peers[0]!.heard))
+  assert.deepEqual(warnings.map(({ node, code, message }) => [node, code, message.includes(peers[1 - node]!.id)]).sort(), [
+    [0, 'guest_left_out', true],
+    [1, 'own_changes_left_out', true],
+  ])
+  assert.match(warnings.find(({ node }) => node === 0)!.message, /reward of a step is \d\S* there and -\d\S* here/)
   assert.equal((await swarm(2, 50, 90, { guests: '1' })).peers[0]!.heard[0]!.leftOut, 0)
+})
+
+test('a guest whose environment is mended is taken again, and finds its way back to the replica', async () => {
+  const faultyFor40s: Prepare = ([creator, guest]) => {
+    const { update } = guest!.core!
+    flipWhileLearning(guest!, rewards)
+    creator!.clock.after(40_000, () => {
+      guest!.core!.update = update
+    })
+  }
+  const [creator, guest] = (await swarm(2, 100, 120, { guests: '1' }, faultyFor40s)).peers
+  const { taken, leftOut } = creator!.heard[0]!
+  assert.ok(leftOut > 10 && taken > leftOut, JSON.stringify(creator!.heard))
+  assert.ok(Math.abs(guest!.greedy / creator!.greedy - 1) < 0.1, `${guest!.greedy} and ${creator!.greedy}`)
+})
+
+test('slow guests take all changes of a creator that is 30 times faster', async () => {
+  const [creator, guest] = (await swarm(5, 250, 60, { guests: '4', slow: '4:30' })).peers
+  const ofCreator = guest!.heard.reduce((a, b) => (a.taken > b.taken ? a : b))
+  assert.deepEqual([ofCreator.leftOut, ofCreator.taken >= creator!.published - 1], [0, true])
+  assert.ok(guest!.greedy > 1.2 * creator!.greedy, `${guest!.greedy} and ${creator!.greedy}`)
+})
+
+test('paused guests are not judged', async () => {
+  const pause: Prepare = (all) => all[0]!.clock.after(5_000, () => all.slice(1).map(({ learner }) => learner!.hold()))
+  const { peers, warnings } = await swarm(5, 100, 60, { guests: '4' }, pause)
+  assert.deepEqual(warnings, [])
+  assert.ok(peers[0]!.heard.every(({ taken, leftOut }) => taken > 20 && leftOut === 0))
+})
+
+test('an honest only guest that joins a solved run keeps its changes', async () => {
+  const scenario = JSON.stringify([{ at: '0s', do: 'crash', peers: 1, for: '60s' }])
+  const { peers } = await swarm(2, 500, 75, { guests: '1', scenario }, undefined, 'CartPole-v1')
+  const { taken, leftOut } = peers[0]!.heard[0]!
+  assert.ok(taken > 100 && leftOut === 0, `${taken} and ${leftOut}`)
+})
+
+test("two guests' wrong statistics do not make the honest peers' replicas differ, or keep them from learning", async () => {
+  const honest = (await swarm(10, 50, 60, { hostile: '2:statistics' })).peers.slice(0, 8).map(({ greedy }) => greedy)
+  // One peer alone returns about -160.
+  assert.ok(Math.min(...honest) > -100 && Math.max(...honest) - Math.min(...honest) < 10, String(honest))
 })
 
 for (const times of [10, 30])

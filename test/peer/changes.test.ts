@@ -11,9 +11,10 @@ import { Blocks } from '../../src/peer/averaging/changes/blocks.ts'
 import { messagesMs } from '../../src/peer/averaging/changes/divider.ts'
 import { nextAllowance } from '../../src/peer/averaging/changes/forwarding.ts'
 import { Inbox } from '../../src/peer/averaging/changes/inbox.ts'
+import { RewardEvidence } from '../../src/peer/averaging/changes/rewards.ts'
 import { Traffic } from '../../src/peer/averaging/changes/traffic.ts'
 import { openChange, withChange } from '../../src/peer/averaging/gate/change.ts'
-import { bounded, differenceOf, medianOf, withCritics } from '../../src/peer/averaging/statistics.ts'
+import { bounded, differenceOf, faded, medianOf, usualOf, withCritics } from '../../src/peer/averaging/statistics.ts'
 import { paceAfter } from '../../src/peer/membership/totals.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { decodeChange, encodeChange } from '../../src/wire/change.ts'
@@ -55,8 +56,13 @@ test('critics are compared in units of return, and their difference is in the la
 })
 
 test("a guest's statistics have a bounded effect", () => {
-  assert.deepEqual(bounded(moments(1e9, 1e30, 1e30), moments(10, 1, 4)), moments(10, 7, 36))
-  assert.deepEqual(bounded(moments(5, 2, 3), moments(10, 1, 4)), moments(5, 2, 3))
+  const [usual, last] = [moments(10, 1, 4), moments(10, 0, 0)]
+  assert.deepEqual(bounded(moments(1e9, 1e30, 1e30), usual, last), moments(10, 7, 36))
+  assert.deepEqual(bounded(moments(5, 2, 3), usual, last), moments(5, 2, 3))
+  assert.deepEqual(bounded(moments(5, 2, 3), usual), moments(1, 2, 3), 'they come gradually')
+  assert.deepEqual(faded([moments(10, 2, 4)]), [moments(9, 2, 4)], 'and go gradually')
+  assert.deepEqual(bounded(moments(5, 2, 0), moments(10, 1, 0), last), moments(5, 2, 0), 'an input that is constant here may name a level')
+  assert.deepEqual(usualOf(moments(2, 9, 9), [moments(8, 1, 4), moments(1e9, -1e9, 0)]), moments(8, 1, 4))
   const [own, liar] = [moments(1, 1, 4), moments(1, 1e30, 0)]
   assert.deepEqual(medianOf(own, [liar]), own)
   assert.deepEqual(medianOf(own, [liar, moments(1, 2, 3)]), moments(1, 2, 3))
@@ -207,7 +213,7 @@ test("a guest's piece moves a value only a little, until most senders are far", 
   assert.equal(withOneGuest.moved(), 0.04)
 })
 
-test('a guest that pushes one way, opposes, or floods is left out; a large or trusted sender is not', () => {
+test('a guest that pushes one way or opposes is left out; a large or trusted sender is not', () => {
   const { inbox, take } = receiver()
   const random = seededRandom(2)
   const noisy = (mean: number, size = 0.02) => filled(0).map(() => size * (mean + 2 * random.uniform() - 1))
@@ -223,13 +229,43 @@ test('a guest that pushes one way, opposes, or floods is left out; a large or tr
       trusted: sideways,
       opposes: noisy(-0.3),
     }
-    for (const [id, values] of [...Object.entries(sent), ...Array.from({ length: 10 }, () => ['floods', noisy(0)] as const)])
+    for (const [id, values] of Object.entries(sent))
       if (take(id, changeOf(values), id !== 'trusted') && round >= 20) taken[id] = (taken[id] ?? 0) + 1
-    inbox.guard.next(noisy(0.3), [...Object.keys(sent), 'floods'])
+    inbox.guard.next(noisy(0.3), Object.keys(sent))
   }
-  const { floods, ...others } = taken
-  assert.deepEqual(others, { a: 20, b: 20, c: 20, large: 20, trusted: 20 })
-  assert.ok(floods! < 80, String(floods))
+  assert.deepEqual(taken, { a: 20, b: 20, c: 20, large: 20, trusted: 20 })
+})
+
+test("a guest's messages count in full at an honest pace, and in proportion to the time when they come faster", () => {
+  const moved = (apartMs: number) => {
+    const { inbox, take } = receiver()
+    for (let i = 1; i <= 110; i++) {
+      inbox.guard.senderOf('a', true).arrive(1_000 + i * apartMs, 10)
+      take('a', changeOf(filled(1 / 64)))
+    }
+    return Math.round(64 * inbox.replica[0]!)
+  }
+  // Ten messages may come at once, and a tenth of the time earns a tenth of each further one.
+  assert.deepEqual([moved(10), moved(1)], [110, 21])
+})
+
+test('rewards are evidence only with the same policy and like observations, and the evidence ends', () => {
+  const reported = (reward: number, variance: number, input = 0) => [
+    moments(9, reward, variance),
+    moments(9, 0, 1),
+    moments(9, 0, 1),
+    moments(9, input, 1),
+  ]
+  const evidence = new RewardEvidence()
+  const after = (theirs: ReturnType<typeof reported>, hasSamePolicy = true) => {
+    for (let i = 0; i < 20; i++) evidence.observe(CRITIC, theirs, reported(-5, 1), hasSamePolicy)
+    return evidence.differs
+  }
+  assert.equal(after(reported(5, 1)), true)
+  assert.equal(after(reported(-4.5, 1)), false)
+  assert.equal(after(reported(5, 1), false), false)
+  assert.equal(after(reported(5, 1, 3)), false, 'another level')
+  assert.equal(after(reported(5, 1_000)), false, 'a rare reward')
 })
 
 /** A receiver whose own changes point up. `rounds` has each guest push by its given amount, and counts the admitted messages of guest `a`. */
@@ -254,12 +290,8 @@ test('a guest that is briefly left out beside another one is admitted again when
   assert.equal(rounds(50, { a: 0.2 }), 50)
 })
 
-test('an only guest that has long agreed outlasts a burst of conflict, and is left out if the conflict lasts', () => {
-  const rounds = pushedReceiver()
-  rounds(500, { a: 0.2 })
-  assert.equal(rounds(90, { a: -0.3 }), 90)
-  rounds(100, { a: -0.3 })
-  assert.equal(rounds(50, { a: -0.3 }), 0)
+test("an only guest's disagreement with this peer is no evidence", () => {
+  assert.equal(pushedReceiver()(200, { a: -0.3 }), 200)
 })
 
 test("a guest's steps are shortened while they keep being longer than the others'", () => {

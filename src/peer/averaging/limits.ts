@@ -55,7 +55,13 @@ export const RATE_MEMORY_ROUNDS = 10
 export const MOST_AUTO_PERIOD_UPDATES = 10_000
 
 /**
- * An untrusted peer's normaliser statistics are clamped to this many of this peer's own standard deviations. The means of honest peers lie
+ * An untrusted peer's normaliser statistics are clamped to this many of the median peer's standard deviations. The means of honest peers lie
  * within one standard deviation.
  */
 export const GUEST_DEVIATIONS = 3
+
+/** The clamp for an input that the median peer sees as constant. It only keeps the pooled statistics finite. */
+export const MOST_UNSCALED = 1e12
+
+/** The share by which the weight of an untrusted peer's statistics can rise or fall with one message. */
+export const GUEST_FADING = 0.1

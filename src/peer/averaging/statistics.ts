@@ -23,7 +23,7 @@ import {
 } from '../../envs/wrappers/values/units.ts'
 import type { LearnerDescription } from '../../ports/learner.ts'
 import type { Normaliser, Replica } from '../../ports/replica.ts'
-import { GUEST_DEVIATIONS } from './limits.ts'
+import { GUEST_DEVIATIONS, GUEST_FADING, MOST_UNSCALED } from './limits.ts'
 
 export type Model = Pick<LearnerDescription, 'slices' | 'criticNormaliser'>
 
@@ -71,18 +71,39 @@ export function differenceOf(model: Model, theirs: Normalised, mine: Normalised)
   return difference
 }
 
+/** The median peer's statistics, among `own` and those `others` that have samples. The count is never below that of `own`. */
+export function usualOf(own: Normaliser, others: readonly Normaliser[]): Normaliser {
+  const heard = others.filter(({ count }) => count > 0)
+  if (own.count === 0 || heard.length < 2) return own
+  const middle = medianOf(
+    withCount(own, 1),
+    heard.map((each) => withCount(each, 1)),
+  )
+  return withCount(middle, Math.max(own.count, middleOf([own, ...heard].map(({ count }) => count))))
+}
+
+/** An untrusted peer's statistics, clamped. Their count is at most the `usual` one, and rises gradually from that of its `last` ones. */
+export function bounded(guest: Normaliser, usual: Normaliser, last?: Normaliser): Normaliser {
+  const most = Math.min(usual.count, (last?.count ?? 0) + Math.ceil(GUEST_FADING * usual.count))
+  return clampedTo(withCount(guest, Math.min(guest.count, most)), usual)
+}
+
 /**
- * Clamps an untrusted peer's statistics. The count is capped at that of `own`. The standard deviation, and the mean's distance from the
- * mean of `own`, are capped at GUEST_DEVIATIONS standard deviations of `own`.
+ * Caps the standard deviation, and the mean's distance from the `usual` one, at GUEST_DEVIATIONS usual standard deviations. An input that is
+ * usually constant is not clamped, since it may name the level that a guest plays.
  */
-export function bounded(guest: Normaliser, own: Normaliser): Normaliser {
-  const { count, mean, m2 } = withCount(guest, Math.min(guest.count, own.count))
-  const reach = own.m2.map((squares) => GUEST_DEVIATIONS * Math.sqrt(squares / Math.max(1, own.count)))
+export function clampedTo({ count, mean, m2 }: Normaliser, usual: Normaliser): Normaliser {
+  const reach = usual.m2.map((squares) => GUEST_DEVIATIONS * Math.sqrt(squares / Math.max(1, usual.count)) || MOST_UNSCALED)
   return {
     count,
-    mean: mean.map((value, i) => Math.min(own.mean[i]! + reach[i]!, Math.max(own.mean[i]! - reach[i]!, value))),
+    mean: mean.map((value, i) => Math.min(usual.mean[i]! + reach[i]!, Math.max(usual.mean[i]! - reach[i]!, value))),
     m2: m2.map((value, i) => Math.min(value, count * reach[i]! * reach[i]!)),
   }
+}
+
+/** An excluded guest's statistics after one more of its messages. They fade, so that the replica's inputs do not jump. */
+export function faded(normalisers: readonly Normaliser[]): readonly Normaliser[] {
+  return normalisers.map((each) => withCount(each, Math.floor((1 - GUEST_FADING) * each.count)))
 }
 
 /**

@@ -67,7 +67,7 @@ export async function joinRun(
   const run = await buildRun(manifestBytes, settings, ports)
   const mayGive = replicaRule(run, ports, settings.trust, invitedSecret(settings.run)?.secret ?? null)
   const joined = await adoptFrom(first, addresses, run, ports, signal, warn, mayGive)
-  return { run: { ...run, learned: { steps: joined.steps, lostSteps: 0, together: {} } }, joined }
+  return { run: { ...run, source: joined.from, learned: { steps: joined.steps, lostSteps: 0, together: {} } }, joined }
 }
 
 /**

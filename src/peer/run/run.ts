@@ -65,6 +65,8 @@ export interface Run {
   readonly learner: Learner
   /** True if this peer joined the run, and false if it created it. */
   readonly joined: boolean
+  /** The peer from which this one took its replica when it joined. Absent after a restart from a checkpoint. */
+  readonly source?: PeerId | undefined
   /** The run's elapsed time according to the checkpoints that this peer resumed from. Absent if the peer did not resume. */
   readonly resumedAtMs?: number
   /** The counts of the steps that the replica had learned from when this peer resumed or joined. Absent in a new run. */

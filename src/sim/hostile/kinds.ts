@@ -14,6 +14,7 @@ import { innerProduct } from './inner-product.ts'
 import { nan } from './nan.ts'
 import { signFlip } from './sign-flip.ts'
 import { staleReplay } from './stale-replay.ts'
+import { statistics } from './statistics.ts'
 import { sybil } from './sybil.ts'
 import { weightInflation } from './weight-inflation.ts'
 import { wrongShape } from './wrong-shape.ts'
@@ -31,6 +32,7 @@ const KINDS: Readonly<Record<string, () => Attack>> = {
   'weight-inflation': weightInflation,
   sybil,
   creep,
+  statistics,
 }
 
 export const ATTACK_KINDS: readonly string[] = Object.keys(KINDS)

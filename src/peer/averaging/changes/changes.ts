@@ -19,17 +19,18 @@ import { type Author, sendsOnlySnapshots } from '../../membership/authors.ts'
 import type { Gate } from '../gate/gate.ts'
 import { MAX_GOSSIP_FRAME_BYTES, MAX_NORMALISER_AUTHORS } from '../limits.ts'
 import { type Mixed, type Rule, type RuleContext, recentSenders, tellMixed } from '../rule.ts'
-import { bounded, lasting, withCritics } from '../statistics.ts'
+import { bounded, clampedTo, faded, lasting, usualOf, withCritics } from '../statistics.ts'
 import { Blocks } from './blocks.ts'
-import { Divider } from './divider.ts'
+import { Divider, leastMessagesMs } from './divider.ts'
+import { ExclusionWarnings } from './exclusion-warnings.ts'
 import { Forwarding } from './forwarding.ts'
 import type { Sender } from './guard.ts'
 import { Inbox, type OwnRound } from './inbox.ts'
-import { CROWD, LEFT_OUT } from './limits.ts'
+import { CROWD } from './limits.ts'
 import { type Company, Outbox } from './outbox.ts'
 
 /** What averaging needs to know about any validated message. */
-type Arrival = Omit<Mixed, 'distance' | 'moments'>
+type Arrival = Omit<Mixed, 'distance' | 'moments'> & { readonly hasChange?: boolean }
 
 export class Changes implements Rule {
   readonly counts = { published: 0, undelivered: 0, clipped: 0 }
@@ -42,7 +43,7 @@ export class Changes implements Rule {
   readonly #recent: ReturnType<typeof recentSenders>
   /** Runs asynchronous work one piece at a time. */
   readonly #inTurn = turns()
-  readonly #warnedOf = new WeakSet<Author>()
+  readonly #warnings: ExclusionWarnings
   /** The normaliser statistics of the messages that were accepted since the last hand-over. A round may end before the next one. */
   readonly #unhanded = new Map<PeerId, readonly Normaliser[]>()
   /** The delta of the hand-over that is under way. */
@@ -58,6 +59,7 @@ export class Changes implements Rule {
     this.#outbox = new Outbox(options, this.#blocks)
     this.#divider = new Divider(options, this.#outbox.traffic)
     this.#forwarding = new Forwarding(options)
+    this.#warnings = new ExclusionWarnings(options)
     this.#recent = recentSenders(options)
     // No change has arrived yet, so the rollout is divided among the connected peers. A full first rollout on every peer would spend much
     // of a small step budget on one update. A simulation that starts all rounds itself (`driven`) relies on `expect` instead.
@@ -107,6 +109,7 @@ export class Changes implements Rule {
     const inbox = last?.inbox ?? new Inbox(this.#blocks, parameters, random)
     arrayMaths().axpy(parameters, 1, inbox.pending)
     const others = [...new Set([...(beside()?.otherMembers() ?? []), ...this.#recent([...(last?.heard ?? [])])])]
+    if (last !== null) this.#boundSilent(last)
     const heard = authors.normalisers(MAX_NORMALISER_AUTHORS)
     const ofOthers = (index: number): Normaliser[] => heard.map((each) => each[index]!)
     this.#round = {
@@ -118,11 +121,20 @@ export class Changes implements Rule {
       peers: 1 + others.length,
       critic: { parameters: this.#blocks.criticOf(parameters), normalisers: start.normalisers },
       statistics: run.normaliserSizes.map((size, i) => pooled(ofOthers(i), size)),
+      usual: start.ownNormalisers.map((own, i) => usualOf(own, others.some(this.#options.isGuest) ? ofOthers(i) : [])),
       heard: new Set(),
       taken: new Set(),
       handed: new Map(),
     }
     if (last !== null) await this.#publish(parameters, last, this.#round, others)
+  }
+
+  /** Bounds the statistics of silent guests again, because an input that was constant when they spoke may have begun to vary. */
+  #boundSilent({ heard, usual }: OwnRound): void {
+    const { authors, isGuest } = this.#options
+    for (const author of authors.values())
+      if (!heard.has(author.id) && isGuest(author.id))
+        author.normalisers &&= author.normalisers.map((each, i) => clampedTo(each, usual[i]!))
   }
 
   async #publish(parameters: Float32Array, last: OwnRound, round: OwnRound, others: readonly PeerId[]): Promise<void> {
@@ -143,6 +155,7 @@ export class Changes implements Rule {
       this.#handOver()
     } else inbox.replica.set(parameters)
     this.counts.clipped += inbox.endRound(rounded, change && sent, others)
+    this.#warnings.published(inbox.guard, change !== null)
     const bytes = outbox.encode(rounded, ++this.counts.published, plan, round)
     if ((await network.publish(changeTopic(run.id), bytes)) === 0) this.counts.undelivered++
   }
@@ -168,7 +181,7 @@ export class Changes implements Rule {
     const received = gate.receiveChange(id, bytes, this.#blocks)
     if (!received.ok) return received.verdict
     const { author, change } = received
-    const arrival = { ...change, author, bytes: bytes.length, receivedAtMs: this.#options.clock.now() }
+    const arrival = { ...change, hasChange: change.count > 0, author, bytes: bytes.length, receivedAtMs: this.#options.clock.now() }
     this.take(arrival, 'broadcast', (sender, round) => {
       const isTaken = round.inbox.takeChange(id, sender, change, round)
       if (isTaken && change.count > 0) this.#options.learned.add(this.#stepsBehind(author))
@@ -189,33 +202,33 @@ export class Changes implements Rule {
    * inbox excludes the sender (guard.ts).
    */
   take(arrival: Arrival, strategy: string, add: (sender: Sender, round: OwnRound) => boolean): void {
-    const { learner, authors, clock, beside, isGuest } = this.#options
+    const { learner, authors, clock, beside, isGuest, run, driven } = this.#options
     const { author } = arrival
     const round = this.#round
     if (round === null || beside()?.otherMembers().includes(author.id)) return
-    const sender = round.inbox.guard.senderOf(author.id, isGuest(author.id), round.start.version)
+    const { guard, size } = round.inbox
+    const sender = guard.senderOf(author.id, isGuest(author.id), author.id === run.source)
     round.heard.add(author.id)
-    if (!add(sender, round)) {
-      author.normalisers = null
+    // In lock step, rounds take no time.
+    if (!driven) sender.arrive(clock.now(), leastMessagesMs(Math.max(1, round.peers - 1), run.parameterCount))
+    if (sender.isGuest && arrival.hasChange !== false) {
+      sender.rewards.observe(learner.describe(), arrival.normalisers, round.start.ownNormalisers, guard.hasSamePolicy(sender, size))
+    }
+    const isTaken = add(sender, round)
+    this.#warnings.heard(author, sender)
+    if (!isTaken) {
+      author.normalisers &&= faded(author.normalisers)
       authors.refuse(author, 'left_out', clock.now())
-      if (sender.leftOut === LEFT_OUT.warned) this.#warnOfGuest(author)
       return
     }
     if (this.#unhanded.size < CROWD) this.#unhanded.set(author.id, arrival.normalisers)
     // `samples.of` subtracts the samples that this peer's statistics already include.
     const normalisers = this.#options.samples.of(author, arrival.normalisers)
-    const given = sender.isGuest ? normalisers.map((each, i) => bounded(each, round.start.ownNormalisers[i]!)) : normalisers
+    const given = sender.isGuest ? normalisers.map((each, i) => bounded(each, round.usual[i]!, author.normalisers?.[i])) : normalisers
     // `lasting` drops the statistics that scale the critic, which must be merged in this round only.
     author.normalisers = lasting(learner.describe(), given)
     tellMixed({ ...arrival, distance: round.magnitude === 0 ? null : sender.piece / round.magnitude }, strategy, this.#options)
     this.#handOver()
-  }
-
-  #warnOfGuest(author: Author): void {
-    if (this.#warnedOf.has(author)) return
-    this.#warnedOf.add(author)
-    const message = `The changes of peer ${author.id}, which is not trusted, are left out, because they keep opposing this peer's or pushing one way. Check that both have the same environment and rewards. A peer that joins with the invite token is never left out.`
-    this.#options.emit({ event: 'warning', code: 'guest_left_out', message })
   }
 
   /**

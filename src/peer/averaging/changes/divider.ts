@@ -115,6 +115,11 @@ export function messagesMs(others: number, parameterCount: number, measured?: Om
   return (others * eachMs) / MESSAGE.cpuShare / Math.max(MESSAGE.leastCore, 1 - measured.queuedMs / measured.ms)
 }
 
+/** The shortest round that `messagesMs` gives a peer with any measurements. */
+export function leastMessagesMs(others: number, parameterCount: number): number {
+  return messagesMs(others, parameterCount) / MESSAGE.believed
+}
+
 function isNear(a: number, b: number): boolean {
   return Math.max(a, b) <= DIVISION.tolerance * Math.min(a, b)
 }

@@ -1,8 +1,8 @@
 /**
  * Protects this peer's parameters (its replica) from faulty or malicious senders of parameter deltas ("changes"). Every change is clipped
- * relative to the median sender's, and this peer counts as one of the senders. An untrusted peer (a "guest") is also excluded while its
- * changes keep pointing in one direction, keep opposing this peer's, or arrive far more often than the others'. If a guest is the only
- * other sender, there is no majority to compare with, so exclusion needs the stronger evidence of `conflictOf`.
+ * relative to the median sender's, and this peer counts as one of the senders. An untrusted peer (a "guest") is also bounded in how often
+ * it can move the replica. It is excluded only on evidence: the other senders show that it keeps pushing one way or opposing them, or its
+ * rewards differ (rewards.ts). Each message is judged again, so an exclusion ends with its evidence.
  *
  * A change is quantised in blocks, each with one scale. A block's first byte holds that scale, which `codeOf` encodes and `scaleOf`
  * decodes. Its message also carries a "piece", a contiguous range of the sender's parameters. A "step" is everything that one message would
@@ -20,7 +20,8 @@ import type { Rounded } from '../../../wire/change.ts'
 import { MAX_AUTHORS } from '../../membership/limits.ts'
 import { middleOf } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
-import { CONFLICT_PATIENCE, CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, ONLY_GUEST, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
+import { BURST_MESSAGES, CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, REWARDS, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
+import { RewardEvidence } from './rewards.ts'
 
 /**
  * An exponentially decaying sum of vectors. Its `ratio` is about 1 for independent noise of any magnitude, and grows the more the vectors
@@ -49,18 +50,14 @@ export class Drift {
   }
 }
 
-/**
- * Scores how persistently two peers pull in opposite directions. Honest peers undo each other's noise, so their summed steps are opposed
- * too, but neither sum grows and the score stays low.
- */
-function conflictOf(a: Drift, b: Drift): number {
-  const steadiness = Math.min(a.ratio, b.ratio)
-  return -a.cosine(b) * steadiness * steadiness
-}
+/** Why a guest is excluded. */
+export type Evidence = 'pushes' | 'opposes' | 'rewards'
 
 /** The statistics by which one sender is judged. */
 export class Sender {
   isGuest = false
+  /** False for a trusted peer, and for the one from which this peer took its replica. */
+  isJudged = false
   /** The root mean square difference between the parameter ranges that the sender recently sent and this peer's own values. */
   piece = 0
   /** The root mean square difference between the last layer of the sender's critic and this peer's, as of the latest message. */
@@ -77,12 +74,11 @@ export class Sender {
    * far more of the run than the other senders' sums.
    */
   silentRounds = 0
-  /** The conflict score above which this guest is excluded while it is the only other sender. */
-  mostConflict: number = ONLY_GUEST.first
-  /** For how many consecutive messages the guest's conflict score may exceed `mostConflict`. */
-  patience = 0
-  /** For how many consecutive messages the score has exceeded `mostConflict`, while the guest was the only other sender. */
-  conflicts = 0
+  readonly rewards = new RewardEvidence()
+  /** How many messages the sender may add in full now, and the time at which that was counted. */
+  credit = { messages: BURST_MESSAGES, atMs: 0 }
+  /** Null unless the sender's latest change was excluded. */
+  evidence: Evidence | null = null
   /** The number of consecutive messages, up to the latest, that were excluded. */
   leftOut = 0
   /**
@@ -91,17 +87,17 @@ export class Sender {
    */
   opposition = 0
 
+  /** Call when a message arrives. The sender earns one message in `leastMs`, and has spent one on its last message. */
+  arrive(nowMs: number, leastMs: number): void {
+    const { messages, atMs } = this.credit
+    this.credit = { messages: Math.min(BURST_MESSAGES, Math.max(0, messages - 1) + (nowMs - atMs) / leastMs), atMs: nowMs }
+  }
+
   record(sample: Float32Array): void {
     this.messages++
     this.drift.add(sample, this.silentRounds / LEFT_OUT.roundsApart)
     this.silentRounds = 0
     this.length += (this.length === 0 ? 1 : SIZE_WEIGHT) * (Math.sqrt(arrayMaths().sumOfSquares(sample)) - this.length)
-  }
-
-  /** The longer a guest has agreed with this peer, the stronger and the longer a conflict must be to exclude that guest. */
-  recordAgreement(): void {
-    this.mostConflict = Math.min(ONLY_GUEST.most, this.mostConflict + ONLY_GUEST.rise)
-    this.patience = Math.min(CONFLICT_PATIENCE.most, this.patience + CONFLICT_PATIENCE.rise)
   }
 }
 
@@ -130,17 +126,12 @@ export class Guard {
     this.own.sizes = new Uint8Array(blocks.count).fill(codeOf(firstSize))
   }
 
-  /** `updates` is the number of updates that this peer's replica has had. */
-  senderOf(id: PeerId, isGuest: boolean, updates = 0): Sender {
+  senderOf(id: PeerId, isGuest: boolean, isSource = false): Sender {
     const sender = this.#senders.get(id) ?? new Sender()
-    // Until a guest is judged alone, its threshold is at least the start that suits the replica's training.
-    if (!this.#senders.has(id) || this.#compared.size > 1) {
-      const { first, trained, trainedUpdates } = ONLY_GUEST
-      sender.mostConflict = Math.max(sender.mostConflict, first + (trained - first) * Math.min(1, updates / trainedUpdates))
-    }
     setLatest(this.#senders, id, sender, MAX_AUTHORS)
     if (this.#compared.size < CROWD) this.#compared.add(sender)
     sender.isGuest = isGuest
+    sender.isJudged = isGuest && !isSource
     return sender
   }
 
@@ -207,28 +198,47 @@ export class Guard {
     )
   }
 
-  /** Records a message's clipped `step` [n], and returns whether to apply it. The step may be scaled down in place. */
-  admits(sender: Sender, step: Float32Array): boolean {
-    if (
-      sender.isGuest &&
-      this.#compared.size > 1 &&
-      sender.messages > LEFT_OUT.countTimes * (1 + this.#medianWithOwn(({ messages }) => messages))
-    )
-      return false
+  /** Whether a sender's recent rewards and this peer's come from about the same policies. `size` is as in `distance`. */
+  hasSamePolicy({ piece, messages }: Sender, size: number): boolean {
+    const times = (1 + messages) / (1 + this.own.messages)
+    return piece <= SIZE_TIMES.far * size && Math.max(times, 1 / times) <= REWARDS.paceTimes
+  }
+
+  /**
+   * Records a message's clipped `step` [n], and returns whether to apply it. The step may be scaled down in place. A message without a
+   * change, as a paused peer sends, is not judged.
+   */
+  admits(sender: Sender, step: Float32Array, hasChange: boolean): boolean {
     const sample = this.#sample(step)
     // A trusted sender is never judged, so its record matters only if the medians include it.
-    if (sender.isGuest || this.#compared.has(sender)) {
+    if (hasChange && (sender.isGuest || this.#compared.has(sender))) {
       sender.record(sample)
       sender.opposition = Math.max(0, -(sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2)
+      sender.evidence = sender.isJudged ? this.evidenceAgainst(sender) : null
+      sender.leftOut = sender.evidence === null ? 0 : sender.leftOut + 1
     }
-    sender.leftOut = sender.isGuest && this.#isSuspect(sender) ? sender.leftOut + 1 : 0
-    if (sender.leftOut > 0) return false
-    if (this.#compared.size > 1) sender.conflicts = 0
-    if (sender.isGuest && conflictOf(sender.drift, this.own.drift) < 0) sender.recordAgreement()
-    const factor = sender.isGuest ? this.#shortening(sender) : 1
+    if (sender.isJudged && sender.evidence !== null) return false
+    const factor = sender.isJudged ? Math.min(1, sender.credit.messages) * this.#shortening(sender) : 1
     if (factor < 1) arrayMaths().scale(step, factor)
     arrayMaths().axpy(this.#taken, factor, sample)
     return true
+  }
+
+  /** A guest that pushes or opposes is compared with the median sender, which takes at least two other senders. */
+  evidenceAgainst(sender: Sender): Evidence | null {
+    if (sender.rewards.differs) return 'rewards'
+    if (this.#compared.size < 2) return null
+    const times = this.#compared.size === 2 ? LEFT_OUT.driftTimesOfThree : LEFT_OUT.driftTimes
+    if (
+      sender.drift.ratio >
+      times *
+        Math.max(
+          1,
+          this.#medianWithOwn(({ drift }) => drift.ratio),
+        )
+    )
+      return 'pushes'
+    return sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition) ? 'opposes' : null
   }
 
   /**
@@ -244,26 +254,6 @@ export class Guard {
     if (usual === 0 || this.#median(({ piece }) => piece) * Math.sqrt(SAMPLED_VALUES) > SIZE_TIMES.far * usual) return 1
     const room = (SIZE_TIMES.lasting * usual) / sender.length
     return room < 1 ? room * room * room : 1
-  }
-
-  /** Whether a guest pushes in one direction more steadily than the median sender, or opposes the others more. */
-  #isSuspect(sender: Sender): boolean {
-    if (this.#compared.size === 1) return this.#isSuspectAlone(sender)
-    const usual = this.#medianWithOwn(({ drift }) => drift.ratio)
-    const times = this.#compared.size === 2 ? LEFT_OUT.driftTimesOfThree : LEFT_OUT.driftTimes
-    const pushes = sender.drift.ratio > times * Math.max(1, usual)
-    return pushes || sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition)
-  }
-
-  #isSuspectAlone(sender: Sender): boolean {
-    const { drift, leftOut, piece } = sender
-    // Once the only guest is excluded, its parameters diverge from this peer's, and the two peers' changes are no longer comparable.
-    const isFar = piece * Math.sqrt(SAMPLED_VALUES) > ONLY_GUEST.farChanges * this.own.length
-    // Beside other senders, an honest guest is often excluded for a few messages. That exclusion must not last when the others leave.
-    const staysOut = leftOut < ONLY_GUEST.leastLeftOut ? sender.conflicts > sender.patience : isFar
-    if (staysOut) return true
-    sender.conflicts = conflictOf(drift, this.own.drift) > sender.mostConflict ? sender.conflicts + 1 : 0
-    return sender.conflicts > sender.patience
   }
 
   #blockLimit({ isGuest }: Sender, block: number): number {

@@ -47,6 +47,8 @@ export interface OwnRound extends Round {
   readonly magnitude: number
   /** The other peers' pooled normaliser statistics, without those that scale the critic's output. */
   readonly statistics: readonly Normaliser[]
+  /** The median peer's normaliser statistics, by which those of guests are bounded. */
+  readonly usual: readonly Normaliser[]
 }
 
 export class Inbox {
@@ -130,7 +132,7 @@ export class Inbox {
     // `sender.piece` estimates how far the sender's parameters are from this replica.
     sender.piece = Math.max(PULL.fading * sender.piece, rootMeanSquare(gap))
     addRepair(step, start, gap, this.#mostPull('piece', sender.isGuest ? 1 : PULL.ofDistanceIfTrusted))
-    return this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round)
+    return this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round, change.count > 0)
   }
 
   /**
@@ -140,13 +142,13 @@ export class Inbox {
     this.#step.set(parameters)
     sender.piece = Math.sqrt(arrayMaths().difference(this.#step, this.replica, weight) / parameters.length)
     this.guard.boundValues(sender, this.#step)
-    return this.#take(id, sender, { parameters: this.#blocks.criticOf(parameters), normalisers }, round)
+    return this.#take(id, sender, { parameters: this.#blocks.criticOf(parameters), normalisers }, round, true)
   }
 
   /**
    * Writes the averaging step for the critic's last layer into `#step`, and applies `#step` if the guard admits it. Returns whether it did.
    */
-  #take(id: PeerId, sender: Sender, critic: Normalised, round: Round): boolean {
+  #take(id: PeerId, sender: Sender, critic: Normalised, round: Round, hasChange: boolean): boolean {
     const difference = differenceOf(this.#blocks.criticModel, critic, round.critic)
     if (!arrayMaths().allFinite(difference)) return false
     sender.critic = rootMeanSquare(difference)
@@ -155,7 +157,7 @@ export class Inbox {
     const nearness = this.#blocks.criticModel.criticNormaliser === undefined ? 1 : FAR_CRITIC / sender.critic
     const factor = weight * Math.min(1, nearness * nearness, (2 * this.#mostPull('critic')) / sender.critic)
     for (const [i, index] of this.#blocks.critic.entries()) this.#step[index] = factor * difference[i]!
-    if (!this.guard.admits(sender, this.#step)) return false
+    if (!this.guard.admits(sender, this.#step, hasChange)) return false
     round.taken.add(id)
     for (const sum of [this.replica, this.pending]) arrayMaths().axpy(sum, 1, this.#step)
     return true

@@ -91,33 +91,27 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
  *   similarity of a sender's recent steps with this peer's and the swarm's: 0 if they agree or are unrelated, 1 if they are opposite.
  * - `fading`: the decay per message of the sum of steps from which the drift is computed.
  * - `roundsApart`: a slow sender's sum decays as if one message arrived per this many rounds.
- * - `countTimes`: a guest's messages are dropped while its message count exceeds this multiple of the median sender's.
  * - `countFading`: the decay of the message counts per round.
  * - `lasting`: after this many consecutive excluded messages, a guest no longer counts when the rollout is divided.
  * - `warned`: after this many consecutive excluded messages, a warning names the guest.
  */
 export const LEFT_OUT = {
-  ...{ driftTimes: 1.4, opposition: 0.12, fading: 0.97, countTimes: 3, countFading: 0.9 },
+  ...{ driftTimes: 1.4, opposition: 0.12, fading: 0.97, countFading: 0.9 },
   ...{ driftTimesOfThree: 2, roundsApart: 2, lasting: 5, warned: 20 },
 }
 
 /**
- * When a guest is excluded if it is the only other sender. Its conflict score (`conflictOf` in guard.ts) grows while the guest and this
- * peer keep pulling in opposite directions. The score must exceed a threshold that starts at `first`. A guest with a negated reward passes
- * 1 within about 20 messages, and later reaches 10. Honest peers reach 3 once they have nothing left to learn, so each message without
- * conflict raises the threshold by `rise`, up to `most`. The exclusion lasts for at least `leastLeftOut` messages, and while the guest's
- * distance exceeds `farChanges` times the size of this peer's changes.
- *
- * Peers that meet later in a run, as after a restart, mostly undo each other's noise from their first message on. So the threshold's start
- * rises to `trained` over the replica's first `trainedUpdates` updates.
+ * When a guest's rewards count as different (rewards.ts). A "contrast" is a distance of two means in standard deviations.
+ * - `contrast`: the limit for the moving average of the rewards' contrast, in which each message has the `weight`. Two honest peers
+ *   reach 0.36 on the small tasks.
+ * - `mostContrast`: the most that one message counts.
+ * - `likeContrast`: observations are alike if no input has a larger contrast.
+ * - `paceTimes`: recent rewards span the same policies only if neither peer sends this many times the other's messages.
  */
-export const ONLY_GUEST = { first: 1, trained: 2, trainedUpdates: 200, rise: 0.03, most: 4, leastLeftOut: 100, farChanges: 3 }
+export const REWARDS = { contrast: 0.5, weight: 0.2, mostContrast: 3, likeContrast: 1, paceTimes: 3 }
 
-/**
- * For how many consecutive messages an only guest's conflict may exceed its threshold. Each message without conflict adds `rise`, up to
- * `most`. On CartPole, honest peers have bursts of conflict that are as strong as a faulty guest's, but end within about 35 messages.
- */
-export const CONFLICT_PATIENCE = { rise: 0.5, most: 60 }
+/** A guest's messages are scaled down once they come faster than an honest peer's can, but this many may arrive at once. */
+export const BURST_MESSAGES = 10
 
 /**
  * The number of randomly sampled parameters on which the direction of a sender's changes is tracked. The sample is accurate to a few
