@@ -50,6 +50,16 @@ const withoutOtherKeys: Plugin = {
   },
 }
 
+/** Leaves out libp2p's most detailed debug messages. A call that is marked as pure is dropped, and its arguments are still evaluated. */
+const withoutTraces: Plugin = {
+  name: 'without-traces',
+  setup(bundler) {
+    bundler.onLoad({ filter: /node_modules.@?libp2p.*\.js$/ }, ({ path }) => ({
+      contents: readFileSync(path, 'utf8').replace(/^\s*(?=this\.log\.trace\()/gm, '$&/* @__PURE__ */ '),
+    }))
+  },
+}
+
 const { metafile } = await build({
   absWorkingDir: root,
   entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
@@ -68,7 +78,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
-  plugins: [withoutGossipMetrics, withoutHelp, withoutOtherKeys],
+  plugins: [withoutGossipMetrics, withoutHelp, withoutOtherKeys, withoutTraces],
   metafile: true,
   logLevel: 'warning',
 })
