@@ -60,6 +60,9 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-reweighting': { tasks: ['Advertising/eight'], patch: ['learn/learner-core.ts', 'of critic.normalisers)', 'of [])'] },
   'no-division': { tasks: ['Dials/eight'], patch: [`${CHANGES}/limits.ts`, 'mostPeers: 64', 'mostPeers: 1'] },
   'no-last-layer': { tasks: ['Pendulum/eight'], patch: [`${CHANGES}/blocks.ts`, 'usesPopArt && isCriticOutput(slice)', 'false'] },
-  'no-exclusion': { tasks: ['Dials/sign-flip'], patch: [`${CHANGES}/guard.ts`, 'sender.isGuest && this.#isSuspect(sender)', 'false'] },
+  'no-exclusion': {
+    tasks: ['Dials/sign-flip'],
+    patch: [`${CHANGES}/guard.ts`, 'sender.isJudged ? this.evidenceAgainst(sender) : null', 'null'],
+  },
   'no-forwarding': { tasks: ['Dials/star'], patch: [`${CHANGES}/forwarding.ts`, 'network.forwardAtOnce === undefined', 'true'] },
 }
