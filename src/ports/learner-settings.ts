@@ -132,7 +132,7 @@ export interface Sizing {
 
 /** What the creator of a run has found or chosen beside its hyperparameters. Peers up to version 0.6.0 skip these fields, and still take part. */
 export interface Circumstances {
-  /** With PPO's general defaults, 1 means that large budgets start with small rollouts. */
+  /** With PPO's general defaults, 1 means that large budgets start with small rollouts, and that exploration cannot unsettle the policy. */
   readonly revision?: number
   /** Set if the run began with a trained policy, so that an algorithm with a replay buffer has no random start. */
   readonly pretrained?: true

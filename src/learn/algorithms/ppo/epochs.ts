@@ -29,6 +29,13 @@ import { badTerms, meansOf, Sums, weighted } from './sums.ts'
 /** The updates on a rollout stop early at this multiple of `targetKl`, so the policy may overshoot a little. [Stable-Baselines3] */
 const KL_TOLERANCE = 1.5
 
+/**
+ * The updates on a rollout stop once a discrete policy's entropy exceeds `times` its mean so far, plus `nats`. If every action of a rollout
+ * was right, exploration has the only gradient, which Adam scales up to full steps. Neither the clip range nor the approximate KL divergence
+ * restrains those steps, because both see only the actions that were taken.
+ */
+const ENTROPY_RISE = { times: 1.5, nats: 0.005 }
+
 /** Marks an update that is dropped, because a group is waiting for this learner to join it. The rollout may have been cut short for that. */
 const GIVEN_UP = 'given up'
 
@@ -62,6 +69,7 @@ export class Epochs {
   /** The action space, if means beyond its bounds are drawn back. A preset keeps the loss with which it was tuned. */
   readonly #bounded: Exclude<Space, { kind: 'discrete' }> | null
   readonly #leastLogStd: number
+  readonly #limitsEntropy: boolean
 
   constructor(learning: Learning, own: Hyperparameters, { algorithm, network: spec }: LearnerSettings) {
     const { network, parameters, policy, actionSpace } = learning
@@ -76,6 +84,7 @@ export class Epochs {
     this.#amounts = recipeOf(own).smoothsAmounts && 'ordered' in actionSpace ? actionSpace : null
     this.#bounded = isContinuous && own.normaliseAdvantages === 'running' ? actionSpace : null
     this.#leastLogStd = leastLogStd(spec, 'always')
+    this.#limitsEntropy = algorithm.revision !== undefined && !isContinuous
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
   }
@@ -154,7 +163,7 @@ export class Epochs {
     return this.#learning.tempo?.isLate() ? GIVEN_UP : null
   }
 
-  /** Makes one optimiser step, unless the loss is not finite. Returns false if `targetKl` is exceeded, which ends the iteration. */
+  /** Makes one optimiser step, unless the loss is not finite. Returns false if a limit is exceeded, which ends the iteration. */
   #descend(terms: PpoTerms): boolean {
     const { update, actor, adaptation } = this.#learning
     if (!Number.isFinite(terms.loss)) {
@@ -164,6 +173,8 @@ export class Epochs {
     this.sums.addKl(terms.surrogate.approximateKl)
     const { targetKl, adaptiveKl } = this.#settings
     if (targetKl !== null && terms.surrogate.approximateKl > KL_TOLERANCE * targetKl) return false
+    const { entropy, updates } = this.sums
+    if (this.#limitsEntropy && terms.entropy > (ENTROPY_RISE.times * entropy) / updates + ENTROPY_RISE.nats) return false
     const step = (): boolean => {
       actor?.keepUp()
       const isTaken = update.apply(this.#gradient)
