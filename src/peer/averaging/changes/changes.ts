@@ -29,7 +29,7 @@ import { Inbox, type OwnRound } from './inbox.ts'
 import { CROWD } from './limits.ts'
 import { type Company, Outbox } from './outbox.ts'
 
-/** What averaging needs to know about any validated message. */
+/** What averaging needs to know about any validated message. `hasChange` is false for a paused peer's, and absent for a snapshot. */
 type Arrival = Omit<Mixed, 'distance' | 'moments'> & { readonly hasChange?: boolean }
 
 export class Changes implements Rule {

@@ -229,15 +229,8 @@ export class Guard {
     if (sender.rewards.differs) return 'rewards'
     if (this.#compared.size < 2) return null
     const times = this.#compared.size === 2 ? LEFT_OUT.driftTimesOfThree : LEFT_OUT.driftTimes
-    if (
-      sender.drift.ratio >
-      times *
-        Math.max(
-          1,
-          this.#medianWithOwn(({ drift }) => drift.ratio),
-        )
-    )
-      return 'pushes'
+    const usual = this.#medianWithOwn(({ drift }) => drift.ratio)
+    if (sender.drift.ratio > times * Math.max(1, usual)) return 'pushes'
     return sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition) ? 'opposes' : null
   }
 
