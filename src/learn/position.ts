@@ -126,8 +126,9 @@ export class RunPosition {
 
   #positionOn(horizon: Horizon): number {
     const { horizonSteps, horizonCounts, horizonSeconds } = horizon
-    const ofPeer = Math.max(this.#own.steps, this.others.lead)
-    const steps = horizonCounts === undefined ? this.learnedSteps : horizonCounts === 'peer' ? ofPeer : this.#totalSteps
+    const counted = horizonCounts === 'peer' ? this.#own.steps : this.#totalSteps
+    // A guest cannot count the trusted peers' total, which is at least the leading peer's steps.
+    const steps = horizonCounts === undefined ? this.learnedSteps : Math.max(counted, this.others.lead)
     const position = schedulePosition(horizon, steps, this.runMs)
     // A deterministic learner ignores the clock, so in a run that ends at a time its steps move the schedules on.
     return this.#settings.deterministic && horizonSeconds !== undefined ? Math.max(position, openPosition(horizonSteps, steps)) : position

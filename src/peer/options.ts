@@ -64,6 +64,8 @@ export interface PeerOptions {
   readonly strictQuotas?: boolean
   /** For simulations: selects peers that averaging treats as untrusted although `trust` covers them. */
   readonly isGuest?: (id: PeerId) => boolean
+  /** For simulations, whose budget is that of all peers: the total of steps includes those of untrusted peers. */
+  readonly countsGuests?: boolean
   /** If absent, there is no evaluation. */
   readonly evaluation?: EvaluationChoice | null
   /**

@@ -80,7 +80,7 @@ export class Peer {
     const driven = options.pace === 'driven'
     const context = contextOf(run, ports, options, this.#stopping.signal)
     this.#context = context
-    this.swarmSteps = new SwarmSteps(context, options.knownSteps)
+    this.swarmSteps = new SwarmSteps(context, options.knownSteps, options.countsGuests)
     this.solved = new Solved(context, options.threshold)
     this.succeeded = new Solved(context, options.successRate, 'successes')
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)

@@ -224,6 +224,7 @@ export class SimulatedNode {
       averageGradients: settings.averageGradients,
       knownAddresses,
       waitForPeers: 0,
+      countsGuests: true,
       // A group is only for trusted peers, so an attacker stays out.
       trust: !this.#context.isGuest(this.id) && (this.honest || run.cooperation.way !== 'gradients'),
       ...(this.#lost !== null && { knownSteps: {} }),

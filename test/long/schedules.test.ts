@@ -85,6 +85,18 @@ test("a total leaves out a guest's steps, and keeps those of a trusted peer acro
   await resumed.leave()
 })
 
+test("a slow guest's rate is annealed with the creator's total", async () => {
+  const swarm = new VirtualSwarm()
+  const flags = { env: 'MountainCar-v0', algo: 'ppo', until: 'total=1200', ...WAYS.averaging, lan: true }
+  const set = { ...SET, rateRule: 'none', horizonSteps: 1_200, horizonCounts: 'total' }
+  const first = await swarm.add({ ...PACE, flags, set, credential: { secret: new Uint8Array(16).fill(7), name: 'a' } })
+  const join = first.network.addresses()
+  const guest = await swarm.add({ ...PACE, updateMs: 4 * PACE.updateMs, join, credential: { secret: null, name: 'guest' } })
+  await swarm.clock.run(300_000, () => progressOf(first).steps >= 1_000)
+  assert.ok(Math.abs(scheduleLeft(guest) - scheduleLeft(first)) < 0.15, `${scheduleLeft(guest)} and ${scheduleLeft(first)}`)
+  for (const peer of [first, guest]) await peer.leave()
+})
+
 test('after a member crashed and lost steps, the swarm shows the total at which the run ends', async () => {
   const storage = new MemoryStorage()
   const { swarm, first, peers, wait } = await three('total=3000', { flags: WAYS.gradients }, { storage })

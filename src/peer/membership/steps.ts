@@ -20,16 +20,18 @@ export class SwarmSteps {
   readonly #context: PeerContext
   /** This peer's own step count when this process started, which is its checkpoint's count after a resume. */
   readonly #firstSteps: number
+  readonly #countsGuests: boolean
   readonly #byPeer = new Map<PeerId, number>()
 
-  constructor(context: PeerContext, stored: StepsByPeer = {}) {
+  constructor(context: PeerContext, stored: StepsByPeer = {}, countsGuests = false) {
     this.#context = context
+    this.#countsGuests = countsGuests
     this.#firstSteps = context.learner.progress().steps
     for (const [id, steps] of Object.entries(stored)) this.#note(id, steps)
   }
 
   byPeer(): StepsByPeer {
-    for (const { id, steps } of this.#heard()) if (this.#context.trusted.has(id)) this.#note(id, steps)
+    for (const { id, steps } of this.#heard()) if (this.#countsGuests || this.#context.trusted.has(id)) this.#note(id, steps)
     return Object.fromEntries(this.#byPeer)
   }
 
