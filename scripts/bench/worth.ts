@@ -11,9 +11,13 @@
  *   8S        one peer with 8 S steps, and likewise for other multiples
  *   eight     eight peers that gossip
  *   group     eight trusted peers on a LAN, which average every gradient; `grouped` is the share of the run in which all eight did
- *   two-8S    two peers that make 8 S together, and likewise `thirty-two-8S`, `two-32S` and `eight-32S`
- *   guest     a creator and one guest, which make 4 S each; with `faulty-guest`, the guest's rewards have the wrong sign
- *   two-guests a creator and two guests; `three-8S` trusts them. Likewise `seven-guests` beside `eight`, and `late-guest`, which joins after 20 s
+ *   two-8S    two peers that make 8 S together, and likewise `three-8S`, `thirty-two-8S`, `two-32S` and `eight-32S`
+ *   late      two peers, of which one joins after 20 s
+ *   levels    two peers, of which one plays another level of the task
+ *   paused    three peers, of which one pauses for 40 % of the run
+ *   slow      three peers, of which one is ten times slower than the others; with `fast`, it is ten times faster
+ *   late-guests   the side `late` with guests in place of trusted peers, and likewise for `two-8S`, `three-8S`, `eight` and the last three
+ *   faulty-guest  a creator and a guest whose rewards have the wrong sign, which make 4 S each
  *   lossy     eight peers at 100 ms and 10 % loss
  *   unequal   four of eight peers are three times slower, and all together make 8 S
  *   churn     three of eight peers crash, one after the other, and come back 2 s later with nothing
@@ -26,13 +30,13 @@
 
 import { readFileSync } from 'node:fs'
 import { basename } from 'node:path'
-import { ATTACK_KINDS } from '../../src/sim/hostile/kinds.ts'
 import { chosen } from '../usage.ts'
 import { inCheckout } from './measures/command.ts'
 import { mean, median } from './runner/statistics.ts'
 import type { Row, Study } from './runner/study.ts'
 import { SMALL } from './small/tasks.ts'
 import { conditionsOf, PLAIN } from './worth/conditions.ts'
+import { EIGHT, GUEST_SIDES, guestTables } from './worth/guests.ts'
 import { measureWorth, type WorthRun } from './worth/measure.ts'
 import { type Scored, yardstick } from './worth/yardstick.ts'
 
@@ -63,10 +67,6 @@ const ZOO_ENTRY = {
 
 const CRASHES = [1, 2, 3].map((peer) => ({ at: `${25 * peer}%`, do: 'crash', peers: [peer], for: '2s' }))
 const PARTITION = { at: '33%', do: 'partition', peers: '0-3', for: '33%' }
-const GUEST = { peers: 2, times: 8, pace: 4, flags: { guests: '1' } }
-const LATE = { at: '0s', do: 'crash', peers: 1, for: '20s' }
-const THREE = { peers: 3, times: 8, pace: 8 / 3 }
-const EIGHT = { peers: 8, times: 8 }
 
 export const study: Study<WorthRun> = {
   setup: { algo: 'ppo', episodes: 32, fastest: true, flags: {} },
@@ -84,16 +84,8 @@ export const study: Study<WorthRun> = {
   sides: {
     ...Object.fromEntries(TIMES.map((times) => [`${times}S`, { peers: 1, times }])),
     two: { peers: 2, times: 2 },
-    guest: GUEST,
-    'faulty-guest': { ...GUEST, hasWrongSign: true },
-    'slow-guest': { peers: 3, times: 8, pace: 4, flags: { guests: '2', slow: '1:10' } },
-    'three-8S': THREE,
-    'two-guests': { ...THREE, flags: { guests: '2' } },
-    'late-guest': { ...GUEST, flags: { guests: '1', scenario: JSON.stringify([LATE]) } },
-    'seven-guests': { ...EIGHT, flags: { guests: '7' } },
-    eight: EIGHT,
+    ...GUEST_SIDES,
     group: { ...EIGHT, isOnLan: true, flags: { cooperation: 'auto' } },
-    'two-8S': { peers: 2, times: 8, pace: 4 },
     'thirty-two-8S': { peers: 32, times: 8, pace: 0.25 },
     lossy: { ...EIGHT, flags: { latency: '100ms', loss: '0.1' } },
     unequal: { ...EIGHT, pace: 1.5, flags: { slow: '4:3' } },
@@ -103,7 +95,6 @@ export const study: Study<WorthRun> = {
     partition: { ...EIGHT, flags: { scenario: JSON.stringify([PARTITION]) } },
     star: { ...EIGHT, flags: { bandwidth: '1Mbit/s', unreachable: '7' } },
     thin: { ...EIGHT, flags: { bandwidth: '5Mbit/s', latency: '50ms' } },
-    ...Object.fromEntries(ATTACK_KINDS.map((kind) => [kind, { ...EIGHT, liars: 2, flags: { hostile: `2:${kind}` } }])),
     '16S': { peers: 1, times: 16 },
     '32S': { peers: 1, times: 32 },
     'two-32S': { peers: 2, times: 32, pace: 16 },
@@ -138,7 +129,7 @@ export const study: Study<WorthRun> = {
             ),
           ]
         : []
-    return { text: [...worths, ...table].join('\n\n') }
+    return { text: [...worths, ...table, ...guestTables(scored)].join('\n\n') }
   },
 }
 
@@ -160,7 +151,9 @@ function timesOf({ side }: Row): number {
 
 /** The runs of a row, if its task has a score. */
 function scoredRuns({ task, side, seeds = [], results }: Row): Scored[] {
-  return results.flatMap(({ figures: { score, fall = 0 } }, i) => (score === undefined ? [] : { task, side, seed: seeds[i]!, score, fall }))
+  return results.flatMap(({ figures: { score, fall = 0, leftOut = 0, warned = 0 } }, i) =>
+    score === undefined ? [] : { task, side, seed: seeds[i]!, score, fall, leftOut, warned },
+  )
 }
 
 function worthLine(swarm: readonly Row[], alone: (task: string) => readonly Row[]): string {

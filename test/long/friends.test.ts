@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TASKS } from '../../scripts/bench/small/tasks.ts'
-import { flipWhileLearning, signed } from '../../scripts/bench/worth/measure.ts'
+import { singleOut, withLevels, withWrongSign } from '../../scripts/bench/worth/last-peer.ts'
 import { planHere } from '../../src/cli/compare/task.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { evaluatorFor, replicaOf } from '../../src/sim/compare/cell.ts'
@@ -13,8 +13,9 @@ import { runSimulation } from '../../src/sim/simulate.ts'
 import { encodeForwarding } from '../../src/wire/forwarding.ts'
 import { forwardingProtocol } from '../../src/wire/protocol.ts'
 
-const rewards = { sign: 1 }
-registerEnv('Lamps', { make: () => signed(TASKS.Lamps!.make(), rewards), maxEpisodeSteps: TASKS.Lamps!.maxEpisodeSteps ?? 2_000 })
+const maxEpisodeSteps = TASKS.Lamps!.maxEpisodeSteps ?? 2_000
+registerEnv('Lamps', { make: withWrongSign(TASKS.Lamps!).make, maxEpisodeSteps })
+registerEnv('Levels', { make: withLevels(TASKS.Lamps!).make, maxEpisodeSteps })
 
 type Prepare = (nodes: readonly SimulatedNode[]) => void
 
@@ -76,7 +77,7 @@ test("a forwarder's claim of a slow link slows only the peers that trust it", as
 })
 
 test('an only guest whose rewards have the wrong sign is left out at once, and both peers are told why', async () => {
-  const { peers, warnings } = await swarm(2, 50, 90, { guests: '1' }, (all) => flipWhileLearning(all[1]!, rewards))
+  const { peers, warnings } = await swarm(2, 50, 90, { guests: '1' }, (all) => singleOut(all[1]!))
   assert.ok(peers[0]!.heard[0]!.taken <= 3, JSON.stringify(peers[0]!.heard))
   assert.deepEqual(warnings.map(({ node, code, message }) => [node, code, message.includes(peers[1 - node]!.id)]).sort(), [
     [0, 'guest_left_out', true],
@@ -87,17 +88,18 @@ test('an only guest whose rewards have the wrong sign is left out at once, and b
 })
 
 test('a guest whose environment is mended is taken again, and finds its way back to the replica', async () => {
-  const faultyFor40s: Prepare = ([creator, guest]) => {
-    const { update } = guest!.core!
-    flipWhileLearning(guest!, rewards)
-    creator!.clock.after(40_000, () => {
-      guest!.core!.update = update
-    })
-  }
+  const faultyFor40s: Prepare = ([creator, guest]) => creator!.clock.after(40_000, singleOut(guest!))
   const [creator, guest] = (await swarm(2, 100, 120, { guests: '1' }, faultyFor40s)).peers
   const { taken, leftOut } = creator!.heard[0]!
   assert.ok(leftOut > 10 && taken > leftOut, JSON.stringify(creator!.heard))
   assert.ok(Math.abs(guest!.greedy / creator!.greedy - 1) < 0.1, `${guest!.greedy} and ${creator!.greedy}`)
+})
+
+test('a guest on another level, which an input names, is worth what a trusted peer is', async () => {
+  const beside = (guests: string) => swarm(2, 200, 60, { guests }, (all) => singleOut(all[1]!), 'Levels')
+  const [trusted, { peers, warnings }] = [await beside('0'), await beside('1')]
+  assert.deepEqual([warnings, peers[0]!.heard[0]!.leftOut], [[], 0])
+  assert.ok(peers[0]!.greedy > 1.2 * trusted.peers[0]!.greedy, `${peers[0]!.greedy} and ${trusted.peers[0]!.greedy}`)
 })
 
 test('slow guests take all changes of a creator that is 30 times faster', async () => {

@@ -13,6 +13,10 @@ export interface Scored {
   readonly score: number
   /** How far the final score lies below the run's best. */
   readonly fall: number
+  /** The share of the honest peers' messages that the first peer left out. */
+  readonly leftOut?: number
+  /** The number of warnings that a guest is left out. */
+  readonly warned?: number
 }
 
 interface Estimate {
@@ -74,7 +78,7 @@ function clearTasks(own: readonly Scored[], other: readonly Scored[], name: stri
 }
 
 /** The mean score of `own` minus that of `other` on the same tasks. It is paired if `other` has all the seeds of `own`. */
-function difference(own: readonly Scored[], other: readonly Scored[]): Estimate {
+export function difference(own: readonly Scored[], other: readonly Scored[]): Estimate {
   const twins = new Map(other.map((run) => [`${run.seed} ${run.task}`, run]))
   const twinOf = ({ seed, task }: Scored): Scored | undefined => twins.get(`${seed} ${task}`)
   if (own.every(twinOf)) return overSeeds(own, (run) => scoreOf(run) - scoreOf(twinOf(run)!))
@@ -82,18 +86,18 @@ function difference(own: readonly Scored[], other: readonly Scored[]): Estimate 
   return { mean: ours.mean - theirs.mean, error: Math.hypot(ours.error, theirs.error) }
 }
 
-function overSeeds(runs: readonly Scored[], figure: (run: Scored) => number): Estimate {
+export function overSeeds(runs: readonly Scored[], figure: (run: Scored) => number): Estimate {
   return meanWithError([...Map.groupBy(runs, ({ seed }) => seed).values()].map((ofSeed) => mean(ofSeed.map(figure))))
 }
 
-function scoreOf({ score }: Scored): number {
+export function scoreOf({ score }: Scored): number {
   return Math.max(0, score)
 }
 
-function shown({ mean, error }: Estimate): string {
+export function shown({ mean, error }: Estimate): string {
   return Number.isNaN(error) ? mean.toFixed(3) : `${mean.toFixed(3)} ± ${error.toFixed(3)}`
 }
 
-function signed(estimate: Estimate): string {
+export function signed(estimate: Estimate): string {
   return `${estimate.mean < 0 ? '' : '+'}${shown(estimate)}`
 }
