@@ -5,7 +5,6 @@ import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { Adaptation, type Observed } from '../../src/learn/algorithms/ppo/adaptation.ts'
 import { ppo } from '../../src/learn/algorithms/ppo/definition.ts'
-import { DividedRollout, type Parts } from '../../src/learn/algorithms/ppo/divided-rollout.ts'
 import { HYPERPARAMETERS } from '../../src/learn/algorithms/ppo/hyperparameters.ts'
 import { PolicyRate } from '../../src/learn/algorithms/ppo/policy-rate.ts'
 import { withDefaults } from '../../src/learn/algorithms/rules.ts'
@@ -97,12 +96,6 @@ test('the short horizon holds until an episode terminates, and a copy goes on al
   for (const terminated of [true, false]) adaptation.observe({ ...SEEN, terminated }, 0)
   copy.numbers = adaptation.numbers
   assert.deepEqual([copy.gamma, copy.lambda, copy.runningVariance(0).toFixed(6)], [0.99, 0.95, '9.000000'])
-})
-
-test("a gossip peer's fragment with a rare event is standardised as the whole rollout would be", () => {
-  const divided = Object.assign(new DividedRollout({ adaptation: adapting({}) } as Parts), { fraction: 1 / 8 })
-  for (let i = 0; i < 100; i++) divided.variance(1)
-  assert.equal(divided.variance(800), 100)
 })
 
 test("the adapted rate scales the policy's step alone", () => {

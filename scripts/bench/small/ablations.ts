@@ -52,10 +52,9 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-lag': { tasks: ['Lagged'], set: { policyLag: '0' } },
 
   'no-catching-up': { tasks: ['Dials/eight', 'Trading/eight'], patch: [DIVIDED, 'else this.#parts.update.takeArrivals()', ''] },
-  'no-joint-kl': { tasks: ['Farm/eight'], patch: [`${PPO}/algorithm.ts`, 'divided?.kl(firstKl ?? 0, lastKl) ??', ''] },
+  'no-joint-kl': { tasks: ['Farm/eight', 'Machine/eight'], patch: [`${PPO}/algorithm.ts`, 'divided?.kl(firstKl ?? 0, lastKl) ??', ''] },
   'no-replay': { tasks: ['Advertising/eight', 'Dials/eight'], patch: [DIVIDED, 'FRACTION = 0.6', 'FRACTION = 0'] },
   'no-recent-mean': { tasks: ['Pendulum/eight', 'Dials/eight'], patch: [`${PPO}/advantages.ts`, 'divided?.aroundRecentMean(sums) ??', ''] },
-  'no-weighted-variance': { tasks: ['Insurance/eight'], patch: [`${PPO}/advantages.ts`, 'divided?.variance(own) ??', ''] },
   'no-lost-goal': { tasks: ['Cliff/eight'], patch: [DIVIDED, 'return reward < 0 &&', 'return false &&'] },
   'no-reweighting': { tasks: ['Advertising/eight'], patch: ['learn/learner-core.ts', 'of critic.normalisers)', 'of [])'] },
   'no-division': { tasks: ['Dials/eight'], patch: [`${CHANGES}/limits.ts`, 'mostPeers: 64', 'mostPeers: 1'] },

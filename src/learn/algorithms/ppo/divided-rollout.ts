@@ -102,12 +102,6 @@ export class DividedRollout {
     return [count, count * mean, squares + 2 * mean * (count * mean - sum)]
   }
 
-  /** The variance with which to standardise advantages. A fragment with a rare event would scale that event down, if it counted in full. */
-  variance(own: number): number {
-    const assumedOfOthers = (1 - this.fraction) * own
-    return Math.max(this.fraction * own, this.#parts.adaptation.runningVariance(own, assumedOfOthers))
-  }
-
   /**
    * Whether the goal counts as not found yet, because steps cost something and terminations are rare. One peer may pass the goal once
    * without the swarm learning the way.
