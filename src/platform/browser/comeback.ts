@@ -11,10 +11,10 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { Invitation } from '../../wire/invitation.ts'
 
 /**
- * Returns null if this browser has no checkpoint of the run, or only damaged ones (which is reported through `warn`). Other failures are
- * those of `resumeRun`.
+ * Resumes the invited run from this browser's checkpoint. Returns null if there is no checkpoint of the run, or if all are damaged (which
+ * is reported through `warn`). Other failures are those of `resumeRun`.
  */
-export async function comeBack(
+export async function resumeInTab(
   { run, addresses }: Invitation,
   settings: PeerSettings,
   ports: PeerPorts,

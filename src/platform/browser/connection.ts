@@ -73,9 +73,10 @@ async function begin(): Promise<void> {
     end('This link has lost its end: take the whole one that the daemon printed, from http to the last letter.')
     return
   }
-  post({ begin: { invitation: `grapevine:${invitation}`, place: await place().catch(placeOfItsOwn), share: share() } })
+  post({ begin: { invitation: `grapevine:${invitation}`, place: await place().catch(randomPlace), share: share() } })
 }
 
+/** Sends a numbered request to the peer in the worker, and resolves with the answer that carries the same number. */
 function asked(message: (number: number) => ToPeer): Promise<unknown> {
   const number = ++last
   return new Promise((resolve, reject) => {
@@ -104,8 +105,10 @@ async function place(): Promise<number> {
   return taken
 }
 
-/** The fallback if slot leases cannot be stored: a random slot number that no other tab has. The peer then warns that nothing is saved. */
-function placeOfItsOwn(): number {
+/**
+ * Returns a random slot number that no other tab has, for use if slot leases cannot be stored. The peer then warns that nothing is saved.
+ */
+function randomPlace(): number {
   return Math.ceil(Math.random() * Number.MAX_SAFE_INTEGER)
 }
 
@@ -114,6 +117,7 @@ function share(): number {
   return Object.values(SHARES).find((one) => one === kept) ?? 1
 }
 
+/** Adds a menu to the page's header with which the user limits the CPU time of this tab. */
 function offerShares(): void {
   const select = document.createElement('select')
   for (const [name, value] of Object.entries(SHARES)) select.add(new Option(name, String(value), false, value === share()))

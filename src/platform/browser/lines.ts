@@ -6,11 +6,13 @@ import type { Lines } from '../../swarm/links/meetings.ts'
 import type { FromPeer, LinkResult, LinkSignal } from './messages.ts'
 
 interface PendingLink {
+  /** Resolves with this tab's session description (SDP). */
   readonly words: PromiseWithResolvers<string>
   readonly line: PromiseWithResolvers<LineSocket>
 }
 
 export interface TabLinks extends Lines {
+  /** Handles a signalling message or a connection result from the page. */
   heard(message: LinkSignal | LinkResult): void
 }
 

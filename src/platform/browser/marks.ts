@@ -1,6 +1,7 @@
 /**
- * Stores the leases ("marks") on tab slots (places.ts) in IndexedDB, whose transactions are atomic across tabs. A write to localStorage
- * reaches tabs in other processes late, and Web Locks need HTTPS. Opening rejects if the browser provides no storage.
+ * Stores the leases ("marks") on tab slots (places.ts) in IndexedDB, whose transactions are atomic across tabs. The alternatives do not
+ * work: a write to localStorage reaches tabs in other processes late, and Web Locks need HTTPS. `openMarks` rejects if the browser provides
+ * no storage.
  */
 import type { Mark, Marks } from './places.ts'
 

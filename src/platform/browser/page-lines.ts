@@ -65,12 +65,12 @@ function gathered(connection: RTCPeerConnection): Promise<void> {
 function joined(connection: RTCPeerConnection, channel: RTCDataChannel): MessagePort {
   const { port1: own, port2: theirs } = new MessageChannel()
   let waiting = 0
-  const tellLeft = () => {
+  const reportSentBytes = () => {
     own.postMessage(waiting)
     waiting = 0
   }
   channel.bufferedAmountLowThreshold = LOW_BYTES
-  channel.onbufferedamountlow = tellLeft
+  channel.onbufferedamountlow = reportSentBytes
   channel.onmessage = ({ data }: MessageEvent<ArrayBuffer>) => own.postMessage(data, [data])
   const end = () => {
     own.postMessage(null)
@@ -82,7 +82,7 @@ function joined(connection: RTCPeerConnection, channel: RTCDataChannel): Message
     if (channel.readyState !== 'open') return
     channel.send(data)
     waiting += data.byteLength
-    if (channel.bufferedAmount <= LOW_BYTES) tellLeft()
+    if (channel.bufferedAmount <= LOW_BYTES) reportSentBytes()
   }
   return theirs
 }

@@ -1,7 +1,7 @@
 /**
  * Entry point of the tab's worker: a complete peer, which keeps running while the page is hidden. It connects over WebSockets to the
- * daemons in its invite token and to the daemons that it learns of from them, and it trains on this thread. It answers the page's dashboard
- * requests.
+ * daemons in its invite token and to the daemons that it learns of from them, and it trains on this thread. It also answers the page's
+ * dashboard requests.
  */
 
 import { consensusLevels } from '../../average/period.ts'
@@ -34,13 +34,13 @@ import { STALL_TICK_MS } from '../node/limits.ts'
 import { patientClock } from '../node/patient-clock.ts'
 import { systemRandom } from '../node/random.ts'
 import { tabClock } from './clock.ts'
-import { comeBack } from './comeback.ts'
+import { resumeInTab } from './comeback.ts'
 import { createTabLinks } from './lines.ts'
 import type { Beginning, FromPeer, LinkResult, LinkSignal, ToPeer } from './messages.ts'
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
-import { joinedRun } from './substitutes/swarm/transport.ts'
+import { setDialledRun } from './substitutes/swarm/transport.ts'
 import { TimeShare } from './time-share.ts'
 
 /** The folder of a tab's checkpoints, named as in a daemon's data folder. */
@@ -64,7 +64,7 @@ addEventListener('message', ({ data }: MessageEvent<ToPeer>) => {
 async function begin({ invitation, place, share }: Beginning): Promise<void> {
   const invited = decodeInvitation(invitation)
   await fetchKernels()
-  joinedRun(invited.run)
+  setDialledRun(invited.run)
   const clock = patientClock(tabClock, everyTick)
   const listeners = new Set<(event: PeerEvent) => void>()
   const early: PeerEvent[] = []
@@ -114,7 +114,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   }
   await network.start(signal)
   const kept = (await storage.list(CHECKPOINTS)).length > 0
-  const back = kept ? await comeBack(invited, settings, ports, signal, warn) : null
+  const back = kept ? await resumeInTab(invited, settings, ports, signal, warn) : null
   const { run, joined: adopted } = back ?? (await joinRun(invited.addresses, settings, ports, signal, warn))
   const incarnation = await nextIncarnation(storage, clock.unixSeconds())
   const peer = new Peer(run, ports, {
@@ -220,7 +220,8 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     emit,
   })
   keeper.start()
-  // Loaded late so that training does not wait for it. The page asks for the policy to play only after `joined`.
+  // This module is imported last, so that training does not wait for its download. The page asks for the policy to play only after
+  // `joined`.
   const { playInTab } = await import('./play.ts')
   tell({ joined: true })
 }

@@ -4,7 +4,7 @@
  *
  * The holder renews a lease ("mark") on its slot periodically, so a tab that is too busy to answer messages still keeps the slot. If
  * several tabs want one slot, the first to replace the lease wins. A tab asks for its previous slot even if that is leased, because the
- * lease may come from a page that crashed. If this tab is a duplicate of a live one, that tab objects.
+ * lease may come from a page that crashed. If the holder is still alive, as when the user has duplicated a tab, the holder objects.
  */
 
 /** The time that other tabs have to object to a claim, in milliseconds. */
@@ -21,6 +21,7 @@ const PATIENCE_MS = 6_000
 export const MARK_MS = 20_000
 const STALE_MS = 150_000
 
+/** A broadcast between tabs. With `has` false, the sender asks for the slot `place`. With `has` true, the slot's holder objects. */
 interface Claim {
   readonly place: number
   readonly has: boolean

@@ -8,7 +8,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 
 const DATABASE = 'grapevine'
 const FILES = 'files'
-/** Sorts after every character of a file name, so it closes a key range over a prefix. */
+/** This character sorts after every character of a file name, so it closes a key range over a prefix. */
 const LAST = '\uffff'
 
 export async function openStorage(folder: string): Promise<Storage> {

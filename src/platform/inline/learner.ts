@@ -1,10 +1,11 @@
 /**
  * The Learner port in the caller's own thread, paced by an injected clock. Every update takes `updateMs` on that clock, however long it
- * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. A gossip peer's
- * part of a rollout takes that part of the time. In gradient averaging, an iteration is divided into stages by its all-reduces: the first
- * stage takes `updateMs` times this member's share of the group's rollout, and the others take no time. If the member may collect its next
- * rollout while it waits for the group (a policy lag), that wait is deducted from the first stage, up to the
- * fraction USUAL_COLLECTING of the stage.
+ * really takes. The simulator runs peers this way on virtual time, so a slow peer is one with a larger `updateMs`. A gossip peer that
+ * collects only a fraction of a rollout takes that fraction of `updateMs`.
+ *
+ * In gradient averaging, an iteration is divided into stages by its all-reduces. The first stage takes `updateMs` times this member's share
+ * of the group's rollout, and the others take no time. If the member may collect its next rollout while it waits for the group (a policy
+ * lag), that wait is deducted from the first stage, up to the fraction USUAL_COLLECTING of the stage.
  */
 
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
@@ -41,16 +42,18 @@ export interface Pace {
   /** Limits the rate of environment steps by delaying the next slice. If absent, there is no limit. */
   readonly steps?: Pick<StepPace, 'waitMs'>
   /**
-   * True if the time before a slice stands for the slice's own work, as in a simulation. What averaging hands over during that time then
-   * takes effect after the slice, or after a gossip peer's rollout, as it does in a learner's thread.
+   * True if the wait before a slice represents the time that the slice's updates take, as in a simulation. Averaging calls that arrive
+   * during that wait then take effect after the slice, or after a gossip peer's rollout, as they do in a learner thread.
    */
   readonly isSimulated?: boolean
 }
 
-/** The calls that averaging makes. */
+/** The learner calls that averaging makes. A simulated learner postpones these calls while it is busy with a slice. */
 const OF_AVERAGING: readonly CallName[] = ['mix', 'mergeNormalisers', 'setRateFactor', 'setShrink', 'setDivision']
 
-/** A member's steps in an iteration of its group, as a multiple of its steps in an iteration alone. */
+/**
+ * The steps that a member collects in one iteration of its group, as a multiple of those that it collects per iteration when it is alone.
+ */
 function partOf({ share, growth = 1 }: Share): number {
   return share * growth
 }
@@ -66,11 +69,17 @@ export class InlineLearner extends CalledByName implements Learner {
   readonly #listeners = new Set<(progress: Progress) => void>()
   readonly #waiters = new ReachWaiters()
   readonly #work = new WorkTime()
-  /** When the last rollout in a group was complete, and how much of the next one counts as collected since then. */
+  /**
+   * `sinceMs` is the time at which the last rollout in a group was complete. `ms` is how much of the next rollout's time counts as already
+   * spent, because the member collected while it waited for the group.
+   */
   #ahead = { sinceMs: 0, ms: 0 }
-  /** The last call of each kind that waits for the end of the slice. That of `mix` holds the sum of all waiting deltas. */
+  /**
+   * The arguments of the postponed averaging calls, by call name. Only the latest call of each name is kept, except that the entry for
+   * `mix` (an averaging step) holds the sum of all postponed deltas.
+   */
   readonly #waiting = new Map<CallName, CallArguments<CallName>>()
-  /** The last answer of `progress`, until the core changes. Averaging asks several times for every message. */
+  /** The cached result of `progress`, valid until the core changes. Averaging asks for the progress several times for every message. */
   #progress: Progress | null = null
   #running = false
   #stopped = false
@@ -89,7 +98,7 @@ export class InlineLearner extends CalledByName implements Learner {
     const pacer = { holding: () => !this.#running, run: () => this.#begin(), hold: () => this.#halt(), release: () => this.#release() }
     this.#control = new IterationControl(core)
     this.#answers = answersOf(core, pacer, (length) => new Float32Array(length))
-    core.takeArrivalsWith?.(() => this.#handOver(ARRIVING))
+    core.takeArrivalsWith?.(() => this.#applyPostponed(ARRIVING))
   }
 
   describe(): LearnerDescription {
@@ -116,7 +125,7 @@ export class InlineLearner extends CalledByName implements Learner {
     this.#requireAlive()
     if (!this.#running) return null
     this.#cancel()
-    this.#handOver()
+    this.#applyPostponed()
     this.#progress = null
     const orderedAtMs = this.#clock.now()
     const overlaps = order.kind === 'begin' && this.#control.isOn && this.#core.description.group?.collectsAhead
@@ -155,7 +164,8 @@ export class InlineLearner extends CalledByName implements Learner {
     const deltas = (this.#waiting.get('mix') ?? []) as Float32Array[]
     if (name === 'snapshot') return withWaiting(this.#answers.snapshot(), deltas) as CallAnswer<Name>
     const isBusy = this.#pace.isSimulated === true && this.#running && !this.#control.isOn
-    // A snapshot cannot include waiting moments, so a step with moments is applied at once.
+    // A snapshot includes postponed parameter deltas but not postponed optimiser moments, so an averaging step that carries moments is
+    // applied at once.
     if (!isBusy || !OF_AVERAGING.includes(name) || (name === 'mix' && args[1] !== undefined)) return this.#answer(name, args)
     if (name !== 'mix') this.#waiting.set(name, args)
     else if (deltas[0]) arrayMaths().axpy(deltas[0], 1, args[0] as Float32Array)
@@ -168,7 +178,7 @@ export class InlineLearner extends CalledByName implements Learner {
     return answer(this.#answers, name, args)
   }
 
-  #handOver(names: readonly string[] = OF_AVERAGING): void {
+  #applyPostponed(names: readonly string[] = OF_AVERAGING): void {
     for (const [name, args] of this.#waiting) {
       if (!names.includes(name)) continue
       this.#waiting.delete(name)
@@ -194,7 +204,8 @@ export class InlineLearner extends CalledByName implements Learner {
     const nowMs = this.#clock.now()
     const { collectsNext, stands, stage } = this.#control
     if (stands) return
-    // A learner that may enter a group waits before its rollout, so that it owes no time when the group calls.
+    // A learner that may join a group waits for the step rate limit before its rollout instead of after it. The group then does not have to
+    // wait for that limit when the learner joins.
     const next = this.#core.population ? 0 : (this.#core.member?.nextSteps(stage?.kind === 'begin' ? stage : null) ?? 0)
     this.#schedule(nowMs + (collectsNext ? (this.#pace.steps?.waitMs(nowMs, this.#core.steps, next) ?? 0) : 0))
   }
@@ -219,7 +230,7 @@ export class InlineLearner extends CalledByName implements Learner {
     try {
       if (this.#control.stage !== null) this.#control.makeStage()
       else for (let i = 0; i < updates && !this.#core.exhausted; i++) this.#core.update()
-      this.#handOver()
+      this.#applyPostponed()
     } catch (error) {
       this.#halt()
       this.#failure.reject(error)
@@ -236,7 +247,7 @@ export class InlineLearner extends CalledByName implements Learner {
 
   #halt(): void {
     this.#cancel()
-    this.#handOver()
+    this.#applyPostponed()
     this.#control.release()
     if (!this.#running) return
     this.#running = false

@@ -1,4 +1,4 @@
-/** Browser substitute for array allocation. The arrays are not shared, because a tab has no helper threads. */
+/** Browser substitute for array allocation (util/memory.ts). The arrays are not shared, because a tab has no helper threads. */
 
 /** No array counts as large, so no work on arrays is moved to another thread. */
 export const LARGE_BYTES = Number.POSITIVE_INFINITY

@@ -10,6 +10,7 @@ import { messageOf } from '../../../../util/errors.ts'
 import { tabPath } from '../../path.ts'
 
 export class TransportDialError extends Error {
+  /** The number of bytes received from the other side, or null if no connection was made. */
   readonly heard: number | null
 
   constructor(cause: unknown, heard: number | null) {
@@ -22,7 +23,7 @@ export class TransportDialError extends Error {
 let path = '/'
 
 /** Sets the run whose URL path is used for dialling. Daemons accept WebSockets only from those who know the run id. */
-export function joinedRun(run: string): void {
+export function setDialledRun(run: string): void {
   path = tabPath(run)
 }
 
@@ -35,6 +36,7 @@ const DIALLED = /^\/(ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(\/p2p\/[^/]+)?$
 /** Matches the address of a WebRTC connection to another tab. */
 const LINE = /^\/webrtc\//
 
+/** Counts the bytes sent and received. The class has the name of the Node class that it replaces, although it uses no raw TCP. */
 export class CountedTcp {
   #in = 0
   #out = 0
