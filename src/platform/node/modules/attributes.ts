@@ -1,6 +1,7 @@
 /**
- * Gives the training instances of a JavaScript environment what a callback has set with `setAttr` and `envMethod`. The file is that of the
- * Python bridge (attributes.py): for each name, the number of calls so far and the last value. A method's name ends with `()`.
+ * Applies a training callback's `setAttr` and `envMethod` calls to the instances of a JavaScript environment. The calls arrive through a
+ * JSON file, in the format that the Python bridge reads too (attributes.py). For each name, the file holds the number of calls so far and
+ * the last value. A method's name ends with `()`.
  */
 import { readFileSync, statSync } from 'node:fs'
 import { DATA_MEMBERS, methodsOf } from '../../../envs/module/members.ts'
@@ -9,7 +10,10 @@ import { ATTRIBUTES_FILE } from '../../../envs/python/tasks/attributes.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { NOTES_VARIABLE, noteAttributes } from '../notes.ts'
 
-/** Stands for the symbol ATTRIBUTES_FILE in a message to another thread. No setting can have this name, since `=` ends a name. */
+/**
+ * The string key that replaces the symbol ATTRIBUTES_FILE in options sent to another thread. No user's option can have this name, because
+ * `=` ends a name on the command line.
+ */
 const ATTRIBUTES_OPTION = '=attributes'
 
 export const METHOD = '()'
@@ -17,7 +21,10 @@ export const METHOD = '()'
 /** An instance takes new values before its next reset, or after this many steps of an episode that does not end. */
 const PATIENCE_STEPS = 1_000
 
-/** The least time between two looks at the file, in milliseconds. An episode may take microseconds. */
+/**
+ * The shortest time between two checks of the file, in milliseconds. Checking at every reset would be slow, because an episode may take
+ * only microseconds.
+ */
 const LOOK_EVERY_MS = 20
 
 export type Attributes = Readonly<Record<string, readonly [calls: number, value: unknown]>>
@@ -25,12 +32,15 @@ export type Attributes = Readonly<Record<string, readonly [calls: number, value:
 type Options = Readonly<Record<PropertyKey, unknown>>
 type Instance = Record<string, (...args: unknown[]) => unknown>
 
-/** The options for a message to another thread, which would drop a symbol. */
+/** Prepares the options for a message to another thread. Messages drop symbol keys, so the file's path moves to a string key. */
 export function portable({ [ATTRIBUTES_FILE]: path, ...options }: Options): Options {
   return path === undefined ? options : { ...options, [ATTRIBUTES_OPTION]: path }
 }
 
-/** `make`, whose instances follow the file if the options name one. The first of them lists its names in the folder `notes`. */
+/**
+ * Wraps `make` so that its instances apply the attributes file, if their options name such a file. The first instance that steps writes the
+ * names of its attributes and methods to the notes folder `notes` (notes.ts).
+ */
 export function followingAttributes<Made>(
   make: (options: Options) => Made,
   notes = process.env[NOTES_VARIABLE],
@@ -47,7 +57,7 @@ export function followingAttributes<Made>(
   }
 }
 
-/** Throws `attributes` if the file is damaged. */
+/** Reads the attributes file. Returns no attributes if the file cannot be read, and throws `attributes` if it is not valid JSON. */
 export function readAttributes(path: string): Attributes {
   try {
     return JSON.parse(readFileSync(path, 'utf8'))
@@ -61,7 +71,10 @@ export function readAttributes(path: string): Attributes {
   }
 }
 
-/** Writes plain data as attributes.py does, with the type before each collection. Throws a TypeError with the name of any other type. */
+/**
+ * Encodes plain data as attributes.py does: an array becomes `['list', items]`, and an object `['dict', entries]`. For any other value,
+ * throws a TypeError whose message describes that value.
+ */
 export function encoded(value: unknown): unknown {
   if (value === null || typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value)) return value
   if (Array.isArray(value)) return ['list', value.map(encoded)]
@@ -81,7 +94,7 @@ export function decoded(value: unknown): unknown {
 
 const files = new Map<string, { readonly lookedAtMs: number; readonly stamp: string; readonly values: Attributes }>()
 
-/** The result stays the same object until the file changes. */
+/** The file's attributes, from a cache that is checked every LOOK_EVERY_MS. The result is the same object until the file changes. */
 function latest(path: string): Attributes {
   const [known, lookedAtMs] = [files.get(path), performance.now()]
   if (known !== undefined && lookedAtMs - known.lookedAtMs < LOOK_EVERY_MS) return known.values
@@ -92,19 +105,22 @@ function latest(path: string): Attributes {
   return values
 }
 
-/** The user's object is never modified, other than by the values that the user sets. */
+/**
+ * Wraps the instance `made` so that it applies new values from the file at `path` before a reset, or after PATIENCE_STEPS steps. The user's
+ * object is not modified, except by the values that the user sets.
+ */
 function following(made: unknown, path: string, note: (own: object) => void): unknown {
   if (typeof made !== 'object' || made === null) return made
   const own = made as Instance
   let given: Attributes = {}
   let steps = 0
-  const giveThen = (call: () => unknown): unknown => {
+  const applyThen = (call: () => unknown): unknown => {
     const [before, values] = [given, latest(path)]
     steps = 0
     given = values
     if (values === before) return call()
     const changed = Object.entries(values).filter(([name, [calls]]) => before[name]?.[0] !== calls)
-    const returned = changed.map(([name, [, value]]) => give(own, name, decoded(value))).filter(isPromise)
+    const returned = changed.map(([name, [, value]]) => applyAttribute(own, name, decoded(value))).filter(isPromise)
     return returned.length === 0 ? call() : Promise.all(returned).then(call)
   }
   const methods = Object.fromEntries(methodsOf(own).map((name) => [name, own[name]!.bind(own)]))
@@ -112,25 +128,25 @@ function following(made: unknown, path: string, note: (own: object) => void): un
   return {
     ...Object.fromEntries(DATA_MEMBERS.map((name) => [name, own[name]])),
     ...methods,
-    ...(reset && { reset: (options: unknown) => giveThen(() => reset(options)) }),
+    ...(reset && { reset: (options: unknown) => applyThen(() => reset(options)) }),
     ...(step && {
       step(action: unknown) {
         // The names are read after a reset, which may create attributes.
         note(own)
-        return ++steps < PATIENCE_STEPS ? step(action) : giveThen(() => step(action))
+        return ++steps < PATIENCE_STEPS ? step(action) : applyThen(() => step(action))
       },
     }),
   }
 }
 
-function give(own: Instance, name: string, value: unknown): unknown {
+function applyAttribute(own: Instance, name: string, value: unknown): unknown {
   if (!name.endsWith(METHOD)) return void Object.assign(own, { [name]: value })
   // Only Python's `env_method` has keyword arguments.
   const [args, keywords] = value as [unknown[], object]
   return own[name.slice(0, -METHOD.length)]!(...args, ...(Object.keys(keywords).length === 0 ? [] : [keywords]))
 }
 
-/** The attributes that can be set, and the methods with METHOD after their names. */
+/** The names of the object's writable attributes and of its methods, including inherited ones. A method's name ends with METHOD. */
 function namesOf(own: object | null): string[] {
   if (own === null || own === Object.prototype) return []
   const names = Object.entries(Object.getOwnPropertyDescriptors(own)).flatMap(([name, { value, writable, set }]) => {

@@ -1,8 +1,14 @@
-/** Notices a module that calls `Math.random` while it is imported. Node cannot seed that function, so each thread would draw another task. */
+/**
+ * Detects an environment module that calls `Math.random` while it is imported. Node cannot seed that function, and each thread imports the
+ * module again, so each thread would get a different environment.
+ */
 
 const drawing = new Set<string>()
 
-/** Runs `load`, which imports `file`. The numbers that it draws are unchanged. Draws of installed packages do not count. */
+/**
+ * Runs `load`, which imports `file`, and records whether the import calls `Math.random`. The random numbers themselves are unchanged. Calls
+ * from installed packages and from Node do not count.
+ */
 export async function watchingDraws<T>(file: string, load: () => Promise<T>): Promise<T> {
   const { random } = Math
   let isLoading = true

@@ -14,8 +14,8 @@ import { loadOwnModule } from './own-module.ts'
  * Python process failed to describe the environment.
  *
  * `options` come from `--set env.NAME`. `isNew` says whether a run will be created. If not, a module that is invalid as a two-player game
- * is tried again as a single-agent environment, because runs created by older versions train it that way. With `surveys`, the
- * check is `tryBeforeSurvey`.
+ * is tried again as a single-agent environment, because runs created by older versions train it that way. `surveys` says that a survey
+ * (envs/module/survey.ts) will follow. The check then keeps its thread for that survey (`tryBeforeSurvey`).
  */
 export async function ownEnvironment(
   env: unknown,

@@ -1,6 +1,6 @@
 /**
- * Loads custom environments: a module file or a Python environment that the local user named, never one that a peer named. An environment's
- * version is a digest of its files, so only peers with identical files train together.
+ * Loads custom environments: a module file or a Python environment that the local user named, never code that another peer named. An
+ * environment's version is a digest of its files, so only peers with identical files train together.
  */
 
 import { realpathSync } from 'node:fs'
@@ -30,8 +30,9 @@ import { importFault, importOwn } from './sources.ts'
 import { threadedVector } from './threaded/vector.ts'
 import { usedFilesOf } from './used-files.ts'
 
-/** The modules that `loadOwnModule` has imported in this thread, and those that turned out to be asynchronous. */
+/** The modules that `loadOwnModule` has imported in this thread, each with a function that loads the module again. */
 const localLoads = new Map<string, { readonly file: string; again(): Promise<unknown> }>()
+/** The files of the modules that turned out to be asynchronous. Their instances live in another thread (remote/protocol.ts). */
 const remoteFiles = new Set<string>()
 
 /**
@@ -71,14 +72,14 @@ export async function registerOwnModule(module: OwnModule): Promise<string> {
 }
 
 /**
- * Runs `work`, which uses modules that `loadOwnModule` has loaded in this thread. If one of them turns out to return promises, they are all
- * loaded again as remote modules, and `work` runs again.
+ * Runs `work`, which uses modules that `loadOwnModule` has loaded in this thread. If one of those modules turns out to return promises,
+ * they are all loaded again with their instances in another thread (remote/protocol.ts), and `work` runs again.
  */
 export async function awaitingIfNeeded<T>(work: () => T | Promise<T>): Promise<T> {
   if (localLoads.size === 0) return work()
   const outcome = await returnsPromises(work)
   if ('value' in outcome) return outcome.value
-  // An instance that is still starting or closing may hold a port that the next one needs.
+  // An instance that is still starting or closing may hold a port that the next instance needs.
   await within(systemClock, CLOSE_TIMEOUT_MS, Promise.all(outcome.left))
   const loads = [...localLoads.values()]
   localLoads.clear()
@@ -87,6 +88,7 @@ export async function awaitingIfNeeded<T>(work: () => T | Promise<T>): Promise<T
   return work()
 }
 
+/** The fields of the environment's spec that follow from `module`, and so need no instance to find out. */
 function knownOf(module: OwnModule): Pick<EnvironmentSpec, 'inThreads' | 'players' | 'goals' | 'isRemote'> {
   return {
     ...(lentName(module.file) === null && { inThreads: (job) => threadedVector(module, job) }),
@@ -108,7 +110,7 @@ export async function importedModule(file: string): ReturnType<typeof importOwn>
   keepPrintsApart()
   return asProgram(file, () => importOwn(file)).catch((error: unknown) => {
     noteStack(error)
-    throw amiss(file, importFault(error))
+    throw moduleError(file, importFault(error))
   })
 }
 
@@ -116,13 +118,13 @@ function digestOf(path: string, file: string): string {
   try {
     return fileDigest(file)
   } catch (error) {
-    throw amiss(path, `it cannot be read (${messageOf(error)}).`)
+    throw moduleError(path, `it cannot be read (${messageOf(error)}).`)
   }
 }
 
 /**
  * The versions that earlier releases may have computed for the same files. Those releases hashed the bytes without normalising them, and
- * used the path separator of the creator's system.
+ * used the path separator of the system on which the run was created.
  */
 function earlierVersions(file: string, others: readonly string[]): readonly string[] {
   const own = earlierDigests(file)
@@ -133,6 +135,6 @@ function earlierVersions(file: string, others: readonly string[]): readonly stri
   return own.flatMap((digest) => lists.map((list) => moduleVersion(digest, list)))
 }
 
-function amiss(file: string, what: string): GrapevineError {
+function moduleError(file: string, what: string): GrapevineError {
   return new GrapevineError('environment_module', 'local', `The module ${file} cannot serve as an environment: ${what}`, { file })
 }

@@ -1,7 +1,7 @@
 /**
- * Loads custom networks: a module file that the local user named, never one that a peer named. Its default export is a function that takes
- * a NetworkContext and returns a tf.LayersModel. The manifest holds the file's SHA-256, which ignores line endings, so only peers with the
- * same file train together.
+ * Loads custom networks: a module file that the local user named, never a file that another peer named. The module's default export is a
+ * function that takes a NetworkContext and returns a tf.LayersModel. The manifest holds the file's SHA-256, which ignores line endings, so
+ * only peers with the same file train together.
  *
  * The initial weights depend only on the run's seed. The model is built on the plain CPU backend, which gives the same bits on every
  * machine, and Math.random is replaced by a seeded generator for initialisers that have no seed.
@@ -101,7 +101,7 @@ export async function buildOwnNetwork(
   const build = await importNetworkModule(module)
   onStage('build')
   const context = { tf, observationShape: [...like.input], outputs: { ...outputsNeeded(like) }, seed }
-  const made = await withSeededChance(seed, async () => {
+  const made = await withSeededMathRandom(seed, async () => {
     try {
       return await build(context)
     } catch (error) {
@@ -113,7 +113,7 @@ export async function buildOwnNetwork(
   return own.spec
 }
 
-async function withSeededChance<T>(seed: number, work: () => Promise<T>): Promise<T> {
+async function withSeededMathRandom<T>(seed: number, work: () => Promise<T>): Promise<T> {
   const before = Math.random
   const random = seededRandom(seed, 'own network')
   Math.random = () => random.uniform()

@@ -19,10 +19,14 @@ const imports = new Map<string, { readonly files: Set<string>; readonly packages
 /** The URL prefix of Grapevine's own files, which never count as part of a custom module, even if it imports them by path. */
 const grapevine = ownFile('./').href
 
-/** JavaScript by its TypeScript source. Threads inherit it, because each would take a tenth of a second to load Node's type stripper. */
+/**
+ * The key, in the threads' environment data, of a cache that maps TypeScript source text to the JavaScript made from it. New threads
+ * inherit the cache, because each thread would otherwise take a tenth of a second to load Node's type stripper.
+ */
 const CONVERTED = 'grapevine: converted sources'
 const converted = (getEnvironmentData(CONVERTED) ?? new Map()) as Map<string, string>
 
+/** Matches `import(...)` and `require(...)` of a relative path, which may not have run yet. ANY_IMPORT also matches static imports. */
 const LATER_IMPORT = /\b(?:import|require)\(\s*['"](\.\.?\/[\w./-]+)['"]/g
 const ANY_IMPORT = /\b(?:import\(?|require\(|from)\s*['"](\.\.?\/[\w./-]+)['"]/g
 
@@ -61,13 +65,14 @@ export function modulesOf(file: string): readonly string[] {
     if (!/\.[cm]?[jt]s$/.test(url)) continue
     const source = readFileSync(fileURLToPath(url), 'utf8').replace(/^\s*(\/\/|\/?\*).*$/gm, '')
     for (const [, specifier] of source.matchAll(imports.has(url) ? LATER_IMPORT : ANY_IMPORT)) {
-      const path = fileURLToPath(new URL(written(specifier!, url), url))
+      const path = fileURLToPath(new URL(completedSpecifier(specifier!, url), url))
       if (statSync(path, { throwIfNoEntry: false })?.isFile() && !isGrapevines(path)) modules.add(urlOf(path))
     }
   }
   return [...modules].map((url) => fileURLToPath(url))
 }
 
+/** Whether `path` is one of Grapevine's own files. */
 export function isGrapevines(path: string): boolean {
   return pathToFileURL(path).href.startsWith(grapevine)
 }
@@ -99,7 +104,7 @@ function watchImports(): void {
       const importer = imports.get(context.parentURL ?? '')
       if (importer === undefined || specifier.startsWith('node:')) return nextResolve(specifier, context)
       const isFile = /^\.{0,2}\//.test(specifier)
-      const found = nextResolve(isFile ? written(specifier, context.parentURL!) : specifier, context)
+      const found = nextResolve(isFile ? completedSpecifier(specifier, context.parentURL!) : specifier, context)
       const url = found.url.replace(/[?#].*$/, '')
       if (url.startsWith('file:') && !url.startsWith(grapevine)) {
         if (isFile) watch(url)
@@ -118,8 +123,8 @@ function watchImports(): void {
   })
 }
 
-/** Completes `specifier` with a missing extension, or replaces its extension with the one that the file really has. */
-function written(specifier: string, importer: string): string {
+/** Completes `specifier` with a missing extension, or replaces its extension with the extension that the file really has. */
+function completedSpecifier(specifier: string, importer: string): string {
   const path = fileURLToPath(new URL(specifier, importer))
   if (existsSync(path) && statSync(path).isFile()) return specifier
   const bare = specifier.replace(/\.[cm]?js$/, '')
@@ -193,7 +198,7 @@ function withoutUnused(code: string): string {
   })
 }
 
-/** A name after a single dot is a property. After three dots it is spread, and so used. */
+/** Whether `code` uses the identifier `name`. A name after a single dot is a property and does not count, but a spread (`...name`) does. */
 function isUsed(name: string, code: string): boolean {
   return name !== '' && new RegExp(`(?<![\\w$]|(?<!\\.\\.)\\.)${name.replace(/\$/g, '\\$')}(?![\\w$])`).test(code)
 }

@@ -1,4 +1,4 @@
-/** Times the steps and resets of a vector that steps in this thread. */
+/** Times the steps and resets of a vector environment that steps in this thread. */
 
 import { allocateActions, allocateBuffers } from '../../../envs/buffers.ts'
 import type { OwnEnvironment } from '../../../envs/module/declared.ts'
@@ -14,13 +14,13 @@ const WARM_UP_STEPS = 1_000
 
 const IDLE = 'grapevine/Idle-v0'
 
-/** The child processes from before this thread imported the environment. All later ones count as the environment's. */
-const earlier = childrenOf('self')
-const started = () => withDescendants(childrenOf('self').filter((pid) => !earlier.includes(pid)))
+/** The child processes that existed before this thread imported the environment. All later children count as the environment's. */
+const earlierChildren = childrenOf('self')
+const environmentPids = () => withDescendants(childrenOf('self').filter((pid) => !earlierChildren.includes(pid)))
 
 /**
- * Wraps `vector` to time its calls. A step that ends the first instance's episode includes a reset, and is counted as a reset. Remote
- * instances compute in another thread, so the CPU time of the whole process counts for them.
+ * Wraps `vector` to time its calls. A step that ends the first instance's episode includes a reset, and is counted as a reset. With
+ * `isRemote`, the instances compute in another thread, so the CPU time of the whole process is measured.
  */
 export function timedVector(vector: VectorEnvironment, isRemote = false): { readonly vector: VectorEnvironment; times(): CallTimes } {
   const steps: CallTime[] = []
@@ -34,7 +34,7 @@ export function timedVector(vector: VectorEnvironment, isRemote = false): { read
       const ended = (vector.team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) !== 0
       if (ended) resets.push(time)
       else steps.push(time)
-      // The first step may start them.
+      // Start measuring the environment's child processes only after the first step, because that step may be the one that launches them.
       children ??= watchChildren()
     },
   })
@@ -44,18 +44,21 @@ export function timedVector(vector: VectorEnvironment, isRemote = false): { read
   return { vector: timed, times: () => ({ ...times(), ...children!(steps.length + resets.length - 2) }) }
 }
 
-/** The returned function gives the cost of the environment's processes in the `steps` since now, and the memory of a worker with them. */
+/**
+ * Starts measuring the environment's child processes. The returned function takes the number of steps made since. It returns the children's
+ * CPU time and time spent waiting for a core per step, in milliseconds, and the memory of one worker including its children.
+ */
 function watchChildren(): (steps: number) => Pick<CallTimes, 'children' | 'workerBytes'> {
-  const [before, beganMs] = [childTimes(started()), performance.now()]
+  const [before, beganMs] = [childTimes(environmentPids()), performance.now()]
   return (steps) => {
-    const [passedMs, pids] = [performance.now() - beganMs, started()]
+    const [passedMs, pids] = [performance.now() - beganMs, environmentPids()]
     const now = childTimes(pids)
     const each = (of: 0 | 1) => Math.min(passedMs, Math.max(0, now[of] - before[of])) / Math.max(1, steps)
     return { children: [each(0), each(1)], workerBytes: threadBytes() + residentBytes(pids) }
   }
 }
 
-/** The memory of this thread, with the data of the module and its instance. */
+/** The bytes that this thread uses, including the data of the module and its instance, but at least USUAL_WORKER_BYTES. */
 function threadBytes(): number {
   const { heapUsed, arrayBuffers } = process.memoryUsage()
   return Math.max(USUAL_WORKER_BYTES, heapUsed + arrayBuffers)
@@ -64,8 +67,8 @@ function threadBytes(): number {
 /**
  * Warms up the JIT in the thread that checks and times an environment before a run (the preflight), by stepping an environment that does
  * nothing. Unoptimised, the code around a module takes up to 0.1 ms a step, which would make even the cheapest modules look slow enough for
- * worker threads. The user's module is not used for this, because a rare hang in it would fail the preflight of a run that could survive
- * the hang.
+ * worker threads. The user's module is not used for this, because a rare hang in that module would fail the preflight of a run that could
+ * survive the hang.
  */
 export function warmUp(): void {
   registerEnv(IDLE, { make: idle, maxEpisodeSteps: 10, masked: false })
@@ -90,6 +93,7 @@ function processCpuMs(): number {
   return (user + system) / 1_000
 }
 
+/** Times `call`. Returns its wall time without any wait for a free core, and its CPU time, both in milliseconds. */
 function callTime(call: () => void, cpuNowMs: () => number | null): CallTime {
   const [queuedMs, cpuMs, beganMs] = [threadQueuedMs(), cpuNowMs(), performance.now()]
   call()

@@ -44,8 +44,8 @@ export function tryOut(id: string, trying: Trying): Preflight & { readonly alone
     const isGame = takesTurns(id, trying.options)
     const goals = goalsOf(id, trying.options)
     if (sourceOf(id).kind === 'module') warmUp()
-    // Time a game for longer. Its first moves are slow enough to make worker threads look worthwhile, although most games then take
-    // microseconds a move.
+    // Time a two-player game for longer. Its first moves are slow enough to make worker threads look worthwhile, although most games then
+    // take microseconds a move.
     const seen = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
     const { masked, stepMs, times, saves, rows } = seen
     const { maxEpisodeSteps, isRemote } = findEnvironment(id, trying.options)
@@ -80,8 +80,8 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
     survey = surveyEnvironment(id, options, { instances, depth: 'repeat', nowMs })
   } catch (error) {
     enter('check')
-    // The contract check (`problemsOf`) tests single instances against the environment interface. It would add nothing if the user's own
-    // function threw, or in Python, where a failed instance is recreated without the check noticing.
+    // The contract check (`problemsOf`) tests single instances against the environment interface. That check would add nothing if the
+    // user's own function threw, or in Python, where a failed instance is recreated without the check noticing.
     const found =
       error instanceof GrapevineError && !sourceOf(id).inPython && error.data.besideOthers !== true && error.code !== 'game'
         ? problemsOf(id, options, PREFLIGHT_STEPS, 1)

@@ -1,6 +1,7 @@
 /**
  * Finds the files that a module's environment uses. The search runs in a new thread, where nothing is loaded or cached yet, while the
- * caller blocks. It runs on demand because a joiner learns the options from the manifest, and different options may open different files.
+ * caller blocks. It runs on demand because a joining peer learns the options from the manifest, and different options may open different
+ * files.
  */
 
 import { TRACKING_MS } from '../../../envs/files/limits.ts'

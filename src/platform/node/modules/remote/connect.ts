@@ -1,4 +1,4 @@
-/** Connects this thread to the owner of a module's remote instances (protocol.ts), once for each module. */
+/** Connects this thread to the thread that holds a module's instances (the owner, see protocol.ts). There is one connection per module. */
 import { BroadcastChannel, threadId } from 'node:worker_threads'
 import { lentName } from '../../../../envs/source.ts'
 import { GrapevineError } from '../../../../util/errors.ts'
@@ -8,12 +8,18 @@ import { Connection, type GiveUp, startHost } from '../transport/connection.ts'
 import { ENDED, type Link, OPENING, STARTING, WORDS } from '../transport/protocol.ts'
 import type { Greeting, ModuleFacts } from './protocol.ts'
 
-/** The milliseconds after which a call counts as hung in a thread that no watchdog guards. The margin lets a watchdog act first. */
+/**
+ * A call counts as hung after this many milliseconds. This limit is for threads without a hang watchdog. It is longer than the watchdog's
+ * limit, so that a watchdog acts first where there is one.
+ */
 const CALL_TIMEOUT_MS = LEARNER_HANG_MS + 5_000
 
 const owners = new Map<string, ModuleFacts & { readonly connection: Connection }>()
 
-/** `file` is a module's path, whose owner is a new thread, or the name under which the user's program lends an environment. */
+/**
+ * Returns the connection to the owner of `file`, and connects on first use. If `file` is a module's path, a new thread becomes the owner.
+ * Otherwise `file` names an environment that the user's program holds in its own thread (lending.ts).
+ */
 export function ownerOf(file: string): ModuleFacts & { readonly connection: Connection } {
   if (!owners.has(file)) {
     const connection = new Connection(lentName(file) === null ? startHost('owner-worker', { file }) : toProgram(file), givingUp(file))
@@ -25,7 +31,10 @@ export function ownerOf(file: string): ModuleFacts & { readonly connection: Conn
 
 let greetings = 0
 
-/** A BroadcastChannel reaches the program from any thread, but keeps no messages, so calls must wait for the opening answer. */
+/**
+ * Opens a link to the user's program. A BroadcastChannel reaches the program from any thread, but drops messages until the program listens.
+ * So the client must not send calls before the program has answered the opening call.
+ */
 function toProgram(lent: string): Link {
   const greeting: Greeting = { channel: `${lent} ${threadId}.${++greetings}`, words: sharedWords(WORDS) }
   const [lobby, port] = [new BroadcastChannel(lent), new BroadcastChannel(greeting.channel)]

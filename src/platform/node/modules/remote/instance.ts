@@ -1,4 +1,7 @@
-/** Stands in for a module whose instances live in an owner (protocol.ts), so that the rest of the code sees a synchronous environment. */
+/**
+ * A proxy for an environment module whose instances live in another thread (the owner, see protocol.ts). The proxy blocks on each call, so
+ * that the rest of the code sees a synchronous environment.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 import { isMakingCopy } from '../../../../envs/module/instance.ts'
@@ -12,7 +15,7 @@ import { HOST } from '../transport/protocol.ts'
 import { ownerOf } from './connect.ts'
 import type { InstanceFacts, ModuleFacts } from './protocol.ts'
 
-/** Blocks until the owner has loaded the module, and throws what that threw. */
+/** Returns the proxy's exports. Blocks until the owner has loaded the module, and rethrows any error from loading. */
 export function remoteModule(file: string): Omit<ModuleFacts, 'opponents'> {
   const { connection, exported, opponents, ...source } = ownerOf(file)
   const opponent =
@@ -22,7 +25,8 @@ export function remoteModule(file: string): Omit<ModuleFacts, 'opponents'> {
       return connection.result(id, 'opponent') as ReturnType<Opponent>
     }
   let last: { readonly options: Exported; readonly facts: InstanceFacts } | undefined
-  // Most instances outside training are made only for their spaces. If those are known, an instance is not created before it is used.
+  // Outside training, most instances are made only to read their spaces. If the spaces are known from an earlier instance, the owner does
+  // not create the new instance until it is first used.
   const make = (options: Exported): unknown => {
     const instance = new RemoteInstance(connection, options)
     const facts = last !== undefined && (isMakingCopy() || isDeepStrictEqual(options, last.options)) ? last.facts : instance.created()
@@ -39,10 +43,11 @@ let instances = HOST
 class RemoteInstance {
   readonly #connection: Connection
   readonly #number = ++instances
-  /** The options of `make`, until that call has begun. `#making` is its id, until its result has been taken. */
+  /** The options for the owner's `make` call, or null once that call has begun. */
   #unmade: Exported | null
+  /** The id of the `make` call, from when the call begins until its result is taken. */
   #making: number | null = null
-  /** The call that has begun ahead. */
+  /** The call that was started early through `Ahead`, and whose result has not been taken yet. */
   #begun: { readonly method: string; readonly id: number } | null = null
 
   constructor(connection: Connection, options: Exported) {
@@ -50,7 +55,10 @@ class RemoteInstance {
     this.#unmade = portable(options)
   }
 
-  /** Waits for `make`, unless its result has been taken. A text describes what `make` returned in place of an object. */
+  /**
+   * Waits for the result of `make`, or returns undefined if that result was already taken. If `make` returned no object, the result is a
+   * string that describes the value, or undefined.
+   */
   created(): InstanceFacts | string | undefined {
     this.#beginMake()
     const id = this.#making
@@ -87,7 +95,7 @@ class RemoteInstance {
     this.#begun = { method, id: this.#connection.begin({ instance: this.#number, method, args }) }
   }
 
-  /** The id of the call, which begins now unless it has begun ahead. */
+  /** Returns the id of the call of `method`. Starts that call now, unless it was already started through `Ahead`. */
   #take(method: string, args: readonly unknown[]): number {
     if (this.#begun?.method !== method) this.#begin(method, args)
     const { id } = this.#begun!
@@ -95,7 +103,10 @@ class RemoteInstance {
     return id
   }
 
-  /** A thread that is ending does not wait, because the owner may be waiting for that end. The owner then waits for `close` itself. */
+  /**
+   * Closes the instance. If this thread is exiting, it does not wait for the answer, because the owner may be waiting for this thread to
+   * exit. The owner then waits for the instance's `close` itself.
+   */
   #close(): void {
     if (this.#unmade !== null) return
     const id = this.#take('close', [])

@@ -1,4 +1,7 @@
-/** Makes this thread the owner of an environment that only the user's program has, such as a class (protocol.ts). */
+/**
+ * Lets other threads use an environment that exists only in the user's program, such as a class. The instances stay in the program's
+ * thread, which becomes their owner (see protocol.ts).
+ */
 import { BroadcastChannel, threadId } from 'node:worker_threads'
 import { lentFile } from '../../../../envs/source.ts'
 import { usageError } from '../../../../util/errors.ts'
@@ -6,7 +9,7 @@ import { InstanceOwner, type Source, type Watching } from './owner.ts'
 import type { Greeting } from './protocol.ts'
 
 export interface Loan {
-  /** What other threads of this process give as `--env`. */
+  /** The name that other threads of this process use in place of a file as the value of `--env`. */
   readonly file: string
   /** Closes the instances that are still open. Until then, the loan keeps the process alive. */
   end(): Promise<void>
@@ -14,7 +17,10 @@ export interface Loan {
 
 let loans = 0
 
-/** This thread must never block on another that uses the environment. Throws `usage` under Bun and Deno. */
+/**
+ * Starts serving the environment to other threads. From then on, this thread must never block while it waits for a thread that uses the
+ * environment, because both would wait forever. Throws `usage` under Bun and Deno.
+ */
 export function lend(source: Source, watching: Watching): Loan {
   // Neither runtime lets a blocked thread read a BroadcastChannel.
   const runtime = ['Bun', 'Deno'].find((name) => name.toLowerCase() in process.versions)

@@ -18,10 +18,15 @@ import { type Answer, type Call, ENDED, failure, HOST, LIFE, type Link, OPENING,
 import { plain } from './plain.ts'
 import type { InstanceFacts, ModuleFacts } from './protocol.ts'
 
-/** The milliseconds that a call in progress may delay `close`. A step that never settles must not keep its instance open. */
+/**
+ * The longest time that `close` waits for a call in progress, in milliseconds. A step that never settles must not keep its instance open.
+ */
 const SETTLING_MS = 1_000
 
-/** A client with a call older than this many milliseconds has been replaced as hung. The margin allows for a late start of the call. */
+/**
+ * If a client's call has been pending for this many milliseconds, the client is assumed to have been replaced by the hang watchdog. The
+ * time is a little below the watchdog's limit, because the call may have started late in this thread.
+ */
 const ABANDONED_MS = 0.9 * LEARNER_HANG_MS
 
 export interface Source extends Pick<ModuleFacts, 'files' | 'version' | 'earlierVersion'> {
@@ -31,18 +36,21 @@ export interface Source extends Pick<ModuleFacts, 'files' | 'version' | 'earlier
 }
 
 export interface Watching {
-  /** The folder of notes (notes.ts), if it is not this thread's. */
+  /** The notes folder (notes.ts), if it differs from the folder that this thread's GRAPEVINE_NOTES names. */
   readonly notes?: string
-  /** Gets each error of the user's code as it was thrown. Returns the number that the error's copies carry as `thrownId`. */
+  /**
+   * Receives the original of each error that the user's code throws. Returns an id, which the error's copies in other threads carry as
+   * `thrownId`.
+   */
   readonly onThrown?: (error: unknown) => number
 }
 
 type Methods = Readonly<Record<string, ((...args: unknown[]) => unknown) | undefined>>
 
 interface Instance {
-  /** Undefined until `make` has succeeded, and after `close`. */
+  /** The user's environment object. It is undefined until `make` has succeeded, and after `close`. */
   own: Methods | undefined
-  /** The last call, while it has not settled. It never rejects. */
+  /** A promise for the end of the instance's latest call, or null if no call is pending. The promise never rejects. */
   busy: Promise<void> | null
   calledAtMs: number
 }
@@ -58,7 +66,10 @@ export class InstanceOwner {
   readonly #onThrown: Watching['onThrown']
   readonly #clients = new Set<Client>()
 
-  /** Throws `environment_module`. A vector form is not used, since it could not wait side by side. */
+  /**
+   * Throws `environment_module` if the exports are invalid. The module's `makeVector` is ignored, because only separate instances can wait
+   * concurrently.
+   */
   constructor({ name, exported, ...source }: Source, { notes, onThrown }: Watching = {}) {
     const { make, opponents, makeVector: _, ...facts } = moduleParts(name, exported)
     this.#facts = { ...source, exported: facts, opponents: opponents && Object.keys(opponents) }
@@ -68,7 +79,7 @@ export class InstanceOwner {
   }
 
   serve({ port, words }: Link): void {
-    // The new client may replace one that hung, and need the ports of its instances.
+    // The new client may replace a client that hung, and may need the network ports that the old client's instances hold.
     for (const client of this.#clients) if (isAbandoned(client)) void this.#closeInstances(client)
     const client: Client = { port, words, instances: new Map() }
     this.#clients.add(client)
@@ -79,7 +90,7 @@ export class InstanceOwner {
     respond(client, { id: OPENING, value: plain(this.#facts) })
   }
 
-  /** Closes all instances side by side, and then the ports. An instance that is idle gets its `close` before this function returns. */
+  /** Closes all instances concurrently, and then the clients' message ports. The `close` of an idle instance is called synchronously. */
   async close(): Promise<void> {
     const clients = [...this.#clients]
     this.#clients.clear()
@@ -107,7 +118,10 @@ export class InstanceOwner {
     if (busy === null) done()
   }
 
-  /** Returns a promise only if the call did, because a synchronous environment may overwrite its result in the next call. */
+  /**
+   * Runs the call and sends its answer. Returns a promise only if the user's code returned a promise. A synchronous result is sent at once,
+   * because the environment may overwrite that result in its next call.
+   */
   #answer(client: Client, instance: Instance, call: Call): Promise<void> | undefined {
     const { id } = call
     const send = (reply: Answer): void => {
@@ -153,12 +167,18 @@ function isAbandoned({ instances }: Client): boolean {
   return [...instances.values()].some(({ busy, calledAtMs }) => busy !== null && systemClock.now() - calledAtMs > ABANDONED_MS)
 }
 
-/** Waits for the call in progress. Creating and closing get longer than a step, because nothing else can release what they hold. */
+/**
+ * Waits a limited time for the instance's pending call. A pending `make` or `close` gets more time than a step, because nothing else can
+ * release the resources that those calls hold.
+ */
 function settling({ own, busy }: Instance): Promise<unknown> {
   return within(systemClock, own === undefined ? CLOSE_TIMEOUT_MS : SETTLING_MS, busy!)
 }
 
-/** Keeps what `make` returned. The client checks whether that is an environment. */
+/**
+ * Stores the object that `make` returned, and returns its data members and method names. Any other value is only described. The client
+ * checks whether the result is a valid environment.
+ */
 function created(instance: Instance, made: unknown): InstanceFacts | string | undefined {
   if (typeof made !== 'object' || made === null) return typeof made === 'function' ? 'a function' : made === undefined ? made : String(made)
   const own = made as Methods
@@ -171,6 +191,7 @@ function callInstance(instance: Instance, { method, args }: Pick<Call, 'method' 
   if (method === 'close') instance.own = undefined
   const call = () => own?.[method]?.(...args)
   const { seed, stepSeed } = method === 'reset' ? (args[0] as ResetOptions) : ({} as ResetOptions)
-  // Only the resets of a trial have a `stepSeed`. They seed Math.random, which every thread has of its own.
+  // Only the resets of a meta-learning trial have a `stepSeed`. Such a reset runs with a seeded Math.random. The seeding must happen here,
+  // because each thread has its own Math.random.
   return seed === undefined || stepSeed === undefined ? call() : withSeededChance(seed, call)
 }

@@ -1,12 +1,13 @@
 /** Prepares what an environment returned for a message to another thread. */
 
 /**
- * `value` with only what can be sent. An `info` may hold anything, such as a browser's page, so only its plain data is kept. Functions and
- * cycles are left out everywhere. A view of a larger buffer, such as WebAssembly's memory, is cut out of that buffer.
+ * Returns a copy of `value` with only the data that can be sent. An `info` may hold any object, such as a browser's page, so only its plain
+ * data is kept. Functions and cycles are left out everywhere. A view of a larger buffer, such as WebAssembly's memory, is copied, so that
+ * the rest of that buffer is not sent.
  */
 export function plain(value: unknown, ancestors: object[] = [], isInInfo = false): unknown {
   if (typeof value !== 'object' || value === null) return typeof value === 'function' || typeof value === 'symbol' ? undefined : value
-  if (ArrayBuffer.isView(value)) return value instanceof DataView ? undefined : apart(value)
+  if (ArrayBuffer.isView(value)) return value instanceof DataView ? undefined : withOwnBuffer(value)
   if (ancestors.includes(value)) return undefined
   ancestors.push(value)
   const inner = (one: unknown, name?: string): unknown =>
@@ -18,9 +19,9 @@ export function plain(value: unknown, ancestors: object[] = [], isInInfo = false
   return copy
 }
 
-function apart(view: ArrayBufferView): ArrayBufferView {
+function withOwnBuffer(view: ArrayBufferView): ArrayBufferView {
   if (view.byteLength === view.buffer.byteLength && view.buffer instanceof ArrayBuffer) return view
-  // The `slice` of a Buffer would not copy.
+  // Use the typed arrays' `slice`, because the `slice` of a Node Buffer would not copy.
   return Uint8Array.prototype.slice.call(view)
 }
 

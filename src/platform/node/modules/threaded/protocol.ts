@@ -1,4 +1,7 @@
-/** What an environment thread is given and answers. It takes one call at a time, and a call without a message is a step. */
+/**
+ * The data that an environment thread starts with, and its answers. The thread handles one call at a time. A call that is only counted in
+ * shared memory, without a message, is a step.
+ */
 
 import type { BoxSpace, Space, VectorEnvironment } from '../../../../envs/types.ts'
 import type { LaneRows } from '../../../../envs/workers/transport.ts'
@@ -12,16 +15,19 @@ export interface WorkerJob {
   readonly options: readonly Readonly<Record<string, unknown>>[]
   /** The number that fault messages use for this worker's first instance. If null, an instance that throws is not recreated. */
   readonly first: number | null
+  /** A shared counter that all workers of one vector increment when they answer. */
   readonly pulse: Int32Array
 }
 
-/** The answer to the opening call, which creates the instances. */
+/** What the worker reports once it has created its instances. */
 export interface Created {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   /** The worker's rows in shared memory. */
   readonly rows: LaneRows & { readonly actions: Int32Array | Float32Array }
+  /** Whether the instances have `saveState`. */
   readonly saves: boolean
+  /** Whether the instances have `render`. */
   readonly draws: boolean
 }
 

@@ -1,7 +1,7 @@
 /**
- * A vector over worker threads, each of which imports an environment module and steps its share of the instances in order. Steps, faults
- * and saved states equal those of a single thread bit for bit, unless instances share state through the module. The threads end on `close`,
- * or when the process exits.
+ * A vector environment over worker threads, each of which imports an environment module and steps its share of the instances in order.
+ * Steps, faults and saved states equal those of a single thread bit for bit, unless instances share state through the module. The threads
+ * end on `close`, or when the process exits.
  */
 
 import type { Worker } from 'node:worker_threads'
@@ -40,6 +40,7 @@ interface Share {
   readonly to: number
 }
 
+/** A worker's share together with its rows. A row is one environment, or one agent of a multi-agent environment. */
 interface Lane extends Share {
   /** The worker's rows in the vector run from `first` up to but excluding `end`. */
   readonly first: number
@@ -47,7 +48,9 @@ interface Lane extends Share {
   readonly rows: Created['rows']
 }
 
-/** Blocks until all instances are created. If one fails, closes the others and throws what a single thread would. */
+/**
+ * Blocks until all instances are created. If an instance fails, closes the others and throws the error that a single thread would throw.
+ */
 export function threadedVector(module: OwnModule, { id, count, options, masked, workers, faults }: ThreadedJob): VectorEnvironment {
   const pulse = sharedWords(1)
   const indices: number[] = []
@@ -221,7 +224,10 @@ function send<S extends Share, M extends keyof WorkerCalls>(shares: readonly S[]
   return shares
 }
 
-/** Appends the workers' results to `answers`. Waits for all workers before it throws the first error, so that none is still busy afterwards. */
+/**
+ * Appends the workers' results to `answers`, and returns that array. Waits for all workers before it throws the first error, so that none
+ * is still busy afterwards.
+ */
 function answersOf<T>(shares: readonly Share[], answers: T[] = []): T[] {
   let first: unknown
   for (const { worker } of shares) {

@@ -1,6 +1,7 @@
 /**
- * The client's side of the transport (protocol.ts). While the client waits, this forwards the host's prints and faults, and reports the calls
- * of the host's instances to the hang watchdog. So a hung host looks like a hung instance in the client's thread.
+ * The calling side (the client) of the link to a thread that runs a module's code (the host); see protocol.ts. While the client waits, it
+ * forwards the host's printed output and faults, and reports the calls of the host's instances to the hang watchdog. So a hung host looks
+ * like a hung instance in the client's thread.
  */
 import { MessageChannel, type Worker, type WorkerOptions } from 'node:worker_threads'
 import { beforeCall } from '../../../../envs/python/life/instances.ts'
@@ -14,15 +15,17 @@ import { startWorker } from '../../entries/start-worker.ts'
 import { restoredError } from '../../threads/thread-errors.ts'
 import { ANSWERED, type Answer, ASKED, CALLS, type Call, ENDED, LIFE, type Link, OPENING, type Reply, STEPS, WORDS } from './protocol.ts'
 
-/** Throws if a client should stop waiting for `method`, which it must once the host's `life` is ENDED. */
+/**
+ * A check that runs while a client waits for `method`, and throws to end the wait. The check must throw once the host's `life` is ENDED.
+ */
 export type GiveUp = (life: number, waitedMs: number, method: string) => void
 
-/** Starts a host, whose `workerData` is `job` with its end of the link. The thread does not keep the process alive. */
+/** Starts a host thread, whose `workerData` holds `job` and the host's end of the link. The thread does not keep the process alive. */
 export function startHost(entry: string, job: object, options: WorkerOptions = {}): Link & { readonly thread: Worker } {
   const [{ port1, port2 }, words] = [new MessageChannel(), sharedWords(WORDS)]
   words[ASKED] = OPENING
   const thread = startWorker(entry, { ...options, workerData: { ...job, words, port: port2 }, transferList: [port2] })
-  // An exit is read from shared memory. Without a listener, an error would end this thread too.
+  // The client learns of the host's exit from shared memory. This listener only keeps an error in the host from ending this thread too.
   thread.on('error', () => undefined).unref()
   return { port: port1, words, thread }
 }
@@ -45,13 +48,16 @@ export class Connection {
     this.#faults = faults
   }
 
-  /** Also takes the replies that arrive while this thread's event loop runs, which a BroadcastChannel would otherwise drop. */
+  /** Also receives the replies that arrive while this thread's event loop runs. A BroadcastChannel without a listener would drop them. */
   listenToEvents(): void {
     this.#link.port.addEventListener('message', (event) => this.#take((event as MessageEvent<Reply>).data))
     this.#link.port.unref()
   }
 
-  /** Queues a call, and returns its id. Without `call`, no message is needed. The queue is sent by `flush`, or when a result is needed. */
+  /**
+   * Queues a call, and returns its id. Without `call`, the call is only counted and no message is sent, which an environment thread takes
+   * as a step. The queue is sent by `flush`, or when a result is needed.
+   */
   begin(call?: Omit<Call, 'id'>): number {
     this.#lastId = (this.#lastId + 1) | 0
     if (call !== undefined) this.#queued.push({ id: this.#lastId, ...call })
@@ -81,16 +87,19 @@ export class Connection {
     const { code, message, name, stack, thrownId } = answer.error
     if (code !== null) throw restoredError(answer.error)
     const error = Object.assign(new Error(message), { name, stack, thrownId })
-    // An error of `close` must not replace the fault because of which the instance is closed.
+    // Do not record an error from `close`, because it would replace the fault that caused the instance to be closed.
     throw method === 'close' ? error : noteThrown(error)
   }
 
-  /** Takes the replies that have arrived. */
+  /** Handles the replies that have arrived, without blocking. */
   listen(): void {
     drain(this.#link.port, this.#take)
   }
 
-  /** Takes the replies, and forwards the host's progress. Returns when the host was last seen to move, as a `performance.now()`. */
+  /**
+   * Handles the replies that have arrived, and reports the host's progress to the hang watchdog. Returns the time, on the clock of
+   * `performance.now()`, at which a call was last sent or the host last made progress.
+   */
   look(): number {
     const { words } = this.#link
     this.listen()

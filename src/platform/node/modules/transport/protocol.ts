@@ -1,32 +1,38 @@
 /**
- * The transport to a thread that runs a module's code (the host). A client posts calls, and sleeps on shared memory until they are answered.
- * The most frequent call of a host, and an answer without a value, can be made by counting alone, which saves the cost of a message.
+ * The link to a thread that runs an environment module's code (the host). A client thread posts calls, and sleeps on shared memory until
+ * they are answered. To save the cost of messages, a host's most frequent call (a step) and an answer without a value can be signalled just
+ * by incrementing a shared counter.
  */
 import type { Port } from '../../../../util/threads/shared.ts'
 import { type PlainError, plainError } from '../../threads/thread-errors.ts'
 
-/** Indices of shared counters, modulo 2^32: the calls that were sent and answered, and the calls and steps of the host's instances. */
+/**
+ * Indices of the counters in `Link.words`, which wrap at 2^32. ASKED and ANSWERED count the calls that were sent and answered. CALLS and
+ * STEPS count the method calls and the steps of the host's instances.
+ */
 export const [ASKED, ANSWERED, CALLS, STEPS] = [0, 1, 2, 3]
 /** The index of the host's state, which is STARTING, RUNNING or ENDED. */
 export const LIFE = 4
+/** The length of `Link.words`. */
 export const WORDS = 5
 
 export const [STARTING, RUNNING, ENDED] = [0, 1, 2]
 
-/** The id of the call that connecting implies. Later calls count on from there. */
+/** The id of the opening call. No client sends this call: the host answers it as soon as it is ready. Later calls count up from this id. */
 export const OPENING = 1
 
 export interface Link {
   readonly port: Port
+  /** Shared memory with the counters and the host's state, at the indices ASKED to LIFE. */
   readonly words: Int32Array
   /** A counter that several hosts increment with their answers, so that their client can wait for any of them. */
   readonly pulse?: Int32Array
 }
 
-/** A message to the host is a list of calls. */
+/** One call to the host. Each message to the host is an array of calls. */
 export interface Call {
   readonly id: number
-  /** The client's number for the instance. Calls of the host itself have HOST. */
+  /** The number that the client gave the instance, or HOST for a call that is addressed to the host itself. */
   readonly instance: number
   readonly method: string
   readonly args: readonly unknown[]
@@ -46,7 +52,7 @@ export function failure(id: number, error: unknown, thrownId?: number): Answer {
   return { id, error: { ...plainError(error), name, stack, thrownId } }
 }
 
-/** Answers one call. Only a host that has one call at a time may leave out `reply`, which then stands for the value undefined. */
+/** Answers one call. Leaving out `reply` answers with the value undefined, and is allowed only for a host that has one call at a time. */
 export function respond(link: Link, reply?: Answer): void {
   if (reply !== undefined) link.port.postMessage(reply)
   Atomics.add(link.words, ANSWERED, 1)
