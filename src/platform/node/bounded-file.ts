@@ -6,7 +6,7 @@ import { MAX_CHECKPOINT_BYTES } from '../../store/limits.ts'
 import { byteSize } from '../../util/byte-size.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
-/** The least size in bytes to which the buffer grows when a pipe has more to read: a few times a pipe's capacity. */
+/** When a pipe has more to read, the buffer grows to at least this many bytes, which is a few times a pipe's capacity. */
 const CHUNK_BYTES = 262_144
 
 /** Reads the whole file. Throws an Error whose message is meant to follow "Cannot read ...: ". */

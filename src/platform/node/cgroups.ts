@@ -35,9 +35,11 @@ export function spareInCgroups(read: Read = readText): number {
   ])
 }
 
+/** The lowest positive limit that `limitsIn` finds in this process's cgroup and its ancestors, or Infinity if it finds none. */
 function lowest(controller: string, read: Read, limitsIn: (folder: string, isV2: boolean) => number[]): number {
   const limits = (read('/proc/self/cgroup') ?? '').split('\n').flatMap((line) => {
-    // "ID:CONTROLLERS:PATH", without controllers in v2. A container sees its own cgroup at the root of the mount, whatever PATH says.
+    // Each line is "ID:CONTROLLERS:PATH", and CONTROLLERS is empty in v2. A container sees its own cgroup at the root of the mount,
+    // whatever PATH says.
     const [, controllers, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? []
     if (controllers === undefined || path === undefined) return []
     const isV2 = controllers === ''

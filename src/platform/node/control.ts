@@ -52,7 +52,7 @@ export type ControlRequest = Readonly<Record<string, unknown>>
  */
 export type ControlHandlers = Readonly<Record<string, (request: ControlRequest, caller: Caller) => unknown>>
 
-/** A client connection. All requests on one connection get the same object. */
+/** A client connection. The handlers get the same Caller object for all requests on one connection. */
 export interface Caller {
   /** Turns off the connection's idle timeout. `gone` is called once, after the client has disconnected and its last request is answered. */
   stay(gone: () => void): void

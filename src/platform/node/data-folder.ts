@@ -31,7 +31,10 @@ export function withTilde(text: string): string {
 /** A check that runs once the folder is locked. It rejects with `data_dir_in_use` if something other than a daemon uses the folder. */
 type RequireFree = (path: string) => Promise<void>
 
-/** Fails with `data_dir_in_use` or `data_dir`. `home` is the user's home folder. */
+/**
+ * Opens and locks the folder `named`, or the first free default folder if `named` is null. Fails with `data_dir_in_use` or `data_dir`.
+ * `home` is the user's home folder.
+ */
 export function openDataFolder(named: string | null, home = homeFolder(), requireFree?: RequireFree): Promise<DataFolder> {
   if (named !== null) return open(resolve(named), requireFree)
   return openFirstFree((number) => defaultFolder(home, number), `default data folders in ${join(home, '.grapevine')}`, requireFree)
@@ -55,7 +58,10 @@ export async function openFirstFree(numbered: (number: number) => string, what: 
   throw new GrapevineError('data_dir', 'local', `All ${MAX_DEFAULT_FOLDERS} ${what} are in use; choose one with ${flag('data-dir')}.`)
 }
 
-/** Fails with `data_dir` if a folder is named and does not exist. For commands that only read, which must not create the folder. */
+/**
+ * Fails with `data_dir` if a folder is named and does not exist. This check is for commands that only read, and which must not create the
+ * folder.
+ */
 export async function requireFolder(named: string | null): Promise<void> {
   if (named === null) return
   const found = await stat(resolve(named)).catch(() => null)

@@ -1,9 +1,9 @@
-/** The processes below this one and what they use, from Linux's /proc. On other systems there seem to be none. */
+/** Lists this process's descendants, and their CPU time and memory, from Linux's /proc. On other systems the lists are empty. */
 
 import { readdirSync } from 'node:fs'
 import { readText } from './cgroups.ts'
 
-/** The unit of the times in /proc/PID/stat. */
+/** The milliseconds in one clock tick, which is the unit of the times in /proc/PID/stat. */
 const TICK_MS = 10
 
 export function childrenOf(pid: string): string[] {
@@ -22,12 +22,12 @@ export function childTimes(pids: readonly string[]): readonly [cpuMs: number, qu
   return [sum(0) + TICK_MS * (Number(user) + Number(system)), sum(1)]
 }
 
-/** Pages that several processes share count in proportion. */
+/** The resident memory of `pids` in bytes. A page that several processes share is divided among them (proportional set size). */
 export function residentBytes(pids: readonly string[]): number {
   return pids.reduce((bytes, pid) => bytes + 1_024 * Number(/^Pss:\s+(\d+)/m.exec(read(`${pid}/smaps_rollup`))?.[1] ?? 0), 0)
 }
 
-/** Like `read`, for the file of each thread. */
+/** Reads /proc/PID/task/THREAD/`file` for each thread of the process. Returns an empty list if the process has ended. */
 function ofThreads(pid: string, file: string): string[] {
   try {
     return readdirSync(`/proc/${pid}/task`).map((thread) => read(`${pid}/task/${thread}/${file}`))
@@ -36,7 +36,7 @@ function ofThreads(pid: string, file: string): string[] {
   }
 }
 
-/** Empty if the process has ended. */
+/** Reads a file below /proc. Returns an empty string if the file is missing, as it is when its process has ended. */
 function read(path: string): string {
   return readText(`/proc/${path}`) ?? ''
 }

@@ -14,7 +14,7 @@ interface Waiting {
   readonly warn: (code: string, message: string) => void
 }
 
-/** Fails as `openDataFolder` does. */
+/** Opens the folder `named`, after waiting for another machine's lock on it to become stale. Fails as `openDataFolder` does. */
 export async function inheritFolder(named: string, waiting: Waiting): Promise<DataFolder> {
   return (await firstStale([resolve(named)], waiting)) ?? openDataFolder(named)
 }

@@ -7,7 +7,7 @@ import { closeEverything } from '../../envs/python/life/instances.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-function leave(signal: NodeJS.Signals): void {
+function closeAndResignal(signal: NodeJS.Signals): void {
   closeEverything()
   process.kill(process.pid, signal)
 }
@@ -15,9 +15,9 @@ function leave(signal: NodeJS.Signals): void {
 /** Installs the handlers, for use while this thread waits for other threads that hold environments. The returned function removes them. */
 export function closeOnSignals(): () => void {
   const unheard = SIGNALS.filter((signal) => process.listenerCount(signal) === 0)
-  for (const signal of unheard) process.on(signal, leave)
+  for (const signal of unheard) process.on(signal, closeAndResignal)
   return () => {
-    for (const signal of unheard) process.off(signal, leave)
+    for (const signal of unheard) process.off(signal, closeAndResignal)
   }
 }
 
@@ -33,7 +33,7 @@ export function interruptible<T>(work: () => T): T {
   try {
     return runInThisContext(`globalThis[Symbol.for('${key.description}')]()`, { breakOnSigint: true, displayErrors: false })
   } catch (error) {
-    if ((error as NodeJS.ErrnoException | null)?.code === 'ERR_SCRIPT_EXECUTION_INTERRUPTED') leave('SIGINT')
+    if ((error as NodeJS.ErrnoException | null)?.code === 'ERR_SCRIPT_EXECUTION_INTERRUPTED') closeAndResignal('SIGINT')
     throw error
   } finally {
     Reflect.deleteProperty(globalThis, key)

@@ -11,7 +11,10 @@ export const MAX_TIMER_MS = 2_147_483_647
  */
 export const MAX_DEFAULT_FOLDERS = 256
 
-/** A lock file can be read while it is half written. It is read again after this many milliseconds before it counts as broken. */
+/**
+ * A lock file may be read while it is half written, so an unparsable file is read again after this many milliseconds before it counts as
+ * broken.
+ */
 export const LOCK_REREAD_MS = 50
 
 /**
@@ -110,12 +113,12 @@ export const LEARNER_HANG_MS = 30_000
 export const LEARNER_WATCH_MS = 1_000
 
 /**
- * The learner thread publishes its state in shared memory at most every LEAVE_EVERY_MS milliseconds, and also before it answers a call. A
- * small state takes 0.1 ms. A large state is published less often, at most LEFT_BYTES_PER_MS bytes per millisecond, so that copying takes 1
- * % of the time. If updates take longer than the interval, the state is published after each one.
+ * The learner thread publishes its state in shared memory at most every PUBLISH_EVERY_MS milliseconds, and also before it answers a call. A
+ * small state takes 0.1 ms. A large state is published less often, at most PUBLISHED_BYTES_PER_MS bytes per millisecond, so that copying
+ * takes 1% of the time. If updates take longer than the interval, the state is published after each one.
  */
-export const LEAVE_EVERY_MS = 20
-export const LEFT_BYTES_PER_MS = 20_000
+export const PUBLISH_EVERY_MS = 20
+export const PUBLISHED_BYTES_PER_MS = 20_000
 
 /**
  * The time that the learner has to answer a request for its state before the last published state is used, in milliseconds. With most
@@ -123,7 +126,10 @@ export const LEFT_BYTES_PER_MS = 20_000
  */
 export const LEARNER_ANSWER_MS = 100
 
-/** How many averaging steps, and how many bytes of them, may queue for the end of a long iteration. Further steps wait for that end. */
+/**
+ * The number of averaging steps, and their total size in bytes, that may be queued for the end of a long iteration without blocking the
+ * caller. Beyond either limit, `mix` resolves only when the learner has applied the step.
+ */
 export const WAITING_MIXES = { count: 1_024, bytes: 33_554_432 }
 
 /** The interval between progress reports during a rollout, in milliseconds: half the interval between `stats` events. */
@@ -215,12 +221,15 @@ export const HELPER_GARBAGE_BYTES = 67_108_864
  */
 export const PASSED_GARBAGE_BYTES = 268_435_456
 
-/** The number of updates that are timed before a run is created. The fastest one counts, because the first ones warm up. */
+/**
+ * The number of updates that are timed before a run is created. The fastest update counts, because the first updates run before V8 has
+ * optimised the code.
+ */
 export const TIMED_UPDATES = 5
 
 /**
- * The time for which renaming or removing a file is retried while another program has it open, in milliseconds. A virus scanner reads a
- * checkpoint in less.
+ * The time for which renaming or removing a file is retried while another program has it open, in milliseconds. A virus scanner needs less
+ * time than this to read a checkpoint.
  */
 export const BUSY_FILE_MS = 3_000
 
@@ -228,10 +237,13 @@ export const BUSY_FILE_MS = 3_000
 export const BUSY_FILE_POLL_MS = 50
 
 /**
- * The timeout for a small system utility, in milliseconds. It normally takes a hundredth of that, unless a Windows domain server is
- * unreachable.
+ * The timeout for a small system utility, in milliseconds. Such a utility normally takes a hundredth of that, unless a Windows domain
+ * server is unreachable.
  */
 export const SYSTEM_PROGRAM_MS = 5_000
 
-/** The milliseconds that training's environments have to close before the final evaluation. A simulator may take seconds to return a licence. */
+/**
+ * The time that the training environments have to close before the final evaluation, in milliseconds. A simulator may take seconds to
+ * return a licence.
+ */
 export const CLOSING_MS = 10_000

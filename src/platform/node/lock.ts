@@ -87,7 +87,7 @@ export async function holderElsewhere(folder: string): Promise<HolderElsewhere |
   const path = join(folder, LOCK_NAME)
   const lock = await readLock(path)
   if (typeof lock !== 'object' || lock.place === null || distance(lock.place, await ownPlace()) !== 'elsewhere') return null
-  const renewedUnixMs = await signOfLife(path)
+  const renewedUnixMs = await lastHeartbeatUnixMs(path)
   const quietMs = ageOf(renewedUnixMs)
   return quietMs < LOCK_STALE_MS ? { name: nameOf(lock), renewedUnixMs, quietMs } : null
 }
@@ -137,11 +137,11 @@ function hold(folder: string, path: string, mine: LockFile): FolderLock {
 async function isAlive(path: string, lock: LockFile, patient: boolean): Promise<boolean> {
   const far = lock.place === null ? 'here' : distance(lock.place, await ownPlace())
   if (far === 'here' && !(await isRunning(lock))) return false
-  const first = await signOfLife(path)
+  const first = await lastHeartbeatUnixMs(path)
   // On Windows the start time of a process is unknown and its id may have been reused, so check the heartbeat and the control pipe too.
   if (far === 'here') return lock.began !== null || ageOf(first) < LOCK_QUIET_MS || hasPipe(dirname(path))
   if (far === 'elsewhere') return ageOf(first) < LOCK_STALE_MS
-  for (let last = first; ageOf(last) < LOCK_QUIET_MS; last = await signOfLife(path)) {
+  for (let last = first; ageOf(last) < LOCK_QUIET_MS; last = await lastHeartbeatUnixMs(path)) {
     if (!patient || last !== first) return true
     await wait(LOCK_WATCH_MS)
   }
@@ -149,7 +149,7 @@ async function isAlive(path: string, lock: LockFile, patient: boolean): Promise<
 }
 
 /** The time of the holder's last heartbeat in Unix milliseconds, or 0 if the file is missing. */
-function signOfLife(path: string): Promise<number> {
+function lastHeartbeatUnixMs(path: string): Promise<number> {
   return stat(path).then(
     ({ mtimeMs }) => mtimeMs,
     () => 0,
@@ -157,8 +157,8 @@ function signOfLife(path: string): Promise<number> {
 }
 
 /**
- * The absolute difference from now. A timestamp can lie in the future, because clocks differ between machines and a power cut can set one
- * back.
+ * The absolute difference between `unixMs` and now, in milliseconds. A timestamp can lie in the future, because clocks differ between
+ * machines and a power cut can set a clock back.
  */
 function ageOf(unixMs: number): number {
   return Math.abs(Date.now() - unixMs)
@@ -217,7 +217,7 @@ async function create(path: string, lock: LockFile): Promise<boolean> {
     try {
       await file.writeFile(JSON.stringify(lock))
     } catch (error) {
-      // Probably a full disk. A half-written lock would delay the next daemon.
+      // The disk is probably full. Remove the file, because a half-written lock would delay the next daemon.
       await remove(path)
       throw error
     } finally {
@@ -230,7 +230,7 @@ async function create(path: string, lock: LockFile): Promise<boolean> {
   }
 }
 
-/** Returns `broken` if the file cannot be parsed, which means that its writer crashed. */
+/** Reads a lock file. Returns `broken` if the file cannot be parsed, which means that its writer crashed. */
 async function readLock(path: string): Promise<LockFile | 'absent' | 'broken'> {
   for (let reading = 0; reading < 2; reading++) {
     const text = await readFile(path, 'utf8').catch(() => null)
@@ -259,8 +259,9 @@ function textOrNull(value: unknown): string | null {
 }
 
 /**
- * Removes a stale lock, unless another process has already replaced it. Several processes may find the same stale lock, and a slower one
- * must not remove a faster one's new lock. So each holds the guard file `lock.takeover` and rereads the lock before removing it.
+ * Removes a stale lock, unless another process has already replaced it. Several processes may find the same stale lock, and a slower
+ * process must not remove a faster process's new lock. So each process holds the guard file `lock.takeover` and rereads the lock before
+ * removing it.
  */
 async function removeDead(path: string, dead: LockFile | 'broken', mine: LockFile): Promise<void> {
   const guard = `${path}.takeover`
@@ -278,7 +279,10 @@ async function removeDead(path: string, dead: LockFile | 'broken', mine: LockFil
   }
 }
 
-/** Removes a takeover guard whose holder has crashed. The guard is first moved aside, and is put back if it turns out to be a newer one. */
+/**
+ * Removes a takeover guard whose holder has crashed. The guard is first moved aside, and is put back if it turns out to be another
+ * process's newer guard.
+ */
 async function removeDeadGuard(guard: string, mine: LockFile): Promise<void> {
   const found = await readLock(guard)
   if (found === 'absent' || !(await isDeadGuard(guard, found))) return
@@ -296,7 +300,7 @@ async function removeDeadGuard(guard: string, mine: LockFile): Promise<void> {
 
 async function isDeadGuard(guard: string, found: LockFile | 'broken'): Promise<boolean> {
   if (found !== 'broken') return !(await isAlive(guard, found, false))
-  return ageOf(await signOfLife(guard)) > TAKEOVER_MAX_MS
+  return ageOf(await lastHeartbeatUnixMs(guard)) > TAKEOVER_MAX_MS
 }
 
 async function removeOwn(path: string, token: string): Promise<void> {

@@ -44,7 +44,10 @@ function textLine(json: string): string {
   return `${singleLine(label + msg + (details.length > 0 ? ` (${details.join(', ')})` : ''))}\n`
 }
 
-/** Control characters can come from other peers; on a terminal they could move the cursor or forge lines. */
+/**
+ * Replaces control characters with spaces. Such characters can come from other peers, and on a terminal could move the cursor or forge
+ * lines.
+ */
 function singleLine(text: string): string {
   return text.replace(/\p{Cc}+/gu, ' ')
 }

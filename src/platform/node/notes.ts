@@ -1,7 +1,7 @@
 /**
  * The notes folder, which GRAPEVINE_NOTES names. An environment's processes and threads write their tracebacks there (in Python, caller.py
- * does that). A peer that was launched with `--hosts` keeps the folder in its data folder. It also records there how it ended, which its
- * host reports to the launching peer. Failures to read or write notes are ignored.
+ * does that). A peer that was launched with `--hosts` keeps the folder in its data folder. That peer also records there how it ended, which
+ * its host reports to the launching peer. Failures to read or write notes are ignored.
  */
 import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -56,15 +56,24 @@ export function noteAttributes(folder: string, names: readonly string[]): void {
   write(folder, ATTRIBUTES, names)
 }
 
-/** Null if the environment's names cannot be listed, and undefined if it takes no values. */
+/**
+ * The names that a callback may set or call in the environment. Returns null if the environment could not list its names, and undefined if
+ * it recorded nothing, which means that it does not support `setAttr`.
+ */
 export function notedAttributes(folder: string): readonly string[] | null | undefined {
   return existsSync(join(folder, ATTRIBUTES)) ? read(join(folder, ATTRIBUTES)) : undefined
 }
 
-/** A module's error. `thrownId` is the number under which the user's program keeps the error itself, if it was thrown there. */
+/**
+ * An error that an environment module threw. If the error was thrown in the user's program, `thrownId` is the id under which that program
+ * keeps the original error object.
+ */
 type Thrown = Pick<Error, 'name' | 'message' | 'stack'> & { readonly thrownId?: number }
 
-/** What a module threw in its latest fault. Null if that fault was no exception, and undefined if no module has had a fault. */
+/**
+ * What an environment module threw in its latest fault. Returns null if that fault was not an exception of the module's own, and undefined
+ * if no module has had a fault.
+ */
 export function lastThrown(folder: string): Thrown | null | undefined {
   return read<{ readonly thrown: Thrown | null }>(join(folder, LAST_FAULT))?.thrown
 }
@@ -72,8 +81,8 @@ export function lastThrown(folder: string): Thrown | null | undefined {
 const noted = new Set<string>()
 
 /**
- * Records the stack of an error that a module threw. Beyond MAX_EXCEPTIONS, each error overwrites the previous one, because the last error
- * is the one that ends a run.
+ * Records the stack of an error that a module threw. Beyond MAX_EXCEPTIONS, each error overwrites the previous error, because a run ends
+ * with its last error.
  */
 export function noteStack(error: unknown): void {
   const folder = process.env[NOTES_VARIABLE]

@@ -22,7 +22,9 @@ export interface PatientClock extends Clock {
 export function patientClock(real: Clock = systemClock, everyTick: (tick: () => void) => () => void = ticking): PatientClock {
   let countedMs = real.now()
   let tickedAtMs = countedMs
-  /** The most that counts between two ticks. `stop` lifts this limit, because without ticks a remaining timer would never fire. */
+  /**
+   * The most milliseconds that count between two ticks. `stop` lifts this limit, because without ticks a remaining timer would never fire.
+   */
   let mostMs = STALL_MS
   const counted = (realMs: number) => countedMs + Math.min(realMs - tickedAtMs, mostMs)
   const now = () => counted(real.now())

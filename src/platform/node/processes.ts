@@ -68,7 +68,7 @@ export async function isRunning(name: ProcessName): Promise<boolean> {
   try {
     process.kill(name.pid, 0)
   } catch (error) {
-    // EPERM: it exists and is another user's.
+    // EPERM means that the process exists and belongs to another user.
     if (!(error instanceof Error && 'code' in error && error.code === 'EPERM')) return false
   }
   if (name.began === null) return true

@@ -1,6 +1,7 @@
+/** The Random port over the system's cryptographic generator. */
 import type { Random } from '../../ports/random.ts'
 
-/** The number of 32-bit words per fetch: 1 KiB. */
+/** The number of 32-bit values fetched from the system's generator at once: 1 KiB. */
 const BLOCK_WORDS = 256
 
 const block = new Uint32Array(BLOCK_WORDS)
@@ -12,7 +13,7 @@ function uint32(): number {
     used = 0
   }
   const word = block[used]!
-  // Erase the used word, so that it cannot be recovered from this memory.
+  // Erase the used value, so that it cannot be recovered from this memory.
   block[used++] = 0
   return word
 }

@@ -1,6 +1,6 @@
 /**
- * Evaluates the replicas of a saved policy's network outside training. The environments begin in one worker. If their steps turn out to be
- * slow, the evaluation begins again in several, with the same copies and seeds, and so with the same results.
+ * Evaluates a saved policy outside training. The environment instances ("copies") start in one worker. If their steps turn out to be slow,
+ * the evaluation restarts with several workers. The number of copies and the seeds stay the same, so the results do too.
  */
 import type { Engine } from '../../engines/engine.ts'
 import { hasIndex } from '../../envs/indexed.ts'
@@ -22,10 +22,10 @@ import { defaultMemoryLimit } from './memory-watchdog.ts'
 /** Steps are timed for at least this long, in milliseconds. A shorter evaluation would be over before further workers have started. */
 const TIMED_MS = 500
 
-/** The time that a step of all copies may take beyond their own steps, for the forward pass and the way to Python, in milliseconds. */
+/** The overhead allowed for one vector step, in milliseconds. It covers the forward pass and the round trip to Python. */
 const ROUND_TRIP_MS = 2
 
-/** The workers that were chosen for an environment and a number of copies, so that a process times each only once. */
+/** The number of workers chosen for each pair of environment and number of copies, so that a process times each pair only once. */
 const chosenWorkers = new Map<string, number>()
 
 export class SavedEvaluator {
@@ -44,10 +44,10 @@ export class SavedEvaluator {
     this.#key = JSON.stringify([facts.environment, copies])
   }
 
-  /** Throws the environment's errors, and `network_mismatch` if its spaces do not fit. */
+  /** Evaluates `replica`. Throws the environment's errors, and `network_mismatch` if the environment's spaces do not fit the network. */
   evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
-    const isOpen = this.#canSpread() && this.#facts.environment.options.processes === undefined && !chosenWorkers.has(this.#key)
-    if (!isOpen) return this.opened().evaluate(replica, options)
+    const mayAddWorkers = this.#canSpread() && this.#facts.environment.options.processes === undefined && !chosenWorkers.has(this.#key)
+    if (!mayAddWorkers) return this.opened().evaluate(replica, options)
     const found = unlessSlow(this.opened().play(replica, options), this.#copies)
     if ('returns' in found) return found
     this.dispose()
@@ -74,7 +74,10 @@ export class SavedEvaluator {
     this.#evaluator = null
   }
 
-  /** The user's own vector cannot be divided, and an external simulator with `{index}` is not restarted. Remote instances wait side by side already. */
+  /**
+   * Whether the copies can be spread over several workers. A vector environment that the user supplies cannot be divided. An external
+   * simulator whose options contain `{index}` is not restarted. Remote instances (modules/remote) already wait concurrently.
+   */
   #canSpread(): boolean {
     const { id, options } = this.#facts.environment
     if (this.#copies === 1 || hasIndex(options)) return false
@@ -82,7 +85,10 @@ export class SavedEvaluator {
     return sourceOf(id).inPython ? vector === undefined : stepsInThreads(id, options) && !isRemote
   }
 
-  /** Only Python knows whether its steps compute or wait, and how much memory a worker takes. */
+  /**
+   * The step cost that a Python environment measures itself, or null for other environments. Only Python can tell whether its steps compute
+   * or wait, and how much memory a worker takes.
+   */
   #costInPython(): StepCost | null {
     const { id, options } = this.#facts.environment
     const before = timeDescribedTasks()
@@ -93,6 +99,7 @@ export class SavedEvaluator {
     }
   }
 
+  /** Returns the evaluator, and creates it on first use. */
   opened(): Evaluator {
     this.#evaluator ??= Evaluator.growing(this.#facts, (facts) => this.#environments(facts), this.#engine)
     return this.#evaluator
@@ -112,7 +119,10 @@ export class SavedEvaluator {
   }
 }
 
-/** Plays to the end, or returns the cost of a step if most of the first steps were slow. A few slow ones may be due to a busy machine. */
+/**
+ * Plays the evaluation to its end and returns the result. If most of the first steps are slow, stops and returns the cost of a step
+ * instead. A few slow steps do not count, because they may be due to a busy machine.
+ */
 function unlessSlow(playing: Generator<undefined, Evaluation>, copies: number): Evaluation | StepCost {
   // The first step includes the start of the environments.
   let next = playing.next()

@@ -8,8 +8,8 @@ import { childrenOf, withDescendants } from './descendants.ts'
 const KIB = 1_024
 
 /**
- * Returns bytes, and never rejects. A result above `roomBytes` is exact. A smaller result may be too high: it counts a page that forked
- * processes share once for each of them, because that figure is much cheaper to read.
+ * Returns the workers' memory in bytes, and never rejects. A result above `roomBytes` is exact. A smaller result may be too high: it counts
+ * a page that forked processes share once for each of them, because that figure is much cheaper to read.
  */
 export async function workersMemory(roomBytes: number): Promise<number> {
   if (process.platform !== 'linux') return 0
@@ -18,7 +18,7 @@ export async function workersMemory(roomBytes: number): Promise<number> {
     if ((await read(child, 'cmdline')).includes('/bridge.py\0')) workers.push(...withDescendants([child]))
   const atMost = await sum(workers, 'status', /^Rss(?:Anon|Shmem):\s+(\d+)/gm)
   if (atMost <= roomBytes) return atMost
-  // Older kernels give only the total.
+  // Older kernels report only the total `Pss`, which includes mapped files.
   return (await sum(workers, 'smaps_rollup', /^Pss_(?:Anon|Shmem):\s+(\d+)/gm)) || sum(workers, 'smaps_rollup', /^Pss:\s+(\d+)/gm)
 }
 

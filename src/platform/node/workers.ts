@@ -89,7 +89,7 @@ async function inlineLearner(settings: LearnerSettings): Promise<Learner> {
   return new InlineLearner(core, systemClock, { updateMs: 0, sliceUpdates: 1, steps: new StepPace(settings.maxStepsPerSecond ?? null) })
 }
 
-/** The message of an environment's own error would not say that it ended an evaluation. */
+/** Rethrows an environment's own error as `evaluation_failed`, because the original message would not say that an evaluation was ended. */
 function explained(error: unknown): never {
   if (error instanceof GrapevineError) throw error
   throw new GrapevineError('evaluation_failed', 'local', `The evaluation was given up because it threw "${messageOf(error)}".`)

@@ -37,7 +37,7 @@ export class ExternalAgent {
   readonly #number: number
   #random: SeededRandom
   #episode: Episode | null = null
-  #told: ToldPolicy | null = null
+  #published: ToldPolicy | null = null
   #policy: TrainedPolicy | null = null
 
   constructor(task: AgentTask) {
@@ -50,7 +50,7 @@ export class ExternalAgent {
   /** Returns the action for an observation. Throws `observation`, `action_mask` or `reward` for invalid input, and then records nothing. */
   act(observed: unknown, { reward = 0, mask: allowed }: StepFeedback = {}): unknown {
     const { acted, masked } = this.#task
-    const observation = this.#see(observed)
+    const observation = this.#flatRow(observed)
     if (allowed !== undefined && !masked)
       throw new GrapevineError('action_mask', 'local', 'This agent was made without masks; write masked: true beside its spaces.')
     const mask = masked ? acted.mask(allowed, false) : null
@@ -60,18 +60,18 @@ export class ExternalAgent {
     }
     this.reward(reward)
     const options = mask === null ? {} : { actionMask: mask }
-    const policy = this.#newest()
+    const policy = this.#newestPolicy()
     if (policy === null || this.#episodes.isAhead) {
       if (this.#episode !== null) this.#episodes.cutOff(this.#episode)
       this.#episode = null
-      return acted.native(policy?.act(observation, options) ?? this.#anything(mask))
+      return acted.native(policy?.act(observation, options) ?? this.#randomAction(mask))
     }
-    const explores = this.#random.uniform() < this.#told!.epsilon
-    const done = explores ? this.#anything(mask) : policy.act(observation, options)
+    const explores = this.#random.uniform() < this.#published!.epsilon
+    const action = explores ? this.#randomAction(mask) : policy.act(observation, options)
     if (this.#episode === null || this.#episode.over) this.#episode = this.#episodes.begin()
     // Algorithms with epsilon-greedy exploration have a single discrete action.
-    this.#episodes.tell(this.#episode, { observation, mask, over: null, action: explores ? [done as number] : policy.sampled })
-    return acted.native(done)
+    this.#episodes.tell(this.#episode, { observation, mask, over: null, action: explores ? [action as number] : policy.sampled })
+    return acted.native(action)
   }
 
   /** Adds `amount` to the reward for the previous action. */
@@ -82,7 +82,7 @@ export class ExternalAgent {
 
   /** Ends the episode. Throws for invalid input, as `act` does. */
   end({ truncated = false, observation, info, reward = 0 }: Ending & Pick<StepFeedback, 'reward'> = {}): void {
-    const last = observation === undefined ? {} : { observation: this.#see(observation), mask: null }
+    const last = observation === undefined ? {} : { observation: this.#flatRow(observation), mask: null }
     this.reward(reward)
     const episode = this.#episode
     this.#episode = null
@@ -92,22 +92,22 @@ export class ExternalAgent {
   }
 
   /** Converts an observation to a flat row that does not alias the caller's array. */
-  #see(observed: unknown): Float32Array {
+  #flatRow(observed: unknown): Float32Array {
     const row = this.#task.seen.row(observed)
     return row === observed ? row.slice() : row
   }
 
-  #newest(): TrainedPolicy | null {
+  #newestPolicy(): TrainedPolicy | null {
     const told = this.#episodes.policy
-    if (told === null || told === this.#told) return this.#policy
-    if (this.#told === null) this.#random = seededRandom(told.seed, 'agent', this.#number)
-    this.#told = told
+    if (told === null || told === this.#published) return this.#policy
+    if (this.#published === null) this.#random = seededRandom(told.seed, 'agent', this.#number)
+    this.#published = told
     const pass = this.#episodes.quickPass.of(told)
     this.#policy = policyOf(told, { pass, random: this.#random, after: this.#policy })
     return this.#policy
   }
 
-  #anything(mask: Uint8Array | null): number | Float32Array {
+  #randomAction(mask: Uint8Array | null): number | Float32Array {
     return sampleAction(this.#task.acted.space, this.#random, mask ?? undefined)
   }
 }

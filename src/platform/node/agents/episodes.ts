@@ -18,7 +18,8 @@ export class Episode {
 
 export class Episodes {
   readonly line: Line
-  readonly #words: Int32Array
+  /** Shared memory with the number of steps sent (TOLD), the number that the learner has taken (TAKEN), and its pause flag (RESTING). */
+  readonly #counters: Int32Array
   readonly #steps: Channel<readonly Told[]>
   readonly #policies: Channel<ToldPolicy>
   /** The episodes that are not completely sent yet, oldest first. */
@@ -33,7 +34,7 @@ export class Episodes {
 
   constructor(line: Line) {
     this.line = line
-    this.#words = line.words
+    this.#counters = line.words
     this.#steps = new Channel(stepsOf(line))
     this.#policies = new Channel(policiesOf(line), (policy) => {
       this.#policy = policy
@@ -48,7 +49,7 @@ export class Episodes {
 
   /** Whether the agents are so far ahead of the learner that their steps are not recorded. */
   get isAhead(): boolean {
-    return ((Atomics.load(this.#words, TOLD) - Atomics.load(this.#words, TAKEN)) | 0) >= AHEAD_STEPS
+    return ((Atomics.load(this.#counters, TOLD) - Atomics.load(this.#counters, TAKEN)) | 0) >= AHEAD_STEPS
   }
 
   /** Registers one more agent and returns its number. */
@@ -71,21 +72,22 @@ export class Episodes {
     episode.over = told.over !== null
     const others = this.#episodes.slice(1).reduce((sum, { waiting }) => sum + waiting.length, 0)
     if (others >= WAITING_STEPS) this.cutOff(this.#episodes[0]!)
-    this.#pass()
+    this.#sendReadySteps()
   }
 
+  /** Ends `episode` as truncated at its last observation, unless the episode is already over. */
   cutOff(episode: Episode): void {
     if (episode.over) return
     episode.waiting.push({ ...episode.last!, reward: episode.reward, over: 'truncated' })
     episode.over = true
-    this.#pass()
+    this.#sendReadySteps()
   }
 
   /** Blocks for at most AHEAD_WAIT_MS while the agents are too far ahead of a running learner. */
   wait(): void {
     const untilMs = performance.now() + AHEAD_WAIT_MS
     while (this.#isWorthWaiting && performance.now() < untilMs)
-      Atomics.wait(this.#words, TAKEN, Atomics.load(this.#words, TAKEN), AHEAD_POLL_MS)
+      Atomics.wait(this.#counters, TAKEN, Atomics.load(this.#counters, TAKEN), AHEAD_POLL_MS)
   }
 
   /** Like `wait`, but does not block the thread's event loop. */
@@ -95,10 +97,10 @@ export class Episodes {
   }
 
   get #isWorthWaiting(): boolean {
-    return this.isAhead && Atomics.load(this.#words, RESTING) === 0
+    return this.isAhead && Atomics.load(this.#counters, RESTING) === 0
   }
 
-  #pass(): void {
+  #sendReadySteps(): void {
     const told: Told[] = []
     for (const episode of this.#episodes) {
       told.push(...episode.waiting.splice(0))
@@ -107,7 +109,7 @@ export class Episodes {
     }
     if (told.length === 0) return
     this.#steps.send(told)
-    Atomics.add(this.#words, TOLD, told.length)
-    Atomics.notify(this.#words, TOLD)
+    Atomics.add(this.#counters, TOLD, told.length)
+    Atomics.notify(this.#counters, TOLD)
   }
 }

@@ -12,14 +12,14 @@ import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
 import type { LearnerCore } from '../../../learn/learner-core.ts'
 import { policyFacts } from '../../../policies/policy-facts.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
-import { TELLING_SHARE } from './limits.ts'
+import { PUBLISHING_SHARE } from './limits.ts'
 import { lineOf } from './task.ts'
 
 export interface LearningSide {
-  /** Called before each update. Publishes the policy, unless that would take more than TELLING_SHARE of the learner's time. */
-  tell(): void
+  /** Sends the current policy to the agents before an update, unless that would take more than PUBLISHING_SHARE of the learner's time. */
+  publishPolicy(): void
   /** Marks the learner as paused or running. Agents do not wait for a paused learner. */
-  rest(resting: boolean): void
+  setPaused(isPaused: boolean): void
 }
 
 /** Returns null if the environment is not driven by agents. Throws `network_layer` for a custom network that cannot run standalone. */
@@ -27,14 +27,14 @@ export async function learningSide(settings: LearnerSettings, core: LearnerCore)
   const { modules, environment, wrappers, algorithm, network, actorSeed } = settings
   const module = modules.find(({ file }) => namedSource(file)?.kind === 'program')
   if (module === undefined) return null
-  const line = lineOf(module.file)
-  const channel = new Channel<ToldPolicy>(policiesOf(line))
+  const connection = lineOf(module.file)
+  const channel = new Channel<ToldPolicy>(policiesOf(connection))
   const hyperparameters = resolveHyperparameters(algorithm.id, algorithm.hyperparameters)
-  const graph = network.own === undefined ? {} : { graph: (await describing())(findOwnModel(network)) }
+  const graph = network.own === undefined ? {} : { graph: (await importModelDescriber())(findOwnModel(network)) }
   const all = new Float32Array(core.description.parameterCount)
   const acting = layout(actingPart(network)).parameterCount
   let nextMs = Number.NEGATIVE_INFINITY
-  const tell = () => {
+  const publishPolicy = () => {
     const startMs = performance.now()
     if (startMs < nextMs) return
     core.snapshot({ parameters: all, target: null })
@@ -44,12 +44,13 @@ export async function learningSide(settings: LearnerSettings, core: LearnerCore)
     const epsilon = algorithmNamed(algorithm.id).epsilon?.(hyperparameters, actorSeed, steps, algorithm.horizonSteps) ?? 0
     channel.send({ facts: { ...facts, ...graph }, parameters: all.slice(0, acting), epsilon, seed: actorSeed })
     const endMs = performance.now()
-    nextMs = endMs + (endMs - startMs) / TELLING_SHARE
+    nextMs = endMs + (endMs - startMs) / PUBLISHING_SHARE
   }
-  return { tell, rest: (resting) => void Atomics.store(line.words, RESTING, resting ? 1 : 0) }
+  // `words` is an Int32Array that this thread shares with the agents' thread. Its entry RESTING is the learner's pause flag.
+  return { publishPolicy, setPaused: (isPaused) => void Atomics.store(connection.words, RESTING, isPaused ? 1 : 0) }
 }
 
-/** Imported on demand, because the module loads TensorFlow.js. */
-async function describing() {
+/** Imports `describeOwnModel` on demand, because its module loads TensorFlow.js. */
+async function importModelDescriber() {
   return (await import('../../../policies/exports/own-graph.ts')).describeOwnModel
 }

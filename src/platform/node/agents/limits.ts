@@ -17,7 +17,7 @@ export const AHEAD_POLL_MS = 2
 
 /**
  * Episodes reach the learner one at a time, so the steps of concurrent episodes are buffered. Once this many are buffered, the episode that
- * is being sent is truncated. It is a quarter of a rollout.
+ * is being sent is truncated. This number is a quarter of a rollout.
  */
 export const WAITING_STEPS = 256
 
@@ -25,4 +25,4 @@ export const WAITING_STEPS = 256
 export const LARGE_NETWORK_PARAMETERS = 50_000
 
 /** The share of the learner's time that publishing the policy may take. This matters for algorithms that update after every step. */
-export const TELLING_SHARE = 0.1
+export const PUBLISHING_SHARE = 0.1

@@ -27,7 +27,10 @@ export interface AgentSpaces<Observed extends DeclaredSpace = DeclaredSpace, Act
   readonly name?: string
   /** Whether `act` accepts an action mask (default: false). */
   readonly masked?: boolean
-  /** The most rows of each sequence in an observation. Required if there is one, because agents are not tried before they train. */
+  /**
+   * The largest number of rows in each sequence of an observation. It is required if the observation space has a sequence, because
+   * Grapevine cannot step an agent's environment before training to measure this number.
+   */
   readonly maxRows?: number
 }
 
@@ -37,7 +40,9 @@ export interface AgentTask {
   /** The episodes of all agents of this task in this thread. */
   readonly episodes: Episodes
   readonly masked: boolean
+  /** Converts the program's observations to flat rows. */
   readonly seen: ObservationForm
+  /** Converts the policy's actions to the program's form, and reads action masks. */
   readonly acted: ActionForm
 }
 
@@ -53,7 +58,8 @@ const declared = new Map<string, AgentTask>()
 let count = 0
 
 /**
- * `file` is the file that the spaces were read from; a program that passes them directly omits it. Throws `space` or `environment_module`.
+ * Declares a task for this thread and for the threads that it starts later. `file` is the file that the spaces were read from; a program
+ * that passes them directly omits `file`. Throws `space` or `environment_module`.
  */
 export function declareAgent(agent: AgentSpaces, file = `agent-${count++}.json`): AgentTask {
   const { observationSpace, actionSpace, masked = false, maxRows } = agent
@@ -69,7 +75,10 @@ export function declareAgent(agent: AgentSpaces, file = `agent-${count++}.json`)
   return task
 }
 
-/** An agent with too many rows gets the error `observation`, since the run does not depend on any one agent. */
+/**
+ * Returns the conversion of observations to flat rows. An observation with more than `maxRows` rows throws `observation`, which fails only
+ * that agent's call, because the run does not depend on any single agent.
+ */
 function observedForm({ observationSpace, maxRows }: Declared['spaces']): ObservationForm {
   const { space, row } = observationForm(observationSpace, maxRowsIn({ [MAX_ROWS_OPTION]: maxRows }))
   if (hasSequence(space) !== (maxRows !== undefined)) {
@@ -111,7 +120,9 @@ export function lineOf(file: string): Line {
   return (getEnvironmentData(file) as unknown as Declared).line
 }
 
-/** Registers a declared task as an environment in this thread. Only a thread other than the declaring one can train on it. */
+/**
+ * Registers a declared task as an environment in this thread. Only a thread other than the declaring thread can train on that environment.
+ */
 export function registerAgent({ file, version, masked = false }: OwnModule): string {
   const { id, spaces, line } = getEnvironmentData(file) as unknown as Declared
   const source = declared.has(file) ? null : line

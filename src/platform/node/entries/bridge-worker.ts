@@ -5,8 +5,8 @@ import { type DescribeThreadData, serveDescription } from '../../../envs/python/
 import type { BridgeThreadData } from '../../../envs/python/plan.ts'
 import { serveBridge } from '../../../envs/python/serve.ts'
 
-// In the package, another file imports this module. With top-level `await`, Node 22 would abort the whole process if the thread were
-// terminated just as this module finishes.
+// This avoids top-level `await`, because in the published package another file imports this module. With top-level `await`, Node 22 would
+// abort the whole process if the thread were terminated just as this module finishes.
 void serve()
 
 async function serve(): Promise<void> {

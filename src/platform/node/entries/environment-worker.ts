@@ -34,7 +34,7 @@ import { lowerPriority } from '../priority.ts'
 
 const link = workerData as WorkerJob & Link
 const { module, masked, options, first, words, port } = link
-/** The id of the call in progress, or else of the next one. */
+/** The id of the call in progress, or of the next call if none is in progress. */
 let id = OPENING
 
 const say = (reply: Reply) => port.postMessage(reply)
@@ -67,7 +67,7 @@ const calls: WorkerCalls = {
   saveState: () => vector.saveState!(),
   restoreState: (bytes) => vector.restoreState!(bytes),
   render: (row) => vector.render!(row),
-  // The exit closes every instance, and ends the processes that they started.
+  // Exiting the thread closes every instance, and ends the processes that the instances started.
   close: () => process.exit(),
 }
 
@@ -90,6 +90,7 @@ function finalInfos(flagOf: (row: number) => number): FinalInfos | undefined {
   return found.length === 0 ? undefined : found
 }
 
+/** Copies the action masks, the flags of multi-agent environments, and the players to move into shared memory. */
 function shareFlags(): void {
   rows.masks?.observations.set(actionMasks!.observations)
   rows.masks?.finalObservations.set(actionMasks!.finalObservations)

@@ -35,15 +35,17 @@ const opened = watchOpened()
 // Register the module as having no action masks, so that no episode is played to detect them.
 const { exported } = await asProgram(file, () => importOwn(file))
 const id = registerModule(file, exported, '1', false)
-for (let attempt = 0; attempt < TRACKING_ATTEMPTS; attempt++) if (await (isRemote ? beginsLater(attempt) : begins(attempt))) break
+for (let attempt = 0; attempt < TRACKING_ATTEMPTS; attempt++)
+  if (await (isRemote ? createsAndResetsAsync(attempt) : createsAndResets(attempt))) break
 const named = realpathSync(file)
 const read = opened().filter((path) => !isGrapevines(path))
 const value: UsedFiles = { named, folder: dirname(named), modules: modulesOf(file).map((path) => ({ path })), opened: read }
 respond(link, { id: OPENING, value })
-// An environment may have left timers behind.
+// Exit explicitly, because the environment may have left timers that would keep the thread alive.
 process.exit()
 
-function begins(seed: number): boolean {
+/** Creates, resets and closes one instance, so that it opens its files. Returns false if the environment throws. */
+function createsAndResets(seed: number): boolean {
   try {
     const environment = makeVectorEnv(id, 1, withoutTrials(options))
     try {
@@ -58,8 +60,11 @@ function begins(seed: number): boolean {
   }
 }
 
-/** `begins` for an asynchronous module. Its instance is created here, since files that another thread opens would not be seen. */
-function beginsLater(seed: number): Promise<boolean> {
+/**
+ * Like `createsAndResets`, for an asynchronous module. The instance is created in this thread, because files that another thread opens
+ * would not be recorded.
+ */
+function createsAndResetsAsync(seed: number): Promise<boolean> {
   const { maxEpisodeSteps: _, [PART_ORDER]: __, ...own } = withIndex(withoutMaxRows(withoutTrials(withRole(options))), claimIndex())
   return asProgram(file, async () => {
     const made = (await moduleParts(file, exported).make(own)) as AsyncEnvironment

@@ -1,13 +1,16 @@
 /**
  * Entry point of the learner thread, which owns the replica, collects rollouts and makes updates. It handles the main thread's calls
- * between updates. It sleeps on the mailbox (a shared counter of messages) while it is paused, and while it waits for the other peers of
- * its group and has no steps left to collect in advance. Otherwise it never waits for the main thread. After updates it reports progress at
- * most every PROGRESS_INTERVAL_MS, and at once when `solved` is first set or a pause begins.
+ * between updates; a gossip peer also applies averaging calls within an iteration. It sleeps on the mailbox (a shared counter of messages)
+ * while it is paused, and while it waits for the other peers of its group and has no steps left to collect in advance. Otherwise it never
+ * waits for the main thread. After updates it reports progress at most every PROGRESS_INTERVAL_MS, and at once when `solved` is first set
+ * or a pause begins.
  *
  * An update may take minutes, so the thread publishes its state in shared memory between updates. It does so before it answers a call, so
- * that the published state is never older than an answer. Otherwise it publishes every LEAVE_EVERY_MS, or less often if the state is large.
+ * that the published state is never older than an answer. Otherwise it publishes every PUBLISH_EVERY_MS, or less often if the state is
+ * large.
  *
- * With several shards, this is the leader's life. The other shards' threads have the same entry point, and follow (shards/follower.ts).
+ * A peer may divide its learner among several threads (shards). This file then describes the leading shard. The other shards' threads have
+ * the same entry point, but run the loop in shards/follower.ts.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -46,7 +49,7 @@ import { RolloutWatch } from '../learner/rollout-watch.ts'
 import { readPart, writePart } from '../learner/shared-part.ts'
 import { SharedStateWriter } from '../learner/shared-state.ts'
 import { ThreadTempo } from '../learner/thread-tempo.ts'
-import { LEARNER_NICENESS, LEAVE_EVERY_MS, LEFT_BYTES_PER_MS } from '../limits.ts'
+import { LEARNER_NICENESS, PUBLISH_EVERY_MS, PUBLISHED_BYTES_PER_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
 import { lowerPriority } from '../priority.ts'
 import { follow } from '../shards/follower.ts'
@@ -61,7 +64,7 @@ const { port, mailbox } = workerData as LearnerThreadData
 const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'raiseVersion', 'adopt', 'restoreState']
 
 /** Calls that return the learner's state, so the state need not also be published in shared memory. */
-const TELLING: readonly ThreadCallName[] = ['snapshot', 'saveState']
+const RETURNING_STATE: readonly ThreadCallName[] = ['snapshot', 'saveState']
 
 type Message = Exclude<LearnerMessage, { kind: 'build' }>
 
@@ -75,9 +78,9 @@ class LearnerThread {
   readonly #link: SharedLink | undefined
   readonly #times = new CollectingTime()
   readonly #work = new WorkTime()
-  readonly #left = new SharedStateWriter((shared) => post({ kind: 'shared', shared }))
-  readonly #together: boolean
-  /** The last call that asked for an all-reduce, and the memory that is used for that. */
+  readonly #stateWriter = new SharedStateWriter((shared) => post({ kind: 'shared', shared }))
+  readonly #sharesReplay: boolean
+  /** The id of the last group call that asked for an all-reduce, and the shared memory that holds the contribution and then the total. */
   #reducing: { readonly id: number; readonly buffer: SharedArrayBuffer } | null = null
   #handled = 0
   #holding = true
@@ -85,12 +88,13 @@ class LearnerThread {
   #reportedAtMs = 0
   #reportedUpdates = 0
   #solvedReported = false
+  /** The id of the last `mix` call (averaging step) that was applied, or -1 if there was none. */
   #lastMix = -1
-  /** The answers to this boundary's calls. They are posted together, after the state has been published once. */
+  /** The answers to the calls handled since the last update. They are posted together, so that the state is published only once for all. */
   readonly #answered: { readonly id: number; readonly name: ThreadCallName; readonly value: unknown }[] = []
-  /** Messages that were read within an iteration, and wait for its end. */
+  /** Messages that were read from the port in the middle of an iteration, and are handled when the iteration ends. */
   readonly #postponed: Message[] = []
-  #leaveAtMs = 0
+  #publishAtMs = 0
   /** The update count that each pending `reach` waits for, by the id of the call. */
   readonly #waiters = new Map<number, number>()
 
@@ -103,7 +107,7 @@ class LearnerThread {
     this.#watch = watch
     watch.onProgress = (steps) => this.#report(steps + (link?.followersSteps ?? 0))
     const { experience } = core.description
-    this.#together = experience?.kind === 'transitions' && experience.together === true
+    this.#sharesReplay = experience?.kind === 'transitions' && experience.together === true
     const pacer = { holding: () => this.#holding, run: () => this.#run(), hold: () => this.#hold(), release: () => this.#control.release() }
     this.#control = new IterationControl(core)
     this.#answers = answersOf(core, pacer, sharedVector)
@@ -115,12 +119,12 @@ class LearnerThread {
     const core = this.#core
     while (!this.#stopping) {
       if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
-      else if (this.#holding) this.#rest()
+      else if (this.#holding) this.#sleep()
       else if (this.#control.stands) this.#awaitGroup()
-      else if (!this.#control.collectsNext || !this.#early()) {
-        this.#agents?.tell()
+      else if (!this.#control.collectsNext || !this.#sleptForRateLimit()) {
+        this.#agents?.publishPolicy()
         if (this.#control.stage !== null) this.#control.makeStage()
-        else if (this.#together) this.#timedUpdate()
+        else if (this.#sharesReplay) this.#timedUpdate()
         else core.update()
         Atomics.store(mailbox, CURRENT, 0)
         if (core.exhausted) this.#hold()
@@ -145,21 +149,24 @@ class LearnerThread {
     if (learned) this.#times.learned(ms - collectingMs)
   }
 
-  /** Collects ahead for one vector step, so that the environments are not idle during an all-reduce, or else sleeps. */
+  /**
+   * While the learner waits for its group, makes one vector step of the next rollout, so that the environments are not idle during an
+   * all-reduce. Sleeps if no step can be collected in advance.
+   */
   #awaitGroup(): void {
     const beganAtMs = performance.now()
     if (this.#core.member?.collectAhead()) this.#work.collectedAhead(performance.now() - beganAtMs)
-    else this.#rest(this.#tempo.waitMs() || undefined)
+    else this.#sleep(this.#tempo.waitMs() || undefined)
   }
 
-  #rest(mostMs?: number): void {
-    this.#agents?.rest(this.#holding)
+  #sleep(mostMs?: number): void {
+    this.#agents?.setPaused(this.#holding)
     Atomics.wait(mailbox, MESSAGES, this.#handled, mostMs)
-    this.#agents?.rest(false)
+    this.#agents?.setPaused(false)
   }
 
   /** Enforces the step rate limit. If the next update is not due yet, sleeps until it is or until a message arrives, and returns true. */
-  #early(): boolean {
+  #sleptForRateLimit(): boolean {
     const nowMs = performance.now()
     const waitMs = this.#tempo.waitMs(this.#core.steps)
     if (waitMs === 0) return false
@@ -171,18 +178,18 @@ class LearnerThread {
 
   async #afterUpdate(): Promise<void> {
     const core = this.#core
-    // The hand-over: the learner first takes the averaging steps that are ready, and then leaves its state.
+    // Apply the averaging steps that have arrived first, so that the state published below includes them.
     if (Atomics.load(mailbox, MESSAGES) !== this.#handled) this.#drain()
     if (this.#stopping) return
     const nowMs = performance.now()
     this.#settleWaiters(core.updates)
-    if (nowMs >= this.#leaveAtMs) this.#leave()
+    if (nowMs >= this.#publishAtMs) this.#publishState()
     this.#watch.begun(nowMs)
     const solvedNow = core.solved !== null && !this.#solvedReported
     // If a user's program supplies the steps and the replay is shared, report each update at once. A later report may never come, because
     // the next call of `update` waits for that program's steps.
-    const isLastNews = this.#agents !== null && this.#together && core.updates > this.#reportedUpdates
-    if (!solvedNow && !isLastNews && nowMs - this.#reportedAtMs < PROGRESS_INTERVAL_MS) return
+    const mayBeLastReport = this.#agents !== null && this.#sharesReplay && core.updates > this.#reportedUpdates
+    if (!solvedNow && !mayBeLastReport && nowMs - this.#reportedAtMs < PROGRESS_INTERVAL_MS) return
     this.#report()
     // Yield to the event loop after each progress report, so that native finalisers and the inspector can run.
     await nextTurn()
@@ -190,8 +197,8 @@ class LearnerThread {
 
   #drain(): void {
     this.#handled = Atomics.load(mailbox, MESSAGES)
-    // Handle the result of an all-reduce before the messages. A `release` among them must take effect last, so that it frees the learner
-    // from its group.
+    // Handle the result of an all-reduce before the messages. A `release` call among those messages must take effect last, so that it frees
+    // the learner from its group.
     if (Atomics.exchange(mailbox, REDUCED, 0) === 1)
       this.#orderStage(this.#reducing!.id, { kind: 'continue', total: readPart(this.#reducing!.buffer) })
     for (const message of this.#postponed.splice(0)) this.#handle(message)
@@ -201,7 +208,10 @@ class LearnerThread {
     else this.#settleWaiters(this.#holding ? Number.POSITIVE_INFINITY : this.#core.updates)
   }
 
-  /** The mailbox still counts these messages as unhandled, so `#drain` follows the iteration, and posts the answers. */
+  /**
+   * Applies the averaging calls (ARRIVING) that have come in during an iteration, and postpones all other messages. The mailbox still
+   * counts all these messages as unhandled, so `#drain` runs after the iteration and posts the answers.
+   */
   #takeArrivals(): void {
     drain(port, (message: Message) => {
       if (message.kind === 'call' && ARRIVING.includes(message.call.name)) this.#handle(message)
@@ -216,7 +226,7 @@ class LearnerThread {
 
   #postAnswers(): void {
     const answered = this.#answered.splice(0)
-    if (answered.some(({ name }) => !TELLING.includes(name))) this.#leave()
+    if (answered.some(({ name }) => !RETURNING_STATE.includes(name))) this.#publishState()
     for (const [i, { id, name, value }] of answered.entries()) {
       // Transfer the buffers of a saved state instead of copying them again.
       const handedOver = name === 'saveState' ? Object.values(value as LearnerState).map(({ buffer }) => buffer as ArrayBuffer) : []
@@ -273,21 +283,21 @@ class LearnerThread {
     if (this.#holding) return
     this.#holding = true
     this.#control.release()
-    this.#leave()
+    this.#publishState()
     this.#settleWaiters(Number.POSITIVE_INFINITY)
     this.#report()
   }
 
   /** Publishes the state in shared memory for the main thread, if it has changed. If saving fails, the previous state stays there. */
-  #leave(): void {
+  #publishState(): void {
     if (Atomics.load(mailbox, CURRENT) === 1) return
     try {
-      const bytes = this.#left.write((room) => {
+      const bytes = this.#stateWriter.write((room) => {
         this.#core.saveState({ replay: false }, room)
         room(LAST_MIX_FIELD, new Float64Array(0), 1)[0] = this.#lastMix
       })
       Atomics.store(mailbox, CURRENT, 1)
-      this.#leaveAtMs = performance.now() + Math.max(LEAVE_EVERY_MS, bytes / LEFT_BYTES_PER_MS)
+      this.#publishAtMs = performance.now() + Math.max(PUBLISH_EVERY_MS, bytes / PUBLISHED_BYTES_PER_MS)
     } catch {
       // A custom environment may fail to save its state. The next checkpoint reports that error.
     }
@@ -298,7 +308,7 @@ class LearnerThread {
     for (const [id, target] of this.#waiters) {
       if (target > updates) continue
       this.#waiters.delete(id)
-      this.#leave()
+      this.#publishState()
       const progress = this.#progress()
       post({ kind: 'answer', id, value: progress, progress })
     }
@@ -348,7 +358,8 @@ try {
   const core = await createLearner(settings, undefined, actorThreads(settings.actors), watch, before, link)
   const agents = await learningSide(settings, core)
   const { member } = core
-  // Other learners have short iterations, or do not choose when their environments step, and are paced between updates.
+  // A learner that can join a group, and has neither a search nor agents, applies the step rate limit within its rollouts. Other learners
+  // have short iterations, or do not choose when their environments step, so they apply the limit between updates.
   if (member !== null && core.population === null && agents === null) {
     watch.onSteps = (steps) => tempo.count(steps * (member.assignment?.sizes.shards ?? 1))
     tempo.count(0)

@@ -1,4 +1,7 @@
-/** Entry point of the thread that owns the instances of an asynchronous module for the thread that started it (modules/remote). */
+/**
+ * Entry point of the thread that holds the instances of an asynchronous environment module. It answers the calls of its client, which is
+ * the thread that started it (see modules/remote/protocol.ts).
+ */
 
 import { workerData } from 'node:worker_threads'
 import { asProgram, keepOpen } from '../../../envs/python/life/instances.ts'
@@ -13,11 +16,12 @@ import { ENDED, failure, type Link, OPENING, type Reply, respond, setLife } from
 const { file, ...link } = workerData as Link & { readonly file: string }
 
 passPrintsOn((printed) => link.port.postMessage({ printed } satisfies Reply))
-// A callback of a socket or a timer may throw, and nothing can catch that. Its instance then fails or hangs in a later call.
+// The environment may throw in the callback of a socket or a timer, where no caller can catch the error. The error is only printed, and the
+// affected instance then fails or hangs in a later call.
 process.on('uncaughtException', (error) =>
   showPrinted(`grapevine: The environment threw outside a call: ${error?.stack ?? messageOf(error)}\n`),
 )
-// This thread counts as open until it exits, so that the client waits for its instances to close.
+// Register this thread like an open instance until it exits, so that the client waits for the thread's instances to close.
 keepOpen(() => setLife(link, ENDED))
 
 let owner: InstanceOwner | undefined
@@ -35,5 +39,6 @@ try {
   process.exit()
 }
 owner.serve(link)
-// All further code of this thread is the module's, so that each process that it starts ends with the thread.
+// From here on this thread runs only the module's code. The promise never settles, so every process that the module starts is tracked, and
+// ends with the thread.
 void asProgram(file, () => new Promise(() => undefined))

@@ -38,7 +38,7 @@ async function withEnvironment<T>(path: string, options: Options, use: (id: stri
   }
 }
 
-/** What `try` recorded. A `survey` that follows in this thread is of the same environment and options. */
+/** The steps that `try` recorded. A later `survey` in this thread is always for the same environment and options, and reuses them. */
 let recorded: { readonly id: string; readonly alone: Alone | undefined } | undefined
 
 const calls = {
@@ -63,7 +63,8 @@ const calls = {
 
 export type PreflightCalls = typeof calls
 
-// The survey of a Python environment opens one instance and then a pair, each through a bridge thread of its own.
+// The survey (envs/module/survey.ts) of a Python environment opens one instance and then a pair. Each of the two needs its own bridge
+// thread to Python, so start both threads now.
 if (hasTemplate()) loadBridgeAhead(2)
 watchCalls((call) => {
   Atomics.add(stage, CALLS, 1)

@@ -16,7 +16,7 @@ import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { restoredError } from '../threads/thread-errors.ts'
 import { type ActorFault, type ActorThreadData, beatsWord, lifeWords, restsWord, STOP } from './actor-protocol.ts'
 
-/** Tests pass a shorter `hangMs`. */
+/** Returns the means to start `count` actor threads. Tests pass a shorter `hangMs`. */
 export function actorThreads(count: number, hangMs = ACTOR_HANG_MS): ActorThreads {
   return { count, start: (job) => new Pool(job, count, hangMs) }
 }
@@ -37,17 +37,17 @@ class Pool implements RunningActors {
   readonly #job: ActorJob
   readonly #hangMs: number
   readonly #life: Int32Array
-  readonly #places: readonly ThreadSlot[]
+  readonly #slots: readonly ThreadSlot[]
   #watchedAtMs = performance.now()
-  /** Set when an actor's environments keep failing. `supervise` then throws it. */
+  /** Set when an actor's environments keep failing. `supervise` then throws this error. */
   #failure: Error | null = null
 
   constructor(job: ActorJob, count: number, hangMs: number) {
     this.#job = job
     this.#hangMs = stepPatienceMs(job.settings.environment.id, hangMs)
     this.#life = new Int32Array(new SharedArrayBuffer(lifeWords(count) * Int32Array.BYTES_PER_ELEMENT))
-    this.#places = Array.from({ length: count }, () => ({ worker: null, restarts: 0, beats: 0, movedAtMs: 0, startAtMs: 0 }))
-    this.#places.forEach((_, index) => {
+    this.#slots = Array.from({ length: count }, () => ({ worker: null, restarts: 0, beats: 0, movedAtMs: 0, startAtMs: 0 }))
+    this.#slots.forEach((_, index) => {
       this.#start(index)
     })
   }
@@ -57,15 +57,15 @@ class Pool implements RunningActors {
     const nowMs = performance.now()
     if (nowMs - this.#watchedAtMs < Math.min(ACTOR_WATCH_MS, this.#hangMs)) return
     this.#watchedAtMs = nowMs
-    for (const [index, place] of this.#places.entries()) {
+    for (const [index, slot] of this.#slots.entries()) {
       const beats = Atomics.load(this.#life, beatsWord(index))
-      if (place.worker === null) {
-        if (nowMs >= place.startAtMs) this.#start(index)
-      } else if (beats !== place.beats || Atomics.load(this.#life, restsWord(index)) === 1) {
-        place.beats = beats
-        place.movedAtMs = nowMs
-      } else if (nowMs - place.movedAtMs > this.#hangMs) {
-        this.#leave(index, place.worker, `its environments did not move for ${Math.round(this.#hangMs / 1000)} s`)
+      if (slot.worker === null) {
+        if (nowMs >= slot.startAtMs) this.#start(index)
+      } else if (beats !== slot.beats || Atomics.load(this.#life, restsWord(index)) === 1) {
+        slot.beats = beats
+        slot.movedAtMs = nowMs
+      } else if (nowMs - slot.movedAtMs > this.#hangMs) {
+        this.#scheduleRestart(index, slot.worker, `its environments did not move for ${Math.round(this.#hangMs / 1000)} s`)
       }
     }
   }
@@ -73,32 +73,32 @@ class Pool implements RunningActors {
   stop(): void {
     Atomics.store(this.#life, STOP, 1)
     Atomics.notify(this.#life, STOP)
-    for (const place of this.#places) {
-      if (place.worker !== null) void endThread(place.worker, 0)
-      place.worker = null
+    for (const slot of this.#slots) {
+      if (slot.worker !== null) void endThread(slot.worker, 0)
+      slot.worker = null
     }
   }
 
   #start(index: number): void {
-    const place = this.#places[index]!
-    const data: ActorThreadData = { job: this.#job, index, restarts: place.restarts, life: this.#life }
+    const slot = this.#slots[index]!
+    const data: ActorThreadData = { job: this.#job, index, restarts: slot.restarts, life: this.#life }
     shareKernelRanking()
     const worker = startWorker('actor-worker', { workerData: data, name: `actor ${index}` })
-    place.worker = worker
-    place.movedAtMs = performance.now()
+    slot.worker = worker
+    slot.movedAtMs = performance.now()
     worker.on('message', (fault: ActorFault) => this.#hear(index, fault))
-    worker.on('error', (error) => this.#leave(index, worker, messageOf(error)))
-    worker.on('exit', (code) => this.#leave(index, worker, `it exited with code ${code}`))
+    worker.on('error', (error) => this.#scheduleRestart(index, worker, messageOf(error)))
+    worker.on('exit', (code) => this.#scheduleRestart(index, worker, `it exited with code ${code}`))
   }
 
   /** Terminates a lost actor and schedules its restart. Does nothing if that thread was already stopped or replaced. */
-  #leave(index: number, worker: Worker, reason: string): void {
-    const place = this.#places[index]!
-    if (place.worker !== worker) return
+  #scheduleRestart(index: number, worker: Worker, reason: string): void {
+    const slot = this.#slots[index]!
+    if (slot.worker !== worker) return
     void worker.terminate()
-    place.worker = null
-    place.restarts++
-    place.startAtMs = performance.now() + ACTOR_PAUSE_MS
+    slot.worker = null
+    slot.restarts++
+    slot.startAtMs = performance.now() + ACTOR_PAUSE_MS
     this.#count(index, reason)
   }
 

@@ -30,11 +30,11 @@ export const MAY_COMPILE = 2
 export const REDUCED = 3
 /** The mailbox entry that is 1 while the other peers of a gradient-averaging group wait for this learner's rollout. */
 export const LATE = 4
-/** The mailbox entry that is 1 while the state in shared memory is that of the last update boundary. */
+/** The mailbox entry that is 1 while the state published in shared memory is up to date: no update or call has changed the state since. */
 export const CURRENT = 5
 export const MAILBOX_WORDS = 6
 
-/** The field of the state in shared memory that holds the id of the last `mix` call which that state includes. */
+/** The field of the state in shared memory that holds the id of the last `mix` call (averaging step) which that state includes. */
 export const LAST_MIX_FIELD = 'lastMix'
 
 export interface LearnerThreadData {
@@ -43,8 +43,8 @@ export interface LearnerThreadData {
 }
 
 /**
- * The calls that the thread accepts: those answered between updates, and those that wait for an update count (`reach`)
- * or a group's iteration (`inGroup`).
+ * The calls that the thread accepts: those answered between updates, and those that wait for an update count (`reach`) or for a group's
+ * iteration (`inGroup`).
  */
 export interface ThreadCalls extends LearnerCalls {
   inGroup(call: GroupCall): Promise<GroupResult | null>

@@ -1,6 +1,7 @@
 /**
- * The Learner port over a worker thread, or over one for each shard. Calls are answered in order, between updates. Averaging never
- * waits for an answer: its steps queue for the next update boundary, and its snapshots come from shared memory. A crash of the thread rejects
+ * The Learner port over a worker thread, or over one thread for each shard. Calls are answered in order, between updates. The exception is
+ * a gossip peer, which also applies `mix` and `mergeNormalisers` within an iteration, ahead of other waiting calls. Averaging never waits
+ * for an answer: its steps queue until the learner can apply them, and its snapshots come from shared memory. A crash of the thread rejects
  * `failed` and all pending calls. `stop` terminates the thread after LEARNER_STOP_MS, unless it is still closing environments.
  *
  * A custom environment that hangs blocks the whole thread. A new thread then resumes from the last published state, with new episodes and
@@ -66,21 +67,21 @@ class ThreadLearner extends CalledByName implements Learner {
   readonly #calls = new OpenCalls()
   readonly #state = new PromptState(this.#calls, () => this.#thread.leader.catchUp())
   #thread: ShardThreads
-  /** The state of the shards that were replaced last, other than the leader's. */
+  /** The last state of the follower shards (all but the leader) before their threads were replaced. The new threads restore that state. */
   #followers: LearnerState = {}
   #ready!: Ready
   #progress!: Progress
   /** Whether the learner was told to run. */
   #running = false
   #isSettling = false
-  /** The last state and its progress, once `settle` has given up an iteration. */
+  /** The final state and its progress. They are set once `settle` has abandoned an unfinished iteration, or `closeEnvironments` has run. */
   #settled: { readonly state: LearnerState; readonly progress: Progress } | null = null
-  /** The last snapshot, once the threads have ended to close their environments. */
+  /** The final snapshot. It is set once `closeEnvironments` has begun to end the threads, and is null before. */
   #closed: ReturnType<Learner['snapshot']> | null = null
-  /** The last call of each kind that sets something which no saved state holds. */
+  /** The latest call of each setter whose value is not part of a saved state, by name. A replacement thread gets these calls again. */
   readonly #settingCalls = new Map<string, ThreadCall>()
   #allReduce: AllReduce | undefined
-  /** The last call that asked for an all-reduce, and the memory that the thread uses for that. */
+  /** The id of the last group call that asked for an all-reduce, and the shared memory that holds the contribution and then the total. */
   #reducing: { readonly id: number; readonly buffer: SharedArrayBuffer } | null = null
   #restarts = 0
   #hangsInARow = 0
@@ -115,9 +116,9 @@ class ThreadLearner extends CalledByName implements Learner {
     (this.#settled ? Promise.resolve(structuredClone(this.#settled.state)) : this.#state.saveState(options, hurry)).then(
       (state) => ({ ...state, ...this.#thread.followersState() }),
       (error: unknown) => {
-        const left = isEnvironmentGivenUp(error) ? this.#state.last() : null
-        if (left === null) throw error
-        return withNewEpisodes(left, this.#restarts + 1)
+        const published = isEnvironmentGivenUp(error) ? this.#state.last() : null
+        if (published === null) throw error
+        return withNewEpisodes(published, this.#restarts + 1)
       },
     )
 
@@ -206,16 +207,18 @@ class ThreadLearner extends CalledByName implements Learner {
     if (name === 'setRateFactor' || name === 'setShrink' || name === 'setDivision') this.#settingCalls.set(name, call)
   }
 
+  /** Rejects all calls and ends the threads. A thread is terminated after `graceMs`, unless it is still closing environments. */
   async leave(graceMs: number): Promise<void> {
     this.#calls.end(new GrapevineError('stopped', 'local', 'The learner was stopped and takes no more calls.'))
     this.#listeners.clear()
-    // Even after an aborted start, the thread may have finished building. It then sleeps until a message comes, with its environments open.
+    // Even after an aborted start, the thread may have finished building. Without this message, the thread would then sleep with its
+    // environments open.
     this.#thread.post({ kind: 'stop' })
     await this.#thread.leave(graceMs)
   }
 
   #begin(raised: RaisedThread, lastFault: string | null): ShardThreads {
-    // A replaced thread never calls these, because `leave` has silenced it.
+    // A replaced thread never calls these callbacks, because its `leave` has turned them off.
     const owner: ThreadOwner = {
       receive: (reply) => this.#receive(reply),
       lost: (error) => this.#crash(error),
@@ -259,8 +262,9 @@ class ThreadLearner extends CalledByName implements Learner {
     this.#progress ??= ready.progress
     shareKernelRanking(ready.kernels)
     const first: ThreadCall[] = []
-    const left = this.#state.last()
-    if (left !== null) first.push({ name: 'restoreState', args: [withNewEpisodes({ ...left, ...this.#followers }, this.#restarts)] })
+    const published = this.#state.last()
+    if (published !== null)
+      first.push({ name: 'restoreState', args: [withNewEpisodes({ ...published, ...this.#followers }, this.#restarts)] })
     first.push(...this.#settingCalls.values())
     if (this.#running) first.push({ name: 'run', args: [] })
     const thread = this.#thread
@@ -278,7 +282,7 @@ class ThreadLearner extends CalledByName implements Learner {
       return
     }
     if (reply.kind === 'shared') {
-      this.#state.isAt(reply.shared)
+      this.#state.setShared(reply.shared)
       return
     }
     this.#progress = reply.progress ?? this.#progress

@@ -34,7 +34,7 @@ export class OpenCalls {
     return promise.finally(() => signal.removeEventListener('abort', abort)) as Promise<AnswerOf<Name>>
   }
 
-  /** The averaging steps that the thread has not confirmed, oldest first. */
+  /** The `mix` calls (averaging steps) that the thread has not answered yet, oldest first. */
   mixes(): { readonly id: number; readonly delta: Float32Array }[] {
     return [...this.#open].flatMap(([id, { call }]) => (call.name === 'mix' ? [{ id, delta: call.args[0] }] : []))
   }

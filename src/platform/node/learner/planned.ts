@@ -1,6 +1,7 @@
 /**
  * Starts a learner with the shards, workers and threads that suit this machine, by writing the plan (learn/machine/plan.ts) into its
- * settings. If the environment cannot be created as planned, the fallbacks are the manifest's number of instances, and then a single worker.
+ * settings. If the environment cannot be created as planned, the fallbacks are the manifest's number of instances, and then a single
+ * worker.
  */
 import { SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
 import { sourceOf } from '../../../envs/source.ts'
@@ -24,14 +25,18 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
       return await start(withPlan(settings, plans.shift()!))
     } catch (error) {
       if (!(error instanceof GrapevineError) || error.code === 'stopped') throw error
-      // The plan did not know this limit. A plan that just fits would leave no thread for evaluations.
+      // The system refused a thread, under a limit that the plan did not know. Plan again with no spare threads, because a plan that only
+      // just fits would leave no thread for evaluations.
       if (error.code === 'thread_limit') return start(withPlan(settings, (await plansFor(settings, { spareThreads: 0 }))[0]!))
       if (plans.length === 0) throw error
     }
   }
 }
 
-/** The best plan, followed by its fallbacks. Empty if the learner steps no environments of its own. */
+/**
+ * The best plan, followed by its fallbacks. The list is empty if no cores are given, or if the user's program steps the environments
+ * itself.
+ */
 export async function plansFor(settings: LearnerSettings, limits: Partial<Situation> = {}): Promise<MachineUse[]> {
   const { cores, environment, deterministic, modules } = settings
   if (cores === undefined || sourceOf(environment.id).kind === 'program') return []
@@ -43,9 +48,10 @@ export async function plansFor(settings: LearnerSettings, limits: Partial<Situat
   let best = narrowed(limits)
   // Instances of a module share state only within a thread. If they do share state, results would depend on the number of threads, so a
   // deterministic run uses one.
-  if (deterministic && best.workers > 1 && !situation.inPython && !(await bearsCompany(settings)))
+  if (deterministic && best.workers > 1 && !situation.inPython && !(await instancesAreIndependent(settings)))
     return [narrowed({ ...ONE_WORKER, given: { ...situation.given, workers: undefined } }, 'shared_state')]
-  if (best.widening > 1 && situation.run.environments === 1 && !(await bearsCompany(settings))) best = narrowed({ keepsEnvironments: true })
+  if (best.widening > 1 && situation.run.environments === 1 && !(await instancesAreIndependent(settings)))
+    best = narrowed({ keepsEnvironments: true })
   if (best.shards > 1 && modules[0] !== undefined && (await sharesState(modules[0].file, environment.options)))
     best = narrowed({ mostShards: 1, keepsEnvironments: true, whyOneShard: 'the state that its instances share, which rules out shards' })
   const plans = [best]
@@ -55,6 +61,7 @@ export async function plansFor(settings: LearnerSettings, limits: Partial<Situat
   return plans
 }
 
+/** Plans for `situation`, and adds the cores used, the reason for the plan's size, and a summary for the user. */
 function useOf(settings: LearnerSettings, situation: Situation, reason?: MachineReason): MachineUse {
   const { cores, actors, vectors, measured, inPython } = situation
   const made = planMachine(situation)
@@ -71,7 +78,7 @@ function useOf(settings: LearnerSettings, situation: Situation, reason?: Machine
  * Whether a second instance of a custom environment leaves the first instance's steps unchanged. That can fail if the instances share a
  * port or a simulated world.
  */
-async function bearsCompany({ environment: { id, options }, modules: [module] }: LearnerSettings): Promise<boolean> {
+async function instancesAreIndependent({ environment: { id, options }, modules: [module] }: LearnerSettings): Promise<boolean> {
   if (module === undefined) return true
   const apart = sourceOf(id).inPython ? { ...options, processes: 2 } : options
   const survey = await surveyModule(module.file, apart, { instances: 2, depth: 'repeat' }).catch(() => null)

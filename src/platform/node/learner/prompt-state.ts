@@ -1,7 +1,7 @@
 /**
- * Provides snapshots and saved states to callers that cannot wait for a long update to end. They come from the state that the learner last
- * published in shared memory if the learner has not answered after LEARNER_ANSWER_MS. A snapshot comes from there at once if that state is
- * current.
+ * Provides snapshots and saved states to callers that cannot wait for a long update to end. If the learner has not answered after
+ * LEARNER_ANSWER_MS, the result comes from the state that the learner last published in shared memory. A snapshot is taken from the
+ * published state at once if that state is up to date.
  */
 import { withWaiting } from '../../../learn/calls.ts'
 import { isOfSnapshot, savedSnapshot } from '../../../learn/state.ts'
@@ -27,7 +27,7 @@ export class PromptState {
     this.#catchUp = catchUp
   }
 
-  isAt(shared: SharedState): void {
+  setShared(shared: SharedState): void {
     this.#shared = shared
   }
 
@@ -41,8 +41,9 @@ export class PromptState {
   }
 
   async snapshot(description: LearnerDescription, isCurrent: boolean): Promise<Snapshot> {
-    const left = (): Snapshot | null => {
-      // Reading the state also receives answers, which may be newer than that state. So the steps are listed first.
+    const fromPublished = (): Snapshot | null => {
+      // List the unanswered averaging steps before reading the state. Reading also receives the learner's answers, which could remove a
+      // step from the list although the state that was read does not include that step yet.
       const mixes = this.#calls.mixes()
       const state = this.last((name) => name === LAST_MIX_FIELD || isOfSnapshot(name))
       if (state === null) return null
@@ -50,15 +51,15 @@ export class PromptState {
       return withWaiting(savedSnapshot(state, description), deltas)
     }
     const ask = (): Promise<Snapshot> => this.#once(`snapshot ${this.#calls.mixes().at(-1)?.id}`, () => this.#calls.make('snapshot', []))
-    return (isCurrent && left()) || orLater(ask(), left)
+    return (isCurrent && fromPublished()) || answerOrPublished(ask(), fromPublished)
   }
 
   /** The published state never contains the replay buffer, so with `replay` this waits for the learner until `hurry` aborts. */
   async saveState({ replay }: SaveOptions, hurry?: AbortSignal): Promise<LearnerState> {
     const asked = this.#once(`state ${replay}`, () => this.#calls.make('saveState', [{ replay }]))
-    // If `asked` has failed, `orLater` throws its error.
+    // If `asked` has failed, `answerOrPublished` throws its error.
     if (replay) await unlessAborted(asked, hurry).catch(() => undefined)
-    return orLater(asked, () => this.last())
+    return answerOrPublished(asked, () => this.last())
   }
 
   #once<T>(what: string, ask: () => Promise<T>): Promise<T> {
@@ -72,12 +73,15 @@ export class PromptState {
   }
 }
 
-/** Resolves with `asked`. If that takes longer than LEARNER_ANSWER_MS and `left()` is not null, resolves with `left()` instead. */
-async function orLater<T>(asked: Promise<T>, left: () => T | null): Promise<T> {
+/**
+ * Resolves with the learner's answer, `asked`. If that takes longer than LEARNER_ANSWER_MS and `fromPublished()` is not null, resolves with
+ * that value instead.
+ */
+async function answerOrPublished<T>(asked: Promise<T>, fromPublished: () => T | null): Promise<T> {
   const late = Promise.withResolvers<null>()
   const timer = setTimeout(() => late.resolve(null), LEARNER_ANSWER_MS)
   try {
-    return (await Promise.race([asked, late.promise])) ?? left() ?? (await asked)
+    return (await Promise.race([asked, late.promise])) ?? fromPublished() ?? (await asked)
   } finally {
     clearTimeout(timer)
   }

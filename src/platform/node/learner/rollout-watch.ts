@@ -9,7 +9,7 @@ import { STEPPING } from './learner-protocol.ts'
 export class RolloutWatch implements StepWatch {
   /** Called at most every ROLLOUT_PROGRESS_MS, with the number of steps since `begun`. */
   onProgress: (steps: number) => void = () => undefined
-  /** Called with the steps of each vector step. */
+  /** Called after each vector step, with the number of environment steps that it made. */
   onSteps: (steps: number) => void = () => undefined
   tempo: StepWatch['tempo']
   /** The total time spent in environment steps, in milliseconds. */
@@ -31,7 +31,7 @@ export class RolloutWatch implements StepWatch {
     this.#now = now
   }
 
-  /** Resets the step count and the report timer. Called before the next update begins. */
+  /** Resets the step count and the report timer. The learner thread calls this before the next update begins. */
   begun(nowMs: number): void {
     this.#steps = 0
     this.#before = 0
@@ -41,23 +41,23 @@ export class RolloutWatch implements StepWatch {
 
   begin(): void {
     this.#beganAtMs = this.#now()
-    this.#move(1)
+    this.#advanceCounter(1)
   }
 
   /** Signals that a call of one environment instance begins. This restarts the hang timeout, so each call gets the full time. */
   called(): void {
-    this.#move(2)
+    this.#advanceCounter(2)
   }
 
   stepped(): void {
     // Adding 2 keeps the counter odd, which means that a step is in progress.
-    this.#move(2)
+    this.#advanceCounter(2)
     this.#steps++
     if (this.#slow) this.#tell(this.#now())
   }
 
   end(steps: number): void {
-    this.#move(1)
+    this.#advanceCounter(1)
     this.onSteps(steps)
     this.#before += steps
     this.#steps = this.#before
@@ -74,7 +74,7 @@ export class RolloutWatch implements StepWatch {
     this.onProgress(this.#steps)
   }
 
-  #move(by: number): void {
+  #advanceCounter(by: number): void {
     if (this.#mailbox !== null) Atomics.add(this.#mailbox, STEPPING, by)
   }
 }

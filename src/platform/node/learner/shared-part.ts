@@ -4,7 +4,10 @@
  */
 import type { Part } from '../../../ports/group.ts'
 
-/** Three float64: the weight, the number of sums and the number of values. The sums and the values follow. */
+/**
+ * The size of the buffer's header, which is three float64: the weight, the number of sums and the number of values. The sums (float64) and
+ * the values (float32) follow the header.
+ */
 const HEAD_BYTES = 24
 
 /** Writes `part` into `buffer`, or into a new buffer if it does not fit. Returns the buffer that holds it. */
@@ -17,7 +20,7 @@ export function writePart({ weight, sums, values }: Part, buffer: SharedArrayBuf
   return into
 }
 
-/** The result's `values` are a view of `buffer`, and are valid until the next write. */
+/** Reads the contribution or total in `buffer`. The result's `values` are a view of `buffer`, and are valid until the next write. */
 export function readPart(buffer: SharedArrayBuffer): Part {
   const [weight = 0, sumCount, valueCount] = new Float64Array(buffer, 0, HEAD_BYTES / 8)
   const sums = new Float64Array(buffer, HEAD_BYTES, sumCount).slice()

@@ -29,6 +29,7 @@ const ABSENT = -1
 
 /** The message that tells the reader where the shared memory is. */
 export interface SharedState {
+  /** The two counters, at the indices BEGUN and DONE. */
   readonly words: Int32Array
   readonly places: readonly [readonly Field[], readonly Field[]]
 }
@@ -88,7 +89,7 @@ export function readSharedState(told: () => SharedState | null, wanted: (name: s
   }
 }
 
-/** The last complete state without a copy, for a reader whom the writer waits for. */
+/** Returns the last complete state as views of the shared memory. This is safe only if the writer waits until the reader has finished. */
 export function viewSharedState({ words, places }: SharedState): LearnerState {
   const present = places[(Atomics.load(words, DONE) & 1) as 0 | 1].filter(({ length }) => length[0] !== ABSENT)
   return Object.fromEntries(present.map(({ name, array, length }) => [name, array.subarray(0, length[0])]))

@@ -1,12 +1,12 @@
-/** The `Tempo` of a learner's thread. It spreads the waits for `maxStepsPerSecond` over the steps of a rollout, as a slow simulator does. */
+/** The `Tempo` of a learner thread. It spreads the waits for `maxStepsPerSecond` over the steps of a rollout, as a slow simulator does. */
 import { beforeCall } from '../../../envs/python/life/instances.ts'
 import type { Tempo } from '../../../learn/collect/tempo.ts'
 import { StepPace } from '../../../learn/step-pace.ts'
 import { LATE } from './learner-protocol.ts'
 
 /**
- * The bounds of one sleep within a rollout, in milliseconds. Shorter waits add up, because waking costs CPU time. A longer one is divided,
- * so that the thread notices when it should exit.
+ * The bounds of one sleep within a rollout, in milliseconds. Shorter waits are accumulated, because waking costs CPU time. A longer wait is
+ * split into several sleeps, so that the thread notices when it should exit.
  */
 const SLEEP_MS = { least: 50, most: 250 }
 
@@ -14,7 +14,7 @@ export class ThreadTempo implements Tempo {
   readonly #mailbox: Int32Array
   readonly #pace: StepPace | null
   readonly #sleeper = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
-  /** The peer's steps as `count` has them. Null for a learner that is paced only between its updates. */
+  /** The peer's steps, summed over the calls of `count`. It stays null for a learner that is paced only between its updates. */
   #steps: number | null = null
 
   constructor(mailbox: Int32Array, maxStepsPerSecond: number | null) {
@@ -22,7 +22,7 @@ export class ThreadTempo implements Tempo {
     this.#pace = maxStepsPerSecond === null ? null : new StepPace(maxStepsPerSecond)
   }
 
-  /** Counts steps as the environments make them, which is earlier than the learner does if it collects ahead. */
+  /** Counts steps when the environments make them. A learner that collects its next rollout in advance counts those steps only later. */
   count(steps: number): void {
     this.#steps = (this.#steps ?? 0) + steps
   }

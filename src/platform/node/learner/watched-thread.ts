@@ -59,8 +59,8 @@ export function raiseAhead(): void {
 }
 
 /**
- * Allows a thread to compile and benchmark its kernels; the default is the thread of `raiseAhead`. Call this only after libp2p is loaded
- * (see MAY_COMPILE).
+ * Allows a thread to compile and benchmark its kernels. The default is the thread that `raiseAhead` started. Call this only after libp2p is
+ * loaded (see MAY_COMPILE).
  */
 export function allowKernels(thread: RaisedThread | null = ahead): void {
   if (thread === null) return
@@ -69,8 +69,8 @@ export function allowKernels(thread: RaisedThread | null = ahead): void {
 }
 
 /**
- * Starts a learner thread, or takes the one from `raiseAhead`. Calling this before the settings are known lets a third of the learner's
- * start-up overlap with other work. A caller that does not use the thread must terminate its worker.
+ * Starts a learner thread, or takes the thread that `raiseAhead` started. Calling this before the settings are known lets a third of the
+ * learner's start-up overlap with other work. A caller that does not use the thread must terminate its worker.
  */
 export function raiseLearnerThread(): RaisedThread {
   const thread = ahead ?? startThread()

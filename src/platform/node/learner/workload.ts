@@ -22,22 +22,27 @@ import { spareFiles, spareThreads } from '../system/spare.ts'
 import { measuredModule } from '../threads/preflight.ts'
 import { builtinStepCost, pythonStepCost } from '../threads/task-times.ts'
 
-/** The share of a peer's memory, open files and threads that the plan may use. The rest is for a replay buffer, evaluations and the network. */
+/**
+ * The share of a peer's memory, open files and threads that the plan may use. The rest is for a replay buffer, evaluations and networking.
+ */
 const PLANNED_SHARE = 0.5
 
 /** The number of Python processes per actor thread: one steps while the policy computes actions for the other. */
 const ACTOR_PROCESSES = 2
 
-/** A module is timed before V8 has optimised it, which adds up to this many milliseconds to a step. */
+/** An environment module is timed before V8 has optimised its code, which adds up to this many milliseconds to a measured step. */
 const COLD_MS = 0.2
 
-/** A remote instance is timed alone. Waking its thread takes up to this many CPU milliseconds, which all instances share in training. */
+/**
+ * Waking the thread of a remote instance (modules/remote) takes up to this many milliseconds of CPU time. An instance that is timed alone
+ * pays this cost in every step, whereas in training all instances share the cost.
+ */
 const WAKING_MS = 2
 
-/** Stands in for the cost of a step that was not measured. */
+/** The cost that is assumed for a step that was not measured. */
 const FREE_STEP: StepCost = { stepMs: 0, cpuMs: 0, workerBytes: 0 }
 
-/** `measured` is the cost of a custom or Python environment's step, or null. */
+/** The input of the plan. `measured` is the cost of a step of a custom or Python environment, or null if no step was measured. */
 export type Situation = Workload & Circumstances & { readonly measured: StepCost | null }
 
 export async function situationOf(settings: LearnerSettings, cores: number): Promise<Situation> {
@@ -72,11 +77,13 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
     memoryBytes: (PLANNED_SHARE * memoryBytes) / vectors,
     openFiles: (PLANNED_SHARE * spareFiles()) / vectors,
     spareThreads: (PLANNED_SHARE * spareThreads()) / localPeers / vectors,
-    // Each Python process has a warden.
+    // A Python worker counts its BLAS threads and one more process, the shell that cleans up after it (envs/python/life/warden.ts).
     workerThreads: inPython ? 1 + blasThreads(process.env) : 1,
-    // Instances that wait side by side need further workers only to compute.
+    // The instances of an asynchronous module wait concurrently within one worker. More workers then help only with computing, so there are
+    // at most as many as cores.
     mostWorkersEach: measured !== null && (inPython || stepsInThreads(id, options)) ? (measured.waitsTogether ? cores : Infinity) : 1,
-    // Without a rule, instances that save their state keep their number, so that a checkpoint continues their episodes on any machine.
+    // If the run's sizes are fixed (`rule` is null) and the instances can save their state, the number of instances stays fixed too, so
+    // that a checkpoint continues their episodes on any machine.
     keepsEnvironments: (saves && run.rule === null) || actors > 0 || vector?.size != null || keepsEnvironments(settings, run),
     wholeVectors: vector !== undefined,
     collectsAhead: !saves && collectsAhead(settings),
@@ -93,6 +100,7 @@ export function runsInline(settings: LearnerSettings): boolean {
   return isCustomAlgorithm(settings.algorithm.id) || livesHereOnly(settings)
 }
 
+/** Whether the user's program registered the environment, so that other threads cannot load it from a file. */
 export function livesHereOnly({ environment: { id, options }, modules }: LearnerSettings): boolean {
   if (sourceOf(id).bundled) return false
   const { version } = findEnvironment(id, options)
@@ -106,7 +114,7 @@ function warmed(cost: StepCost): StepCost {
   return { ...cost, stepMs: cost.stepMs - coldMs, cpuMs: cost.cpuMs - coldMs }
 }
 
-/** See `Circumstances.whyOneShard`. */
+/** Why the learner cannot be divided into shards, as a phrase that continues "limited by". Returns null if it can be divided. */
 function whyNoShards(settings: LearnerSettings): string | null {
   const { algorithm, environment, engine, deterministic, search, chosen } = settings
   const without = (what: string): string => `${what}, without which shards would use more`
@@ -121,7 +129,10 @@ function whyNoShards(settings: LearnerSettings): string | null {
   return Number.isFinite(spareAddresses()) ? without('ulimit -v') : null
 }
 
-/** A rule sizes the rollout for the run's horizon. With fixed sizes, the budget only says how long this peer is likely to train. */
+/**
+ * The steps and seconds to plan for. If the algorithm derives its rollout size from the run's length (`sizing`), they are the run's
+ * horizon. With fixed sizes, they only estimate how long this peer will train.
+ */
 function budgetOf({ algorithm, members = 1, untilSteps, untilTotal, hasGoal }: LearnerSettings): Workload['budget'] {
   const { horizonSteps, horizonCounts, horizonSeconds: seconds, horizonOpen, sizing } = algorithm
   if (sizing === undefined) return { steps: Math.min(untilTotal ?? untilSteps ?? horizonSteps, hasGoal ? horizonSteps : Infinity) }
@@ -130,9 +141,10 @@ function budgetOf({ algorithm, members = 1, untilSteps, untilTotal, hasGoal }: L
 }
 
 /**
- * Whether the environments keep stepping while the learner updates. They do with `policyLag` 1, which allows steps from the previous
- * policy. They also do with a replay buffer, except in three cases: in a deterministic run, because the steps made during an update depend
- * on timing; in a hyperparameter search, because those steps could end up with another candidate; and with actor threads.
+ * Whether the environments keep stepping while the learner updates. They keep stepping with `policyLag` 1, which allows steps from the
+ * previous policy. They also keep stepping with a replay buffer, except in three cases: in a deterministic run, because the steps made
+ * during an update depend on timing; in a hyperparameter search, because those steps could end up with another candidate; and with actor
+ * threads.
  */
 function collectsAhead(settings: LearnerSettings): boolean {
   const { policyLag, updatesPerStep } = settings.algorithm.hyperparameters
@@ -145,8 +157,8 @@ async function measure({ environment: { id, options }, modules: [module] }: Lear
 }
 
 /**
- * The number of workers per vector environment, if it is not the plan's to choose: `env.processes` for Python, `--actors` for a module, or
- * a fixed number with actor threads.
+ * The number of workers per vector environment, if the plan may not choose that number: `env.processes` for Python, `--actors` for a
+ * module, or a fixed number with actor threads.
  */
 function givenWorkers(settings: LearnerSettings): number | undefined {
   const { environment, actors, chosen } = settings

@@ -9,7 +9,7 @@ import { counterparts } from '../../../learn/networks/program-tensors.ts'
 import type { Slice } from '../../../ports/model.ts'
 import type { ProgramOffer, ProgramSpec } from '../../../ports/program.ts'
 
-/** A run of `length` values that starts at `inProgram` in the program's vector and at `inRun` in the run's vector. */
+/** A contiguous range of `length` values that starts at `inProgram` in the program's vector and at `inRun` in the run's vector. */
 export interface Stretch {
   readonly inProgram: number
   readonly inRun: number
@@ -25,7 +25,10 @@ export interface Arrangement {
   readonly variances: readonly Slice[]
 }
 
-/** `run` must already have passed `checkProgram` for this offer. */
+/**
+ * Matches the program's tensors to those of the run. `run` must already have passed `checkProgram` for this offer, which is the program's
+ * description of itself.
+ */
 export function arrange(offer: ProgramOffer, run: ProgramSpec): Arrangement {
   const own = programSlices(offer.spec)
   const { matched, extra } = counterparts(own, programSlices(run))

@@ -47,7 +47,7 @@ export class ProgramLearner implements Learner {
   /** The sum of the mixes that the program has not received yet. */
   readonly #pending: Float32Array
   /** The buffer that snapshots return. Each snapshot overwrites it. */
-  readonly #lent: Float32Array
+  readonly #snapshotBuffer: Float32Array
   readonly #normalisers: readonly RunningMoments[]
   readonly #episodes: Episodes
   readonly #listeners = new Set<(progress: Progress) => void>()
@@ -57,7 +57,7 @@ export class ProgramLearner implements Learner {
   #shrink = 1
   #updates = 0
   #adopted = { version: 0, steps: 0 }
-  #isNewsOfOthers = false
+  #othersStatisticsChanged = false
   /** Whether the replica was adopted or restored, so the program must replace its parameters with it at the start. */
   #isTaken = false
   #isRestored = false
@@ -80,7 +80,7 @@ export class ProgramLearner implements Learner {
     if (unshared.length > 0) link.say({ unshared })
     this.#replica = this.#link.memory.read().slice()
     this.#pending = new Float32Array(this.#replica.length)
-    this.#lent = allocateFloats(this.#replica.length)
+    this.#snapshotBuffer = allocateFloats(this.#replica.length)
     this.#normalisers = offer.spec.normalisers.map((values) => new RunningMoments(values))
     this.#episodes = new Episodes(0, threshold)
     link.onLine((line) => this.#take(line))
@@ -105,8 +105,8 @@ export class ProgramLearner implements Learner {
         steps: this.#episodes.steps,
         updates: this.#updates,
         taken: this.#isTaken,
-        ...(this.#isRestored ? { own: this.#normalisers.map((moments) => told(moments.own())) } : {}),
-        ...this.#news(),
+        ...(this.#isRestored ? { own: this.#normalisers.map((moments) => momentsAsJson(moments.own())) } : {}),
+        ...this.#changedStatistics(),
       },
     })
   }
@@ -115,7 +115,7 @@ export class ProgramLearner implements Learner {
     if (this.#begun && !this.#holding) this.#link.say({ hold: true })
     this.#holding = true
     this.#waiters.settle(Number.POSITIVE_INFINITY, this)
-    this.#tell()
+    this.#reportProgress()
   }
 
   reach(updates: number, signal?: AbortSignal): Promise<Progress> {
@@ -138,9 +138,9 @@ export class ProgramLearner implements Learner {
   }
 
   async snapshot(): Promise<Snapshot> {
-    this.#lent.set(this.#replica)
+    this.#snapshotBuffer.set(this.#replica)
     return {
-      parameters: this.#lent,
+      parameters: this.#snapshotBuffer,
       target: null,
       version: this.#adopted.version + this.#updates,
       steps: this.#adopted.steps + this.#episodes.steps,
@@ -161,7 +161,7 @@ export class ProgramLearner implements Learner {
 
   async mergeNormalisers(others: readonly (readonly Normaliser[])[]): Promise<void> {
     for (const [i, moments] of this.#normalisers.entries()) moments.setReported(others.map((peer) => peer[i]!))
-    this.#isNewsOfOthers = this.#normalisers.length > 0
+    this.#othersStatisticsChanged = this.#normalisers.length > 0
   }
 
   async setShrink(times: number): Promise<void> {
@@ -206,10 +206,11 @@ export class ProgramLearner implements Learner {
 
   async adopt({ parameters, version, steps, normalisers }: Replica): Promise<void> {
     for (const [i, moments] of normalisers.entries()) this.#normalisers[i]!.adopt(moments, this.#episodes.steps > 0)
-    this.#isNewsOfOthers ||= normalisers.length > 0
+    this.#othersStatisticsChanged ||= normalisers.length > 0
     this.#adopted = { version: version - this.#updates, steps: steps - this.#episodes.steps }
-    // A running loop takes only differences.
+    // Once the training loop has begun, it accepts only differences to its parameters, so send the adopted parameters as a mix.
     if (this.#begun) return this.mix(parameters.map((value, i) => value - this.#replica[i]!))
+    // With `goesOn`, the loop kept training without a daemon, so its own parameters are newer and must stay.
     if (this.#offer.goesOn) return
     this.#replica.set(parameters)
     this.#isTaken = true
@@ -226,7 +227,7 @@ export class ProgramLearner implements Learner {
     if (this.#offer.goesOn) this.#replica.set(parameters)
     else this.#isTaken = true
     this.#isRestored = !this.#offer.goesOn
-    this.#isNewsOfOthers = this.#normalisers.length > 0
+    this.#othersStatisticsChanged = this.#normalisers.length > 0
   }
 
   async stop(): Promise<void> {
@@ -236,7 +237,7 @@ export class ProgramLearner implements Learner {
 
   #state(fields: StateFields): void {
     fields.array('parameters', this.#replica)
-    // The same layout as the built-in learners' counters, because reports read some of them.
+    // These counters have the same layout as those of the built-in learners, because reports read some of them.
     fields.numbers(
       'counters',
       () => [this.#updates, 0, 0, this.#adopted.version, this.#adopted.steps],
@@ -276,7 +277,7 @@ export class ProgramLearner implements Learner {
     for (const [i, each] of returns.entries()) this.#episodes.recordFinished(each, 0, readInfo(infos.at(i - returns.length)))
     this.#answer()
     this.#waiters.settle(this.#updates, this)
-    this.#tell()
+    this.#reportProgress()
     if (save === true) void Promise.resolve(this.#link.save?.()).then(() => this.#link.say({ saved: true }))
   }
 
@@ -285,24 +286,25 @@ export class ProgramLearner implements Learner {
       this.#link.memory.hand(this.#pending)
       this.#pending.fill(0)
     }
-    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, shrink: this.#shrink, ...this.#news() } })
+    this.#link.say({ answer: { mixes: this.#mixes, rate: this.#rateFactor, shrink: this.#shrink, ...this.#changedStatistics() } })
     this.#mixes = 0
   }
 
-  #news(): { readonly others?: readonly ToldMoments[] } {
-    if (!this.#isNewsOfOthers) return {}
-    this.#isNewsOfOthers = false
-    return { others: this.#normalisers.map((moments) => told(moments.others())) }
+  /** The other peers' combined normaliser statistics, if they have changed since the program last got them. */
+  #changedStatistics(): { readonly others?: readonly ToldMoments[] } {
+    if (!this.#othersStatisticsChanged) return {}
+    this.#othersStatisticsChanged = false
+    return { others: this.#normalisers.map((moments) => momentsAsJson(moments.others())) }
   }
 
-  #tell(): void {
+  #reportProgress(): void {
     for (const listener of [...this.#listeners]) listener(this.progress())
   }
 }
 
 /**
  * Protects the tensors that hold variances, as in batch normalisation. A variance may have fallen since the snapshot from which a mix was
- * computed. Where the pending mixes (averaging steps) would make a variance negative, they are dropped.
+ * computed. Where the pending mixes (averaging steps) would make a variance negative, the mixes are dropped for that value.
  */
 function keepPositive(variances: readonly Slice[], replica: Float32Array, pending: Float32Array): void {
   for (const { offset, length } of variances)
@@ -314,6 +316,6 @@ function keepPositive(variances: readonly Slice[], replica: Float32Array, pendin
     }
 }
 
-function told({ count: samples, mean, m2 }: Normaliser): ToldMoments {
+function momentsAsJson({ count: samples, mean, m2 }: Normaliser): ToldMoments {
   return { count: samples, mean: [...mean], m2: [...m2] }
 }

@@ -144,7 +144,7 @@ export class ProgramLink implements ProgramLine {
     if (this.#socket.writableLength < MAX_UNREAD_BYTES) this.say({ event })
   }
 
-  /** `reason` says why the daemon is exiting. It is null if the daemon never had a run. */
+  /** Closes the connection. `reason` tells the program why the daemon is exiting, and is null if the daemon never had a run. */
   close(reason: string | null): void {
     if (reason !== null) this.say({ stopped: reason })
     this.#socket.end()

@@ -12,14 +12,14 @@ import type { Stretch } from './arrangement.ts'
 export interface ProgramMemory {
   /** Reads the program's parameters. The next call overwrites the returned array. */
   read(): Float32Array
-  /** Writes a vector [n] for the program to read. */
+  /** Writes a parameter vector, or a difference to one, for the program to read. */
   hand(values: Float32Array): void
   /** Makes `read` and `hand` use the run's layout from now on. `stretches` maps that layout to the program's. */
   arrange(stretches: readonly Stretch[]): void
   close(): void
 }
 
-/** Throws `program` if the file's size does not match the spec. */
+/** Opens the shared file. Throws `program` if the file's size does not match the spec. */
 export function openMemory({ folder, memory, spec }: Pick<ProgramOffer, 'folder' | 'memory' | 'spec'>): ProgramMemory {
   const count = lengthOf(programSlices(spec))
   let values = new Float32Array(count)

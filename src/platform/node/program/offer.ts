@@ -34,7 +34,7 @@ const offerSchema: z.ZodType<Omit<ProgramOffer, 'folder'>> = z.strictObject({
   tcp: z.strictObject({ port: z.int().positive(), secret: z.string().min(1) }).exactOptional(),
 })
 
-/** Just enough of the offer to name a parameter whose type cannot be averaged. */
+/** Parses only as much of the program's description as is needed to name a parameter whose type cannot be averaged. */
 const typesSchema = z.object({ spec: z.object({ parameters: z.array(z.object({ name: z.string(), type: z.string() })) }) })
 
 export function readProgramOffer(folder: string): ProgramOffer {

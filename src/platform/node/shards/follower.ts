@@ -1,6 +1,7 @@
 /**
- * The life of a shard's thread that follows the leader. It takes its orders from the leader, and from the main thread only a saved state.
- * It publishes the state of its environments after each rollout, for checkpoints. The thread exits when the main thread asks it to.
+ * The main loop of a follower, which is any shard (learner thread) of a peer other than the leader. A follower takes its orders from the
+ * leader, and accepts only a state to restore from the main thread. After each rollout it publishes the state of its environments, for
+ * checkpoints. The thread exits when the main thread asks it to.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'

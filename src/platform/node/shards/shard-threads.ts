@@ -1,6 +1,7 @@
 /**
- * The threads of a peer's shards, which the main thread treats as one learner thread. Calls go to the leader. If one shard is lost or
- * hangs, the owner is told, and ends or replaces all of them. A checkpoint holds the followers' environments under `shard/RANK/`.
+ * The threads of a peer's shards, which the main thread treats as one learner thread. Calls go to the leader. If one shard crashes or
+ * hangs, the `ThreadOwner` is notified, and ends or replaces all shards. A checkpoint holds the followers' environments under
+ * `shard/RANK/`.
  */
 import { NO_FAULTS } from '../../../learn/collect/actors.ts'
 import type { Progress } from '../../../ports/learner.ts'
@@ -13,7 +14,10 @@ import { type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread 
 import { plainError, restoredError } from '../threads/thread-errors.ts'
 import { connectShards, type ShardData, wakeShard } from './protocol.ts'
 
-/** A follower's fields that are large, and that it can resume without. */
+/**
+ * Matches the fields of a follower's state that checkpoints leave out: the minibatch order and the weights that collect with a policy lag.
+ * They are large, and a follower can resume without them.
+ */
 const UNSAVED = /\/(order|actor)$/
 
 export class ShardThreads {
@@ -24,10 +28,10 @@ export class ShardThreads {
   readonly #shards: readonly ShardData[]
   /** Where each follower publishes its state, by rank. */
   readonly #published = new Map<number, SharedState>()
-  /** The followers' fields of the state that was restored. They stand until a follower publishes its own. */
+  /** Each follower's fields of the last restored state, by rank. Checkpoints use these fields until that follower publishes a state. */
   readonly #restored = new Map<number, LearnerState>()
 
-  /** `first` becomes the leader's thread. */
+  /** Starts one thread per shard. The thread `first` becomes the leader. */
   constructor(first: RaisedThread, settings: LearnerSettings, before: NonNullable<Progress['actors']>, hangMs: number, owner: ThreadOwner) {
     const count = settings.machine?.shards ?? 1
     this.#shards = count > 1 ? connectShards(count, count <= availableCores()) : []
@@ -35,7 +39,7 @@ export class ShardThreads {
     try {
       while (raised.length < count) raised.push(raiseLearnerThread())
     } catch (error) {
-      // A thread that cannot start counts as lost, so that the owner ends those that did start.
+      // A thread that cannot start counts as lost, so that the owner ends the threads that did start.
       queueMicrotask(() => owner.lost(restoredError(plainError(error))))
     }
     this.#threads = raised.map((thread, rank) => {
@@ -68,7 +72,7 @@ export class ShardThreads {
     this.leader.post(message)
   }
 
-  /** Tells all shards whether the other members of the peer's group are waiting for their rollout. */
+  /** Tells all shards whether the other members of the peer's group are waiting for this peer's rollout. */
   setLate(isLate: boolean): void {
     for (const thread of this.#threads) thread.signal(LATE, Number(isLate))
   }

@@ -1,9 +1,9 @@
 /**
  * The link between shards, through shared memory. In an all-reduce each shard writes its contribution to its own slot, adds up one slice of
- * all slots, and reads the whole total. So a shard's work does not grow with the number of shards, and all get the same bits.
+ * all slots, and reads the whole total. So a shard's work does not grow with the number of shards, and all shards get bit-identical totals.
  *
- * A shard waits only for the work of other shards, whose steps have deadlines. If one of them hangs or fails, the main thread asks all to
- * exit (shard-threads.ts), which a waiting shard notices within LOOK_MS.
+ * A shard waits only for the work of other shards, whose steps have deadlines. If a shard hangs or fails, the main thread asks all shards
+ * to exit (shard-threads.ts), which a waiting shard notices within LOOK_MS.
  */
 
 import { receiveMessageOnPort } from 'node:worker_threads'
@@ -21,13 +21,13 @@ import { ARRIVED, CALLS, CPU, OPENED, SHARDS, type ShardData, wordOf } from './p
 
 /** A shard with a core of its own polls for this many milliseconds before it sleeps. Waking a sleeping core takes about as long. */
 const SPIN_MS = 0.3
-/** The milliseconds between two looks at whether a waiting thread should exit. */
+/** The interval at which a waiting thread checks whether it should exit, in milliseconds. */
 const LOOK_MS = 250
 /** Each shard that wakes at the barrier wakes this many others, so that no shard has to wake all. */
 const WAKES = 2
 /** Slices begin at multiples of this many elements, so that two shards rarely write to one cache line. */
 const SLICE_UNIT = 16
-/** The milliseconds in one unit of the word CPU. */
+/** The unit, in milliseconds, in which a shard writes its CPU time to shared memory. */
 const CPU_UNIT_MS = 10
 
 /** The memory of one contribution. */
@@ -37,24 +37,26 @@ interface Slot {
   readonly values: Float32Array
 }
 
-/** How the leader announces new shared memory. `slots` has one entry for each shard, and then one for the total. */
+/** The message with which the leader announces new shared memory. `slots` has one slot for each shard, and a last slot for the total. */
 type Notice = { readonly state: SharedState } | { readonly slots: readonly Slot[] }
 
 export class SharedLink implements ShardLink {
   readonly rank: number
-  /** A follower's thread sets these. `onOrder` runs before each of its iterations, and `onRollout` after the rollout. */
+  /**
+   * Callbacks that a follower's thread sets. `onOrder` runs before each of the follower's iterations, and `onRollout` after each rollout.
+   */
   onOrder = (): void => undefined
   onRollout = (): void => undefined
   readonly #data: ShardData
   readonly #writer = new SharedStateWriter((state) => this.#announce({ state }))
   #state: SharedState | null = null
   #slots: readonly Slot[] = []
-  /** The shards of this iteration. */
+  /** The number of shards that take part in the current iteration. */
   #shards = 1
-  /** The leader's calls that this follower has answered. */
+  /** The number of the leader's wake-up calls that this follower has handled. */
   #calls = 0
   #waitedMs = 0
-  /** Each follower's latest message about this rollout. The last one is its whole report. */
+  /** Each follower's latest message about the current rollout. A follower's final message is its complete report, and has `stepMs`. */
   readonly #heard: (Partial<ShardReport> | undefined)[] = []
   #lengths = { sums: 0, values: 0 }
 
@@ -67,7 +69,7 @@ export class SharedLink implements ShardLink {
     return this.#data.hasCore ? performance.now() - this.#waitedMs : Number.NaN
   }
 
-  /** For the leader: the steps of the followers' unfinished rollouts. */
+  /** The number of steps in the followers' unfinished rollouts. Only the leader reads this. */
   get followersSteps(): number {
     return this.shown().reduce((sum, { steps }) => sum + steps, 0)
   }
@@ -101,7 +103,7 @@ export class SharedLink implements ShardLink {
     this.#lengths = lengths
     this.#makeRoom()
     write(own, this.#slots[this.rank]!)
-    this.#meet()
+    this.#barrier()
     const [sums, values] = [this.#sliceOf(lengths.sums), this.#sliceOf(lengths.values)]
     const sliced = (slot: Slot): Part => ({
       weight: slot.weight[0]!,
@@ -111,7 +113,7 @@ export class SharedLink implements ShardLink {
     const into = sliced(this.#slots.at(-1)!)
     const total = sumOf(this.#slots.slice(0, this.#shards).map(sliced), into, into.values.fill(0))
     into.sums.set(total.sums)
-    this.#meet()
+    this.#barrier()
     return this.#total(total.weight)
   }
 
@@ -164,19 +166,23 @@ export class SharedLink implements ShardLink {
     return [Math.min(length, this.rank * each), Math.min(length, (this.rank + 1) * each)]
   }
 
-  /** All shards contribute the same lengths, so all find at the same all-reduce that the slots are too small. */
+  /**
+   * Enlarges the slots if they are too small for this all-reduce. All shards contribute arrays of the same lengths, so all of them reach
+   * the barriers in this method during the same all-reduce.
+   */
   #makeRoom(): void {
     const [first] = this.#slots
     const sums = Math.max(this.#lengths.sums, first?.sums.length ?? 0)
     const values = Math.max(this.#lengths.values, first?.values.length ?? 0)
     if (sums === first?.sums.length && values === first.values.length) return
-    // A follower that is still reading its order must not see the new slots before it has found the old ones too small.
-    this.#meet()
+    // Wait for all shards first. A follower that is still reading the leader's messages could otherwise get the new slots early, find them
+    // large enough, and skip these barriers.
+    this.#barrier()
     if (this.rank === 0) {
       this.#slots = slotsOf(this.#data.ports.length + 2, sums, values)
       this.#announce({ slots: this.#slots })
     }
-    this.#meet()
+    this.#barrier()
     if (this.rank > 0) this.#readNotices()
   }
 
@@ -208,8 +214,8 @@ export class SharedLink implements ShardLink {
     this.#calls = (this.#calls + 1) | 0
   }
 
-  /** Returns once all shards of the iteration have called this. */
-  #meet(): void {
+  /** Blocks until all shards of the iteration have called this method. */
+  #barrier(): void {
     const { words } = this.#data
     const opened = Atomics.load(words, OPENED)
     if (Atomics.add(words, ARRIVED, 1) + 1 < this.#shards) this.#awaitChange(OPENED, opened)

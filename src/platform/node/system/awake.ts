@@ -8,6 +8,7 @@ import type { Readable, Writable } from 'node:stream'
 import { systemProgram } from './windows.ts'
 
 interface Means {
+  /** The program to run, followed by its arguments. */
   readonly words: readonly [string, ...string[]]
   /** The name shown to the user. */
   readonly name: string
@@ -23,7 +24,10 @@ const AROUND = `exec 3<&0
 { "$@" /bin/sh -c 'echo ${HOLDING}; read -r _' <&3; kill -TERM -$$; } &
 read -r _; kill -TERM -$$`
 
-/** The flags are ES_CONTINUOUS and ES_SYSTEM_REQUIRED; the state lasts as long as the thread that set it. */
+/**
+ * The PowerShell script that holds the request on Windows. The flags are ES_CONTINUOUS and ES_SYSTEM_REQUIRED, and the state lasts as long
+ * as the thread that set it.
+ */
 const EXECUTION_STATE = [
   "$ErrorActionPreference = 'Stop'",
   `Add-Type -Namespace Grapevine -Name Power -MemberDefinition '[DllImport("kernel32.dll")] public static extern int SetThreadExecutionState(int flags);'`,
@@ -42,7 +46,7 @@ function meansOf(platform: NodeJS.Platform): Means[] {
   const inhibit = (what: string) => around('systemd-inhibit', `--what=${what}`, '--who=Grapevine', '--why=A peer is training')
   return [
     { words: inhibit('idle:sleep'), name: 'systemd-inhibit' },
-    // The fallback, because polkit grants no more than this to a service or an ssh login.
+    // Inhibiting only `idle` is the fallback, because polkit grants no more than that to a service or an ssh login.
     { words: inhibit('idle'), name: "systemd-inhibit; a desktop's own power settings may still suspend it" },
   ]
 }

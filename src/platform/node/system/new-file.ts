@@ -16,7 +16,10 @@ import { systemProgram } from './windows.ts'
  */
 const NO_SYNC = ['EINVAL', 'ENOTSUP', 'ENOSYS']
 
-/** For a secret, `isPrivate` is false if the drive has no access control lists or they could not be set. */
+/**
+ * Writes the file, which must not exist yet. For a secret, `isPrivate` is false if the drive has no access control lists or they could not
+ * be set.
+ */
 export async function writeNewFile(path: string, content: Uint8Array | string, secret: boolean): Promise<{ readonly isPrivate: boolean }> {
   const file = await open(path, 'wx', secret ? 0o600 : 0o644)
   try {

@@ -1,4 +1,7 @@
-/** How many more files and threads this process may have. Both are infinite where the system does not say, as outside Linux. */
+/**
+ * How many more files this process may open, and how many more threads it may start. Both are Infinity if the system reports no limit, as
+ * on systems other than Linux.
+ */
 import { readdirSync, statSync } from 'node:fs'
 import { readText, spareInCgroups } from '../cgroups.ts'
 
@@ -6,7 +9,10 @@ export function spareFiles(): number {
   return spareOf('open files', () => readdirSync('/proc/self/fd').length)
 }
 
-/** A process counts as a thread. `ulimit -u` covers all processes of the user, and does not apply to root. */
+/**
+ * The number of threads that may still be started, where a child process counts as a thread. `ulimit -u` covers all processes of the user,
+ * and does not apply to root.
+ */
 export function spareThreads(): number {
   return Math.min(spareInCgroups(), process.getuid?.() ? spareOf('processes', threadsOfUser) : Number.POSITIVE_INFINITY)
 }

@@ -83,7 +83,10 @@ export class CalledThread<Api extends Calls> {
     await endThread(this.#worker, graceMs)
   }
 
-  /** Like `end`, but does not wait for environment instances to close. For a thread that has closed them already or never will. */
+  /**
+   * Like `end`, but does not wait for environment instances to close. Use this for a thread that has already closed its instances, or never
+   * will.
+   */
   async terminate(): Promise<void> {
     this.#fail({ kind: 'ended' })
     await this.#worker.terminate()
@@ -106,6 +109,9 @@ export class CalledThread<Api extends Calls> {
   }
 }
 
+/**
+ * Starts the watchdog of a `Deadline`. It calls `stalled` at every poll after the limit has passed, until the returned timer is cleared.
+ */
 export function watch({ progress, limitMs, pollMs }: Deadline, stalled: () => void): NodeJS.Timeout {
   let seen: ReturnType<Deadline['progress']> = null
   let stillMs = 0

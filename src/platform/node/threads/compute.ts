@@ -1,6 +1,6 @@
 /**
- * The Compute port: hashing, encoding and other passes over arrays. Arrays up to INLINE_PASS_BYTES are processed inline, and larger ones in
- * one helper thread. The helper starts with the first large array and does not keep the process alive. If it crashes, its pending calls
+ * The Compute port: hashing, encoding and other passes over arrays. Arrays up to INLINE_PASS_BYTES are processed inline, and larger arrays
+ * in one helper thread. The helper starts with the first large array and does not keep the process alive. If it crashes, its pending calls
  * reject and the next call starts a new helper.
  */
 

@@ -1,7 +1,7 @@
 /**
  * Estimates which observation features the dashboard's policy depends on. The work is done in slices between the player's steps, and
- * repeated after EXPLAIN_AGAIN_MS. It is skipped for slow environments and Python environments, where one evaluation per feature would take
- * hours; `eval --explain` does it on request.
+ * repeated after EXPLAIN_AGAIN_MS. The estimate is skipped for slow environments and Python environments, where one evaluation per feature
+ * would take hours; `eval --explain` computes the estimate on request.
  */
 
 import type { Engine } from '../../../engines/engine.ts'
@@ -16,6 +16,7 @@ import { EXPLAIN_AGAIN_MS, EXPLAIN_EPISODES, EXPLAIN_SLICE_MS, EXPLAINED_SHOWN }
 export class FeatureImportance {
   /** The replica that the player currently uses. */
   replica: ActingReplica | null = null
+  /** The latest estimate. `looksAt` lists the most important features, and is absent until the first estimate is complete. */
   found: Pick<PlayFrame, 'looksAt'> = {}
   readonly #settings: LearnerSettings
   readonly #engine: Engine

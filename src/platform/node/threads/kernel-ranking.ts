@@ -1,7 +1,7 @@
 /**
- * Shares the ranking by speed of the builds (compiled variants) of the numerical kernels, so that it is measured once per process.
- * Measuring takes a quarter of a thread's start-up time. The thread that measured passes the ranking to threads that it starts later, and
- * the learner thread also sends it to the main thread.
+ * The numerical kernels come in several builds (compiled variants), which are ranked by speed. This file shares that ranking between
+ * threads, so that it is measured only once per process. Measuring takes a quarter of a thread's start-up time. The thread that measured
+ * passes the ranking to threads that it starts later, and the learner thread also sends it to the main thread.
  */
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { KernelBuild } from '../../../engines/wasm/kernels/load.ts'

@@ -5,7 +5,7 @@ import type { Picture } from '../../../envs/picture.ts'
 const SIGNATURE = Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a)
 /** The end of the PNG header: 8 bits per channel, RGB, default compression and filtering, no interlacing. */
 const KIND = [8, 2, 0, 0, 0]
-/** The fastest level. It already achieves most of the possible compression, and many frames are encoded each second. */
+/** The fastest zlib level. It already achieves most of the possible compression, and many frames are encoded each second. */
 const COMPRESSION_LEVEL = 1
 
 /** Replaces the raw pixels in `picture` with base64 PNGs. A value that is not a Picture is returned unchanged. */
@@ -22,7 +22,7 @@ export function forPage(picture: unknown): unknown {
   }
 }
 
-/** `rgb` has the shape [height, width, 3]. */
+/** Encodes an image as PNG. `rgb` has the shape [height, width, 3]. */
 export function encodePng(width: number, height: number, rgb: Uint8Array): Uint8Array {
   const header = Buffer.alloc(13)
   header.writeUInt32BE(width, 0)

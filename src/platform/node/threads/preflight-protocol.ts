@@ -12,7 +12,10 @@ export type Stage = (typeof STAGES)[number]
 /** Indices into the shared Int32 array. STAGE holds an index into STAGES, and CALLS counts the calls of the environment. */
 export const STAGE = 0
 export const CALLS = 1
-/** The entry that is 1 if the module is asynchronous: from the start if that is known, and otherwise once the thread has found it out. */
+/**
+ * The index of a flag that is 1 if the module is asynchronous. The main thread sets the flag at the start if it already knows, and
+ * otherwise the preflight thread sets the flag when it finds out.
+ */
 export const REMOTE = 2
 export const PREFLIGHT_WORDS = 3
 
@@ -32,15 +35,15 @@ export interface Preflight {
   /** Set for a turn-based two-player game that passed the check. */
   readonly players?: 2
   readonly goals?: Goals
-  /** As in `OwnModule`. */
+  /** True if the environment returns promises or lives in the user's program, so that its instances are in another thread. */
   readonly isRemote?: true
-  /** The time of one step in milliseconds. Only the quick check before a run sets this, and not the full one of `envs --check`. */
+  /** The time of one step in milliseconds. Only the quick check before a run sets this, and not the full check of `envs --check`. */
   readonly stepMs?: number
   /** The measured cost of a step, for planning workers. Only the quick check sets this. */
   readonly cost?: StepCost | null
   /** Whether the instances can save their state. Only the quick check sets this. */
   readonly saves?: boolean
-  /** The agents of one instance. Only the quick check sets this. */
+  /** The number of agents in one instance. Only the quick check sets this. */
   readonly agents?: number
   /**
    * The results of random actions, from a full check that was able to step. The means are null if no episode ended. In a game, the return

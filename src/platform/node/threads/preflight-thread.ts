@@ -1,4 +1,7 @@
-/** The thread of a preflight. Its errors say in which call of the user's code it crashed or hung. */
+/**
+ * The main thread's handle on a preflight thread, which tries out the user's environment or network before a run. The errors that this
+ * class throws say in which call of the user's code the thread crashed or hung.
+ */
 
 import { GrapevineError } from '../../../util/errors.ts'
 import { sharedWords } from '../../../util/threads/shared.ts'
@@ -20,6 +23,7 @@ const WHAT = {
 } as const satisfies Record<Stage, string>
 
 export class PreflightThread<Api extends Calls> {
+  /** The shared memory in which the thread shows its progress (see preflight-protocol.ts). */
   readonly words = sharedWords(PREFLIGHT_WORDS)
   readonly #thread: CalledThread<Api>
   readonly #limitMs: number

@@ -1,6 +1,7 @@
 /**
- * Preflights: a custom environment or network is tried in its own thread before anything else uses it. If it hangs, the user gets a clear
- * error and nothing else is blocked.
+ * A preflight tries out a custom environment or network in its own thread before anything else uses it. If the user's code hangs, the user
+ * gets a clear error and nothing else is blocked. A survey is a further check, which looks for faults that raise no error, such as
+ * instances that share state (envs/module/survey.ts).
  */
 
 import { resolve as absolute } from 'node:path'
@@ -22,13 +23,16 @@ type Thread = PreflightThread<PreflightCalls>
 
 const ANY_IN_PYTHON = 'a Python environment'
 
-/** The thread that waits for a survey. `what` names the module that it has imported and recorded, or is ANY_IN_PYTHON. */
+/**
+ * A preflight thread that is kept for the next survey. `what` names the module and options whose steps the thread has recorded, or is
+ * ANY_IN_PYTHON if the thread can survey any Python environment.
+ */
 let waiting: { readonly what: string; readonly thread: Thread } | null = null
 
 /**
  * Tries the environment that --env names, created with `options`. Reports the problems that prevent training, or with `full` all problems.
- * Throws `environment_module` if it is not an environment at all, or if one call takes `limitMs`. `instances` limits how many instances the
- * full check creates at once.
+ * Throws `environment_module` if the module is not an environment at all, or if one call takes `limitMs`. `instances` limits how many
+ * instances the full check creates at once.
  */
 export async function tryModule(
   path: string,
@@ -42,20 +46,26 @@ export async function tryModule(
   return noted(path, options, thread, found).finally(() => thread.end())
 }
 
-/** The quick check, whose recording the module's next survey will judge too. The caller must call `endPreflight` in the end. */
+/**
+ * Runs the quick check, and keeps its thread so that the module's next survey can reuse the recorded steps. The caller must call
+ * `endPreflight` afterwards.
+ */
 export async function tryBeforeSurvey(path: string, options: Options): Promise<Preflight> {
   const thread = threadFor(path)
   const found = await noted(path, options, thread, thread.call('try', path, options)).catch(async (error: unknown) => {
     await thread.end()
     throw error
   })
-  // An asynchronous module lives in a further thread, which has ended with the check.
+  // The thread cannot be kept for an asynchronous module, whose instances live in a further thread that has ended with the check.
   if (found.isRemote || waiting !== null) await thread.end()
   else waiting = { what: nameOf(path, options), thread }
   return found
 }
 
-/** Starts the thread for the survey of a Python environment, so that it loads while Python does. The caller must call `endPreflight`. */
+/**
+ * Starts the thread for the survey of a Python environment, so that the thread loads while Python starts. The caller must call
+ * `endPreflight`.
+ */
 export function loadSurveyAhead(path: string): void {
   try {
     waiting ??= { what: ANY_IN_PYTHON, thread: threadFor(path) }
@@ -78,7 +88,10 @@ export function surveyModule(path: string, options: Options, how: SurveyJob): Pr
   return noted(path, options, thread, thread.call('survey', path, options, how, knownDescriptions())).finally(() => thread.end())
 }
 
-/** Surveys a loaded environment. One that the user's program registered exists only in this thread, and is surveyed here. */
+/**
+ * Surveys a loaded environment. An environment that the user's program registered exists only in this thread, and so is surveyed in this
+ * thread.
+ */
 export async function surveyOf(id: string, module: OwnModule | undefined, options: Options, how: SurveyJob): Promise<Survey> {
   if (module === undefined && !sourceOf(id).bundled) return surveyEnvironment(id, options, { ...how, nowMs: () => performance.now() })
   return surveyModule(module?.file ?? id, options, how)
@@ -91,7 +104,7 @@ function threadFor(path: string, limitMs = PREFLIGHT_MS): Thread {
   return thread
 }
 
-/** Caches what the thread finds. */
+/** Awaits the result of a check or survey, and caches that result and whether the module is asynchronous. */
 async function noted<T extends Preflight | Survey>(path: string, options: Options, { words }: Thread, finding: Promise<T>): Promise<T> {
   const found = await finding
   if (words[REMOTE] === 1) remoteFiles.add(path).add(absolute(path))
@@ -100,7 +113,7 @@ async function noted<T extends Preflight | Survey>(path: string, options: Option
   return found
 }
 
-/** The modules that a preflight has found to be asynchronous, so that later ones need not import them twice. */
+/** The modules that a preflight has found to be asynchronous, so that later preflights need not import them twice. */
 const remoteFiles = new Set<string>()
 
 type Measured = Pick<Preflight, 'stepMs' | 'cost' | 'saves' | 'agents'>
@@ -109,8 +122,8 @@ type Measured = Pick<Preflight, 'stepMs' | 'cost' | 'saves' | 'agents'>
 let last: ({ readonly what: string } & Measured & Partial<Pick<Survey, 'differs'>>) | null = null
 
 /**
- * The measurements of a module that planning workers needs, from the cache or from a new preflight. The result is empty if the preflight
- * fails.
+ * Returns the measurements that are needed to plan a module's workers, from the cache or from a new preflight. The result is empty if the
+ * preflight fails.
  */
 export async function measuredModule(path: string, options: Options): Promise<Measured> {
   if (last?.what === nameOf(path, options) && last.cost !== undefined) return last

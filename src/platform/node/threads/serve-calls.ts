@@ -20,10 +20,13 @@ interface Serving<Api extends Calls> {
   readonly transfer?: { readonly [Name in keyof Api]?: (result: ResultOf<Api, Name>) => ArrayBufferLike[] }
 }
 
-/** Calls begin in the order in which they were made, once `api` is ready; if it rejects, each fails with that error. */
+/**
+ * Serves the functions of `api`. Calls begin once `api` is ready, in the order in which they were made. If `api` rejects, every call fails
+ * with that error.
+ */
 export function serveCalls<Api extends Calls>(api: Api | Promise<Api>, { transfer }: Serving<Api> = {}): void {
   const port = parentPort!
-  // The caller gets this error with its first call.
+  // Avoids an unhandled rejection. The caller gets the error with its first call.
   Promise.resolve(api).catch(() => undefined)
   port.on('message', async (message: CallMessage) => {
     if (message === null) process.exit()

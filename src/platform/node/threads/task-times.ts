@@ -22,7 +22,7 @@ const STEP_BYTES = 16
 /** A transition is at most this many times the size of its step, because it also holds the next observation and an action mask. */
 const PART_ROOM = 3
 
-/** A built-in environment is timed in a vector of `rows`, for `steps` steps. */
+/** A built-in environment is timed in a vector environment of `rows` instances, for `steps` steps. */
 const BUILTIN_TIMING = { rows: 8, steps: 30 }
 
 type Sizes = {
@@ -105,7 +105,7 @@ async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
     const startedAtMs = performance.now()
     network.forward(parameters, observations, batch)
     network.backward(parameters, observations, batch, gradient)
-    // Once for the target network, and once for the trained one.
+    // The critics run twice: once as the target network, and once as the trained network.
     for (let pass = 0; pass < 2; pass++) critics?.forward(parameters, criticInputs, criticRows)
     critics?.backward(parameters, criticInputs, criticRows, gradient)
     network.step(optimiser, parameters, gradient, 1e-3, null)
