@@ -22,7 +22,7 @@ const MEMORY_FOLDER = '/dev/shm'
 
 /** Created by the bridge thread. There is no `close`, because Node closes the descriptors when that thread ends. */
 export class AnswerFile {
-  /** The file, and the write end of the pipe. */
+  /** The file descriptors of the answer file and of the receipt pipe's write end. */
   readonly descriptors: readonly [number, number]
   readonly #control: Int32Array
 
@@ -51,14 +51,14 @@ export class AnswerFile {
     })
   }
 
-  /** The sequence number of the last direct step that `lane` answered. */
+  /** The sequence number of the last direct step that the worker of `lane` answered. */
   answered(lane: number): number {
     const word = new Int32Array(1)
     readSync(this.descriptors[0], word, 0, word.byteLength, lane * word.byteLength)
     return word[0]!
   }
 
-  /** Wakes the caller if it is waiting for a receipt. */
+  /** Wakes the thread that steps the environment, if that thread is waiting for a receipt. */
   wake(): void {
     if (Atomics.exchange(this.#control, LISTENING, 0) === 1) writeSync(this.descriptors[1], new Int32Array(RECEIPT_WORDS))
   }

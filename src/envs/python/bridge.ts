@@ -1,8 +1,8 @@
 /**
- * The transport to Python worker processes. Steps go directly to a worker (direct-steps.ts). All other requests, and the steps of a worker
- * that has failed or has no named pipes, go through the bridge thread, which owns the processes. Python starts at the first reset, and
- * sends only finite values. If the thread is silent for longer than all of its own deadlines, a request throws `bridge_lost`. The processes
- * and the thread end at `close`, or at the latest when the caller's thread exits.
+ * The transport to Python worker processes. Steps go directly to a worker (direct-steps.ts). All other requests go through the bridge
+ * thread, the Node thread that owns the processes. So do the steps of a worker that has failed or has no named pipes. Python starts at the
+ * first reset, and sends only finite values. If the bridge thread is silent for longer than all of its own deadlines, a request throws the
+ * error `bridge_lost`. The processes and the bridge thread end at `close`, or at the latest when the caller's thread exits.
  *
  * A row is one environment (or one agent). A lane is the adjacent rows of one worker.
  */
@@ -55,14 +55,14 @@ export class Bridge implements Transport {
   /** Per row, the info of the episode that last ended. Without autoreset, the info of every step. */
   readonly infos: (EpisodeInfo | undefined)[]
   readonly goalInfos: (string | undefined)[]
-  /** Offered if the environment was created with a render mode. Throws `no_picture` if it renders nothing. */
+  /** Present only if the environment was created with a render mode. Throws the error `no_picture` if the environment renders nothing. */
   readonly render?: (row: number) => Picture
-  /** Rewards are NaN while the first lane's process is lost. */
+  /** Computes rewards for hindsight replay in the first worker process. If that process has failed, the rewards are NaN. */
   readonly computeRewards?: ComputeRewards
   readonly #plan: BridgePlan
   /** The actions of the steps that the bridge thread sends, in shared memory. */
   readonly #actions: Int32Array | Float32Array
-  /** Per lane: the two buffers to which its answers are written in turn. */
+  /** For each lane, the two buffers to which the worker's answers are written alternately. */
   readonly #slots: readonly (readonly [LaneRows, LaneRows])[]
   readonly #direct: DirectSteps
   /** Per lane: the number of requests to the bridge thread. */
@@ -78,7 +78,7 @@ export class Bridge implements Transport {
   #notices = 0
   #answer: BridgeAnswer | null = null
   /** Once the bridge has closed or failed, the error that every further request throws. */
-  #over: GrapevineError | null = null
+  #endError: GrapevineError | null = null
 
   /** `report` gets a message for each restarted process and lost episode. By default the message becomes a process warning. */
   constructor(plan: BridgePlan, report: (message: string) => void = warn) {
@@ -107,7 +107,9 @@ export class Bridge implements Transport {
     return this.#slots[lane]![this.#plan.lanes[lane]!.words[SLOT]!]!
   }
 
-  /** A first reset without a seed uses 0, as in every other environment. `options` is JSON for the environments' reset, or empty. */
+  /**
+   * A first reset without a seed uses the seed 0, as in every other environment. `options` is JSON for the environments' reset, or empty.
+   */
   reset(seed: number | null, flags: Uint8Array | null, options = ''): void {
     if (flags !== null && !this.#wasReset) throw episodeOver(true)
     if (seed !== null && (!Number.isSafeInteger(seed) || seed < 0 || !Number.isSafeInteger(seed + this.#plan.count)))
@@ -119,7 +121,7 @@ export class Bridge implements Transport {
   /** Writes the step directly to the Python process if that process is ready. Otherwise the bridge thread sends the step. */
   begin(lane: number, actions: Int32Array | Float32Array): void {
     if (!this.#wasReset) throw episodeOver(true)
-    if (this.#over !== null) throw this.#over
+    if (this.#endError !== null) throw this.#endError
     const { first, layout } = this.#plan.lanes[lane]!
     for (let row = first; row < first + layout.count; row++) this.infos[row] = this.goalInfos[row] = undefined
     if (this.#direct.begin(lane, actions)) return
@@ -128,7 +130,7 @@ export class Bridge implements Transport {
   }
 
   finish(lanes: readonly number[]): void {
-    if (this.#over !== null) throw this.#over
+    if (this.#endError !== null) throw this.#endError
     for (const lane of lanes) for (let pulse = this.pulse(); !this.isDone(lane); pulse = this.pulse()) this.sleep(pulse)
     const failure = this.#readNotices()
     if (failure === null) return
@@ -147,7 +149,10 @@ export class Bridge implements Transport {
     return false
   }
 
-  /** Only rows that are whole environments with one player can be skipped, and only in direct steps. */
+  /**
+   * Whether the workers skip the rows passed to `ignore`. That requires each row to be a whole single-player environment, and every worker
+   * to take direct steps (direct-steps.ts).
+   */
   get skipsIgnored(): boolean {
     return this.#hasWholeRows && this.#plan.lanes.every(({ words }) => Atomics.load(words, READY) === 1)
   }
@@ -189,10 +194,10 @@ export class Bridge implements Transport {
     return this.#ask({ move }) as Moved
   }
 
-  /** Each instance has CLOSE_TIMEOUT_MS to close. */
+  /** Closes the instances and ends the worker processes. Each instance has CLOSE_TIMEOUT_MS to close. */
   close(): void {
     this.#end()
-    this.#over ??= closedError(this.#plan.id)
+    this.#endError ??= closedError(this.#plan.id)
   }
 
   #note(lane: number, notice: RowNotice): void {
@@ -215,7 +220,8 @@ export class Bridge implements Transport {
     const count = infos.length
     const payload = this.#ask({ goals: goalsFrame(pairs, infos) }, [0]) as Uint8Array | null
     if (payload === null) {
-      // The process was lost. A step normally restarts it, but an instance that only computes rewards is never stepped, so reset it.
+      // The process has failed. A step normally restarts the process, but an instance that only computes rewards is never stepped, so a
+      // reset does that here.
       this.reset(null, null)
       return { rewards: new Float32Array(count).fill(Number.NaN), terminated: null }
     }
@@ -242,7 +248,7 @@ export class Bridge implements Transport {
   }
 
   #send(message: BridgeMessage): void {
-    if (this.#over !== null) throw this.#over
+    if (this.#endError !== null) throw this.#endError
     this.#thread ??= this.#start()
     this.#direct.forget(message.lane)
     this.#requests[message.lane]!++
@@ -255,7 +261,7 @@ export class Bridge implements Transport {
     const thread = startThread(this.#plan, indices)
     this.#thread = thread
     this.#end = keepOpen(() => {
-      if (this.#over === null) this.#tryClose()
+      if (this.#endError === null) this.#tryClose()
       void thread.worker.terminate()
       this.#thread = null
       for (const index of indices) releaseIndex(index)
@@ -282,7 +288,7 @@ export class Bridge implements Transport {
 
   #giveUp(error: GrapevineError): GrapevineError {
     if (error.code !== 'bridge_lost' && !this.#closing) this.#tryClose()
-    this.#over = error
+    this.#endError = error
     this.close()
     return error
   }
@@ -305,7 +311,7 @@ function startThread(plan: BridgePlan, indices: readonly number[]): Thread {
   return { worker, port: port1 }
 }
 
-/** Views of the slot that begins at byte `at`. */
+/** Creates typed views of the answer buffer that begins at byte `at` of the shared memory. */
 function rowsAt({ shared, description }: BridgePlan, layout: RowsLayout, at: number): LaneRows {
   const { count, width, type, choices, presentAt } = layout
   const bytes = (from: number, each = 1) => new Uint8Array(shared, at + from, count * each)

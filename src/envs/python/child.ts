@@ -1,10 +1,11 @@
 /**
- * One Python child process, seen from the thread that owns its pipes. It takes one request at a time. A request's deadline restarts
+ * One Python child process, seen from the thread that owns its pipes. The child takes one request at a time. A request's deadline restarts
  * whenever Python begins another call of an environment instance. Another thread may also write steps to the child itself; those are called
  * direct steps (direct-steps.ts).
  *
  * If the process itself fails (it is killed, exits, misses the deadline or sends invalid frames), the request rejects with ChildFailure. If
- * Python reports an error or misses the start deadline, the request rejects with a GrapevineError. After either, only `stop` may be called.
+ * Python reports an error or misses the start deadline, the request rejects with a GrapevineError. After either failure, only `stop` may be
+ * called.
  */
 
 import { once } from 'node:events'
@@ -22,7 +23,10 @@ import type { Drawn, RowNotice } from './plan.ts'
 import { readInto } from './read-into.ts'
 import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 
-/** The process is lost; `message` continues "it ...". */
+/**
+ * The Python process has crashed, hung or sent invalid data. `message` is a phrase without a subject, such as "gave no answer for 30000
+ * ms".
+ */
 export class ChildFailure extends Error {
   /** A sentence that says what to do, or the empty string. */
   readonly advice: string
@@ -35,9 +39,9 @@ export class ChildFailure extends Error {
 
 /** What a child reports outside the answers to requests. */
 export interface ChildWatch {
-  /** The child failed while this thread had no request in progress. */
+  /** Called if the child fails while this thread has no request in progress. */
   lost(error: Error): void
-  /** The child began another call of one of its instances, during any kind of request. */
+  /** Called whenever the child begins another call of one of its instances, during any kind of request. */
   alive(): void
 }
 
@@ -61,7 +65,7 @@ export class PythonChild {
   readonly #warden: Warden
   /** The deadline of the request in progress. */
   #deadline: NodeJS.Timeout | null = null
-  /** While the child is stopping, this is called for each sign of life. */
+  /** While the child is stopping, this function is called whenever the child sends output. */
   #closing: (() => void) | null = null
   #stopping: Promise<void> | null = null
   readonly #header = new Uint8Array(HEADER_BYTES)
@@ -70,11 +74,11 @@ export class PythonChild {
   #payloadBytes = 0
   #request: Request | null = null
   #sequence = 0
-  #lastWords = ''
+  #stderrTail = ''
   /** The unfinished last line of the child's error output. */
   #printed = ''
   /** Once the child has failed or been stopped, the error that further requests reject with. */
-  #over: Error | null = null
+  #endError: Error | null = null
 
   /**
    * `id` is the user's name for the environment, for messages. `onNotice` gets each notice (an episode's info or a fault) before the answer
@@ -99,7 +103,7 @@ export class PythonChild {
     this.#process.once('exit', (code, signal) => this.#onExit(code, signal))
     const answers = readInto(new Uint8Array(ANSWER_BUFFER_BYTES), stdout, (chunk) => this.#onData(chunk))
     stderr.setEncoding('utf8').on('data', (text: string) => {
-      this.#lastWords = (this.#lastWords + text).slice(-LAST_WORDS_CHARACTERS)
+      this.#stderrTail = (this.#stderrTail + text).slice(-LAST_WORDS_CHARACTERS)
       if (isOwn) this.#show(text)
     })
     // Pipe errors are ignored, because the process's exit reports the same failure with more detail.
@@ -108,7 +112,7 @@ export class PythonChild {
 
   /** The file descriptor to which the caller may write direct steps, or null if there is none. */
   get requests(): number | null {
-    return this.#over === null ? this.#requests : null
+    return this.#endError === null ? this.#requests : null
   }
 
   /** Undefined when the process never started. */
@@ -160,9 +164,9 @@ export class PythonChild {
   }
 
   async #stop(failed: boolean): Promise<void> {
-    if (this.#over === null) {
-      this.#over = new ChildFailure('was asked to exit')
-      this.#request?.reject(this.#over)
+    if (this.#endError === null) {
+      this.#endError = new ChildFailure('was asked to exit')
+      this.#request?.reject(this.#endError)
       this.#request = null
     }
     const deadlines = endProcess(this.#process, failed)
@@ -194,13 +198,16 @@ export class PythonChild {
     this.#end(this.#late(KIND.rows, timeoutMs))
   }
 
-  /** Fails the child because its answer to a direct step was invalid. `reason` continues "it ...". */
+  /**
+   * Fails the child because its answer to a direct step was invalid. `reason` is a phrase without a subject that says what the child did
+   * wrong.
+   */
   reject(reason: string): void {
     this.#end(new ChildFailure(reason))
   }
 
   #ask(frame: Uint8Array, expects: number, rows: Request['rows'], timeoutMs: number): Promise<Uint8Array> {
-    if (this.#over !== null) return Promise.reject(this.#over)
+    if (this.#endError !== null) return Promise.reject(this.#endError)
     this.#sequence = (this.#sequence + 1) >>> 0
     setSequence(frame, this.#sequence)
     return new Promise((resolve, reject) => {
@@ -236,7 +243,7 @@ export class PythonChild {
   #onData(chunk: Uint8Array): void {
     this.#closing?.()
     let at = 0
-    while (at < chunk.length && this.#over === null) {
+    while (at < chunk.length && this.#endError === null) {
       if (this.#incoming === null) {
         const part = chunk.subarray(at, at + HEADER_BYTES - this.#headerBytes)
         this.#header.set(part, this.#headerBytes)
@@ -258,7 +265,7 @@ export class PythonChild {
   #begin(): void {
     const header = decodeHeader(this.#header)
     const request = this.#request
-    // A child sends `alive` and `failed` frames during direct steps too, of which this thread knows nothing.
+    // A child also sends `alive` and `failed` frames during direct steps, for which this thread has no request.
     const expected =
       header !== null &&
       (header.kind === KIND.alive ||
@@ -314,13 +321,13 @@ export class PythonChild {
     // Wait briefly for the child's last error output, which may still be in the pipe.
     if (signal === null)
       await Promise.race([once(this.#process.stderr, 'close'), new Promise((resolve) => setTimeout(resolve, LAST_WORDS_MS))])
-    this.#end(new ChildFailure(ending(code, signal, this.#lastWords)))
+    this.#end(new ChildFailure(ending(code, signal, this.#stderrTail)))
   }
 
   /** Marks the child as failed, so that it takes no more requests. The first error is kept and returned. */
   #end(error: Error): Error {
-    if (this.#over !== null) return this.#over
-    this.#over = error
+    if (this.#endError !== null) return this.#endError
+    this.#endError = error
     if (this.#request === null) this.#watch.lost(error)
     else this.#request.reject(error)
     this.#request = null

@@ -1,14 +1,14 @@
 /**
- * The short path of a step: the caller writes the actions to a Python worker and reads the answer itself (answer-file.ts). The bridge
- * thread, which owns the worker processes, only watches the deadline, and clears the shared flag READY if a worker fails. A lane is the
- * group of environments that one worker steps.
+ * Direct steps are the fast path to Python: the thread that steps the environment (the caller) writes the actions to a Python worker and
+ * reads the answer itself (answer-file.ts). The bridge thread, which owns the worker processes, only watches the deadline, and clears the
+ * shared flag READY if a worker fails. A lane is the group of environments that one worker steps.
  *
  * 1. learn/collect/collector.ts runs the policy on a lane.
  * 2. The actions pass the wrappers and envs/workers/vector.ts, and this module writes them to the worker's pipe.
  * 3. The Python bridge's rows.py steps the environments. Its answer_file.py writes the result to a mapped file, and a receipt to a pipe
  *    that all workers share.
- * 4. The shard's thread sleeps on that pipe, and returns to step 1. With a policy lag, the update calls learn/collect/lagging-actor.ts
- *    between its passes to take the answers that have arrived.
+ * 4. The caller sleeps on that pipe, and then returns to step 1. If rollouts are collected during the update (a policy lag), the update
+ *    calls learn/collect/lagging-actor.ts between its passes to take the answers that have arrived.
  *
  * The bridge thread (serve.ts) relays steps only where workers cannot reach the file and the pipe, as on Windows.
  */
@@ -23,19 +23,19 @@ import { ANSWER_FILE, type BridgePlan, LISTENING, PIPE, PULSE, READY, RECEIPTS, 
 /** Sequence numbers run from 1 to this and begin again, so that they stay small integers in V8. */
 const SEQUENCE_MAX = 2 ** 30 - 1
 
-/** The least time between two looks for answers, in milliseconds. A look is a system call, which takes about a twentieth of this. */
+/** The least time between two polls for answers, in milliseconds. A poll is a system call, which takes about a twentieth of this time. */
 const POLL_EVERY_MS = 0.02
 
 export interface DirectOwner {
   notice(lane: number, notice: RowNotice): void
-  /** The lane's answer was invalid. `reason` continues "it ...". */
+  /** Called if the lane's answer was invalid. `reason` is a phrase without a subject that says what the worker did wrong. */
   invalid(lane: number, reason: string): void
 }
 
 export class DirectSteps {
   /** The number of lanes whose answer has not been read yet. */
   open = 0
-  /** The flags of `VectorEnvironment.ignore`. */
+  /** The flags last given to `VectorEnvironment.ignore`. The workers need not step a row whose flag is 1. */
   ignored: Uint8Array | null = null
   readonly #plan: BridgePlan
   readonly #owner: DirectOwner
@@ -57,7 +57,7 @@ export class DirectSteps {
     this.#answered = new Int32Array(plan.lanes.length)
   }
 
-  /** Returns false if the worker is not ready for a direct step. */
+  /** Writes the actions to the lane's worker. Returns false, and writes nothing, if the worker is not ready for a direct step. */
   begin(lane: number, actions: Int32Array | Float32Array): boolean {
     const { words, first, layout } = this.#plan.lanes[lane]!
     Atomics.store(words, WRITING, 1)

@@ -1,4 +1,7 @@
-/** Chooses the folder into which Python copies a file before a check or an evaluation empties it (grapevine_bridge/records). */
+/**
+ * Chooses the folder into which Python backs up a file before the environment overwrites that file during a check or an evaluation
+ * (grapevine_bridge/records).
+ */
 import { resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 import type { InstanceUse } from '../../ports/files.ts'
@@ -6,7 +9,10 @@ import { COPIES_FOLDER } from '../role.ts'
 
 const SHARED = 'grapevine: folder for copies'
 
-/** Applies to this thread, and to the threads that it starts later. Without a data folder, Python copies into the home folder. */
+/**
+ * Makes Python keep its backups in `dataFolder`, for this thread and the threads that it starts later. Without this call, Python keeps the
+ * backups below the home folder.
+ */
 export function keepCopiesIn(dataFolder: string): void {
   setEnvironmentData(SHARED, resolve(dataFolder, COPIES_FOLDER))
 }

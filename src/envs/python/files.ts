@@ -1,6 +1,6 @@
 /**
- * The entry files of the bridge, which steps environments in Python processes. The paths hold in the source tree and in the published
- * package alike.
+ * The entry files of the bridge, which steps environments in Python processes. The paths are valid both in the source tree and in the
+ * published package.
  */
 
 import { fileURLToPath } from 'node:url'

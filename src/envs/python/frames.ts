@@ -64,7 +64,10 @@ export function newFrame(kind: Kind, length: number): Uint8Array {
   return frame
 }
 
-/** The frame of a direct `step`, followed by a flag for each row that need not be stepped. */
+/**
+ * Builds a request from the frame of a direct `step`, followed by one flag per row. The worker need not step a row whose flag in `ignored`
+ * is 1.
+ */
 export function partialStepFrame(step: Uint8Array, ignored: Uint8Array): Uint8Array {
   const frame = newFrame(KIND.partialStep, step.length - HEADER_BYTES + ignored.length)
   frame.set(step.subarray(HEADER_BYTES), HEADER_BYTES)
@@ -92,7 +95,7 @@ export function goalsFrame(pairs: Float32Array, infos: readonly Uint8Array[]): U
   return frame
 }
 
-/** Flags in the first byte of `rewards`. */
+/** The bit flags in the first byte of a `rewards` frame's payload. */
 const REWARDS_FLAGS = { withTerminated: 1, failed: 2, newAttributes: 4 }
 
 /** Decodes the rewards of `count` goal pairs. If Python failed to compute them, returns the reason as text. */
@@ -111,12 +114,15 @@ export function setSequence(frame: Uint8Array, sequence: number): void {
   for (let byte = 0; byte < 4; byte++) frame[8 + byte] = sequence >>> (8 * byte)
 }
 
-/** A value of the terminated or truncated flag: a fault ended the row's episode, so its final observation is the last one that was seen. */
+/**
+ * A special value of the terminated or truncated flag, which means that a fault ended the row's episode. The row's previous observation
+ * then serves as its final observation.
+ */
 const LOST = 2
 
 /**
- * `flags` has a 1 for each environment that begins an episode. `seeds` has one seed per environment; null continues their random streams.
- * `options` is JSON or empty.
+ * Builds a reset request. `flags` has a 1 for each environment that begins an episode. `seeds` has one seed per environment; null continues
+ * their random streams. `options` is JSON or empty.
  */
 export function resetFrame(flags: Uint8Array, seeds: readonly number[] | null, options: string): Uint8Array {
   const count = flags.length
@@ -166,7 +172,8 @@ export interface RowsLayout {
   readonly masksAt: number
   readonly observationsAt: number
   /**
-   * The offset of the final observations, and so the length of a payload without any. Each row that ended adds `rowBytes`, in row order.
+   * The offset of the final observations, which is also the length of a payload in which no episode ended. Each row that ended adds
+   * `rowBytes`, in row order.
    */
   readonly finalsAt: number
   readonly maxBytes: number

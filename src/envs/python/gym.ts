@@ -23,8 +23,8 @@ import { pythonSources } from './tasks/sources.ts'
 
 /**
  * The registry entry for a `gym:` id. `options` are those that the environment will be created with. Python is started only when a property
- * such as `threshold` is read or an environment is created. That happens once per task, and blocks the caller for at most the option
- * `startTimeoutMs`. Throws `unknown_environment` for a malformed id.
+ * such as `threshold` is read or an environment is created. Python then describes the environment once for each set of options, which
+ * blocks the caller for at most the option `startTimeoutMs`. Throws the error `unknown_environment` for a malformed id.
  */
 export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
   const known = taskOf(id)
@@ -36,8 +36,9 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       { id },
     )
   const { maxEpisodeSteps: _, ...rest } = options
-  // The render mode does not change the description (the spaces and other facts that Python reports), so the description without it, which
-  // may already be cached, is tried first. Some environments cannot be created without a render mode, and are described with it.
+  // The description has the spaces and other facts that Python reports. The render mode does not change these, so the description without a
+  // render mode is tried first, because it may already be cached. An environment that cannot be created without a render mode is described
+  // with the mode.
   const described = (own: BridgeOptions): Description => {
     const { render_mode: mode, ...others } = own.arguments
     if (mode !== DRAWING || isDescribed(known.task, own)) return describePadded(known.task, own)
@@ -77,6 +78,8 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       // Gymnasium registers no turn-based games of two players, so Python need not be started to ask.
       return known.version === GYMNASIUM_VERSION && !isPettingZooId(id) ? 1 : (facts().players ?? 1)
     },
+    // True for a turn-based PettingZoo game that Grapevine 0.2.0 would play wrongly: its metadata declares simultaneous moves, or its
+    // rewards are available only through `last()`.
     get unconventional() {
       return facts().unconventional
     },
@@ -85,9 +88,10 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       return isGame(id) || sourceOf(gymnasiumId(id) ?? id).kind === 'builtin' ? undefined : facts().goals
     },
     get vector() {
-      // Only a file can have a vector environment, so Python is not started to ask about an id.
+      // Only a Python file can supply its own vector environment, so Python is not started to ask about a registered id.
       return 'file' in known.task ? facts().vector : undefined
     },
+    // True if PettingZoo agents take turns although the metadata declares simultaneous moves, and self-play is not possible.
     get hidesTurns() {
       return facts().hidesTurns
     },
@@ -100,6 +104,7 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get storedSpaces() {
       return facts().spaces ?? undefined
     },
+    // The wrappers inside the environment, such as NormalizeObservation, whose running statistics Grapevine cannot save.
     get unsaved() {
       return facts().unsaved
     },
@@ -110,6 +115,7 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get stepCost() {
       return measuredCost(facts())
     },
+    // The extra options with which the environment must be created in order to render.
     get drawn() {
       return facts().draws ? { render_mode: DRAWING } : undefined
     },

@@ -1,4 +1,4 @@
-/** Ends the bridge's Python processes, and runs the one that describes an environment. */
+/** Ends the Python worker processes, and runs the short-lived Python process that reports an environment's spaces. */
 import { spawnSync } from 'node:child_process'
 import { closeSync, fstatSync, openSync, readSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,8 +12,8 @@ import { newMark, Warden } from './life/warden.ts'
 import { CLOSE_BEGIN_MS, INTERRUPT_AFTER_MS, REMOVAL_RETRIES, TEXT_BYTES_MAX } from './limits.ts'
 
 /**
- * Ends a child whose input is being closed: interrupts it, and kills it if it stays silent for too long. Call `alive` at each sign of life,
- * and `ended` once the child has exited.
+ * Ends a child process whose input is being closed. The child is interrupted, and is killed if it stays silent for too long. Call the
+ * result's `alive` whenever the child sends output, and `ended` once the child has exited.
  */
 export function endProcess(child: { kill(signal: NodeJS.Signals): unknown }, failed: boolean): { alive(): void; ended(): void } {
   const killAfter = (ms: number) => setTimeout(() => child.kill('SIGKILL'), ms)
@@ -50,7 +50,7 @@ export function runDescribe(python: string, input: string, timeoutMs: number): D
   const err = openSync(join(folder, 'err'), 'a+')
   const mark = newMark()
   const warden = new Warden(mark)
-  // Count the instance as open, so that this thread is not terminated before Python has closed it.
+  // Count the instance as open, so that this thread is not terminated before Python has closed the instance.
   countOpen(1)
   try {
     const job = { python, mark, input, out, err, timeoutMs }

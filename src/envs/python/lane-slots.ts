@@ -1,6 +1,6 @@
 /**
- * The two buffers (slots) in shared memory that take turns holding a Python worker's answers for one lane, the group of environments that
- * one request steps. The thread that reads a worker's answer writes it to `next`, checks it, and swaps the slots.
+ * The two buffers (slots) in shared memory that alternately hold a Python worker's answers for one lane, the group of environments that one
+ * request steps. The thread that reads a worker's answer writes the answer to `next`, checks it, and swaps the slots.
  */
 import { endLost, finalsAgree } from './frames.ts'
 import { RECOVERED_STEPS } from './limits.ts'
@@ -30,11 +30,14 @@ export class LaneSlots {
     return finalsAgree(this.#lane.layout, this.next, length, this.#autoreset) ? null : 'answered with flags that make no sense'
   }
 
-  /** Makes the step in `next` the last answer. With `areAllLost`, `next` holds a reset, and all running episodes are truncated. */
+  /**
+   * Makes the step in `next` the last answer. If `areAllLost` is true, `next` holds the result of a reset after a crash, and all running
+   * episodes are reported as truncated.
+   */
   completeStep(areAllLost: boolean): void {
     const { layout, words } = this.#lane
     const episodes = endLost(layout, this.next, this.last, this.#autoreset, areAllLost)
-    // A process that completes an episode counts as recovered, so its earlier failures no longer count towards giving it up.
+    // A process that completes an episode counts as recovered, so its earlier failures no longer count towards FAILURES_MAX.
     words[GOOD_STEPS] = episodes > 0 ? RECOVERED_STEPS : Math.min(RECOVERED_STEPS, words[GOOD_STEPS]! + 1)
     this.swap()
   }

@@ -16,7 +16,8 @@ export const VERSION_TIMEOUT_MS = 20_000
 export const STEP_TIMEOUT_MS = 30_000
 
 /**
- * The time that a child has to finish its step once it is told to end. The step is then interrupted, and the child closes its environments.
+ * The time that a child process has to finish its step after being asked to exit. The step is then interrupted, and the child closes its
+ * environments.
  */
 export const INTERRUPT_AFTER_MS = 250
 
@@ -47,10 +48,13 @@ export const REMOVAL_RETRIES = 5
 /** The most failures of one child without RECOVERED_STEPS good steps in between. After one more, the child is not restarted. */
 export const FAILURES_MAX = 5
 
-/** Vector steps after which a child counts as healthy again, so that a rare crash never adds up to the end of a long run. */
+/**
+ * The number of good vector steps after which a child's earlier failures are forgotten, so that rare crashes do not add up and end a long
+ * run.
+ */
 export const RECOVERED_STEPS = 1_000
 
-/** The most child processes of one vector environment. More than the cores of a large machine would bring nothing. */
+/** The most child processes of one vector environment. More processes than a large machine has cores would not be faster. */
 export const PROCESSES_MAX = 128
 
 /**
@@ -70,7 +74,7 @@ export const TEXT_BYTES_MAX = 4_194_304
  */
 export const FILE_ARGUMENT_BYTES_MAX = 268_435_456
 
-/** The largest rendered image. One of 3840 x 2160 pixels takes 24 MiB. */
+/** The most bytes of a rendered image. An image of 3840 x 2160 pixels takes 24 MiB. */
 export const PICTURE_BYTES_MAX = 33_554_432
 
 /** How much of the end of a child's error output is kept: enough for the end of a traceback. */

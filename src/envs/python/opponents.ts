@@ -1,6 +1,6 @@
 /**
- * The scripted opponents that a Python game provides. They run in a separate process with one instance, from the first move until the
- * thread ends.
+ * The scripted opponents that a Python game provides. They run in a separate Python process with one instance of the game. That process
+ * lives from the first move until the thread ends.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { Opponent } from '../types.ts'
@@ -11,7 +11,10 @@ import { wordsOf } from './tasks/names.ts'
 /** One connection to a Python process for each combination of environment and options. */
 const bridges = new Map<string, Bridge>()
 
-/** `plan` must be for a single instance. An opponent throws `opponent` if its Python function raises or returns no action. */
+/**
+ * Returns the game's opponents by name. `plan` must be for a single instance. An opponent throws the error `opponent` if its Python
+ * function raises or returns no action.
+ */
 export function bridgedOpponents(plan: BridgePlan): Readonly<Record<string, Opponent>> {
   const opponent =
     (name: string): Opponent =>

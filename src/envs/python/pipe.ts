@@ -14,7 +14,7 @@ export interface Pipe {
   readonly writeEnd: number
 }
 
-/** Returns null if the system has no named pipes. */
+/** Creates and opens a named pipe. Returns null if the system has no named pipes. */
 export function makePipe(platform = process.platform): Pipe | null {
   // Git Bash has a mkfifo, but only Git Bash's own programs can open what it creates.
   if (platform === 'win32') return null

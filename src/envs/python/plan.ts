@@ -2,7 +2,7 @@
  * What a `Bridge` shares with the thread that owns its Python processes: control words (shared 32-bit integers), memory for actions and
  * answers, and a port for rare messages. The caller, which is the thread that steps the environment, sleeps on the word PULSE.
  *
- * A lane is the rows that one worker steps. It takes one request at a time, except that `close` may interrupt another. A direct step is
+ * A lane is the rows that one worker steps. A lane takes one request at a time, except that `close` may interrupt another. A direct step is
  * one that the caller writes to a Python process itself (direct-steps.ts). The process then writes its result to a shared answer file, and
  * announces it with a receipt on a pipe.
  */
@@ -18,32 +18,44 @@ import type { PythonTask } from './tasks/names.ts'
 import type { BridgeOptions } from './tasks/options.ts'
 
 /**
- * Indices of the control words. PULSE changes with every answer, restart or sign of life, and each change restarts the caller's deadline.
+ * This and the next constants are indices into `BridgePlan.control`. PULSE is a counter that changes with every answer, restart or sign of
+ * life of a worker, and each change restarts the caller's deadline.
  */
 export const PULSE = 0
-/** Counts the notices posted to the port, so that a step without notices need not read the port. */
+/** The index of a counter of the notices posted to the port, so that a step without notices need not read the port. */
 export const NOTICES = 1
-/** The descriptor of the answer file (answer-file.ts). */
+/** The index of the answer file's descriptor (answer-file.ts). */
 export const ANSWER_FILE = 2
-/** The descriptor from which the receipts of direct steps are read. */
+/** The index of the file descriptor from which the receipts of direct steps are read. */
 export const RECEIPTS = 3
-/** 1 while the caller waits for a receipt, and so would not notice a change of PULSE. */
+/** The index of a flag that is 1 while the caller waits on the receipt pipe, and so would not notice a change of PULSE. */
 export const LISTENING = 4
 const CONTROL_WORDS = 5
 
-/** Indices of each lane's words. ANSWERED counts the requests that the bridge thread has answered, modulo 2^32. */
+/**
+ * This and the next constants are indices into `LanePlan.words`. ANSWERED counts the requests that the bridge thread has answered, modulo
+ * 2^32.
+ */
 export const ANSWERED = 0
-/** 1 while the child takes direct steps. 0 if the child has failed, must be started or reset first, or cannot reach the answer file. */
+/**
+ * The index of a flag that is 1 while the child takes direct steps. The flag is 0 if the child has failed, must be started or reset first,
+ * or cannot reach the answer file.
+ */
 export const READY = 1
-/** 1 while the caller writes to the child's pipe, which must not be closed during that time. */
+/** The index of a flag that is 1 while the caller writes to the child's pipe, which must not be closed during that time. */
 export const WRITING = 2
-/** Which of the lane's two slots holds the last answer. */
+/** The index of the word that says which of the lane's two answer buffers (0 or 1) holds the last answer. */
 export const SLOT = 3
-/** The file descriptor to which steps are written. */
+/** The index of the file descriptor to which direct steps are written. */
 export const PIPE = 4
-/** The sequence number of the direct step whose answer the caller has not read yet, or 0. */
+/**
+ * The index of the sequence number of the direct step whose answer the caller has not read yet. That number is 0 if there is no such step.
+ */
 export const SENT = 5
-/** The steps since the child was started, up to RECOVERED_STEPS. */
+/**
+ * The index of a counter of the steps since the child was started, up to RECOVERED_STEPS. A complete episode sets the counter to that
+ * maximum.
+ */
 export const GOOD_STEPS = 6
 const LANE_WORDS = 7
 
@@ -55,7 +67,7 @@ export interface BridgeMessage {
 export type BridgeRequest =
   | 'step'
   | 'close'
-  /** Completes a direct step whose answer was invalid for this reason, by replacing the child. */
+  /** Reports that the answer to a direct step was invalid, and why. The bridge thread completes that step by replacing the child. */
   | { readonly invalid: string }
   | { readonly render: number }
   | { readonly move: Move }
@@ -80,8 +92,9 @@ export type BridgeNotice =
 export type BridgeAnswer = Drawn | Moved | Uint8Array
 
 /**
- * A report about one row: its episode was lost and its environment recreated (`reason` continues "it ..."), or its episode ended with an
- * `info`, or the infos that hindsight replay needs, for that row and the following ones. `row` counts from the lane's first row.
+ * A report about one row, counted from the lane's first row. With `reason`, a fault ended the row's episode and its environment was
+ * recreated; `reason` is a phrase such as "raised ...". With `info`, the row's episode ended with that info. `goalInfos` has the infos that
+ * hindsight replay needs, for this row and the following rows.
  */
 export type RowNotice = { readonly row: number } & (
   | { readonly reason: string }
@@ -182,12 +195,12 @@ export function planBridge(
   return { ...facts, count, control, shared: new SharedArrayBuffer(at), actionBytesPerRow, answerBytes, lanes }
 }
 
-/** The number of the vector's first row among the rows of all shards. */
+/** The number of this vector's first row among all rows of the peer, whose environments may be divided among several threads (shards). */
 export function firstRowInPeer({ options, description }: BridgePlan): number {
   return (options.firstEnvironment ?? 0) * description.agents
 }
 
-/** `parts` nearly equal whole numbers that add up to `total`. */
+/** Splits `total` into `parts` nearly equal integers. */
 function divided(total: number, parts: number): number[] {
   return Array.from({ length: parts }, (_, i) => Math.floor(((i + 1) * total) / parts) - Math.floor((i * total) / parts))
 }

@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream'
 
 /**
  * Passes each chunk of `output` to `take`, always in the same `buffer`. Node's stream for a child's output allocates 64 KiB per answer,
- * which costs more than a small step. Only a socket that we construct can be given a reusable buffer, so a new socket takes over the
+ * which costs more than a small step. Only a newly constructed socket can be given a reusable buffer, so a new socket takes over the
  * stream's handle.
  */
 export function readInto(buffer: Uint8Array, output: Readable, take: (chunk: Uint8Array) => void): Socket {

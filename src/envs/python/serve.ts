@@ -48,7 +48,7 @@ class Server {
   readonly #words: Int32Array
   /** When the worker was last seen idle, or making progress. */
   #aliveAtMs = 0
-  /** The sequence number of the direct step that was unanswered at the last look, or 0. */
+  /** The sequence number of the direct step that was unanswered at the last call of `watch`, or 0. */
   #unanswered = 0
   #closing = false
 
@@ -79,7 +79,7 @@ class Server {
     this.#unanswered = isOpen ? sent : 0
   }
 
-  /** Wakes the caller. */
+  /** Wakes the thread that steps the environment, and restarts its deadline. */
   pulse(): void {
     Atomics.add(this.#data.plan.control, PULSE, 1)
     Atomics.notify(this.#data.plan.control, PULSE)

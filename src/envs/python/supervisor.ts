@@ -42,10 +42,10 @@ const SEED_STRIDE = 0x9e3779b1
 
 /** What a supervisor reports. */
 export interface SupervisorOwner {
-  /** Reports a message before each restart of the child. */
+  /** Called before each restart of the child, with a message for the user. */
   lost(message: string): void
   notice(notice: RowNotice): void
-  /** The child began another call of an instance, or stopped taking direct steps. */
+  /** Called when the child begins another call of an instance, or stops taking direct steps. */
   changed(): void
 }
 
@@ -54,13 +54,13 @@ export class Supervisor {
   /** The lane's number in the vector. */
   readonly #index: number
   readonly #answers: LaneSlots
-  /** The numbers of the lane's worlds in the vector. */
+  /** The indices, within the whole vector, of the environment instances (worlds) that this lane steps. */
   readonly #worlds: readonly number[]
   readonly #plan: BridgePlan
   readonly #owner: SupervisorOwner
   readonly #answerFile: AnswerFile | null
   readonly #indices: readonly number[]
-  /** The seed that the vector's first world last got. */
+  /** The seed that the vector's first environment instance last got. */
   #seed = 0
   #child: PythonChild | null = null
   /** Whether the child has opened the shared file through which it answers direct steps. */
@@ -70,13 +70,16 @@ export class Supervisor {
   #begun = false
   /** Whether the lane has not been reset in the current process. */
   #fresh = true
-  /** Whether episodes were lost that no step has reported truncated yet. */
+  /** True if a restart of the process dropped running episodes that no step has reported as truncated yet. */
   #lost = false
   #failures = 0
   #restarts = 0
   #closed = false
 
-  /** `indices` has, for each world of the vector, the number that replaces `{index}` in its arguments. */
+  /**
+   * `index` is the lane's number. `indices` has, for each environment instance of the vector, the number that replaces `{index}` in its
+   * arguments.
+   */
   constructor(plan: BridgePlan, index: number, indices: readonly number[], answerFile: AnswerFile | null, owner: SupervisorOwner) {
     const { agents } = plan.description
     this.#plan = plan
@@ -89,13 +92,13 @@ export class Supervisor {
     this.#worlds = Array.from({ length: this.#lane.layout.count / agents }, (_, world) => this.#lane.first / agents + world)
   }
 
-  /** The lane's part of `Transport.reset`; `flags` covers the whole vector. */
+  /** Resets the lane's environments, as in `Transport.reset`. `flags` covers the whole vector. */
   async reset(seed: number | null, flags: Uint8Array | null, options: string): Promise<void> {
     const own = flags && Uint8Array.from(this.#worlds, (world) => flags[world * this.#plan.description.agents]!)
     if (own !== null && !own.includes(1)) return
     this.#seed = seed ?? this.#seed
-    await this.#persist(async () => {
-      await this.#require()
+    await this.#withRestarts(async () => {
+      await this.#ensureChild()
       const fresh = this.#fresh
       const seeds = seed === null && !fresh ? null : this.#seeds(seed === null)
       await this.#rows(resetFrame(own !== null && !fresh ? own : allOf(this.#worlds), seeds, options))
@@ -119,19 +122,19 @@ export class Supervisor {
     this.#child?.late(this.#plan.options.stepTimeoutMs)
     // If the actions exceed the pipe's buffer, the caller is blocked in its write until the hung child has ended, so kill the child at
     // once.
-    if (this.#isWritten) this.#child?.kill()
+    if (this.#isCallerWriting) this.#child?.kill()
   }
 
   /** Whether the caller is writing to the child's pipe. */
-  get #isWritten(): boolean {
+  get #isCallerWriting(): boolean {
     return Atomics.load(this.#lane.words, WRITING) === 1
   }
 
   /** Steps the lane, or truncates its episodes if the child has failed. `invalid` is the reason for which a direct answer was refused. */
   async step(invalid?: string): Promise<void> {
     if (invalid !== undefined && !this.#lost) this.#child?.reject(invalid)
-    await this.#persist(async () => {
-      await this.#require()
+    await this.#withRestarts(async () => {
+      await this.#ensureChild()
       await this.#rows(this.#lost ? resetFrame(allOf(this.#worlds), this.#fresh ? this.#seeds(true) : null, '') : this.#stepFrame())
     })
     this.#answers.completeStep(this.#lost)
@@ -161,7 +164,7 @@ export class Supervisor {
    */
   async rewards(frame: Uint8Array): Promise<Uint8Array | null> {
     let payload: Uint8Array | null = null
-    await this.#persist(async () => {
+    await this.#withRestarts(async () => {
       payload = (await this.#child?.rewards(frame, this.#plan.options.stepTimeoutMs)) ?? null
     })
     return payload
@@ -176,7 +179,7 @@ export class Supervisor {
   }
 
   /** Starts the child if it is not running. */
-  async #require(): Promise<void> {
+  async #ensureChild(): Promise<void> {
     if (this.#closed) throw new ChildFailure('was asked to exit')
     if (this.#child !== null) return
     const { id, task, options, description, maxEpisodeSteps, autoreset } = this.#plan
@@ -245,7 +248,7 @@ export class Supervisor {
     return frame
   }
 
-  /** Asks the child and writes the result to the lane's spare answer buffer. */
+  /** Sends `frame` to the child, and writes the answer to the lane's spare answer buffer. */
   async #rows(frame: Uint8Array): Promise<void> {
     const answers = this.#answers
     const reason = answers.whyInvalid(await this.#child!.rows(frame, this.#lane.layout, answers.next, this.#plan.options.stepTimeoutMs))
@@ -254,7 +257,7 @@ export class Supervisor {
   }
 
   /** Repeats `attempt` with a new process after each failure, up to FAILURES_MAX times. */
-  async #persist(attempt: () => Promise<void>): Promise<void> {
+  async #withRestarts(attempt: () => Promise<void>): Promise<void> {
     for (;;) {
       try {
         await attempt()
@@ -272,7 +275,7 @@ export class Supervisor {
     const first = firstRowInPeer(this.#plan) + this.#lane.first
     const pid = this.#child?.pid
     this.#endDirectSteps()
-    while (this.#isWritten) await new Promise((resolve) => setTimeout(resolve, 1))
+    while (this.#isCallerWriting) await new Promise((resolve) => setTimeout(resolve, 1))
     await this.#child?.stop(true)
     this.#child = null
     if (this.#closed) throw new ChildFailure(reason)
@@ -292,13 +295,19 @@ export class Supervisor {
     )
   }
 
-  /** The worlds' seeds. They change with each restart if the caller gave none (`unasked`). */
-  #seeds(unasked: boolean): number[] {
+  /**
+   * The seeds of the lane's environment instances. If the caller gave no seed (`isUnseeded`), the seeds change with each restart of the
+   * process.
+   */
+  #seeds(isUnseeded: boolean): number[] {
     const seeds = this.#worlds.map((world) => this.#seed + world)
-    return !unasked || this.#restarts === 0 ? seeds : seeds.map((seed) => (seed + this.#restarts * SEED_STRIDE) % 2 ** 32)
+    return !isUnseeded || this.#restarts === 0 ? seeds : seeds.map((seed) => (seed + this.#restarts * SEED_STRIDE) % 2 ** 32)
   }
 
-  /** After a partial reset in a new process: unflagged worlds keep their last observations, and the next step reports them truncated. */
+  /**
+   * Completes a partial reset in a new process. The instances that were not flagged keep their last observations, and the next step reports
+   * their episodes as truncated.
+   */
   #keepUnflagged(flags: Uint8Array): void {
     const { layout } = this.#lane
     for (let row = 0; row < layout.count; row++) {
@@ -307,7 +316,7 @@ export class Supervisor {
   }
 }
 
-/** The flags that reset all worlds of a lane. */
+/** The flags that reset all environment instances of a lane. */
 function allOf(worlds: readonly number[]): Uint8Array {
   return new Uint8Array(worlds.length).fill(1)
 }

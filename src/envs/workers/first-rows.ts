@@ -1,8 +1,14 @@
-/** Lets running workers step fewer environments. The others stay open and idle, so that changing their number starts no process. */
+/**
+ * Lets running workers step fewer environments than they hold. The other environments stay open and idle, so that changing the number of
+ * environments starts no process.
+ */
 import type { ActionMasks } from '../types.ts'
 import type { LaneRows, Transport } from './transport.ts'
 
-/** `whole` with `count` rows, which are the first of each lane. `whole` must skip ignored rows, and `count` must leave each lane one. */
+/**
+ * Returns a transport with `count` of the rows of `whole`, taken evenly from the start of each worker's lane. `whole` must be able to skip
+ * ignored rows, and `count` must be at least the number of lanes.
+ */
 export function firstRows(whole: Transport, count: number): Transport {
   const sizes = Array.from({ length: whole.lanes }, (_, lane) => whole.rows(lane).rewards.length)
   const counts = sizes.map(() => 0)

@@ -7,7 +7,7 @@ import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { ActionMasks, Movers, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
 
-/** A worker's last answer, in shared memory; valid until its next request. */
+/** A worker's last answer, in shared memory. The arrays are valid until the next request to that worker. */
 export interface LaneRows extends Omit<VectorBuffers, 'observations' | 'finalObservations' | 'rewards'> {
   readonly observations: Float32Array | Uint8Array
   readonly finalObservations: Float32Array | Uint8Array
@@ -18,7 +18,10 @@ export interface LaneRows extends Omit<VectorBuffers, 'observations' | 'finalObs
   readonly movers: Movers | undefined
 }
 
-/** `reset`, `render`, `saveState` and `restoreState` are always preceded by `finish`, so no lane is stepping. */
+/**
+ * The connection to a set of workers. The caller always calls `finish` before `reset`, `render`, `saveState` and `restoreState`, so no lane
+ * is stepping during those calls.
+ */
 export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 'actionSpace' | 'render' | 'saveState' | 'restoreState'> {
   readonly lanes: number
   /**
@@ -26,9 +29,9 @@ export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 
    * gaps.
    */
   readonly packsFinals: boolean
-  /** By row of the vector: the last info of the episode that its last step or restart ended. */
+  /** For each row of the vector, the last info of the episode that the row's last step or restart ended. */
   readonly infos: readonly (EpisodeInfo | undefined)[]
-  /** By row of the vector: the `goalInfo` of its last step. */
+  /** For each row of the vector, the `goalInfo` of the row's last step. */
   readonly goalInfos: readonly (string | undefined)[]
   rows(lane: number): LaneRows
   /** Resets the environments whose first row is flagged (null: all); environment i gets `seed` + i (null: no new seed). */
@@ -43,7 +46,7 @@ export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 
    */
   poll?(): void
   ignore?: VectorEnvironment['ignore']
-  /** True if ignored rows take no time. */
+  /** True if the workers do not step the rows that were passed to `ignore`. */
   readonly skipsIgnored?: boolean
   isDone(lane: number): boolean
   /** Whether the lane may be hung, in which case the caller must wait for it before any other lane. */

@@ -16,7 +16,7 @@ interface Lane {
   /** The lane's first row in the vector. */
   readonly first: number
   readonly count: number
-  /** A step has begun, and has not been waited for. */
+  /** True if the lane has begun a step whose result has not been waited for yet. */
   stepping: boolean
 }
 
@@ -39,7 +39,7 @@ export class WorkerVector implements VectorEnvironment {
   /** The position of the round robin in which `next` looks for a lane that has finished. */
   #turn = -1
 
-  /** The transport with all its rows. Null once another vector has taken it. */
+  /** The transport with all its rows, including idle rows. Null once `resized` has handed the workers to another vector. */
   #whole: Transport | null
 
   constructor(transport: Transport, whole = transport) {

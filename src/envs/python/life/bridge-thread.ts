@@ -1,27 +1,33 @@
-/** Starts the threads that talk to Python processes. A thread loads before it gets its work, so that a caller can start one early. */
+/**
+ * Starts the bridge threads, which talk to Python processes. A thread loads its code before it gets its work, so that a caller can start
+ * the thread early.
+ */
 import type { MessagePort, Worker } from 'node:worker_threads'
 import { newWorker } from '../../../util/threads/new-worker.ts'
 import { WORKER } from '../files.ts'
 
-const ahead: Worker[] = []
+const preloaded: Worker[] = []
 
-/** Starts the threads for this thread's next `count` calls of `startBridgeThread` now. */
+/** Starts `count` threads now, so that they have loaded their code when this thread next calls `startBridgeThread`. */
 export function loadBridgeAhead(count = 1): void {
   try {
-    while (ahead.length < count) ahead.push(loadingThread())
+    while (preloaded.length < count) preloaded.push(loadingThread())
   } catch {
-    // The system allows no further thread. `startBridgeThread` tries again, and reports that.
+    // The system allows no further thread. `startBridgeThread` will try again, and will report the error.
   }
 }
 
-/** Ends the threads of `loadBridgeAhead` that got no work. */
+/** Ends the threads that `loadBridgeAhead` started and that got no work. */
 export function endBridgeAhead(): void {
-  for (const worker of ahead.splice(0)) void worker.terminate()
+  for (const worker of preloaded.splice(0)) void worker.terminate()
 }
 
-/** The thread takes over `work.port`. It does not keep alive a process that forgot to close its environment. */
+/**
+ * Gives `work` to a bridge thread, and transfers `work.port` to that thread. The thread does not keep the process alive, even if the
+ * environment is never closed.
+ */
 export function startBridgeThread(work: { readonly port: MessagePort }): Worker {
-  const worker = ahead.shift() ?? loadingThread()
+  const worker = preloaded.shift() ?? loadingThread()
   worker.postMessage(work, [work.port])
   return worker
 }

@@ -1,6 +1,7 @@
 /**
- * Has an environment described by a fork of the template (template.ts), which saves starting Python and importing Gymnasium again. The
- * caller must block, and a fork is asked for through sockets, so a bridge thread does the asking.
+ * Gets an environment's spaces and other facts from a fork of the template process, which has already imported Gymnasium (template.ts).
+ * That saves starting Python and importing Gymnasium again. The caller must block, but requesting a fork needs sockets and so an event
+ * loop. A separate bridge thread therefore makes the request.
  */
 import { once } from 'node:events'
 import { closeSync, writeFileSync } from 'node:fs'
@@ -25,7 +26,7 @@ export interface DescribeJob {
 export interface DescribeThreadData {
   readonly job: DescribeJob
   readonly port: MessagePort
-  /** Becomes 1 when the result is in `port`. */
+  /** A shared flag that becomes 1 when the result has been posted to `port`. */
   readonly done: Int32Array
 }
 
@@ -76,12 +77,13 @@ async function runFork({ python, mark, input, out, err, timeoutMs }: DescribeJob
   try {
     writeFileSync(pipe.writeEnd, input)
   } catch {
-    // The fork has ended, and its status says why.
+    // The fork has already ended, and its exit status says why.
   }
   closeSync(pipe.writeEnd)
   const [status, signal] = await once(fork, 'exit')
   clearTimeout(deadline)
-  // A process that the environment left behind keeps the outputs open, so one more turn of the event loop reads what the fork wrote.
+  // A process that the environment left behind may keep the outputs open. So instead of waiting for them to close, one more turn of the
+  // event loop reads what the fork wrote.
   await new Promise(setImmediate)
   fork.stdout.destroy()
   fork.stderr.destroy()

@@ -1,7 +1,7 @@
 /**
- * Tracks the instances of custom environments in this thread. Each is closed once, at the latest when the thread or the process exits, and
- * the processes that a JavaScript environment (a module) starts end with the thread. A thread that was asked to exit does so before its
- * next call of an instance.
+ * Tracks the instances of custom environments in this thread. Each instance is closed once, at the latest when the thread or the process
+ * exits. The processes that a custom JavaScript environment (a module) starts end with the thread. A thread that was asked to exit does so
+ * before its next call of an instance.
  */
 import type { ChildProcess } from 'node:child_process'
 import { subscribe } from 'node:diagnostics_channel'
@@ -20,7 +20,7 @@ const open = new Set<() => void>()
 const mark = newMark()
 let warden: Warden | null = null
 let onCall: (call?: Call) => void = () => undefined
-/** Above 0 while a module's own code runs. */
+/** The nesting depth of calls into a custom JavaScript environment. Above 0 while the user's code runs. */
 let depth = 0
 let watching = false
 let exiting = false
@@ -31,7 +31,8 @@ export function watchCalls(listener: typeof onCall): void {
 }
 
 /**
- * Call this before a call of an instance, and while waiting for one. Exits the thread if it was asked to exit and is not already exiting.
+ * Call this function before each call of an instance, and while waiting for such a call. It exits the thread if the thread was asked to
+ * exit and is not already exiting.
  */
 export function beforeCall(call?: Call): void {
   onCall(call)
@@ -87,7 +88,7 @@ export function openInstance<Made>(options: Options, make: (options: Options) =>
   }
 }
 
-/** Runs one `reset` or `step` of a module's instance. */
+/** Runs one `reset` or `step` of a custom JavaScript environment's instance, and tracks the processes that the call starts. */
 export function callInstance<T>(call: () => T, name?: Call): T {
   beforeCall(name)
   return ownCode(call)
@@ -104,7 +105,8 @@ function ownCode<T>(call: () => T): T {
 }
 
 /**
- * Imports a module as if it were the main program: it sees none of Grapevine's command line, and the processes that it starts are tracked.
+ * Imports a user's module as if it were the main program. The module sees none of Grapevine's command line, and the processes that it
+ * starts are tracked.
  */
 export async function asProgram<T>(file: string, load: () => Promise<T>): Promise<T> {
   const { argv } = process
@@ -165,8 +167,8 @@ interface Spawning extends ChildProcess {
 }
 
 /**
- * Adds a marker variable to the environment of every process that a module's code starts, whatever variables the module gives it. The
- * warden (warden.ts), a shell that outlives this thread, finds and ends the marked processes.
+ * Adds a marker variable to every process that a custom environment's code starts, whatever other environment variables that code passes.
+ * The warden (warden.ts), a shell that outlives this thread, finds and ends the marked processes.
  */
 function watchProcesses(): void {
   if (watching || !HAS_WARDENS) return

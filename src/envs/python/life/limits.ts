@@ -24,7 +24,10 @@ export const INDICES_MAX = 65_536
  */
 export const FORK_TIMEOUT_MS = 5_000
 
-/** The time that a new template process has to open its socket, which it does before it imports Gymnasium. It needs a fifth of this. */
+/**
+ * The time that a new template process (template.ts) has to open its socket, which happens before it imports Gymnasium. The process usually
+ * needs a fifth of this time.
+ */
 export const TEMPLATE_START_MS = 1_000
 
 /** The polling interval while waiting for the template's socket. */

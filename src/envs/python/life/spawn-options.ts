@@ -1,6 +1,7 @@
 /**
- * How the bridge's Python processes are started. Each gets its own process group, which Ctrl-C in a terminal does not reach, and an
- * environment variable by which a cleanup process (warden.ts) finds and ends whatever it leaves running.
+ * The spawn options of the Python processes that run environments. Each process gets its own process group, which Ctrl-C in a terminal does
+ * not reach. It also gets an environment variable by which a cleanup process (warden.ts) finds and ends whatever the process leaves
+ * running.
  */
 import { oneThreadEach } from '../blas.ts'
 import { CLOSE_TIMEOUT_MS } from './limits.ts'

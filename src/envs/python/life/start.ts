@@ -32,8 +32,8 @@ export interface Started {
 }
 
 /**
- * `step` is the measured cost of a step, or null if unknown. A child inherits the descriptors `inherited`, from 3 on. A process that cannot
- * start emits `error`.
+ * Starts one worker process. `step` is the measured cost of a step, or null if unknown. A worker that is not forked inherits the file
+ * descriptors `inherited` as its descriptors 3, 4 and so on. A process that cannot start emits `error`.
  */
 export async function startWorker(
   { python, processes, firstEnvironment, separateRandom }: BridgeOptions,

@@ -37,8 +37,9 @@ interface Template {
 let running: { readonly child: ChildProcess; readonly ended: Promise<void> } | null = null
 
 /**
- * `given` is the unvalidated option `python`. An invalid value is ignored here, and reported when the environment is described. If all forks
- * will create the same environment, `env` is its value of --env, so that the template can import its physics engine.
+ * Starts the template process, on Linux only. `given` is the unvalidated option `python`. An invalid value is ignored here, and reported
+ * when the environment is first created. If all forks will create the same environment, `env` is its value of --env, so that the template
+ * can import that environment's physics engine in advance.
  */
 export function startTemplate(given?: unknown, env = ''): void {
   if (process.platform !== 'linux' || running !== null) return
@@ -71,13 +72,13 @@ export function startTemplate(given?: unknown, env = ''): void {
   running = { child, ended }
   if (child.pid === undefined) return
   setEnvironmentData(SHARED, { python, folder, startsUntilMs: uptimeMs() + TEMPLATE_START_MS } satisfies Template)
-  // This thread has the environment described next.
+  // This thread will next ask Python for the environment's spaces, which needs a bridge thread, so that thread is started now.
   loadBridgeAhead()
 }
 
 /**
- * Ends the template process. If instances are still open, that is left to this process's exit, because the forked workers end with the
- * template.
+ * Ends the template process, unless instances are still open. The forked workers end with the template, so in that case the template runs
+ * until this process exits.
  */
 export async function endTemplate(): Promise<void> {
   if (running === null || openInProcess() > 0) return
@@ -90,7 +91,7 @@ export async function endTemplate(): Promise<void> {
   await ended
 }
 
-/** Whether a template (of `python`, if that is given) was started, and has not given up. */
+/** Whether a template process was started and is still available. If `python` is given, the template must run that interpreter. */
 export function hasTemplate(python?: string): boolean {
   const template = getEnvironmentData(SHARED) as Template | undefined
   return template !== undefined && (python === undefined || python === template.python) && existsSync(template.folder)
@@ -148,8 +149,8 @@ class Fork extends EventEmitter {
   #ended = false
 
   /**
-   * `exit` resolves with the exit code, or with the negated signal number. It gives NaN if the template has ended, in which case the kernel
-   * sends SIGTERM to the forks.
+   * `exit` resolves with the exit code, or with the negated signal number. It resolves with NaN if the template process has ended, in which
+   * case the kernel sends SIGTERM to the forks.
    */
   constructor(pid: number, stdout: Socket, stderr: Socket, exit: Promise<number>) {
     super()

@@ -1,7 +1,7 @@
 /**
  * State that the threads of a process share about their environment instances: how many each has open, whether it has been asked to exit,
  * and which values of `{index}` (a placeholder in options that gives each instance its own number) are taken. A thread is terminated only
- * when it has no open instance, or has made no progress for STILL_MS. A thread's counters include the threads that it started, and a
+ * when it has no open instance, or has made no progress for NO_PROGRESS_MS. A thread's counters include the threads that it started, and a
  * request to exit reaches those too.
  */
 
@@ -11,19 +11,20 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { sharedWords } from '../../../util/threads/shared.ts'
 import { CLOSE_TIMEOUT_MS, ENDING_POLL_MS, INDICES_MAX, LEFTOVER_GRACE_MS } from './limits.ts'
 
-const LEAVE = 0
+/** Indices into a thread's shared counters. SHOULD_EXIT is 1 once the thread was asked to exit, and OPEN counts its open instances. */
+const SHOULD_EXIT = 0
 const OPEN = 1
 /** The index of a counter that changes whenever an instance makes progress. */
-const MOVES = 2
+const PROGRESS = 2
 const WORDS = 3
 
 /** How long a closing thread may show no progress: enough for one call or `close`, and then for ending the processes left behind. */
-const STILL_MS = CLOSE_TIMEOUT_MS + 2 * LEFTOVER_GRACE_MS
+const NO_PROGRESS_MS = CLOSE_TIMEOUT_MS + 2 * LEFTOVER_GRACE_MS
 
 const KEY = 'grapevine: environment instances'
 
 interface Shared {
-  /** This thread's shared counters (LEAVE, OPEN and MOVES), then those of its ancestors up to the main thread. */
+  /** This thread's shared counters (SHOULD_EXIT, OPEN and PROGRESS), then those of its ancestors up to the main thread. */
   readonly chain: readonly Int32Array[]
   /** For each index, 1 + the id of the thread that holds it, or 0 if the index is free. */
   readonly owners: Int32Array
@@ -41,7 +42,7 @@ export function withInstances(start: () => Worker): Worker {
   try {
     worker = start()
   } finally {
-    // Threads that other code starts must not inherit these words, because this module does not end them.
+    // Threads that other code starts must not inherit these shared counters, because this module does not end such threads.
     setEnvironmentData(KEY, undefined)
   }
   const owner = worker.threadId + 1
@@ -54,17 +55,17 @@ export function withInstances(start: () => Worker): Worker {
   return worker
 }
 
-/** One promise for each thread that is ending. A listener for every caller would make Node warn of a leak. */
+/** One shared promise for each thread that is ending. An `exit` listener for every caller would make Node warn of a listener leak. */
 const exits = new WeakMap<Worker, Promise<unknown>>()
 
 /**
- * Asks a thread to close its instances and exit. Terminates the thread once `graceMs` has passed and it is no longer closing any. Resolves
- * when the thread has exited.
+ * Asks a thread to close its instances and exit. Terminates the thread once `graceMs` has passed and the thread is no longer closing an
+ * instance. Resolves when the thread has exited.
  */
 export async function endThread(worker: Worker, graceMs: number): Promise<void> {
   const words = started.get(worker)
   if (words === undefined) return
-  Atomics.store(words, LEAVE, 1)
+  Atomics.store(words, SHOULD_EXIT, 1)
   const isClosing = closingWatch(words)
   const beganMs = performance.now()
   const look = () => {
@@ -86,30 +87,30 @@ export async function endThread(worker: Worker, graceMs: number): Promise<void> 
  */
 export function awaitThreads(waiting: (ms: number) => void, threads: readonly Worker[] = [...started.keys()]): void {
   const all = threads.flatMap((thread) => started.get(thread) ?? [])
-  for (const words of all) Atomics.store(words, LEAVE, 1)
+  for (const words of all) Atomics.store(words, SHOULD_EXIT, 1)
   const watches = all.map(closingWatch)
   const beganMs = performance.now()
   while (watches.filter((isClosing) => isClosing()).length > 0) {
     waiting(performance.now() - beganMs)
-    Atomics.wait(own, LEAVE, Atomics.load(own, LEAVE), ENDING_POLL_MS)
+    Atomics.wait(own, SHOULD_EXIT, Atomics.load(own, SHOULD_EXIT), ENDING_POLL_MS)
   }
 }
 
-/** Returns a function that is true while a thread has open instances and has made progress within STILL_MS, counted from now. */
+/** Returns a function that is true while a thread has open instances and has made progress within NO_PROGRESS_MS, counted from now. */
 function closingWatch(words: Int32Array): () => boolean {
-  let moves = Atomics.load(words, MOVES)
+  let moves = Atomics.load(words, PROGRESS)
   let movedAtMs = performance.now()
   return () => {
-    const now = Atomics.load(words, MOVES)
+    const now = Atomics.load(words, PROGRESS)
     if (now !== moves) movedAtMs = performance.now()
     moves = now
-    return Atomics.load(words, OPEN) > 0 && performance.now() - movedAtMs < STILL_MS
+    return Atomics.load(words, OPEN) > 0 && performance.now() - movedAtMs < NO_PROGRESS_MS
   }
 }
 
 /** Whether this thread or one of its ancestors was asked to exit. Never true in the main thread. */
 export function isLeaving(): boolean {
-  return shared.chain.some((words) => Atomics.load(words, LEAVE) !== 0)
+  return shared.chain.some((words) => Atomics.load(words, SHOULD_EXIT) !== 0)
 }
 
 /** The open instances in all threads of the process. A Python vector environment counts as one. */
@@ -122,9 +123,9 @@ export function countOpen(change: number): void {
   moved()
 }
 
-/** Records that an instance made progress, which restarts the deadline of any thread that waits for this one. */
+/** Records that an instance made progress, which restarts the deadline of any thread that waits for the current thread to exit. */
 export function moved(): void {
-  for (const words of shared.chain) Atomics.add(words, MOVES, 1)
+  for (const words of shared.chain) Atomics.add(words, PROGRESS, 1)
 }
 
 /** Claims the lowest index that no other instance in this process holds. Throws `option` if all are taken. */

@@ -1,8 +1,8 @@
 /**
- * A warden ends the processes that an environment leaves behind, even if this process was killed. It is a shell in its own session that
- * waits for its input to close. It finds the processes by an environment variable, which survives `setsid` and double forks, and by a
- * process group, which survives a cleared environment. They get SIGTERM, and SIGKILL after LEFTOVER_GRACE_MS. Windows has no warden, and
- * uses job objects instead (bridge/python/grapevine_bridge/life/windows.py).
+ * A warden ends the processes that an environment leaves behind, even if this process was killed. The warden is a shell in its own session
+ * that waits for its input to close. It then finds the processes by an environment variable, which survives `setsid` and double forks, and
+ * by a process group, which survives cleared variables. The processes get SIGTERM, and SIGKILL after LEFTOVER_GRACE_MS. Windows has no
+ * warden, and uses job objects instead (bridge/python/grapevine_bridge/life/windows.py).
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -45,7 +45,7 @@ export class Warden {
    */
   constructor(mark: string, group?: number) {
     this.#mark = mark
-    const shell = HAS_WARDENS ? spawn(...command(mark, group), { stdio: ['pipe', 'ignore', 'ignore'], ...apart() }) : null
+    const shell = HAS_WARDENS ? spawn(...command(mark, group), { stdio: ['pipe', 'ignore', 'ignore'], ...detachedOptions() }) : null
     this.#shell = shell
     this.#ended = new Promise((resolve) => {
       if (shell === null) resolve()
@@ -66,20 +66,20 @@ export class Warden {
   /** Like `sweep`, but blocking, for a thread that cannot return to its event loop. */
   sweepNow(group?: number): void {
     if (this.#shell === null) return
-    spawnSync(...command(this.#mark, group), { stdio: 'ignore', ...apart() })
+    spawnSync(...command(this.#mark, group), { stdio: 'ignore', ...detachedOptions() })
     this.#shell.kill('SIGKILL')
     this.#shell.stdin?.destroy()
   }
 }
 
 function command(mark: string, group: number | undefined): [string, string[]] {
-  // If no process started, Node reports pid 0. That is the group of the kernel's threads, so it must not be passed on.
+  // If no process started, Node reports pid 0. Group 0 holds the kernel's threads, so that pid must not be passed to the script.
   return ['/bin/sh', ['-c', SCRIPT, 'grapevine-warden', mark, group ? String(group) : '']]
 }
 
 /**
  * Spawn options that put the warden out of reach of the terminal's signals, and drop the marker variables of an outer Grapevine process.
  */
-function apart() {
+function detachedOptions() {
   return { detached: true, env: { PATH: `/usr/bin:/bin:${process.env.PATH ?? ''}`, LC_ALL: 'C' } }
 }

@@ -29,14 +29,21 @@ import type { Argument } from './options.ts'
 export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTimeoutMs', 'stepTimeoutMs']
 
 /** Options that Grapevine handles itself, and never passes to the environment. */
-const OURS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
+const GRAPEVINE_OPTIONS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
 
-/** The literals that are parsed for a module: three words, lists and maps. In quotes these stay text, as does a long integer. */
+/**
+ * Whether a value for a custom JavaScript environment is parsed as a Python literal. That holds for True, False, None, lists and maps, with
+ * or without quotes, and for an integer of 16 or more digits. A quoted value loses its quotes but stays text, and the long integer stays
+ * text too.
+ */
 export function isModuleLiteral(value: unknown): value is string {
   return typeof value === 'string' && /^(["']?)(True|False|None|-?\d{16,}|\[.*\]|\{.*:.*\})\1$/s.test(value)
 }
 
-/** Parses the typed option values as Python literals. */
+/**
+ * Parses the option values that the user typed as Python literals. If `inPython` is false, only the values that `isModuleLiteral` accepts
+ * are parsed.
+ */
 export function readArguments(options: Options, inPython = true): Options {
   const read = (value: unknown) => (typeof value === 'string' && (inPython || isModuleLiteral(value)) ? readLiteral(value) : value)
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, read(value)]))
@@ -45,18 +52,18 @@ export function readArguments(options: Options, inPython = true): Options {
 /** The options as a run's manifest stores them: without machine-specific options, and with digests in place of file paths. */
 export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, [INTEGER_FORMS]: ___, ...options }: Options): Options {
   if (!sourceOf(id).inPython) return options
-  return Object.fromEntries(Object.entries(shared(options)).map(([name, value]) => [name, shown(value as Argument)]))
+  return Object.fromEntries(Object.entries(withoutLocalOptions(options)).map(([name, value]) => [name, withDigests(value as Argument)]))
 }
 
 /**
- * `manifestOptions`, for a comparison with those of `trained`. Earlier releases stated a file argument as its plain path, or as a digest that
- * depends on line endings, and a module's `False` as text, so an option that matches in such a form keeps it. They also stored the
- * digests of files that the environment writes, which are not compared.
+ * Like `manifestOptions`, but for a comparison with the stored options `trained`. Earlier releases stored a file argument as its plain
+ * path, or as a digest that depends on line endings, and stored a JavaScript environment's `False` as text. An option that matches in such
+ * an old form gets the value from `trained`. So does the path of a file that the environment writes, whose digest earlier releases stored.
  */
 export function comparableOptions(trained: Options, id: string, options: Options): Options {
   const entries = Object.entries(manifestOptions(id, options)).map(([name, value]) => {
     const isTheirs = (form: unknown) => sameButOffsets(form, trained[name])
-    const isEarlier = (_: unknown, form: number) => isTheirs(shown(options[name] as Argument, form))
+    const isEarlier = (_: unknown, form: number) => isTheirs(withDigests(options[name] as Argument, form))
     const isSame =
       isTheirs(value) ||
       isTheirs(options[name]) ||
@@ -69,13 +76,13 @@ export function comparableOptions(trained: Options, id: string, options: Options
   return Object.fromEntries(entries)
 }
 
-function shared(options: Options): Options {
+function withoutLocalOptions(options: Options): Options {
   return Object.fromEntries(Object.entries(options).filter(([name]) => !LOCAL_OPTIONS.includes(name)))
 }
 
 /** Whether a manifest's options include values that every participant has to type. */
 export function needsTyping(options: Options): boolean {
-  return Object.values(shared(options)).some((value) => !isHarmless(value as Argument))
+  return Object.values(withoutLocalOptions(options)).some((value) => !isHarmless(value as Argument))
 }
 
 /**
@@ -83,14 +90,16 @@ export function needsTyping(options: Options): boolean {
  * name something on a machine is replaced by a placeholder.
  */
 export function setsOfOptions(options: Options, foreign: boolean): string[] {
-  const names = Object.entries(shared(options)).filter(([name]) => /^\w+$/.test(name) && (!OURS.includes(name) || !foreign))
+  const names = Object.entries(withoutLocalOptions(options)).filter(
+    ([name]) => /^\w+$/.test(name) && (!GRAPEVINE_OPTIONS.includes(name) || !foreign),
+  )
   return names.map(([name, value]) => {
     const open = foreign && !isIndex(value) && !(isHarmless(value as Argument) && /^\S*$/.test(String(value)))
     return `env.${name}=${open ? (isDigest(value) ? 'FILE' : 'VALUE') : typeof value === 'string' ? value : JSON.stringify(value)}`
   })
 }
 
-/** What a manifest says of an environment. */
+/** The id, version and options of an environment, as a run's manifest states them. */
 interface Stated {
   readonly id: string
   readonly version: string
@@ -98,12 +107,12 @@ interface Stated {
 }
 
 /**
- * The options for creating a manifest's environment on this machine. `typed` has the user's options, which have been found to fit. A
- * non-Python environment gets the manifest's options, plus two kinds that each peer may choose itself: ranges for domain randomisation, and
- * the offsets N in `{index+N}`, which number the instances.
+ * The options for creating a manifest's environment on this machine. `typed` has the options that the user gave, which the caller has
+ * already compared with the manifest. A non-Python environment gets the manifest's options, plus two kinds that each peer may choose
+ * itself: ranges for domain randomisation, and the offsets N in `{index+N}`, which number the instances.
  */
 export function optionsHere({ id, options }: Stated, typed: Options): Options {
-  if (sourceOf(id).inPython) return { ...shared(options), ...typed }
+  if (sourceOf(id).inPython) return { ...withoutLocalOptions(options), ...typed }
   return { ...options, ...rangesOf(typed), ...indexedOptions(typed) }
 }
 
@@ -121,31 +130,31 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   if (own && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) {
     throw unnamed(`its environment ${id} is a custom one${stored ? ', and a run does not store its code' : " of the run's creator"}.`)
   }
-  const theirs = shared(options)
+  const theirs = withoutLocalOptions(options)
   const isTaken = (value: unknown) => (stored ? !isDigest(value) : !own && isHarmless(value as Argument))
-  const untyped = Object.keys(theirs).filter((name) => !OURS.includes(name) && !(name in typed) && !isTaken(theirs[name]))
+  const untyped = Object.keys(theirs).filter((name) => !GRAPEVINE_OPTIONS.includes(name) && !(name in typed) && !isTaken(theirs[name]))
   if (untyped.length > 0)
     throw unnamed(`${untyped.join(' and ')} of ${id} must be given here: the arguments of a run are compared, and not followed.`)
 }
 
 /**
  * The options with which to run an exported policy in an environment that the user named, if that environment or the one of training is
- * custom. Only the options in OURS are kept. The arguments stored with the policy never reach custom code, which may already have its own
- * arguments, as a pickled instance does. Returns null if neither environment is custom.
+ * custom. Only the options in GRAPEVINE_OPTIONS are kept. The arguments stored with the policy never reach custom code, which may already
+ * have its own arguments, as a pickled instance does. Returns null if neither environment is custom.
  */
 export function optionsForNamed({ id, version, options }: Stated): Options | null {
   if (!isOwnTask(id, version) && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) return null
-  return Object.fromEntries(Object.entries(options).filter(([name]) => OURS.includes(name)))
+  return Object.fromEntries(Object.entries(options).filter(([name]) => GRAPEVINE_OPTIONS.includes(name)))
 }
 
 /** Replaces each path of an input file in `value` with the digest of the file's contents. */
-function shown(value: Argument, earlierForm?: number): Argument {
+function withDigests(value: Argument, earlierForm?: number): Argument {
   return mapFiles(value, (_, digest) => digest, earlierForm)
 }
 
 /** Applies `change` to each path in the options that a manifest would store as a digest. */
 export function withFileArguments(options: Options, change: (path: string) => string): Options {
-  return { ...options, ...(mapFiles(shared(options) as Argument, change) as Options) }
+  return { ...options, ...(mapFiles(withoutLocalOptions(options) as Argument, change) as Options) }
 }
 
 function mapFiles(value: Argument, change: (path: string, digest: string) => string, earlierForm?: number): Argument {

@@ -3,7 +3,7 @@
  * an option in the run's shared settings, so all peers agree. A run that was created without the option keeps its unprocessed screens.
  */
 
-/** `--set env.atariPreprocessing=False` leaves the screens as they are. */
+/** The name of the option that turns the preprocessing on. `--set env.atariPreprocessing=False` leaves the screens as they are. */
 const ATARI = 'atariPreprocessing'
 
 /** A lost life ends the episode for the learner, and each life begins with FIRE (see lives.py). */
@@ -12,8 +12,8 @@ const LIVES = { episodicLife: true, fireReset: true }
 const GAMES = /^gym:(ALE\/[A-Za-z0-9]+(-v\d+)?|[A-Z][A-Za-z0-9]*NoFrameskip-v4)$/
 
 /**
- * The options for a new run of `id`, given the creator's `options`. Options that already set the preprocessing, as a run's saved settings
- * do, are returned unchanged.
+ * Adds the default Atari preprocessing to the `options` of a new run of `id`. Options that already set the preprocessing, as a run's saved
+ * settings do, are returned unchanged. So are the options of any other environment.
  */
 export function newRunOptions(id: string, options: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   if (!GAMES.test(id) || ATARI in options || 'obs_type' in options) return options

@@ -13,15 +13,16 @@ import { GYMNASIUM_VERSION, nameTask, type PythonTask, readTask, versionOf, word
 import { readBridgeOptions } from './options.ts'
 
 /**
- * Whether the task is a plain Gymnasium id, which any Python with the right packages has, so that other peers need not name it themselves.
+ * Whether the environment is a plain Gymnasium id. Any Python with the right packages has such an environment, so joining peers need not
+ * give `--env`.
  */
 export function isKnownTask({ file, version }: OwnModule): boolean {
   return version === GYMNASIUM_VERSION && gymnasiumId(file) !== null
 }
 
 /**
- * Returns the task's id, and the name and version (`module`) that other threads pass to `nameTask` to register it too. Throws the errors of
- * `describe`, and `unknown_environment` if `env` is malformed.
+ * Returns the environment's id, and the name and version (`module`) that other threads pass to `nameTask` to register the environment too.
+ * Throws the errors of `describe`, and `unknown_environment` if `env` is malformed.
  */
 export function chooseTask(
   env: string,

@@ -68,7 +68,7 @@ export interface Description extends Form {
   readonly wrapperLimit?: number | null
   /** The id under which the environment is registered in Python, or null if it is not registered. */
   readonly id: string | null
-  /** A text that identifies the current version of a custom environment's module. */
+  /** A text that identifies the current version of the Python module that registers a custom environment. */
   readonly release: string | null
   /** The environment's local files, or null if it is an installed package. */
   readonly files?: UsedFiles | null
@@ -82,15 +82,23 @@ export interface Description extends Form {
   readonly times?: CallTimes | null
   /** The names of the scripted opponents that a game provides, if any. */
   readonly opponents?: readonly string[]
-  /** True for a game that declares simultaneous moves, or whose rewards are available only through PettingZoo's `last()`. */
+  /**
+   * True for a turn-based PettingZoo game that Grapevine 0.2.0 would play wrongly: either its metadata declares simultaneous moves
+   * (`is_parallelizable`), or its rewards are available only through `last()`.
+   */
   readonly unconventional?: boolean
-  /** True if the agents take turns although the environment declares simultaneous moves, and it is not suitable for self-play. */
+  /**
+   * True for a PettingZoo environment whose agents take turns although its metadata declares simultaneous moves, and which is not suitable
+   * for self-play.
+   */
   readonly hidesTurns?: true
   readonly goals?: Goals
   readonly vector?: OwnVector
   /** Whether the environment can render images. */
   readonly draws: boolean
-  /** The wrappers inside the environment that keep running statistics, if any. */
+  /**
+   * The wrappers inside the environment that keep running statistics, such as NormalizeObservation. Grapevine cannot save those statistics.
+   */
   readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[]
 }
 
@@ -105,7 +113,10 @@ type Bound = number | string | readonly (number | string)[]
 /** The key under which descriptions are cached. A new thread inherits those that are known when it starts. */
 const SHARED = 'grapevine: described tasks'
 
-/** Replaces this thread's cached descriptions with those of another thread, which may have gained more since it started this one. */
+/**
+ * Replaces this thread's cached descriptions with those of its parent thread, which may have cached more descriptions since it started this
+ * thread.
+ */
 export function inheritDescriptions(descriptions: Readonly<Record<string, Description>>): void {
   setEnvironmentData(SHARED, descriptions)
   noteOutputs(Object.values(descriptions).flatMap(({ outputs = [] }) => outputs))
@@ -177,8 +188,8 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
 }
 
 /**
- * Like `describe`, for options that may have `maxRows`. That only pads the observations, so the description without it, which is usually
- * cached, is resized.
+ * Like `describe`, but the options may have `maxRows`, the padded length of Sequence observations. That option changes only the padding, so
+ * the description without the option, which is usually cached, is resized.
  */
 export function describePadded(task: PythonTask, options: BridgeOptions): Description {
   const maxRows = maxRowsIn(options.arguments)

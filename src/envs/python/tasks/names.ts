@@ -30,7 +30,7 @@ export function wordsOf(task: PythonTask): string {
   return 'module' in task ? `gym:${task.module}:${task.id}` : `gym:${task.id}`
 }
 
-/** Registers a task in this thread, and returns its manifest id. `file` holds the value of `--env`. */
+/** Registers a Python environment (a task) in this thread, and returns its id for a run's manifest. `file` holds the value of `--env`. */
 export function nameTask({ file, version, idSuffix = '' }: OwnModule): string {
   const task = readTask(file)!
   const id = manifestId(task) + idSuffix
@@ -45,7 +45,7 @@ export function taskOf(id: string): { readonly task: PythonTask; readonly versio
   return named.get(id) ?? (known === null ? null : { task: { id: known }, version: GYMNASIUM_VERSION })
 }
 
-/** Whether this id and version denote a custom Python task, which every participant has to name. */
+/** Whether this id and version denote a custom Python environment, which the user of every peer has to name with `--env`. */
 export function isOwnTask(id: string, version: string): boolean {
   return sourceOf(id).inPython && version !== GYMNASIUM_VERSION
 }

@@ -21,15 +21,19 @@ export interface BridgeOptions {
   /** The number of child processes that share a vector environment. At most one per environment is started. */
   readonly processes: number
   /**
-   * Present only in a sharded learner: the index of this vector's first environment among the peer's. The seed of the vector's first reset
-   * must be the peer's seed plus the vector's first row, which is this index times the number of agents.
+   * Present only if the peer divides its environments among several threads (shards): the index of this vector's first environment among
+   * all of the peer's. The seed of the vector's first reset must be the peer's seed plus the vector's first row, which is this index times
+   * the number of agents.
    */
   readonly firstEnvironment?: number
   /** How long Python may take to import the environment, and to create each instance. */
   readonly startTimeoutMs: number
   /** How long one step or reset of one instance may take before the child counts as hung. */
   readonly stepTimeoutMs: number
-  /** For checks and `--deterministic`: each instance has its own state of Python's global random generators. */
+  /**
+   * If true, each instance has its own state of Python's global random generators. Environment checks and `--deterministic` set this
+   * option.
+   */
   readonly separateRandom: boolean
   /**
    * True with the option `trialEpisodes`, which joins several episodes into one trial for meta-RL. Each instance then keeps what its
@@ -55,7 +59,8 @@ export const SEPARATE_RANDOM = 'separate random'
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
 
 /**
- * Throws `option` for an invalid value. Options that are not the bridge's own are passed to the environment, which accepts or rejects them.
+ * Separates the bridge's own options from the environment's arguments, which the environment itself accepts or rejects. Throws the error
+ * `option` for an invalid value.
  */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
   const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options

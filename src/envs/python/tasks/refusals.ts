@@ -235,7 +235,8 @@ function unknown(words: string, python: string, known: readonly string[]): Grape
 }
 
 /**
- * A "did you mean" question for an id in `known` that differs from `words` at most in its prefix (such as `classic/`) and version, or null.
+ * Looks in `known` for an id that differs from the user's name `words` at most in its prefix (such as `classic/`) and its version. Returns
+ * a "did you mean" question with that id, or null.
  */
 function otherVersion(words: string, known: unknown): string | null {
   const nameOf = (id: string) => id.replace(/^.*[:/]|[_-]v\d+$/g, '')
