@@ -1,6 +1,7 @@
 /**
- * The vector form of any environment: `count` of them stepped one after another, with same-step autoreset. Remote instances begin each call
- * together, and so wait side by side.
+ * Builds a vector environment from single environments, like DummyVecEnv in Stable-Baselines3. The instances are stepped one after another,
+ * with same-step autoreset. Asynchronous instances, which live in another thread, all start each call before any result is awaited, and so
+ * run concurrently.
  */
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -23,9 +24,9 @@ import type {
 import { packStates, unpackStates } from './states.ts'
 
 /**
- * Takes ownership of `singles` (at least one, all of the same kind). Saving state and rendering are offered if all of them offer it.
- * `masked` says whether their infos have action masks, and is called only if that must be known before the first reset. With `asTeam`, the
- * vector has the per-agent flags `team` even for a single agent.
+ * Takes ownership of `singles` (at least one environment, all of the same kind). The vector can save its state and render if all of them
+ * can. `masked` says whether their infos have action masks, and is called only if that must be known before the first reset. With `asTeam`,
+ * the vector has the per-agent flags `team` even for a single agent.
  */
 export function vectorOfSingles(singles: readonly Environment[], masked = () => false, asTeam = false): VectorEnvironment {
   const vector: VectorEnvironment = new SinglesVector(singles, masked, asTeam)
@@ -70,10 +71,10 @@ class SinglesVector implements VectorEnvironment {
   readonly #isRemote: boolean
   #masks: ActionMasks | undefined
   #begun = false
-  /** Whether remote instances have begun a step whose results have not been taken. */
+  /** Whether instances in another thread have started a step whose results have not been read yet. */
   #isStepping = false
   /** True once `actionMasks` has been read as undefined. Masks may not appear after that. */
-  #denied = false
+  #reportedNoMasks = false
 
   constructor(singles: readonly Environment[], masked: () => boolean, asTeam: boolean) {
     const [first] = singles
@@ -97,9 +98,9 @@ class SinglesVector implements VectorEnvironment {
   }
 
   get actionMasks(): ActionMasks | undefined {
-    if (this.#masks === undefined && !this.#denied && !this.#begun && this.#masked())
+    if (this.#masks === undefined && !this.#reportedNoMasks && !this.#begun && this.#masked())
       this.#masks = allocateMasks(this.actionSpace, this.count)
-    this.#denied = this.#masks === undefined
+    this.#reportedNoMasks = this.#masks === undefined
     return this.#masks
   }
 
@@ -126,7 +127,7 @@ class SinglesVector implements VectorEnvironment {
         out.truncated[i] = result.truncated ? 1 : 0
         if (over) this.#keepFinal(result, i, out)
       } else this.#stepAgents(team, result, i, out)
-      if (!over) this.#show(result, i, out.observations)
+      if (!over) this.#writeObservation(result, i, out.observations)
       else if (this.#isRemote) ended.push(i)
       else this.#begin(single, i, out.observations, {})
     }
@@ -178,12 +179,12 @@ class SinglesVector implements VectorEnvironment {
     // In a game, `info.player` is not a metric.
     this.#finalInfos[i] = readInfo(this.movers === undefined ? info : { ...info, player: undefined })
     this.#infos[i] = undefined
-    this.#show(single.reset(options), i, observations)
+    this.#writeObservation(single.reset(options), i, observations)
   }
 
-  #show({ observation, info, team }: ResetResult, i: number, observations: Float32Array): void {
+  #writeObservation({ observation, info, team }: ResetResult, i: number, observations: Float32Array): void {
     observations.set(observation, i * this.#width)
-    this.#note(info, i, 'observations')
+    this.#recordMaskAndPlayer(info, i, 'observations')
     if (team === undefined) return
     const width = this.#width / this.#agents
     for (let agent = 0, row = i * this.#agents; agent < this.#agents; agent++, row++) {
@@ -194,7 +195,7 @@ class SinglesVector implements VectorEnvironment {
 
   #keepFinal({ observation, info }: StepResult, i: number, out: VectorBuffers): void {
     out.finalObservations.set(observation, i * this.#width)
-    this.#note(info, i, 'finalObservations')
+    this.#recordMaskAndPlayer(info, i, 'finalObservations')
   }
 
   #actionOf(actions: Int32Array | Float32Array, i: number): number | Float32Array {
@@ -226,10 +227,10 @@ class SinglesVector implements VectorEnvironment {
   }
 
   /** Records the player to move and the action mask from an info. An info without a mask allows all actions. */
-  #note({ actionMask, player }: StepResult['info'], i: number, of: keyof ActionMasks): void {
+  #recordMaskAndPlayer({ actionMask, player }: StepResult['info'], i: number, of: keyof ActionMasks): void {
     if (this.movers !== undefined) this.movers[of][i] = player as number
     if (this.#masks === undefined && actionMask === undefined) return
-    if (this.#denied) {
+    if (this.#reportedNoMasks) {
       const message = 'The environment gave its first info.actionMask in the middle of an episode; give one from reset() on.'
       throw new GrapevineError('action_mask', 'local', message)
     }

@@ -44,13 +44,13 @@ class MendedVector implements VectorEnvironment {
   readonly team?: TeamRows
   readonly movers?: Movers
   inner: VectorEnvironment
-  /** Whether `inner` has replaced another and made no step yet. */
+  /** True if `inner` was recreated after a fault and has not made a step yet. */
   isNew = false
   readonly #make: () => VectorEnvironment
   readonly #tell: (message: string) => void
   readonly #patience: Patience
   /** The last observations. They become the final observations of episodes that a fault truncates. */
-  readonly #seen: Float32Array
+  readonly #lastObservations: Float32Array
   #seed = 0
 
   constructor(make: () => VectorEnvironment, first: VectorEnvironment, name: string, tell: (message: string) => void) {
@@ -68,7 +68,7 @@ class MendedVector implements VectorEnvironment {
     this.#make = make
     this.#tell = tell
     this.#patience = new Patience(name)
-    this.#seen = new Float32Array(count * observationSpace.low.length)
+    this.#lastObservations = new Float32Array(count * observationSpace.low.length)
   }
 
   reset(seed: number | null, observations: Float32Array): void {
@@ -82,7 +82,7 @@ class MendedVector implements VectorEnvironment {
       work()
       this.#see(observations)
     } catch (error) {
-      this.#mend(error, observations)
+      this.#recreate(error, observations)
     }
   }
 
@@ -97,7 +97,7 @@ class MendedVector implements VectorEnvironment {
       this.team?.over.set(this.inner.team!.over)
       this.#patience.stepped(out.terminated.includes(1) || out.truncated.includes(1))
     } catch (error) {
-      out.finalObservations.set(this.#seen)
+      out.finalObservations.set(this.#lastObservations)
       this.actionMasks?.finalObservations.set(this.actionMasks.observations)
       this.movers?.finalObservations.set(this.movers.observations)
       out.rewards.fill(0)
@@ -108,7 +108,7 @@ class MendedVector implements VectorEnvironment {
         this.team.over.fill(1)
         endAbsentSteps(this.team, out)
       }
-      this.#mend(error, out.observations)
+      this.#recreate(error, out.observations)
     }
   }
 
@@ -118,7 +118,7 @@ class MendedVector implements VectorEnvironment {
 
   #see(observations: Float32Array): void {
     for (const value of observations) requireNumber('observation', value)
-    this.#seen.set(observations)
+    this.#lastObservations.set(observations)
     this.team?.present.set(this.inner.team!.present)
     this.movers?.observations.set(this.inner.movers!.observations)
     const { actionMasks } = this.inner
@@ -127,8 +127,8 @@ class MendedVector implements VectorEnvironment {
     this.actionMasks?.finalObservations.set(actionMasks.finalObservations)
   }
 
-  /** Replaces `inner` and begins new episodes. Throws if it has failed too often. */
-  #mend(error: unknown, observations: Float32Array): void {
+  /** Recreates `inner` and begins new episodes. Throws if the environment has failed too often. */
+  #recreate(error: unknown, observations: Float32Array): void {
     for (let failure = error; ; ) {
       const told = this.#patience.failed(failure)
       closeBroken(this.inner)

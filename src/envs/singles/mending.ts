@@ -6,9 +6,10 @@
  * real observation, and the fault is not mistaken for a terminal state.
  *
  * If many episodes end in faults, the actions are assumed to cause them, like illegal moves in a game. Such an episode then terminates with
- * a return as low as the worst complete episode's, so that the policy unlearns those actions. Where episodes cost and never terminate, it
- * stays truncated, because a termination would escape all later costs. In a two-player game, the player who moved instead gets minus the
- * largest reward magnitude seen so far. An environment that keeps failing is given up.
+ * a return as low as the worst complete episode's, so that the policy unlearns those actions. If returns are negative and episodes never
+ * terminate, the episode stays truncated, because a termination would let the policy escape all later costs. In a two-player game, the
+ * player who moved instead gets minus the largest reward magnitude seen so far. If the environment keeps failing, the error
+ * `environment_failed` is thrown.
  */
 import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
 import { withoutResets } from '../module/members.ts'
@@ -25,7 +26,7 @@ export class Mended extends Wrapper implements Environment {
   readonly #patience: Patience
   readonly #teller: FaultTeller
   /** The last observation, which ends an episode that a fault cuts short. `#mask` and `#player` belong to this observation. */
-  readonly #seen: Float32Array
+  readonly #lastObservation: Float32Array
   #mask: unknown
   #player: unknown
   #seed = 0
@@ -46,7 +47,7 @@ export class Mended extends Wrapper implements Environment {
     this.#make = make
     this.#patience = new Patience(name)
     this.#teller = teller
-    this.#seen = new Float32Array(this.agents * sizeOf(this.observationSpace))
+    this.#lastObservation = new Float32Array(this.agents * sizeOf(this.observationSpace))
     if (this.inner.saveState === undefined || this.inner.restoreState === undefined) return
     this.saveState = () => this.inner.saveState!()
     this.restoreState = (bytes) => {
@@ -69,7 +70,7 @@ export class Mended extends Wrapper implements Environment {
         this.#see(begun)
         return begun
       } catch (error) {
-        this.#mend(error)
+        this.#recreate(error)
       }
     }
   }
@@ -91,17 +92,17 @@ export class Mended extends Wrapper implements Environment {
       return result
     } catch (error) {
       this.#countEpisode(1)
-      this.#mend(error)
+      this.#recreate(error)
       const isPenalised = this.#brokenShare > BROKEN_SHARE_OF_TASK
       const terminated = isPenalised && (this.#hasTerminated || this.#lowestReturn === 0 || this.players === 2)
       const reward = isPenalised ? Math.min(0, this.#lowestReturn - this.#return) : 0
       const info = { ...(this.#mask !== undefined && { actionMask: this.#mask }), ...(this.players === 2 && { player: this.#player }) }
-      return { observation: this.#seen, reward, terminated, truncated: !terminated, info }
+      return { observation: this.#lastObservation, reward, terminated, truncated: !terminated, info }
     }
   }
 
   #see({ observation, info }: Pick<StepResult, 'observation' | 'info'>): void {
-    this.#seen.set(observation)
+    this.#lastObservation.set(observation)
     this.#mask = info.actionMask
     this.#player = info.player
   }
@@ -110,8 +111,8 @@ export class Mended extends Wrapper implements Environment {
     this.#brokenShare += (broken - this.#brokenShare) / BROKEN_MEMORY_EPISODES
   }
 
-  /** Replaces `inner`. Throws if it has failed too often. */
-  #mend(error: unknown): void {
+  /** Recreates `inner`. Throws if the environment has failed too often. */
+  #recreate(error: unknown): void {
     const told = this.#patience.failed(error)
     closeBroken(this.inner)
     this.#teller.tell(told)
@@ -119,7 +120,7 @@ export class Mended extends Wrapper implements Environment {
       this.inner = this.#make()
       this.#unseeded = true
     } catch (failure) {
-      this.#mend(failure)
+      this.#recreate(failure)
     }
   }
 }

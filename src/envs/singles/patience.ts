@@ -15,7 +15,7 @@ export class Patience {
   /** The faults since the last complete episode, or since ENVIRONMENT_RECOVERED_STEPS consecutive good steps. */
   #inARow = 0
   /** The faults since the last good step. */
-  #barren = 0
+  #faultsSinceGoodStep = 0
   #goodSteps = 0
 
   /** `name` is the subject that begins each message, such as "Environment 3 of Shop-v0". */
@@ -25,13 +25,13 @@ export class Patience {
 
   /** Records a good step. `over` is true if the step ended an episode. */
   stepped(over: boolean): void {
-    this.#barren = 0
+    this.#faultsSinceGoodStep = 0
     if (++this.#goodSteps === ENVIRONMENT_RECOVERED_STEPS || over) this.#inARow = 0
   }
 
   /**
-   * Counts a fault, and returns a message that describes it. Throws `environment_failed` after too many faults. An error that a new
-   * instance would not mend is thrown at once.
+   * Counts a fault, and returns a message that describes the fault. Throws the error `environment_failed` after too many faults. An error
+   * that recreating the instance would not fix is rethrown at once.
    */
   failed(error: unknown): string {
     if (isTooManyRows(error) || isPromiseRefusal(error) || (error instanceof GrapevineError && error.data.isFinal === true)) throw error
@@ -39,7 +39,8 @@ export class Patience {
     this.#faults++
     this.#goodSteps = 0
     this.#inARow++
-    if (++this.#barren <= ENVIRONMENT_FAULTS_MAX && this.#inARow <= BROKEN_EPISODES_MAX) return `${this.#name} was recreated: ${reason}.`
+    if (++this.#faultsSinceGoodStep <= ENVIRONMENT_FAULTS_MAX && this.#inARow <= BROKEN_EPISODES_MAX)
+      return `${this.#name} was recreated: ${reason}.`
     const message = `${this.#name} is given up because it failed ${this.#inARow} times in a row, at last with "${reason}"; ${checking()}.`
     const thrown = !(error instanceof GrapevineError)
     throw Object.assign(new GrapevineError('environment_failed', 'local', message, { reason, thrown }), thrown && { cause: error })

@@ -11,7 +11,7 @@ export function packStates(parts: readonly Uint8Array[]): Uint8Array {
   return joined(parts.flatMap((part) => [packArrays([Uint32Array.of(part.length)]), part]))
 }
 
-/** Throws `state` where `bytes` do not hold `count` parts. */
+/** Splits the result of `packStates`. Throws the error `state` unless `bytes` holds exactly `count` parts. */
 export function unpackStates(bytes: Uint8Array, count: number): Uint8Array[] {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const parts: Uint8Array[] = []

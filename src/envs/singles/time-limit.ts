@@ -1,4 +1,7 @@
-/** Truncates the episodes of one environment after a number of steps, as Gymnasium's TimeLimit: the flag may coincide with `terminated`. */
+/**
+ * Truncates the episodes of one environment after a number of steps. As with Gymnasium's TimeLimit, a step may be both truncated and
+ * terminated.
+ */
 
 import { joined } from '../../util/bytes.ts'
 import { episodeOver } from '../builtin/rows.ts'

@@ -16,8 +16,8 @@ export interface Traits {
 }
 
 /**
- * The random games played before training, to check that a two-player game's rewards sum to zero. Usually each player wins at least one of
- * them. TRIED_MOVES limits their total moves.
+ * The number of random games that are played before training, to check that a two-player game's rewards sum to zero. Usually each player
+ * wins at least one of these games. TRIED_MOVES limits their total moves.
  */
 const TRIED_GAMES = 10
 const TRIED_MOVES = 500

@@ -15,7 +15,7 @@ import { Wrapper } from './wrapper.ts'
 export interface Range {
   readonly drawnFrom: number
   readonly drawnTo: number
-  /** Only whole numbers. */
+  /** True if only integers are sampled. */
   readonly whole?: boolean
 }
 

@@ -7,7 +7,7 @@ export class Wrapper {
   readonly actionSpace: Space
   readonly agents: number
   readonly players: 1 | 2
-  /** Offered if `inner` renders. */
+  /** Present only if `inner` can render. */
   declare readonly render?: () => Picture
   inner: Environment
 

@@ -51,7 +51,7 @@ function trialsOf(inner: VectorEnvironment, episodes: number): VectorEnvironment
   const [width, wide, actionWidth] = [sizeOf(inner.observationSpace), sizeOf(observationSpace), sizeOf(actionSpace)]
   const choices = actionSpace.kind === 'discrete' ? [actionSpace.n] : actionSpace.kind === 'composite' ? actionSpace.choices : []
   const plain = allocateBuffers(inner)
-  /** [n] Episodes of the trial that have ended. */
+  /** [n] The number of episodes that have ended in each row's current trial. */
   const ended = new Int32Array(count)
   /** [n] 1 if the last step ended the row's trial. */
   const over = new Uint8Array(count)
@@ -67,8 +67,8 @@ function trialsOf(inner: VectorEnvironment, episodes: number): VectorEnvironment
     show(row, plain.observations, observations)
   }
   /**
-   * Draws new variants for the flagged rows. They must have just been reset, because only a reset that does not follow a step draws a new
-   * variant.
+   * Draws new variants for the flagged rows. Those rows must have just been reset, because only a reset that does not follow a step draws a
+   * new variant.
    */
   const drawAgain = (flags: Uint8Array, observations: Float32Array): void => {
     inner.restart!(flags, plain.observations)

@@ -15,8 +15,9 @@ import { randomActions } from '../spaces.ts'
 import type { Environment, ResetOptions, ResetResult, StepResult } from '../types.ts'
 
 /**
- * How the variant is kept. `steps`: the environment is stepped again without a reset. `seed`: it is reset with the same seed. `frozen`:
- * like `seed`, but the environment ignores `stepSeed`, so the noise of its steps repeats too.
+ * How an environment's variant (what its `reset` draws) is kept through a trial. `steps`: the environment is stepped again without a reset.
+ * `seed`: the environment is reset with the same seed. `frozen`: like `seed`, but the environment ignores `stepSeed`, so the noise of its
+ * steps repeats too.
  */
 export type Keeping = 'steps' | 'seed' | 'frozen'
 
@@ -28,6 +29,7 @@ const BANDIT_ERRORS = 4
 const NOISE_SEEDS = 8
 const NOISE_STEPS = 32
 
+/** Wraps `inner` so that a reset that has no seed and follows a step repeats the current variant. */
 export function keepingVariant(inner: Environment, keeping: Keeping): Environment {
   const { observationSpace, actionSpace, agents = 1, players = 1, render } = inner
   let random = seededRandom(0, 'trial')
@@ -58,8 +60,8 @@ export function keepingVariant(inner: Environment, keeping: Keeping): Environmen
 }
 
 /**
- * Finds out how to keep the variant by playing `environment`, which has no time limit, and then closes it. `limit` is the run's time limit
- * in steps.
+ * Plays `environment`, which must have no time limit, to find out how its variant can be kept, and then closes the environment. `limit` is
+ * the run's time limit in steps.
  */
 export function keepingOf(environment: Environment, limit: number | null): Keeping {
   try {

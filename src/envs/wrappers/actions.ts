@@ -40,14 +40,17 @@ export function actionBounds(space: Space): ActionBounds {
   })
 }
 
-/** How far exploration reaches at first: one distance for all continuous actions, or one for each, where null is the whole range. */
+/**
+ * How far continuous actions explore at first, as a distance from the allowed value nearest to 0. It is one distance for all action
+ * dimensions, or a list with one per dimension, in which null means the whole range.
+ */
 export type Reach = number | readonly (number | null)[]
 
 export function reachOfAction(reach: Reach | undefined, action: number): number {
   return (typeof reach === 'number' ? reach : reach?.[action]) ?? Number.POSITIVE_INFINITY
 }
 
-/** The part of each action's bounds that lies within `reach` of its value nearest to 0. */
+/** Narrows each action's bounds to the part that lies within `reach` of the allowed value nearest to 0. */
 export function narrowed(bounds: ActionBounds, reach?: Reach): ActionBounds {
   return bounds.map((pair, i) => {
     if (pair === null) return null
@@ -60,7 +63,10 @@ export function boundsWithin(space: Space, reach?: Reach): ActionBounds {
   return narrowed(actionBounds(space), reach)
 }
 
-/** The wrapper boundAction: shows the `bounds` with which a policy was trained, and clips its actions to the environment's own. */
+/**
+ * The wrapper boundAction presents an action space with the `bounds` that a policy was trained with, and clips the policy's actions to the
+ * environment's current bounds.
+ */
 export function boundActions(inner: VectorEnvironment, { bounds, ...others }: Options): Layer {
   refuseOptions('boundAction', others)
   const space = inner.actionSpace.kind === 'composite' ? inner.actionSpace : requireBox('boundAction', inner)
@@ -90,8 +96,9 @@ export function boundActions(inner: VectorEnvironment, { bounds, ...others }: Op
 
 /**
  * The wrapper rescaleAction: maps continuous actions linearly from [`low`, `high`] (default [-1, 1]) to the environment's bounds. Discrete
- * components and unbounded dimensions are unchanged. With `reach`, that range maps to `boundsWithin`, and the action space extends beyond
- * it as far as the environment's bounds, so every action stays possible.
+ * components and unbounded dimensions are unchanged. With the option `reach`, [`low`, `high`] maps to the narrower range from
+ * `boundsWithin` instead. The new action space then extends beyond [`low`, `high`] as far as the environment's bounds, so every action
+ * stays possible.
  */
 export function rescaleActions(inner: VectorEnvironment, { reach, ...options }: Options): Layer {
   const bounds = readOptions('rescaleAction', options, { low: -1, high: 1 })
@@ -112,7 +119,7 @@ export function rescaleActions(inner: VectorEnvironment, { reach, ...options }: 
       const pair = own[k]
       if (pair == null) scaled[i] = actions[i]!
       else scaled[i] = pair[0] + ((pair[1] - pair[0]) * (actions[i]! - bounds.low)) / (bounds.high - bounds.low)
-      // The extended bounds are rounded, and may lie just outside the environment's.
+      // The extended bounds are rounded, so an action at such a bound may map to just outside the environment's bounds.
       if (pair && reach !== undefined) scaled[i] = Math.max(space.low[k]!, Math.min(space.high[k]!, scaled[i]!))
     }
     return scaled

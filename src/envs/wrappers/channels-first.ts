@@ -37,7 +37,7 @@ function readsChannelsFirst(input: readonly number[], { shape, parts }: BoxSpace
 function channelsFirst(inner: VectorEnvironment): VectorEnvironment {
   const { shape, low, high } = inner.observationSpace
   const [height = 1, width = 1, channels = 1] = shape
-  // Taking each pixel for a plane reverses the usual transposition.
+  // `interleaved` moves the channels from the first axis to the last. Treating each pixel as a channel makes it transpose the other way.
   const planes = { from: 0, size: low.length, channels: height * width }
   const space: BoxSpace = { kind: 'box', shape: [channels, height, width], low: interleaved(planes, low), high: interleaved(planes, high) }
   return rearranged(inner, { space, planes }).environment

@@ -1,10 +1,14 @@
 /**
- * Statistics for each column of a table, in running moments that get one sample per observation. That sample has the number of rows, and
- * each column's sum and sum of squares. The means of these give the moments over all rows, however many each observation had.
+ * Normalisation statistics for each column of a table, which is an observation part with one row per item. The running moments get one
+ * sample per observation. That sample holds the number of rows, and each column's sum and sum of squares. The means of these samples give
+ * each column's mean and variance over all rows, however many rows each observation had.
  */
 import type { Rows, Span } from './spans.ts'
 
-/** Sums of squares are this exact, as a share of the squared mean. A smaller variance is rounding error. */
+/**
+ * The rounding error of a column's variance, which is computed from sums of squares, as a share of the squared mean. A smaller variance
+ * cannot be told from 0.
+ */
 const ROUNDING = 1e-13
 /**
  * The rounding error for an input outside a table, whose variance is computed more exactly. An input that alternates between two
@@ -12,22 +16,28 @@ const ROUNDING = 1e-13
  */
 const PLAIN_ROUNDING = 5e-16
 
-/** Whether an input has had only one value. A column's variance is never below ROUNDING, and is rounded again in a saved policy. */
+/**
+ * Whether an input has had only one value so far. A table column gets twice the tolerance, because `resolveColumns` never gives it a
+ * variance below ROUNDING times its squared mean, and a saved policy rounds that variance again.
+ */
 export function isConstant(mean: number, variance: number, isColumn = false): boolean {
   return variance <= (isColumn ? 2 * ROUNDING : PLAIN_ROUNDING) * mean * mean
 }
 
-/** The numbers that `spans` take in a sample of the moments. */
+/**
+ * The length of one sample of the running moments for these observation parts. A table takes one value for its row count and two per
+ * column. Any other part takes one value per element.
+ */
 export function sampleSize(spans: readonly Span[]): number {
   return spans.reduce((sum, { size, rows }) => sum + (rows === undefined ? size : 1 + 2 * rows.columns), 0)
 }
 
-/** The floats from one row to the next. */
+/** The number of floats from the start of one table row to the next, including a Sequence's presence flag. */
 export function strideOf({ columns, isSequence }: Rows): number {
   return columns + Number(isSequence)
 }
 
-/** The rows of the table that begins at `values[from]`, without a Sequence's padding. */
+/** The number of rows in the table that begins at `values[from]`, not counting a Sequence's padding. */
 export function presentRows(values: ArrayLike<number>, from: number, { most, columns, isSequence }: Rows): number {
   if (!isSequence) return most
   let count = 0
@@ -35,7 +45,10 @@ export function presentRows(values: ArrayLike<number>, from: number, { most, col
   return count
 }
 
-/** Writes the sample of the table at `values[from]` to `sample` from `to` on, and returns the index after it. */
+/**
+ * Writes the row count, and each column's sum and sum of squares, of the table at `values[from]` to `sample` from index `to` on. Returns
+ * the next free index.
+ */
 export function writeSums(values: Float32Array, from: number, rows: Rows, sample: Float64Array, to: number): number {
   const { columns } = rows
   const [count, stride] = [presentRows(values, from, rows), strideOf(rows)]
@@ -54,8 +67,8 @@ export function writeSums(values: Float32Array, from: number, rows: Rows, sample
 }
 
 /**
- * Turns the `mean` and `variance` of the samples, in place, into those of the values. Each span's statistics then begin where its part of
- * the sample began: one for each element or, in a table, for each column.
+ * Converts the `mean` and `variance` of the samples, in place, to those of the observed values. Each span's statistics then begin at the
+ * index where its part of the sample began. There is one entry for each element or, in a table, for each column.
  */
 export function resolveColumns(spans: readonly Span[], mean: Float64Array, variance: Float64Array): void {
   let at = 0

@@ -5,10 +5,15 @@ import type { BoxSpace, ObservationPart, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
 import { axesOf, spansOf } from './spans.ts'
 
-/** `part` counts from 0. With `flat` 1 the copy is a vector, and otherwise it keeps the part's axes, for `table` to transpose. */
+/**
+ * The wrapper's options. `part` is the index of the part to copy, from 0. If `flat` is 1, the copy is a flat vector. Otherwise the copy
+ * keeps the part's axes, so that the wrapper `table` can transpose it.
+ */
 const OPTIONS = { part: 0, flat: 0 }
 
-/** Where the copied values are. Throws `option`. */
+/**
+ * The position and size, within the flat observation, of the part that is copied. Throws the error `option` if that part cannot be copied.
+ */
 export function copiedRun(space: BoxSpace, options: Options): { readonly from: number; readonly size: number } {
   const { part } = readOptions('copyPart', options, OPTIONS)
   const span = spansOf(space)[part]

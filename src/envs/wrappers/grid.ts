@@ -1,4 +1,7 @@
-/** The wrapper `grid`: one part of an observation becomes [height, width, channels], which convolutions read. */
+/**
+ * The wrapper `grid` reshapes one part of an observation, such as a board, to [height, width, channels], so that the network reads that
+ * part with convolutions.
+ */
 import { GrapevineError } from '../../util/errors.ts'
 import { type Options, readOptions } from '../options.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
@@ -12,13 +15,13 @@ export interface Planes {
   readonly channels: number
 }
 
-/** Writes the planes of `source` to the same place in `target`, with channels last. */
+/** Copies the channels-first image in `source` to the same position in `target`, and transposes it to channels-last. */
 export function interleave({ from, size, channels }: Planes, source: ArrayLike<number>, target: Float32Array | number[]): void {
   const cells = size / channels
   for (let c = 0; c < channels; c++) for (let i = 0; i < cells; i++) target[from + i * channels + c] = source[from + c * cells + i]!
 }
 
-/** A copy of `values` in which `planes` have their channels last. */
+/** A copy of `values` in which the image that `planes` locates is transposed to channels-last. */
 export function interleaved(planes: Planes | null, values: Float32Array): Float32Array {
   const copy = values.slice()
   if (planes !== null) interleave(planes, values, copy)
@@ -64,7 +67,7 @@ export function asGrid(inner: VectorEnvironment, options: Options): Layer {
   return rearranged(inner, gridOf(inner.observationSpace, options))
 }
 
-/** `inner` with another observation space, and with its `planes` transposed. */
+/** Wraps `inner` so that it has the given observation space, and so that the part that `planes` locates is transposed to channels-last. */
 export function rearranged(inner: VectorEnvironment, { space: observationSpace, planes }: ReturnType<typeof gridOf>): Layer {
   if (planes === null || planes.channels === 1) return { environment: overlay(inner, { observationSpace }) }
   const source = new Float32Array(observationSpace.low.length)

@@ -1,6 +1,6 @@
 /**
  * The building blocks of vector environment wrappers. A wrapper states what it changes, and `overlay` passes the rest through, including
- * saved state. Only `lanes`, `hasAnswer` and `goalInfo` are not passed on.
+ * saved state. Only `lanes`, `hasAnswer`, `resized` and `goalInfo` are not passed on.
  */
 
 import { joined } from '../../util/bytes.ts'
@@ -12,8 +12,8 @@ import type { ValueNormaliser } from './values/normaliser.ts'
 /** What a wrapper is given beside its environment and its options. */
 export interface WrapContext {
   /**
-   * Existing statistics that the wrapper should update instead of creating its own. It takes as many as it needs from the front of the
-   * list; the rest belong to later wrappers. Empty if nothing is shared.
+   * Existing statistics that the wrapper should update instead of creating its own. The wrapper takes as many as it needs from the front of
+   * the list; the rest belong to later wrappers. Empty if nothing is shared.
    */
   readonly shared: readonly RunningMoments[]
   /** Null if the environment is used for evaluation or playing instead of training. */
@@ -24,7 +24,10 @@ export interface Training {
   readonly warn: Warn
 }
 
-/** Why a step's values were held back: they were growing too fast, or so fast that the whole episode counts as a fault. */
+/**
+ * The reasons why the wrapper screenOutliers held a step's values at the range of earlier episodes (ranges.ts). With `step`, the values
+ * were growing too fast. With `runaway`, they grew so fast that the whole episode counts as a fault.
+ */
 export const HELD = { step: 1, runaway: 2 } as const
 
 /** A wrapped environment, and the parts of its wrapper that other code needs. */
@@ -35,7 +38,7 @@ export interface Layer {
   readonly values?: ValueNormaliser
   /** [n] rewards of the last step as they were before this wrapper changed them. */
   readonly rawRewards?: Float32Array
-  /** [n] A value of HELD where the last step's outcome is not the environment's, and otherwise 0. */
+  /** [n] For each row, a value of HELD if screenOutliers held the last step's values at the range of earlier episodes, and otherwise 0. */
   readonly held?: Uint8Array
   readonly scaling?: Scaling
   /**
@@ -43,15 +46,15 @@ export interface Layer {
    * current statistics.
    */
   readonly scaleRewards?: (rewards: Float32Array) => void
-  /** Offered by a reward or value normaliser: changes its gamma. */
+  /** Changes the wrapper's discount factor. Present only in a reward or value normaliser. */
   readonly discount?: (gamma: number) => void
 }
 
 /** Access to an observation normaliser's current statistics. */
 export interface Scaling {
   /**
-   * If true, the environment returns raw observations but still updates the statistics, for a caller that stores them and normalises later.
-   * Set this before the first reset.
+   * If true, the environment returns raw observations but still updates the statistics. That suits a caller that stores observations and
+   * normalises them later. Set this flag before the first reset.
    */
   deferred: boolean
   /** Scales rows of observations in place. */
@@ -117,8 +120,8 @@ export function overlay(inner: VectorEnvironment, changes: Changes, memory: read
 
 /**
  * The changes for a wrapper that only transforms each observation on its own. `change` transforms one row of `values` in place. `learn`
- * sees the new observations first; its `flags` mark the rows that have one, or are null for all rows. Agents that are not in the episode at
- * present have no observation.
+ * sees the new observations first; its `flags` mark the rows that have a new observation, or are null for all rows. Agents that are not in
+ * the episode at present have no observation.
  */
 export function changingObservations(
   inner: VectorEnvironment,

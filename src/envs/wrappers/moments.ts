@@ -18,13 +18,16 @@ export function noMoments(size: number): Moments {
 
 const EMPTY = new Map<number, Moments>()
 
-/** Like `noMoments`, but all callers get the same object and must not write to it. It is for records that are kept of every peer. */
+/**
+ * Like `noMoments`, but all callers get the same object and must not write to it. This saves memory in the records that are kept for every
+ * other peer.
+ */
 export function sharedNoMoments(size: number): Moments {
   if (!EMPTY.has(size)) EMPTY.set(size, noMoments(size))
   return EMPTY.get(size)!
 }
 
-/** Moments with the same mean and variance, as if they came from `count` samples. Those without any sample stay empty. */
+/** Moments with the same mean and variance, as if they came from `count` samples. Moments without any sample stay empty. */
 export function withCount(moments: Moments, count: number): Moments {
   if (moments.count === 0 || moments.count === count) return moments
   const share = count / moments.count
@@ -37,7 +40,10 @@ export function pooled(parts: readonly Moments[], size: number): Moments {
   return { count: parts.reduce((sum, part) => (part.count > 0 ? merge(mean, m2, sum, part.mean, part.m2, part.count) : sum), 0), mean, m2 }
 }
 
-/** The moments of the samples of `all` that are not in `part`. If `all` does not hold `part`, a variance that would be negative is 0. */
+/**
+ * The moments of the samples of `all` that are not in `part`. If `all` does not really include `part`, a variance could come out negative,
+ * and is then set to 0.
+ */
 export function without(all: Moments, part: Moments): Moments {
   if (part.count === 0) return all
   if (part.count >= all.count) return noMoments(all.mean.length)
@@ -54,14 +60,20 @@ export function without(all: Moments, part: Moments): Moments {
   return { count, mean, m2: m2.map((value) => Math.max(0, value)) }
 }
 
-/** The deviation of fewer samples, which mostly come from the start of episodes, limits no later one. */
+/**
+ * The fewest samples before new values are winsorised (clipped to a number of standard deviations). Fewer samples mostly come from the
+ * start of episodes, so their standard deviation is too unreliable to clip with.
+ */
 const LEAST_WINSORISED = 1_000
 
 export class RunningMoments {
   readonly size: number
   /** While true, `add` does nothing. This is used for evaluation. */
   frozen = false
-  /** The part of the other peers' moments that was inherited, adopted or restored. Their reports are added to it. */
+  /**
+   * The part of the other peers' moments that came from a copied or restored model, as fixed by `keepOthers`. `setReported` adds the peers'
+   * later reports to this part.
+   */
   #kept: readonly Moments[] = []
   /**
    * True while the next rollout is being collected before the learner has finished with the previous one. `add` then keeps its samples
@@ -135,16 +147,23 @@ export class RunningMoments {
     this.#othersM2.set(m2)
   }
 
-  /** Replaces what other peers have reported since `keepOthers`. Throws like `setOthers`. */
+  /**
+   * Sets the other peers' moments to those fixed by `keepOthers`, combined with the reports in `parts`. Earlier reports are replaced.
+   * Throws like `setOthers`.
+   */
   setReported(parts: readonly Moments[]): void {
     this.setOthers([...this.#kept, ...parts])
   }
 
+  /** Fixes the other peers' current moments as the base to which `setReported` adds their later reports. */
   keepOthers(): void {
     this.#kept = [this.others()]
   }
 
-  /** Takes another replica's statistics. If they hold this peer's own samples (`holdsOwn`), `all` equals them afterwards. */
+  /**
+   * Takes over the statistics of another peer's model. If those statistics already include this peer's own samples (`holdsOwn`), these
+   * samples are not counted twice, so `all()` equals `moments` afterwards.
+   */
   adopt(moments: Moments, holdsOwn: boolean): void {
     this.#check(moments)
     const rest = holdsOwn ? without(moments, this.own()) : moments
@@ -154,14 +173,14 @@ export class RunningMoments {
     this.keepOthers()
   }
 
-  /** Makes `moments` this peer's own, and drops all others. */
+  /** Makes `moments` this peer's own moments, and drops those of the other peers. */
   replace(moments: Moments): void {
     this.setOwn(moments)
     this.setOthers([])
     this.#kept = []
   }
 
-  /** Merges all moments into the own part and caps its count at `samples`, so that later samples weigh more. */
+  /** Merges all moments into this peer's own, and caps their count at `samples`, so that later samples weigh more. */
   fade(samples: number): void {
     const { count, mean, m2 } = this.all()
     const kept = Math.min(count, samples)
@@ -169,8 +188,8 @@ export class RunningMoments {
   }
 
   /**
-   * Adds the first `rows` samples of `values` [rows, size]. A value counts as at most `mostDeviations` standard deviations from the mean so
-   * far, unless there are few samples or they have all been equal.
+   * Adds the first `rows` samples of `values` [rows, size]. Each value is first clipped to within `mostDeviations` standard deviations of
+   * the mean so far, unless there are few earlier samples or they have all been equal.
    */
   add(values: Float32Array | Float64Array, rows: number, mostDeviations = Number.POSITIVE_INFINITY): void {
     if (this.frozen || rows === 0) return
@@ -181,7 +200,10 @@ export class RunningMoments {
     into.#count[0] = merge(into.#ownMean, into.#ownM2, into.#count[0]!, this.#batchMean, this.#batchM2, rows)
   }
 
-  /** Computes the batch's moments again where it may hold a value beyond the limit. */
+  /**
+   * Recomputes the batch's moments from clipped values, for each element in which a value may lie more than `mostDeviations` standard
+   * deviations from the mean.
+   */
   #winsorise(values: Float32Array | Float64Array, rows: number, mostDeviations: number): void {
     const { size } = this
     const [mean, variance] = this.#before

@@ -18,8 +18,9 @@ import { normalisedSpans } from './spans.ts'
 export const MOST_MEAN_RETURN = 5
 
 /**
- * An observed value enters the statistics as the network sees it: clipped to this many deviations. One episode then cannot flatten the inputs
- * of all others, whereas the deviation still grows while more than 1 % of the values lie beyond the clip.
+ * An observed value enters the statistics as the network sees it, clipped to this many standard deviations. One extreme episode then cannot
+ * inflate the deviation and squash the inputs of all other episodes. The deviation still grows while more than 1 % of the values lie beyond
+ * the clip.
  */
 const COUNTED_DEVIATIONS = 10
 
@@ -27,8 +28,8 @@ const COUNTED_DEVIATIONS = 10
  * Subtracts the running mean from observations, divides by the running standard deviation, and clips to +-`clip` (default 10). `epsilon`
  * (default 1e-8) is added to the variance. Each observation updates the statistics before it is normalised; final observations are
  * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged, unless there
- * are no other parts. A table has statistics for each column, and a Sequence's flags and padding are neither counted nor changed.
- * An input that has never varied becomes 0, whatever it reads.
+ * are no other parts. A table has statistics for each column, and a Sequence's flags and padding are neither counted nor changed. An input
+ * that has never varied in the statistics becomes 0, whatever its current value is.
  */
 export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
   const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
@@ -44,7 +45,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const mostDeviations = Math.max(clip, COUNTED_DEVIATIONS)
   const mean = new Float64Array(size)
   const scale = new Float64Array(size)
-  /** A buffer for the samples of the counted rows. */
+  /** A buffer for the samples that one step adds to the statistics. */
   const counted = new Float64Array(count * size)
 
   const readMoments = (): void => {

@@ -12,8 +12,9 @@ import { spansOf } from './spans.ts'
 const MAX_SCREENED_VALUES = 1_024
 
 /**
- * The steps after which an episode that goes on counts as a new one, so that its values may keep growing. Between these bounds, it is the
- * number of steps before the episode, because the ranges of a young run say little.
+ * The bounds on the number of steps after which a running episode is screened as if a new episode began, so that its values may keep
+ * growing. Within these bounds, the limit is the number of steps that were played before the episode, because the value ranges seen early
+ * in a run say little.
  */
 const LONG_EPISODE = { least: 100, most: 10_000 }
 

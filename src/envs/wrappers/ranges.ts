@@ -8,14 +8,14 @@ import { HELD } from './layer.ts'
 import type { Span } from './spans.ts'
 
 /**
- * A value more than `ranges` ranges away is an outlier, and is clipped to `kept` ranges. A goal's first reward can be an outlier, so a
- * clipped reward remains a strong signal.
+ * A value that lies more than `ranges` times the accepted range's width outside that range is an outlier, and is clipped to `kept` widths
+ * outside. The first reward for reaching a goal can be an outlier, so a clipped reward remains a strong signal.
  */
 const OUTLIER = { reward: { ranges: 1_000, kept: 1_000 }, observation: { ranges: 100, kept: 10 } }
 
 /**
- * A value more than this many ranges away (a range counting as at least 1) is absurd. The nearest accepted value replaces it, and the user
- * is warned.
+ * A value that lies more than this many widths outside the accepted range (a width counting as at least 1) is called absurd. The nearest
+ * accepted value replaces an absurd value, and the user is warned.
  */
 const ABSURD_RANGES = 10_000
 
@@ -26,27 +26,30 @@ const ABSURD_RANGES = 10_000
 const UNKNOWN_RANGE = 10_000
 
 /**
- * Outliers are accepted as real once they have appeared on `real` separate occasions. All outliers of one episode, and all within `steps`
- * steps of an occasion's start, count as that one occasion. A high reward needs only `jackpot` occasions, because a
- * policy that is not paid for an action soon stops trying it.
+ * Outliers are accepted as real once they have appeared on `real` separate occasions. All outliers of one episode, and all outliers within
+ * `steps` steps of an occasion's start, count as one occasion. A high reward needs only `jackpot` occasions, because a policy that is not
+ * rewarded for an action soon stops trying that action.
  */
 const OCCASION = { real: 3, jackpot: 2, steps: 100 }
 
 /**
- * The steps after which earlier occasions of an outlier are forgotten. Rewards are remembered longer, because a rare reward can decide the
- * policy, whereas the normaliser clips a rare observation anyway. Long episodes add to these steps.
+ * The number of steps after which earlier occasions of an outlier are forgotten. Rewards are remembered longer, because a rare reward can
+ * decide the policy, whereas the normaliser clips a rare observation anyway. `runaway` is for episodes whose values diverge (see JUMP).
+ * With long episodes, the limit is at least twice the longest episode.
  */
 const REMEMBERED_STEPS = { reward: 100_000, observation: 1_000, runaway: 1_000 }
 
 /**
- * An episode may leave the earlier episodes' range by more than `ranges` only in one jump, so that values which double at each step cannot
- * widen the range for each other. The episode has run away once it is `runaway` times as far as that jump. While it is within `near`
- * ranges, a value that is `sudden` times further is the jump instead, like a goal's reward after rising ones.
+ * Limits how fast values may grow within an episode, so that a diverging simulation cannot widen the accepted range step by step. Distances
+ * are in widths of the range from earlier episodes. An episode may go more than `ranges` widths outside that range only once, which is
+ * called its jump. The episode has "run away" once a value is `runaway` times as far out as the jump. While the episode has stayed within
+ * `near` widths, a value that is `sudden` times farther out than all its earlier values becomes the jump instead, like a goal's reward
+ * after rising rewards.
  */
 const JUMP = { ranges: 3, near: 10, sudden: 30, runaway: 100 }
 
 export interface ScreenClock {
-  /** The wrapper's step count, in the only element. */
+  /** The number of vector steps so far, as an array of one element so that it can be saved with the wrapper's state. */
   readonly steps: Float64Array
   longestEpisode: number
 }
@@ -56,16 +59,20 @@ interface Range {
   readonly high: number
 }
 
-/** What a running episode has done to the range of one element. `low` and `high` are the range before that. */
+/**
+ * Records how far a running episode has left the accepted range of one element. `low` and `high` are the range from before the episode
+ * first left it.
+ */
 interface Excursion extends Range {
-  /** The distance of the jump, or 0 before it. */
+  /** How far outside the range the episode's one allowed jump went (see JUMP), in widths of the range. 0 before the jump. */
   jump: number
-  /** The largest distance of any value, also of a replaced one. */
+  /** How far outside the range any value of the episode has been, including replaced values, in widths of the range. */
   farthest: number
   isCounted: boolean
   hasRunAway: boolean
 }
 
+/** The number of ranges that are kept for an observation part: one per column of a table, and otherwise one per element. */
 export function rangesOf({ size, rows }: Span): number {
   return rows?.columns ?? size
 }
@@ -81,12 +88,12 @@ export class Ranges {
   readonly #low: Float32Array
   readonly #high: Float32Array
   readonly #occasions: Uint8Array
-  /** The step at which the last occasion began. */
+  /** For each element, the step at which its last counted outlier occurred. */
   readonly #since: Float64Array
-  /** By row and element. They are not saved, so a restored episode may jump once more. */
+  /** The excursions of the running episodes, by row and element. They are not saved, so a restored episode may make one more jump. */
   readonly #excursions: (Map<number, Excursion> | undefined)[] = []
 
-  /** A row's flag in `held` is set when one of its values is held at the range from before its episode. */
+  /** A row's entry in `held` is set to a value of HELD when one of the row's values is clipped to the range from before its episode. */
   constructor(
     kind: 'reward' | 'observation',
     spans: readonly Span[],
@@ -111,7 +118,10 @@ export class Ranges {
     this.#excursions[row] = undefined
   }
 
-  /** Replaces the outliers of `row`, which begins at `values[from]`. Returns whether one of them was absurd. */
+  /**
+   * Replaces the outliers of `row`, which begins at `values[from]`. Returns true if a value was absurd (see ABSURD_RANGES), or belonged to
+   * an episode that has run away (see JUMP).
+   */
   screen(values: Float32Array, from: number, row: number): boolean {
     const low = this.#low
     const high = this.#high
@@ -145,7 +155,7 @@ export class Ranges {
     else if (isFar && far > JUMP.runaway * jump) {
       values[at] = nearestIn(excursion, value)
       this.#held[row] = HELD.runaway
-      if (!excursion.hasRunAway) this.#takeBack(i, excursion, this.#text(value, excursion, element, 'the values of earlier episodes'))
+      if (!excursion.hasRunAway) this.#restoreRange(i, excursion, this.#text(value, excursion, element, 'the values of earlier episodes'))
       return true
     }
     const [nearest, distance, width] = [nearestIn(now, value), distanceFrom(now, value), this.#widthOf(now)]
@@ -171,8 +181,11 @@ export class Ranges {
     return false
   }
 
-  /** Forgets the jump of an episode that has run away, unless such episodes keep coming. */
-  #takeBack(i: number, excursion: Excursion, warning: string): void {
+  /**
+   * Warns that an episode's values have diverged, and restores range `i` to what it was before that episode. If such episodes keep
+   * recurring, the wider range is kept.
+   */
+  #restoreRange(i: number, excursion: Excursion, warning: string): void {
     excursion.hasRunAway = true
     this.#warn(warning)
     if (this.#isReal(i, excursion, OCCASION.real, REMEMBERED_STEPS.runaway)) return
@@ -197,7 +210,10 @@ export class Ranges {
     return { low: this.#low[i]!, high: this.#high[i]! }
   }
 
-  /** An element that has hardly moved yet, such as a velocity at rest, says little about its scale, so an observation's width is at least 1. */
+  /**
+   * The width of a range, which is at least 1 for an observation. An element that has hardly moved yet, such as a velocity at rest, says
+   * little about its scale.
+   */
   #widthOf({ low, high }: Range): number {
     return Math.max(this.#kind === 'observation' ? 1 : 0, high - low || UNKNOWN_RANGE)
   }

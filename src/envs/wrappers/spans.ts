@@ -3,13 +3,14 @@ import type { BoxSpace } from '../types.ts'
 
 /** The shape of a table that is normalised by column: all rows share one mean and variance for each column. */
 export interface Rows {
-  /** The rows of a Box, or the most rows of a Sequence. */
+  /** The number of rows of a Box, or the padded number of rows of a Sequence. */
   readonly most: number
-  /** The values of a row, without the flag of a Sequence. */
+  /** The number of values in a row, not counting a Sequence's presence flag. */
   readonly columns: number
   readonly isSequence: boolean
 }
 
+/** One part of a flat observation: `size` values from index `from` on. */
 export interface Span {
   readonly kind: 'vector' | 'picture'
   readonly from: number
@@ -39,7 +40,9 @@ export function axesOf(space: BoxSpace, part: number): readonly number[] {
   return axes ?? shape
 }
 
-/** The vector parts whose bounds are not within [0, 1]. One-hot values and flags are within it, and need no normalising. */
+/**
+ * The vector parts whose bounds are not within [0, 1], and which therefore need normalising. One-hot values and flags lie within [0, 1].
+ */
 export function openVectors(space: BoxSpace): readonly Span[] {
   const isOpen = ({ kind, from, size }: Span): boolean => {
     const lies = (bounds: Float32Array) => bounds.subarray(from, from + size).every((bound) => bound >= 0 && bound <= 1)

@@ -1,4 +1,7 @@
-/** The wrapper `table`: one part of an observation counts as a table, whose rows share their layers and their statistics. */
+/**
+ * The wrapper `table` marks one two-dimensional part of an observation as a table with one row per item. The network applies the same
+ * layers to every row, and by default the rows share their normalisation statistics.
+ */
 import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
@@ -7,8 +10,9 @@ import type { Layer } from './layer.ts'
 import { axesOf, spansOf } from './spans.ts'
 
 /**
- * In `options`, `part` counts from 0. With `byElement` 1, each element of the table keeps statistics of its own, instead of each column.
- * With `turned` 1, the part is transposed, and `planes` says how. Throws `option`.
+ * The observation space after the wrapper `table`. In `options`, `part` is the index of the part, from 0. If `byElement` is 1, each element
+ * of the table has its own normalisation statistics, instead of each column. If `turned` is 1, the part is transposed, and the returned
+ * `planes` locates it. Throws the error `option` for invalid options.
  */
 export function tableOf(
   space: BoxSpace,

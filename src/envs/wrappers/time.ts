@@ -91,11 +91,11 @@ export function stackFrames(inner: VectorEnvironment, options: Options): Layer {
   }
   const plain = new Float32Array(count * width)
   const plainFinal = new Float32Array(count * width)
-  /** [n, wide] */
+  /** [n, wide] The stacked observation of each row. */
   const stack = new Float32Array(count * wide)
   /**
-   * The caller's last buffers. `plainOut` is a copy of them with the unstacked observation arrays, and is rebuilt when the caller passes
-   * other buffers.
+   * The buffers that the caller passed to the last step. `plainOut` is a copy of these buffers with the unstacked observation arrays, and
+   * is rebuilt when the caller passes other buffers.
    */
   let caller: VectorBuffers | null = null
   let plainOut: VectorBuffers
@@ -164,7 +164,7 @@ export interface StackedRun {
   readonly frames: number
 }
 
-/** One run per part of the observation. */
+/** Describes how each part of the observation is stacked, in order. */
 export function stackedRuns(space: BoxSpace, frames: number): readonly StackedRun[] {
   const spans = spansOf(space)
   const isImage = spans.map(({ kind }, i) => kind === 'picture' && !space.parts![i]!.isGrid)

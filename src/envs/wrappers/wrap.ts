@@ -62,7 +62,10 @@ export interface WrappedVector extends VectorEnvironment {
    * wrapper changes rewards.
    */
   readonly rawRewards: Float32Array | null
-  /** [n] A value of HELD where screenOutliers held back values of the last step, and otherwise 0. Null without that wrapper. */
+  /**
+   * [n] For each row, a value of HELD if screenOutliers held the last step's values at the range of earlier episodes, and otherwise 0. Null
+   * without that wrapper.
+   */
   readonly held: Uint8Array | null
   /** The scaling of normaliseObservations. Null without that wrapper, or if a later wrapper changes the observations. */
   readonly scaling: Scaling | null
@@ -70,18 +73,17 @@ export interface WrappedVector extends VectorEnvironment {
   readonly scaleRewards: ((rewards: Float32Array) => void) | null
   /** The statistics of normaliseValues, or null without that wrapper. */
   readonly values: ValueNormaliser | null
-  /** Changes the gamma of normaliseRewards or normaliseValues; absent without one. */
+  /** Changes the discount factor of the wrapper normaliseRewards or normaliseValues. Absent if neither wrapper is used. */
   readonly discount?: Layer['discount']
-  /** The statistics of the outermost episodeStatistics wrapper, or null without one. */
+  /** The statistics of the outermost episodeStatistics wrapper, or null if there is no such wrapper. */
   readonly statistics: EpisodeStatistics | null
 }
 
-/** Ids of all wrappers. */
 export function wrapperIds(): string[] {
   return Object.keys(wrappers)
 }
 
-/** A wrapper's normalisers before any sample. Those whose size depends on the environment have size 0 here. */
+/** The empty running statistics of the wrapper `id`. Statistics whose size depends on the environment have size 0 here. */
 export function emptyNormalisers(id: string): Moments[] {
   const sizes = { normaliseObservations: [0], normaliseRewards: [1], normaliseValues: [STEP.size, RETURN.size, 0] }[id] ?? []
   return sizes.map(noMoments)

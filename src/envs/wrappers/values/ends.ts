@@ -1,6 +1,6 @@
 /**
- * Follows how the episodes of one vector environment end. It changes no flag: it finds out whether a policy may influence an episode's
- * length, and tells the user where `truncated` looks like a mistake for `terminated`.
+ * Tracks how the episodes of one vector environment end, without changing any flag. This module finds out whether a policy may influence an
+ * episode's length, and warns the user if the environment seems to report `truncated` where it means `terminated`.
  */
 import { wasIdle } from '../../agents/team-rows.ts'
 import type { StateArray } from '../../memory.ts'
@@ -13,21 +13,24 @@ import { watchedElements, writeSample } from './steps-left.ts'
 
 export interface EpisodeEnds {
   readonly memory: readonly StateArray[]
-  /** Notes one step, after which the rows' episodes have lasted `elapsed` steps. Returns whether the lengths of episodes have varied. */
+  /** Records one step, after which the rows' episodes have lasted `elapsed` steps. Returns whether the lengths of episodes have varied. */
   measure(out: VectorBuffers, elapsed: Int32Array): boolean
-  /** Notes the observation in which `row` acts next, after `steps` steps of its episode. */
+  /** Records the observation in which `row` acts next, after `steps` steps of its episode. */
   see(observations: Float32Array, row: number, steps: number): void
-  /** Notes a termination while no peer has seen lengths vary. */
+  /** Records an episode that terminated after `length` steps, while no peer has yet seen episode lengths vary. */
   terminatedOnTime?(length: number): void
 }
 
 /**
- * Truncations vary once this many, and this share of all episodes, came at another step than the truncation before. A crash of the
- * environment also truncates an episode, so a few prove nothing.
+ * Episodes count as truncated at varying steps once at least `count` truncations, and at least the `share` of all episodes, came at another
+ * step than the previous truncation. A crash of the environment also truncates an episode, so a few such truncations prove nothing.
  */
 const VARYING = { count: 5, share: 0.03 }
 
-/** Indices into `#counts`. The first four are lengths in steps. */
+/**
+ * Indices into `#counts`. The first four entries are episode lengths in steps. EPISODES counts the finished episodes, and CHANGES the
+ * truncations that came at another step than the previous truncation.
+ */
 const [LONGEST, SHORTEST_TERMINATED, LONGEST_TRUNCATED, LAST_TRUNCATED, EPISODES, CHANGES] = [0, 1, 2, 3, 4, 5]
 
 export class ReportedEnds implements EpisodeEnds {
@@ -42,7 +45,7 @@ export class ReportedEnds implements EpisodeEnds {
   readonly #last: LastObservations
   #hasHinted = false
 
-  /** `horizon` receives the samples of steps-left.ts. */
+  /** `horizon` receives the samples from which steps-left.ts estimates an episode's step from an observation. */
   constructor(inner: VectorEnvironment, horizon: RunningMoments, training: Training) {
     this.#inner = inner
     this.#horizon = horizon
@@ -50,7 +53,7 @@ export class ReportedEnds implements EpisodeEnds {
     this.#width = inner.observationSpace.low.length
     this.#watched = watchedElements(this.#width)
     this.#sample = new Float64Array(horizon.size)
-    // An element of a Sequence belongs to another row at each step, so its range says nothing.
+    // A position in a Sequence may hold another item at each step, so the range of its values says nothing.
     const sequences = spansOf(inner.observationSpace).filter(({ rows }) => rows?.isSequence)
     this.#last = new LastObservations(this.#watched.filter((at) => !sequences.some(({ from, size }) => at >= from && at < from + size)))
   }
@@ -74,7 +77,7 @@ export class ReportedEnds implements EpisodeEnds {
   see(observations: Float32Array, row: number, steps: number): void {
     this.#last.seeOther(observations, row * this.#width)
     const length = this.#counts[SHORTEST_TERMINATED]!
-    // One row's samples are enough.
+    // The samples of the first row are enough. They are needed only while all episodes terminate at the same step.
     if (row !== 0 || length === Number.POSITIVE_INFINITY || this.#lengthsVary) return
     writeSample(this.#sample, observations.subarray(0, this.#width), this.#watched, steps, length)
     this.#horizon.add(this.#sample, 1)

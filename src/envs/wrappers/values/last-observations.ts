@@ -1,14 +1,20 @@
 /**
- * Finds an element that, at the time limit, always lies beyond its values in all other observations. A critic is never trained on such an
- * observation, and can only extrapolate its value.
+ * Finds an observation element, such as a step counter, whose value at the time limit always lies beyond its values in all other
+ * observations. A critic is never trained on such a final observation, and can only extrapolate its value.
  */
 
-/** The episodes that are examined. An element that drifts at random is rarely beyond all other values at the end of so many. */
+/**
+ * The number of episodes that are examined. An element that drifts at random is rarely beyond all its other values at the end of this many
+ * episodes.
+ */
 const EPISODES = 5
 
 export class LastObservations {
   readonly #elements: Int32Array
-  /** The lowest and the highest value of each element, [elements, 2]. */
+  /**
+   * [elements, 2] The lowest and the highest value of each element in observations before the time limit. `#lasts` has the same for the
+   * observations at the time limit.
+   */
   readonly #others: Float32Array
   readonly #lasts: Float32Array
   #episodes = 0
@@ -23,7 +29,10 @@ export class LastObservations {
     if (this.#episodes < EPISODES) this.#widen(this.#others, observations, from)
   }
 
-  /** Returns the element's index once, and otherwise null. */
+  /**
+   * Records an observation at the time limit. The call for the last of the EPISODES examined episodes returns the index of an element that
+   * always lay beyond its other values, if there is such an element. All other calls return null.
+   */
   seeLast(observations: Float32Array, from: number): number | null {
     if (this.#episodes >= EPISODES) return null
     const [others, lasts] = [this.#others, this.#lasts]

@@ -39,9 +39,10 @@ export class ValueNormaliser {
   }
 
   /**
-   * Call this after other gossip peers' statistics were merged in. The values of centred and of whole rewards differ by a large constant, and
-   * must not be pooled. A peer that has stopped centring therefore drops the statistics of peers that still centre. A peer that learns from
-   * the others that lengths vary moves its values to their level. Returns the amount by which the values moved.
+   * Call this method after other peers' statistics were merged in by gossip. While all episodes have the same length, the mean reward is
+   * subtracted from every reward ("centring", see units.ts). Value targets with and without centring differ by a large constant, and must
+   * not be pooled. A peer that has stopped centring therefore drops the statistics of peers that still centre. A peer that learns from the
+   * others that episode lengths vary shifts its value targets to the others' mean. Returns the amount of that shift.
    */
   matchCentring(wasCentred: boolean): number {
     const [steps, returns] = this.moments
@@ -52,7 +53,7 @@ export class ValueNormaliser {
     }
     const amount = returns.others().mean[RETURN.value]! - returns.own().mean[RETURN.value]!
     this.shift(amount)
-    // The next merge replaces the others' statistics, and must not bring the centring back.
+    // Fold the others' statistics into this peer's own, because the next merge replaces them and must not turn centring back on.
     steps.fade(steps.own().count)
     return amount
   }

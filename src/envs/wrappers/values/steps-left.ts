@@ -1,9 +1,10 @@
 /**
- * Tells an episode's step from its observation, for a policy's `value` alone: where all episodes terminate at one step, that value must get
- * back the constant that training took from each of the remaining rewards. Training never reads these statistics.
+ * Estimates from an observation how many steps of its episode have passed. Only a trained policy's `value` method needs this. If all
+ * episodes terminate at the same step, training subtracts a constant from every reward, and `value` must add that constant back for each
+ * remaining step. Training never reads these statistics.
  *
- * They are means of samples [length, width, t, then x, x t and x t^2 for each watched element x], where t is the step, so peers merge them
- * like any normaliser. The result is exact for a step counter and for one-hot steps, and a linear estimate for other encodings.
+ * The statistics are means of samples [length, width, t, then x, x t and x t^2 for each watched element x], where t is the step, so peers
+ * merge them like any normaliser. The result is exact for a step counter and for a one-hot step, and a linear estimate for other encodings.
  */
 import type { ValueOffset } from '../../../ports/policy.ts'
 import type { Moments } from '../moments.ts'
@@ -11,10 +12,13 @@ import type { Moments } from '../moments.ts'
 const [LENGTH, WIDTH, STEP, FIRST_ELEMENT] = [0, 1, 2, 3]
 const PER_ELEMENT = 3
 
-/** Of a longer observation, half this many elements at each end are watched, because a step is usually put before or after the rest. */
+/**
+ * The most observation elements that are watched. In a longer observation, half this many at each end are watched, because a step counter
+ * is usually put before or after the other values.
+ */
 const MOST_WATCHED = 256
 
-/** An element counts as a sign of the step if it leaves less than this share of the step's variance. */
+/** An element is used to estimate the step only if it leaves less than this share of the step's variance unexplained. */
 const MOST_UNEXPLAINED = 0.75
 
 /** The relative error of sums in float64 over elements in float32. */
@@ -51,7 +55,8 @@ export function horizonOf({ count, mean, m2 }: Moments): Pick<ValueOffset, 'leng
     const covariance = xt - x * step
     const tick = variance / covariance
     const isFlag = variance > 0 && Math.abs(variance - x * (1 - x)) < ROUNDING * variance
-    // An error is the variance of the step that is left: about the regression line, or among the observations whose flag is set.
+    // Each error is the variance of the step that remains unexplained: around the regression line for `clock`, or among the observations
+    // whose flag is set for `flag`.
     return {
       clock: { index, start: x - tick * step, tick },
       clockError: variance > 0 ? stepVariance - covariance / tick : Number.POSITIVE_INFINITY,

@@ -1,6 +1,6 @@
 /**
- * How runs of version 0.4.0 read the ends of episodes: a time limit becomes a termination if the observation has a step counter, and only
- * terminations make lengths vary. New runs use ../ends.ts.
+ * Interprets the ends of episodes as runs of version 0.4.0 do. A truncation at the time limit becomes a termination if the observation has
+ * a step counter, and only terminations count when deciding whether episode lengths vary. New runs use ../ends.ts.
  */
 import { wasIdle } from '../../../agents/team-rows.ts'
 import type { VectorBuffers, VectorEnvironment } from '../../../types.ts'
