@@ -19,7 +19,7 @@ const SYSTEM_FOLDERS = ['dev', 'etc', 'lib', 'proc', 'sys', 'usr']
 const MARKER = /^(pyvenv\.cfg|conda-meta|.+\.dist-info|identity\.key)$/
 
 /** Files that file managers create in folders. */
-const LITTER = ['.DS_Store', 'Thumbs.db']
+const FILE_MANAGER_FILES = ['.DS_Store', 'Thumbs.db']
 
 /** Decides which folders to skip during one listing, and caches the answer for each folder. */
 export class SkippedFolders {
@@ -48,7 +48,7 @@ export class SkippedFolders {
       for (const entry of readdirSync(folder).sort()) {
         const inner = join(folder, entry)
         const found = statSync(inner, { throwIfNoEntry: false })
-        if (found?.isFile() && !LITTER.includes(entry)) files.push(inner)
+        if (found?.isFile() && !FILE_MANAGER_FILES.includes(entry)) files.push(inner)
         if (!found?.isDirectory() || this.#skips(inner) || seen.has(realpathSync(inner))) continue
         seen.add(realpathSync(inner))
         folders.push(inner)
@@ -76,7 +76,7 @@ function isSkipped(folder: string): boolean {
   try {
     return readdirSync(folder).some((entry) => MARKER.test(entry))
   } catch {
-    // A folder that cannot be listed may still hold a file that can be read.
+    // A folder that cannot be listed may still hold a readable file, so the folder is not skipped.
     return false
   }
 }

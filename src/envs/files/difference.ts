@@ -40,7 +40,10 @@ export function fileClauses({ changed, missing, extra }: FileDifference): string
   ]
 }
 
-/** One clause of a message for each way in which the code differs from that of training. Files are compared if both have a file list. */
+/**
+ * Returns one clause of a message for each way in which the environment's code differs from the code that was trained on. Files are
+ * compared one by one if both sides have a file list.
+ */
 export function codeClauses(trained: StatedEnvironment, here: StatedEnvironment): string[] {
   if (trained.id !== here.id) return [`the environment is ${here.id} here and was ${trained.id} in training`]
   if (trained.files !== undefined && here.files !== undefined) return fileClauses(fileDifference(trained.files.digests, here.files.digests))

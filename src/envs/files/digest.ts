@@ -18,8 +18,8 @@ const BOM = '\xef\xbb\xbf'
 const STATED = /^# grapevine-digest: ([0-9a-f]{64})\r?\n/
 
 /**
- * Matches the first three lines of a pickled environment's file since version 0.3.0. It captures the current digest and `released`, the
- * digest as version 0.2.0 computed it. The three lines fit into HEADER_BYTES.
+ * Matches the first three lines of a pickled environment's file since version 0.3.0. The two groups capture the current digest and
+ * `released`, the digest as version 0.2.0 computed it. The three lines fit into HEADER_BYTES.
  */
 const HEADER = /^# grapevine-digest: ([0-9a-f]{64})\s+# contents: \w+\s+# released: ([0-9a-f]{64})/
 const HEADER_BYTES = 256
@@ -49,7 +49,7 @@ export function fileDigest(path: string): string {
     if (stated !== undefined) return stated
     const isText = !chunk.includes(0)
     if (isText && chunk.toString('latin1', 0, BOM.length) === BOM) chunk = chunk.subarray(BOM.length)
-    // A CR at the end of a chunk may belong to an LF in the next.
+    // A CR at the end of a chunk may belong to an LF in the next chunk, so the CR is held back.
     let held = ''
     for (; chunk.length > 0; chunk = next()) {
       if (!isText) {

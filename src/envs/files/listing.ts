@@ -25,8 +25,8 @@ export interface Listing {
   /** The listed name of the file given to `--env`. Null if there is none, in which case all files come from `--include`. */
   readonly named: string | null
   /**
-   * True if the named file is the only file. The version then identifies it, so the manifest needs no file list, and peers of earlier
-   * releases, which cannot read such a list, can join.
+   * True if the file given to `--env` is the only file. The version then identifies that file, so the manifest needs no file list. Peers of
+   * earlier releases, which cannot read such a list, can then join.
    */
   readonly isSingle: boolean
   /** The folder that names are relative to. `paths` maps each name to its local path, and `included` has the names given to `--include`. */
@@ -88,7 +88,10 @@ export function argumentDigest(path: string, earlierForm?: number): string {
 
 const OUTPUTS = 'grapevine: output arguments'
 
-/** Records arguments that name no input of their environment, for this thread and the threads that it starts later. */
+/**
+ * Records that these arguments name files which the environment writes, so that peers do not compare their contents. The record holds in
+ * this thread and in the threads that it starts later.
+ */
 export function noteOutputs(paths: readonly string[]): void {
   setEnvironmentData(OUTPUTS, new Set([...outputs(), ...paths]))
 }
@@ -124,8 +127,8 @@ function found(used: UsedFiles | null, nameOf: (path: string) => string, skipped
 }
 
 /**
- * Resolves a typed path against the working directory or, if nothing is there, against the environment's folder, to which the names in
- * messages are relative.
+ * Resolves a path that the user typed against the working directory. If nothing is there, the path is resolved against the environment's
+ * folder, because the names in messages are relative to that folder.
  */
 function includedPath(typed: string, folder: string): string {
   const path = [resolve(typed), resolve(folder, typed)].find((one) => existsSync(one))

@@ -6,8 +6,8 @@ import type { StatedEnvironment } from '../../ports/files.ts'
 import type { EnvironmentSpec } from '../types.ts'
 
 /**
- * Makes the environment that a version 0.2.0 run or policy states comparable with the local pickle `here`. Wherever `stated` has that
- * pickle's old digest, the result has its current digest.
+ * Makes the environment description `stated`, from a run or policy of version 0.2.0, comparable with the local pickled environment `here`.
+ * Wherever `stated` has that pickle's old digest, the result has the pickle's current digest.
  */
 export function withCurrentDigest<Stated extends StatedEnvironment>(stated: Stated, here: EnvironmentSpec): Stated {
   const digests = stated.coversData ? null : here.files?.pickle?.()

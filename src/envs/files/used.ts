@@ -6,8 +6,8 @@ export interface UsedFiles {
   /** The file given to `--env`. */
   readonly named: string
   /**
-   * The name to list `named` under, if that file was generated for an environment whose folder is elsewhere. Defaults to its path relative
-   * to `folder`.
+   * The name under which the file `named` is listed, if that file was generated for an environment whose folder is elsewhere. Defaults to
+   * the file's path relative to `folder`.
    */
   readonly name?: string
   /** The folder that listed names are relative to. */
@@ -42,7 +42,7 @@ export interface PickleDigests {
   readonly released: string
 }
 
-/** `--include` and `--exclude`, as they were typed. */
+/** The paths given to `--include` and `--exclude`, as the user typed them. */
 export interface FileChoice {
   readonly include: readonly string[]
   readonly exclude: readonly string[]

@@ -1,16 +1,22 @@
-/** A policy's actions are in the environment's units, so where the bounds have changed since training, it keeps acting within its own. */
+/**
+ * Lets a policy act in an environment whose action bounds have changed since training. The policy's actions are in the environment's units,
+ * so the policy keeps acting within the bounds that it was trained with.
+ */
 import type { StatedSpaces } from '../../ports/files.ts'
 import type { ActionBounds } from '../wrappers/actions.ts'
 import type { WrapperUse } from '../wrappers/wrap.ts'
 
-/** The bounds of `count` continuous actions, to six digits, or undefined if `spaces` does not state them. */
+/**
+ * Reads the bounds of `count` continuous actions from a stored description of the spaces, to six digits. Returns undefined if `spaces` does
+ * not state the bounds.
+ */
 export function statedBounds(
   spaces: Pick<StatedSpaces, 'actionRange' | 'actionBounds'> | undefined,
   count: number,
 ): ActionBounds | undefined {
   const { actionRange = '', actionBounds } = spaces ?? {}
   if (actionBounds?.length === count) return actionBounds
-  // A range that was shortened ends in a digest.
+  // A long `actionRange` is cut off and ends in "#" and a digest, so its bounds cannot be read.
   if (actionRange.includes('#')) return undefined
   const runs = [...actionRange.matchAll(/(\S+) to ([^\s,]+)/g)].map(([, low, high]) =>
     Number.isFinite(Number(low) + Number(high)) ? ([Number(low), Number(high)] as const) : null,
@@ -18,7 +24,10 @@ export function statedBounds(
   return runs.length === count ? runs : runs.length === 1 ? Array(count).fill(runs[0]) : undefined
 }
 
-/** `wrappers` around an environment that seems to have the `bounds` of training. */
+/**
+ * Adds the wrapper boundAction as the innermost of `wrappers`, unless it is already listed. The other wrappers then see `bounds`, the
+ * action bounds of training.
+ */
 export function withinBounds(wrappers: readonly WrapperUse[], bounds: ActionBounds): readonly WrapperUse[] {
   return wrappers.some(({ id }) => id === 'boundAction') ? wrappers : [{ id: 'boundAction', options: { bounds } }, ...wrappers]
 }

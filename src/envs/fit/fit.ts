@@ -1,7 +1,8 @@
 /**
- * Whether an environment fits a run or a policy. Every entry point asks `differencesOf`: no difference means that it is the same, and the
- * kind of each says whether a policy can still act there. Python's `load_policy` runs without Node, so grapevine/_fit.py repeats the rules
- * for parts; test/vectors/fit.json checks both.
+ * Decides whether an environment matches the one that a run or a policy was trained in. Every entry point calls `differencesOf`. An empty
+ * result means that the environment is the same, and the kind of each difference says whether a policy can still act there. Python's
+ * `load_policy` runs without Node, so grapevine/_fit.py repeats the rules for the parts of spaces; test/vectors/fit.json checks both
+ * implementations.
  */
 import type { SpacePart, StatedEnvironment, StatedSpaces } from '../../ports/files.ts'
 import { byCaller, spelled } from '../../util/advice.ts'
@@ -12,15 +13,18 @@ import { MAX_ROWS, MAX_ROWS_OPTION } from '../max-rows.ts'
 
 export interface Difference {
   /**
-   * With a `misfit` the policy would read or do the wrong thing. With another `form` it can act, though its numbers may mean something
-   * else. `padding` changes nothing that it sees.
+   * With a difference of the kind `misfit`, the policy would misread observations or take wrong actions. With `form`, the policy can act,
+   * but its inputs or outputs may mean something else. `padding` is another value of `maxRows`, which changes nothing that the policy sees.
    */
   readonly kind: 'misfit' | 'form' | 'observation bounds' | 'more masks' | 'time limit' | 'argument' | 'padding' | 'code'
   /** A clause of a message, which names what differs. */
   readonly text: string
 }
 
-/** Spaces are compared if both sides state them. `here` should have been put in order (`inOrderOf`), since another order is a misfit. */
+/**
+ * Lists how the environment `here` differs from the `trained` one. Spaces are compared only if both sides state them. Create `here` with
+ * the options from `inOrderOf`, because Dict keys in another order count as a `misfit`.
+ */
 export function differencesOf(trained: StatedEnvironment, here: StatedEnvironment): Difference[] {
   const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
     .filter((name) => !sameButOffsets(trained.options[name], here.options[name]))
@@ -36,12 +40,12 @@ export function differencesOf(trained: StatedEnvironment, here: StatedEnvironmen
   ]
 }
 
-/** The clauses of the differences of these kinds, or of all that matter to a policy. */
+/** The texts of the differences that have one of these `kinds`. By default, that is all kinds except `padding`. */
 export function clausesOf(differences: readonly Difference[], kinds?: readonly Difference['kind'][]): string[] {
   return differences.filter(({ kind }) => kinds?.includes(kind) ?? kind !== 'padding').map(({ text }) => text)
 }
 
-/** An undefined value is unknown, and so no difference. */
+/** Returns one difference if the two values differ, and otherwise none. An undefined value is unknown, and so never differs. */
 function changed(kind: Difference['kind'], subject: string, trained: unknown, here: unknown): Difference[] {
   if (trained === here || trained === undefined || here === undefined) return []
   return [{ kind, text: `${subject} ${here ?? 'missing'} here and was ${trained ?? 'missing'} in training` }]
@@ -84,7 +88,10 @@ function ofParts(trained: readonly SpacePart[], here: readonly SpacePart[]): Dif
   return [...found, ...changed('misfit', 'the order of parts is', [...theirs.keys()].join(', '), [...ours.keys()].join(', '))]
 }
 
-/** Whether `flat` may be `parts` behind FlattenObservation, or their only array. Names cannot tell, so the size of the network decides. */
+/**
+ * Whether the first entry of the second list, `flat`, may be `parts` after Gymnasium's FlattenObservation, or may be the only array in
+ * `parts`. The names cannot settle this, so the network's input size decides later whether the policy fits.
+ */
 function mayBeFlattened(parts: readonly SpacePart[], [flat]: readonly SpacePart[]): boolean {
   const seen = parts.filter(([name]) => name !== 'observation.action_mask').map(([, space]) => space)
   const [whole, space] = flat!

@@ -1,18 +1,28 @@
 /**
- * Keeps the units of a Python environment's integer Box actions. A policy has one output for each value of such a Box, counted from its lower
- * bound, or else one continuous output that is rounded. An option tells the bridge (integers.py) to read the actions as they were trained.
+ * Keeps the meaning of a policy's outputs for a Python environment's integer Box actions. For each element of such a Box, a policy has
+ * either one discrete output per value, counted from the lower bound, or one continuous output that is rounded. The option INTEGER_FORMS
+ * tells the Python side (integers.py) to read the actions as in training.
  */
 import type { IntegerPart, StatedSpaces } from '../../ports/files.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
 import type { Options } from '../options.ts'
 
-/** An option that is Grapevine's own. For each part by name, it has `rounded`, or the lower and the upper bounds of training. */
+/**
+ * The name of an internal option that says how to read integer Box actions. The option maps the name of each Box to `rounded`, or to the
+ * lower and upper bounds that the policy was trained with.
+ */
 export const INTEGER_FORMS = 'integer forms'
 
-/** An integer Box with more values for an element is always rounded. As CHOICES_MAX in actions.py. */
+/**
+ * An integer Box in which an element has more values than this is always a continuous action that is rounded. Must equal CHOICES_MAX in
+ * actions.py.
+ */
 export const CHOICES_MAX = 1_024
 
-/** A new run rounds above this many values. A thousand outputs take ten times as long as one, and each is learned from few samples. */
+/**
+ * A new run treats an integer Box as a rounded continuous action if an element has more values than this. A thousand discrete outputs take
+ * ten times as long as one continuous output, and each of them is learned from few samples.
+ */
 const MOST_USUAL_CHOICES = 128
 
 interface Bounded {
@@ -44,11 +54,14 @@ function sum(numbers: readonly number[]): number {
   return numbers.reduce((all, each) => all + each, 0)
 }
 
-/** The option with which an environment that has the spaces `here` reads actions as the `trained` parts. Empty if it does so anyway. */
+/**
+ * The option INTEGER_FORMS that makes an environment with the spaces `here` read its integer actions like the `trained` parts. Returns an
+ * empty object if the environment already reads them that way.
+ */
 export function formsOf(trained: readonly IntegerPart[], here: StatedSpaces): Options {
   const forms = trained.flatMap(({ name, low, high, firstOutput }) => {
     const now = here.integers?.find((part) => part.name === name)
-    // A mask has one flag for each of the environment's own values.
+    // An action mask has one flag for each of the environment's own values, so masked actions cannot be read in another form.
     if (now?.low.length !== low.length || here.masked) return []
     if (firstOutput === undefined) return now.firstOutput === undefined ? [] : [[name, 'rounded']]
     return String([low, high]) === String([now.low, now.high]) ? [] : [[name, [low, high]]]
@@ -56,7 +69,7 @@ export function formsOf(trained: readonly IntegerPart[], here: StatedSpaces): Op
   return forms.length === 0 ? {} : { [INTEGER_FORMS]: Object.fromEntries(forms) }
 }
 
-/** The option with which a new run rounds its wide integer Boxes. */
+/** The option INTEGER_FORMS for a new run, which rounds each integer Box that has more than MOST_USUAL_CHOICES values for an element. */
 export function usualForms(here: StatedSpaces): Options {
   const wide = here.integers?.filter((part) => Math.max(...countsOf(part)) > MOST_USUAL_CHOICES) ?? []
   return formsOf(

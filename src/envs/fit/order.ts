@@ -1,12 +1,18 @@
 /** Flattens the parts of a Dict in the order that a policy was trained with. grapevine_bridge/order.py does the same. */
 import type { DeclaredSpace, OwnEnvironment } from '../module/declared.ts'
 
-/** The option that lists the names of parts in order. It contains a space, so it cannot clash with an argument, and is never stored. */
+/**
+ * The name of the internal option that lists the parts of Dict spaces in the order of training. The name contains a space, so it cannot
+ * clash with an environment's argument. The option is never stored.
+ */
 export const PART_ORDER = 'part order'
 
 export type OwnSpaces = Pick<OwnEnvironment, 'observationSpace' | 'actionSpace'>
 
-/** The spaces must be valid if `order` is given. */
+/**
+ * Sorts the keys of the Dict spaces in `own` by `order`, a list of part names. If `order` is given, the spaces must already have been
+ * validated.
+ */
 export function spacesInOrder(own: OwnSpaces, order: readonly string[] | undefined): OwnSpaces {
   if (order === undefined) return own
   const each = (spaces: OwnSpaces['actionSpace'], name: string) =>

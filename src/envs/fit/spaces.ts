@@ -18,15 +18,18 @@ import { PART_ORDER } from './order.ts'
 /** Bounds beyond this count as infinite, because Gymnasium's versions write either infinity or the largest float. */
 const UNBOUNDED = 1e38
 
-/** The most characters of a list that are kept. Two such lists fit into one text of a manifest. */
+/** The most characters that `shortened` keeps of a list. Two such lists fit into one text field of a run's manifest. */
 const SHOWN_CHARACTERS = 70
 
-/** The most actions whose bounds a manifest lists, in 20 bytes each. */
+/** The most action dimensions whose bounds a run's manifest lists. Each takes 20 bytes. */
 const LISTED_ACTIONS = 128
 
 const probed = new WeakMap()
 
-/** A module is created only at the first call with these options, because a real system has no instance to spare once it trains. */
+/**
+ * Creates one instance to describe the environment's spaces. The result is cached for these options, because an environment that controls a
+ * real system has no instance to spare once training has begun.
+ */
 export function probeSpaces(id: string, options: Options): Pick<StatedEnvironment, 'players'> & { readonly spaces: StatedSpaces } {
   const spec = findEnvironment(id, options)
   return lookedOnce(probed, spec, options, () => {
@@ -37,7 +40,7 @@ export function probeSpaces(id: string, options: Options): Pick<StatedEnvironmen
       ...partsOfRoles(spec.storedSpaces ?? declaredSpacesOf(id, options, vector) ?? []),
       masked: vector.actionMasks !== undefined,
       timeLimit: timeLimit as number | null,
-      // Each range is listed once, so that the padding of a Sequence does not count.
+      // Each distinct range is listed once, so that the text does not depend on the padded length of a Sequence.
       observationRange: shortened([...new Set(rangesIn(vector.observationSpace))]),
       actionRange: shortened(rangesIn(vector.actionSpace)),
     }
@@ -47,15 +50,17 @@ export function probeSpaces(id: string, options: Options): Pick<StatedEnvironmen
   })
 }
 
-/** The environment that a policy was trained in. If its run stated no spaces, they are those in the policy's file. */
+/**
+ * Describes the environment that a policy was trained in. If the policy's run stated no spaces, the spaces in the policy's file are used.
+ */
 export function trainedEnvironment(facts: Pick<PolicyFacts, 'environment' | 'spaces' | 'declaredSpaces' | 'masked'>): StatedEnvironment {
   const { environment, spaces = facts.declaredSpaces, masked = false } = facts
   return spaces === undefined ? environment : { ...environment, spaces: { ...partsOfRoles(spaces), masked, ...environment.spaces } }
 }
 
 /**
- * The options with which `id` has its parts in the order of `trained`, and its integer actions in the units of `trained`. Masked actions keep
- * their order, since a flat mask has no names.
+ * Adds to `given` the options that make `id` match the spaces `trained`: its Dict keys come in the same order, and its integer actions are
+ * read in the same way. Masked actions keep their order, because a flat action mask has no names.
  */
 export function inOrderOf(trained: StatedSpaces | undefined, id: string, given: Options): Options {
   const { [PART_ORDER]: _, [INTEGER_FORMS]: __, ...options } = given
@@ -96,7 +101,7 @@ function partsOf(space: StoredSpace | null, name: string): SpacePart[] {
   }
   const isObserved = name.startsWith('observation')
   if (isObserved && space.kind === 'Box' && space.image) return [[name, `Image(${imageShape(space.shape).shape.join(', ')})`]]
-  // Observed bits are read as numbers, and an axis of length 1 changes nothing.
+  // A MultiBinary observation is read as numbers, so it counts as a Box. An axis of length 1 makes no difference, and is left out.
   return [[name, `${isObserved ? 'Box' : space.kind}(${space.shape.filter((length) => length !== 1).join(', ') || 1})`]]
 }
 
@@ -111,7 +116,7 @@ function rangesIn(space: Space): string[] {
   return ranges
 }
 
-/** A long list ends in a digest, so that it still differs from every other. */
+/** Joins `items` with commas. A long list is cut off and ends in a digest, so that different lists still give different texts. */
 function shortened(items: readonly unknown[]): string {
   const text = items.join(', ')
   return text.length <= SHOWN_CHARACTERS

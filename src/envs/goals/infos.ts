@@ -50,7 +50,7 @@ export function writeGoalInfo(table: Uint8Array, row: number, text: string): voi
   if (bytes.length < MAX_GOAL_INFO_BYTES) table[row * MAX_GOAL_INFO_BYTES + bytes.length] = 0
 }
 
-/** A view of what `writeGoalInfo` wrote. */
+/** Returns a view of the encoded info that `writeGoalInfo` wrote for `row`. */
 export function readGoalInfo(table: Uint8Array, row: number): Uint8Array {
   const room = table.subarray(row * MAX_GOAL_INFO_BYTES, (row + 1) * MAX_GOAL_INFO_BYTES)
   const end = room.indexOf(0)

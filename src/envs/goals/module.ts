@@ -15,7 +15,7 @@ import { ACHIEVED_KEYS, DESIRED_KEYS, goalLayout } from './layout.ts'
 const CHECKED_STEPS = 32
 
 /** While the reward seems not to depend on the goal, the check resets the environment after this many steps to get another goal. */
-const BLIND_EPISODE_STEPS = 4
+const STEPS_BEFORE_NEW_GOAL = 4
 
 /** The relative difference between two rewards that the check accepts, because goals are rounded to float32. */
 const TOLERANCE = 1e-3
@@ -34,8 +34,8 @@ export function isSameReward(computed: number, real: number): boolean {
 }
 
 /**
- * Returns the batched reward function of `own`, whose flat observation space is `space`. Undefined unless `own` has both goals and
- * `computeReward`.
+ * Returns the batched reward function of the custom environment `own`, whose flat observation space is `space`. Returns undefined unless
+ * `own` has an achieved goal, a desired goal and `computeReward`.
  */
 export function rewardsOf(own: OwnEnvironment, space: BoxSpace): ComputeRewards | undefined {
   const { computeReward = Reflect.get(own, 'compute_reward'), computeTerminated = Reflect.get(own, 'compute_terminated') } = own
@@ -80,8 +80,8 @@ function unflattened(leaf: Leaf, values: Float32Array): number | ArrayLike<numbe
 }
 
 /**
- * Checks `computeRewards` against the rewards of random steps. If a step itself throws, the check ends without a fault and leaves the error
- * to training.
+ * Checks `computeRewards` against the rewards of random steps. If a step itself throws, the check ends without reporting a fault, because
+ * training will report that error.
  */
 export function checkGoals(environment: Environment): Goals {
   try {
@@ -96,7 +96,7 @@ function disagreement(environment: Environment): string | null {
   if (layout === null) return 'achieved_goal and desired_goal must have the same shape, and be neither images nor nested'
   const random = seededRandom(0, 'goals')
   const goal = (observation: Float32Array, from: number) => observation.subarray(from, from + layout.size)
-  let isBlind = true
+  let ignoresGoal = true
   let before = environment.reset({ seed: 0 })
   for (let step = 1; step <= CHECKED_STEPS; step++) {
     const after = environment.step(randomActions(environment, before.info.actionMask, random))
@@ -106,16 +106,16 @@ function disagreement(environment: Environment): string | null {
     const pairs = Float32Array.from(goals.flatMap((desired) => [...achieved, ...desired]))
     const info = new TextEncoder().encode(after.goalInfo)
     const { rewards, terminated } = environment.computeRewards!(pairs, [info, info, info])
-    isBlind &&= info.length > 0 && rewards[0] === rewards[2]
+    ignoresGoal &&= info.length > 0 && rewards[0] === rewards[2]
     if (!rewards.subarray(0, 2).some((reward) => Math.abs(reward - after.reward) <= TOLERANCE * (1 + Math.abs(after.reward))))
       return `computeReward gives ${rewards[0]} where step ${step} gave ${after.reward}; the reward must follow from the two goals and the info`
     if (terminated?.subarray(0, 2).includes(0) === false && !after.terminated)
       return `computeTerminated is true where step ${step} did not terminate`
     // An episode that began at its goal gives the same reward for the desired and the achieved goal. So new episodes are tried while the
     // goal seems not to matter.
-    before = after.terminated || after.truncated || (isBlind && step % BLIND_EPISODE_STEPS === 0) ? environment.reset() : after
+    before = after.terminated || after.truncated || (ignoresGoal && step % STEPS_BEFORE_NEW_GOAL === 0) ? environment.reset() : after
   }
-  return isBlind
+  return ignoresGoal
     ? 'computeReward gives the same whether the goal is reached or not; it must compare the two goals, since an info is that of the real goal'
     : null
 }

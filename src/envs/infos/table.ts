@@ -20,36 +20,36 @@ export class InfoTable {
   readonly bytes: Uint8Array
   readonly #values: Float64Array
   readonly #characters: Uint16Array
-  readonly #there: Uint8Array
+  readonly #isPresent: Uint8Array
   /** A cache of the column names that have been decoded so far. */
   readonly #names = [SUCCESS]
 
-  /** `buffer` holds `infoTableBytes(slots)` from `offset`, a multiple of 8. */
+  /** `buffer` must have `infoTableBytes(slots)` bytes from `offset` on, and `offset` must be a multiple of 8. */
   constructor(slots: number, buffer: ArrayBufferLike = new ArrayBuffer(infoTableBytes(slots)), offset = 0) {
     const cells = slots * COLUMNS
     this.bytes = new Uint8Array(buffer, offset, infoTableBytes(slots))
     this.#values = new Float64Array(buffer, offset, cells)
     this.#characters = new Uint16Array(buffer, offset + this.#values.byteLength, COLUMNS * INFO_NAME_CHARACTERS_MAX)
-    this.#there = this.bytes.subarray(-cells)
+    this.#isPresent = this.bytes.subarray(-cells)
   }
 
-  /** `info` must be a result of `readInfo`. */
+  /** Replaces the metrics of `slot`. `info` must be a result of `readInfo`. */
   set(slot: number, info: EpisodeInfo | undefined): void {
     const first = slot * COLUMNS
-    this.#there.fill(0, first, first + COLUMNS)
+    this.#isPresent.fill(0, first, first + COLUMNS)
     if (info === undefined) return
     for (const [name, value] of Object.entries(info)) {
       const column = this.#columnOf(name)
       if (column === null) continue
       this.#values[first + column] = value
-      this.#there[first + column] = 1
+      this.#isPresent[first + column] = 1
     }
   }
 
   get(slot: number): EpisodeInfo | undefined {
     const entries: [string, number][] = []
     for (let column = 0, at = slot * COLUMNS; column < COLUMNS; column++, at++)
-      if (this.#there[at] === 1) entries.push([this.#name(column), this.#values[at]!])
+      if (this.#isPresent[at] === 1) entries.push([this.#name(column), this.#values[at]!])
     return entries.length === 0 ? undefined : Object.fromEntries(entries)
   }
 
@@ -71,13 +71,15 @@ export class InfoTable {
 
   /** Each slot's `is_success`, or 0 where it is missing. */
   eachSuccess(): Float64Array {
-    return new Float64Array(this.#there.length / COLUMNS).map((_, slot) => this.#there[slot * COLUMNS]! * this.#values[slot * COLUMNS]!)
+    return new Float64Array(this.#isPresent.length / COLUMNS).map(
+      (_, slot) => this.#isPresent[slot * COLUMNS]! * this.#values[slot * COLUMNS]!,
+    )
   }
 
   #total(column: number): { readonly sum: number; readonly count: number } {
     let [sum, count] = [0, 0]
-    for (let at = column; at < this.#there.length; at += COLUMNS) {
-      if (this.#there[at] === 0) continue
+    for (let at = column; at < this.#isPresent.length; at += COLUMNS) {
+      if (this.#isPresent[at] === 0) continue
       sum += this.#values[at]!
       count++
     }

@@ -10,7 +10,7 @@ import { joined } from './values.ts'
 
 export interface ActionForm {
   readonly space: Space
-  /** The action to pass to `step`. The environment may keep the arrays in it. */
+  /** Converts a flat action to the value that the environment's `step` expects. The environment may keep the arrays in that value. */
   native(action: number | Float32Array): unknown
   readonly layout: MaskLayout
   /**
@@ -23,7 +23,10 @@ export interface ActionForm {
 /** Builds a value of a space from a flat action row, which has the discrete components first and then the continuous ones. */
 type Build = (row: ArrayLike<number>) => unknown
 
-/** Throws `space` if `declared` is not a valid action space. */
+/**
+ * Builds the conversions for the action space that an environment declares. Throws the error `space` if `declared` is not a valid action
+ * space.
+ */
 export function actionForm(declared: unknown): ActionForm {
   // A composite space already has the learners' flat form, so its actions need no conversion.
   if (isComposite(declared)) return { space: noteDeclaration({ ...declared }, declared), native: (action) => action, ...masksOf(declared) }
@@ -54,7 +57,10 @@ export function spaceOf(
   return { kind: 'composite', choices: counts, low, high }
 }
 
-/** `next` holds the row indices of the next discrete and the next continuous component, and is advanced. */
+/**
+ * Returns the function that builds a value of `space` from a flat action. `next` holds the indices of the next unused discrete and
+ * continuous component in the flat action, and is advanced past this space.
+ */
 function buildOf(space: DeclaredSpace, next: { choice: number; number: number }): Build {
   if (space.kind === 'tuple') {
     const items = space.spaces.map((inner) => buildOf(inner, next))

@@ -24,8 +24,9 @@ type Info = Readonly<Record<string, unknown>>
 
 /**
  * `made` is whatever the user's factory returned. `players` is the number of players that the registry entry states (2 for a turn-based
- * game); null forces a single-player environment. `maxRows` is that of `observationForm`, and `order` that of `spacesInOrder`.
- * Throws `environment` if `made` is not an environment, and `space` for an invalid space.
+ * game); null forces a single-player environment. `maxRows` is the padded length of Sequence observations, and `order` lists the parts of
+ * Dict spaces in the order in which to flatten them. Throws the error `environment` if `made` is not an environment, and `space` for an
+ * invalid space.
  */
 export function adaptEnvironment(
   made: unknown,
@@ -71,12 +72,13 @@ class Adapted implements Environment {
   readonly computeRewards: Environment['computeRewards']
   readonly ahead: Ahead | undefined
   /**
-   * The `players` value as declared. Its type is unknown because an environment that is not a game may use that name for something else.
+   * The `players` value that the environment declares. The type is `unknown` because an environment that is not a game may use that name
+   * for something else.
    */
   readonly #players: unknown
   readonly #own: OwnEnvironment
-  readonly #seen: ObservationForm
-  readonly #acted: ActionForm
+  readonly #observationForm: ObservationForm
+  readonly #actionForm: ActionForm
   /** The player to move in a game. */
   #mover = 0
 
@@ -85,8 +87,8 @@ class Adapted implements Environment {
     this.players = players === 2 ? 2 : 1
     this.#players = players
     this.#own = own
-    this.#seen = seen
-    this.#acted = acted
+    this.#observationForm = seen
+    this.#actionForm = acted
     this.observationSpace = seen.space
     this.actionSpace = acted.space
     this.computeRewards = players === 2 ? undefined : rewardsOf(own, seen.space)
@@ -97,13 +99,13 @@ class Adapted implements Environment {
     const begun = readBeginning(this.#own.reset(options))
     if (typeof this.#players === 'number' && this.#players > 2 && begun.info.player !== undefined) throw tooManyPlayers(this.#players)
     if (this.players === 2) this.#mover = playerIn(begun.info)
-    return { observation: this.#seen.row(begun.observation), info: this.#masked(begun, false) }
+    return { observation: this.#observationForm.row(begun.observation), info: this.#masked(begun, false) }
   }
 
   step(action: number | Float32Array): StepResult {
-    const result = readResult(this.#own.step(this.#acted.native(action) as never))
+    const result = readResult(this.#own.step(this.#actionForm.native(action) as never))
     const [terminated, truncated] = [Boolean(result.terminated), Boolean(result.truncated)]
-    const observation = this.#seen.row(result.observation)
+    const observation = this.#observationForm.row(result.observation)
     const reward = this.players === 2 ? moverReward(result, this.#mover) : requireReward(result.reward)
     const info = this.#masked(result, terminated || truncated)
     if (this.computeRewards) return { observation, reward, terminated, truncated, info, goalInfo: encodeGoalInfo(result.info) }
@@ -133,6 +135,6 @@ class Adapted implements Environment {
     let mask = maskIn(info)
     if (mask === undefined) mask = maskIn(observation)
     if (mask === undefined && typeof this.#own.actionMasks === 'function') mask = this.#own.actionMasks() ?? null
-    return mask === undefined ? info : { ...info, actionMask: this.#acted.mask(mask, over) }
+    return mask === undefined ? info : { ...info, actionMask: this.#actionForm.mask(mask, over) }
   }
 }

@@ -16,33 +16,35 @@ export interface Trained {
 /** Returns one message per piece of advice. */
 export function adviceOn(sample: Sample, { observationSpace, actionSpace, maxEpisodeSteps, stepMs }: Trained): string[] {
   const { steps, lengths, rewards, lowest, highest } = sample
-  const words: string[] = []
+  const messages: string[] = []
   if (lengths.length === 0 && maxEpisodeSteps === null && steps >= CHECK_STEPS)
-    words.push(
+    messages.push(
       `No episode ended in ${steps.toLocaleString('en-US')} random steps, and a return is known only at the end of one. If episodes end later, or with better actions, nothing is wrong; if they never end, give their length with ${assignment('env.maxEpisodeSteps', 'N')}.`,
     )
   if (rewards[0] === 0 && rewards[1] === 0)
-    words.push(`Every reward of ${steps} random steps was 0: learning begins when chance finds another one; reward steps towards it, too.`)
-  words.push(...adviceOnGame(sample))
+    messages.push(
+      `Every reward of ${steps} random steps was 0: learning begins when chance finds another one; reward steps towards it, too.`,
+    )
+  messages.push(...adviceOnGame(sample))
   const far = highest.findIndex((value, i) => Math.max(value, -lowest[i]!) > LARGE_OBSERVATION)
   if (far >= 0 && !observationSpace.parts?.some(({ kind }) => kind === 'picture'))
-    words.push(
+    messages.push(
       `Observations are large (element ${far} from ${rounded(lowest[far]!)} to ${rounded(highest[far]!)}): leave normaliseObservations among the wrappers.`,
     )
   if (lowest.every((value, i) => value === highest[i]))
-    words.push('The observation never changed: a policy cannot distinguish one state from another.')
+    messages.push('The observation never changed: a policy cannot distinguish one state from another.')
   if (actionSpace.kind !== 'discrete' && [...actionSpace.low, ...actionSpace.high].some((bound) => !Number.isFinite(bound)))
-    words.push('Some continuous actions have no bounds: with low and high the first actions are of the right size.')
+    messages.push('Some continuous actions have no bounds: with low and high the first actions are of the right size.')
   if (stepMs > SLOW_STEP_MS)
-    words.push(
+    messages.push(
       `A step takes ${rounded(stepMs)} ms, so that 100,000 steps take ${rounded((stepMs * 100_000) / 60_000)} minutes in one worker: more workers and peers share them.`,
     )
-  return words
+  return messages
 }
 
 /**
- * If one player gains nothing in this many games, the rewards are assumed to be wrong. With even chances that happens once in half a
- * million samples.
+ * If one player gains nothing in this many random games, the rewards are assumed to be wrong. In a fair game, that happens in one of half a
+ * million checks.
  */
 const ONE_SIDED_GAMES = 20
 

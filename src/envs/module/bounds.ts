@@ -18,7 +18,10 @@ export interface Outside {
   readonly normalisable: boolean
 }
 
-/** The element farthest outside its bounds: either one of `observation`, or the earlier record `worst`. */
+/**
+ * Returns the element that lies farthest outside its bounds: an element of `observation`, or the earlier record `worst` if no element lies
+ * farther out.
+ */
 export function worstOutside(space: BoxSpace, observation: Float32Array, worst: Outside | null = null): Outside | null {
   let [element, most] = [-1, worst?.excess ?? 0]
   const isPadding = paddingIn(space, observation)
@@ -44,6 +47,7 @@ export class BoundsWatch {
     this.#vector = vector
   }
 
+  /** Examines the result of a reset or a step. */
   hear(out: VectorBuffers): void {
     const { observationSpace: space, count, team } = this.#vector
     const width = space.low.length

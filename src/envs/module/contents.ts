@@ -20,14 +20,14 @@ export const WATCHED_OBSERVATIONS = 64
 const FEW_VALUES = 16
 
 /**
- * The autocorrelation from which frames count as related. Independent frames have 0, with a standard error of 1/8 over
- * WATCHED_OBSERVATIONS.
+ * Consecutive frames count as related if their autocorrelation is at least this. Independent frames have an autocorrelation of 0, with a
+ * standard error of 1/8 over WATCHED_OBSERVATIONS.
  */
 const RELATED_FROM = 0.35
 /** The fewest pairs of consecutive frames from which a correlation is meaningful. */
 const LEAST_PAIRS = 16
 
-/** Watches the first row of a vector environment. */
+/** Collects the `Contents` of each observation part from the first environment of a vector environment. */
 export class ContentsWatch {
   readonly #parts
   #seen = 0
@@ -54,6 +54,7 @@ export class ContentsWatch {
     })
   }
 
+  /** Examines the result of a reset or a step. */
   hear({ observations, terminated, truncated }: Pick<VectorBuffers, 'observations' | 'terminated' | 'truncated'>): void {
     if (!this.wantsMore) return
     const continues = this.#seen++ > 0 && (terminated[0]! | truncated[0]!) === 0
@@ -65,7 +66,8 @@ export class ContentsWatch {
       }
       part.rowWatch?.add(frame, continues)
       if (part.kind !== 'picture') continue
-      // A small, fast object shares no pixel with itself a step later but is still nearby, so the image's first moments are tracked too.
+      // A small, fast object covers entirely different pixels in consecutive frames, but is still nearby. So the image's first moments,
+      // which follow the object's position, are tracked too.
       for (const [i, values] of [frame, ...firstMoments(frame, part.shape)].entries()) {
         part.series[i] ??= new Series(values.length)
         part.series[i].add(values, continues)

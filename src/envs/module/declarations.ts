@@ -1,6 +1,7 @@
 /**
- * Remembers which declared space a flat space was made from, so that a policy file can store it. The flat spaces themselves stay as they
- * are, because they are compared and shown to users. A copy of a flat space, as another thread gets it, has no declaration.
+ * Remembers which user-declared space a flat space was made from, so that a policy file can store the declared space. The flat spaces
+ * themselves are not changed, because they are compared and shown to users. A copy of a flat space, such as another thread receives, has no
+ * declaration.
  */
 import type { Space } from '../types.ts'
 import type { OwnEnvironment } from './declared.ts'
@@ -10,7 +11,7 @@ export type Declaration = OwnEnvironment['observationSpace']
 
 const declarations = new WeakMap<Space, Declaration>()
 
-/** Returns `flat`. `declared` must already have been validated. */
+/** Records that `flat` was made from `declared`, and returns `flat`. `declared` must already have been validated. */
 export function noteDeclaration<Flat extends Space>(flat: Flat, declared: unknown): Flat {
   declarations.set(flat, declared as Declaration)
   return flat

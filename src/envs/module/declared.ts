@@ -57,8 +57,8 @@ export interface OwnEnvironment {
   /** Returns the current action mask. Called only if neither `info` nor the observation has an `actionMask`. */
   actionMasks?(): unknown
   /**
-   * For hindsight replay: the reward of a step that ends in `achievedGoal`. Goals come as flat arrays, or as numbers of a discrete space;
-   * `info` is a copy of that step's.
+   * For hindsight replay: the reward of a step that ends in `achievedGoal`. Each goal is a flat array, or a number if its space is
+   * discrete. `info` is a copy of that step's info.
    */
   computeReward?(achievedGoal: never, desiredGoal: never, info: never): number
   /**
@@ -73,7 +73,7 @@ export interface OwnEnvironment {
 
 type Awaitable<Result> = Result | PromiseLike<Result>
 
-/** A custom environment whose `reset`, `step` and `close` may return promises. Its instances wait side by side. */
+/** A custom environment whose `reset`, `step` and `close` may return promises. The calls of its instances are awaited concurrently. */
 export interface AsyncEnvironment extends Omit<OwnEnvironment, 'reset' | 'step' | 'close'> {
   reset(options: ResetOptions): Awaitable<ReturnType<OwnEnvironment['reset']>>
   step(action: never): Awaitable<ReturnType<OwnEnvironment['step']>>
@@ -81,8 +81,8 @@ export interface AsyncEnvironment extends Omit<OwnEnvironment, 'reset' | 'step' 
 }
 
 /**
- * What the library accepts as an environment. The spaces are checked when it is created, because TypeScript widens `kind: 'box'` to a
- * string in a class's field.
+ * What the library accepts as an environment. The spaces are checked at run time instead of by their types, because TypeScript widens
+ * `kind: 'box'` to a string in a class's field.
  */
 export interface AnyEnvironment extends Omit<AsyncEnvironment, 'observationSpace' | 'actionSpace' | 'reset' | 'step'> {
   readonly observationSpace: AsyncEnvironment['observationSpace'] | object

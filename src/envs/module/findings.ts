@@ -38,7 +38,7 @@ export function farOutsideText(outside: Outside, normalised: boolean): string {
   return `Observations lie far outside their bounds (${outsideText(outside)}). ${then}`
 }
 
-/** One warning for each wrapper inside the environment that keeps running statistics. */
+/** One warning for each wrapper inside the environment that keeps running statistics, which Grapevine cannot save. */
 export function unsavedTexts({ unsaved = [] }: EnvironmentSpec): string[] {
   return unsaved.map(({ name, of }) =>
     of === 'rewards'

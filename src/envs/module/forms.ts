@@ -45,7 +45,7 @@ export function whyFormsDiffer(vector: VectorEnvironment, single: Environment, s
   return null
 }
 
-/** With several agents, `rows` has a 1 for each agent whose values are compared. */
+/** Whether `a` and `b` are equal. With several agents, only the values of the agents that have a 1 in `rows` are compared. */
 function same(a: Float32Array, b: Float32Array, rows?: Uint8Array): boolean {
   return a.length === b.length && a.every((value, i) => value === b[i] || rows?.[Math.floor((i * rows.length) / a.length)] === 0)
 }

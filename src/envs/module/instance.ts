@@ -17,14 +17,14 @@ import { ONE_AGENT } from './turns.ts'
 
 type Options = Readonly<Record<PropertyKey, unknown>>
 
-/** The function that creates instances of a class. Any other function is returned as it is. */
+/** If `given` is a class, returns a function that constructs it with the options. Any other function is returned unchanged. */
 export function factoryOf(given: object): (options: Options) => unknown {
   if (!isClass(given)) return given as (options: Options) => unknown
   // Without options, the constructor gets no argument, so that its default parameters apply.
   return (options) => (Object.keys(options).length === 0 && given.length === 0 ? new given() : new given(options))
 }
 
-/** A class whose `step` is a field has no such method in its prototype. */
+/** The source text is tested too, because a class that defines `step` as a field has no such method in its prototype. */
 function isClass(value: unknown): value is new (options?: Options) => unknown {
   return isEnvironmentClass(value) || (typeof value === 'function' && /^class\b/.test(Function.prototype.toString.call(value)))
 }
@@ -33,30 +33,33 @@ export function isEnvironmentClass(value: unknown): boolean {
   return typeof value === 'function' && typeof value.prototype?.step === 'function'
 }
 
-/** Throws what `make` and `adaptEnvironment` throw. */
+/**
+ * Creates one instance of a custom environment with the user's function `make`, and adapts it to the `Environment` interface. Errors of
+ * `make` and `adaptEnvironment` are passed on.
+ */
 export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
   const { [ONE_AGENT]: isOneAgent, [PART_ORDER]: order, ...own } = withoutMaxRows(options)
   const maxRows = maxRowsIn(options)
-  const opened = openInstance(own, (given) => noting(make, given))
+  const opened = openInstance(own, (given) => notingErrors(make, given))
   const { made } = opened
-  // What an asynchronous `make` has begun must be closed, although the promise is refused.
+  // `adaptEnvironment` refuses a promise, but the instance that an asynchronous `make` creates later must still be closed.
   if (isPromise(made)) notePromise(made.then((late) => (late as Partial<Environment> | null)?.close?.()))
   const close = (): void => {
     const returned = opened.close()
     if (isPromise(returned)) notePromise(returned)
   }
-  const environment = orClosing([{ close }], () =>
+  const environment = closingOnError([{ close }], () =>
     adaptEnvironment(made, id, isOneAgent === true ? null : players, maxRows, order as string[] | undefined),
   )
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
   return Object.assign(environment, {
-    reset: (how) => callInstance(() => noting(reset, how), 'reset'),
-    step: (action) => callInstance(() => noting(step, action), 'step'),
+    reset: (how) => callInstance(() => notingErrors(reset, how), 'reset'),
+    step: (action) => callInstance(() => notingErrors(step, action), 'step'),
     close,
   } satisfies Partial<Environment>)
 }
 
-function noting<Given, Result>(call: (given: Given) => Result, given: Given): Result {
+function notingErrors<Given, Result>(call: (given: Given) => Result, given: Given): Result {
   try {
     return call(given)
   } catch (error) {
@@ -83,20 +86,24 @@ export function ownVector(options: Options, make: (options: Options) => VectorEn
 
 let makesCopy = false
 
-/** Whether the instance being created has the spaces of the one before. A remote one then need not be waited for. */
+/**
+ * Whether the instance that is being created has the same spaces as the previous instance. If it lives in another thread, its creation then
+ * need not be waited for.
+ */
 export function isMakingCopy(): boolean {
   return makesCopy
 }
 
 /**
- * Creates `count` instances. If one cannot be created, closes the others and throws. `areCopies` says that `make` creates one instance,
- * with the same spaces for each row. Remote ones after the first are then created side by side.
+ * Creates `count` instances. If one of them cannot be created, this function closes the others and throws. `areCopies` is true if each call
+ * of `make` creates exactly one instance, with the same spaces for every row. Instances in another thread are then created concurrently
+ * after the first.
  */
 export function allInstances(id: string, count: number, make: (row: number) => Environment, areCopies: boolean): Environment[] {
   const made: Environment[] = []
   let hasFirst = false
   try {
-    orClosing(made, () => {
+    closingOnError(made, () => {
       made.push(make(0))
       if (count === 1) return
       made[0]!.ahead?.created()
@@ -132,7 +139,7 @@ export function anotherOr(make: () => Environment, first: Environment): Environm
   }
 }
 
-function orClosing<T>(open: readonly { close(): void }[], work: () => T): T {
+function closingOnError<T>(open: readonly { close(): void }[], work: () => T): T {
   try {
     return work()
   } catch (error) {

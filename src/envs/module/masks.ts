@@ -33,7 +33,7 @@ export interface MaskLayout {
 /** In a multiBinary mask, the value that leaves a bit free. */
 const EITHER = 2
 
-/** `space` must already have been validated. */
+/** Derives the layout of the flat action mask from an action space, which must already have been validated. */
 export function maskLayout(space: DeclaredSpace): MaskLayout {
   switch (space.kind) {
     case 'discrete':

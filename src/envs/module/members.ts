@@ -1,4 +1,4 @@
-/** The members of a custom environment that Grapevine uses, for code that stands in for an instance. */
+/** Lists the members of a custom environment that Grapevine uses, for proxies that stand in for an instance in another thread. */
 import type { Ahead } from '../types.ts'
 
 export const DATA_MEMBERS = ['observationSpace', 'actionSpace', 'agents', 'players'] as const
@@ -12,16 +12,25 @@ export function methodsOf(own: object): string[] {
   return METHODS.filter((name) => typeof Reflect.get(own, name) === 'function')
 }
 
-/** The key under which a remote instance offers its `Ahead`, with actions in the environment's own form. */
+/**
+ * The key under which the proxy of an instance in another thread offers its `Ahead`, the interface that starts calls without waiting. That
+ * `Ahead` takes actions in the environment's own form.
+ */
 export const AHEAD = Symbol('ahead')
 
-/** The `Ahead` of `own` for flat actions, which `native` converts. Undefined unless `own` is remote. */
+/**
+ * Returns the interface that starts calls of `own` without waiting, adapted to take flat actions, which `native` converts. Returns
+ * undefined unless `own` stands for an instance in another thread.
+ */
 export function aheadOf(own: object, native: (action: number | Float32Array) => unknown): Ahead | undefined {
   const ahead: Ahead<unknown> | undefined = Reflect.get(own, AHEAD)
   return ahead && { ...ahead, step: (action) => ahead.step(native(action)) }
 }
 
-/** For a wrapper that changes the options of a reset, which therefore cannot begin ahead. */
+/**
+ * Returns `ahead` with a `reset` that does nothing. A wrapper that changes the options of a reset needs this, because a reset that was
+ * started in advance would get the unchanged options.
+ */
 export function withoutResets(ahead: Ahead | undefined): Ahead | undefined {
   return ahead && { ...ahead, reset: () => undefined }
 }

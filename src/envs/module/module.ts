@@ -30,27 +30,34 @@ export function registerModule(
 
 /** What the module `file` exports, checked and with defaults. Throws `environment_module`. */
 export function moduleParts(file: string, exported: Exported): EnvironmentEntry & { readonly id: string } {
-  const { makeVector, players, id = idOf(file), description = `from ${file}`, threshold = null, maxEpisodeSteps = null } = factsOf(exported)
-  const amiss = (what: string): GrapevineError =>
+  const {
+    makeVector,
+    players,
+    id = idOf(file),
+    description = `from ${file}`,
+    threshold = null,
+    maxEpisodeSteps = null,
+  } = allExports(exported)
+  const moduleError = (what: string): GrapevineError =>
     new GrapevineError('environment_module', 'local', `The module ${file} cannot serve as an environment: ${what}`, { file })
   const make = makerOf(exported)
-  if (typeof make === 'string') throw amiss(make)
-  if (makeVector !== undefined && typeof makeVector !== 'function') throw amiss('its export "makeVector" must be a function.')
-  if (typeof id !== 'string') throw amiss('its export "id" must be a text such as "Corridor-v0".')
-  if (typeof description !== 'string') throw amiss('its export "description" must be a text.')
-  if (threshold !== null && !Number.isFinite(threshold)) throw amiss('its export "threshold" must be a number or null.')
+  if (typeof make === 'string') throw moduleError(make)
+  if (makeVector !== undefined && typeof makeVector !== 'function') throw moduleError('its export "makeVector" must be a function.')
+  if (typeof id !== 'string') throw moduleError('its export "id" must be a text such as "Corridor-v0".')
+  if (typeof description !== 'string') throw moduleError('its export "description" must be a text.')
+  if (threshold !== null && !Number.isFinite(threshold)) throw moduleError('its export "threshold" must be a number or null.')
   if (maxEpisodeSteps !== null && !(Number.isInteger(maxEpisodeSteps) && (maxEpisodeSteps as number) >= 1))
-    throw amiss('its export "maxEpisodeSteps" must be an integer of at least 1, or null.')
-  const { opponents } = factsOf(exported)
+    throw moduleError('its export "maxEpisodeSteps" must be an integer of at least 1, or null.')
+  const { opponents } = allExports(exported)
   if (opponents !== undefined && !areOpponents(opponents))
-    throw amiss('its export "opponents" must be an object of functions, such as { first: (observation, mask) => mask.indexOf(1) }.')
+    throw moduleError('its export "opponents" must be an object of functions, such as { first: (observation, mask) => mask.indexOf(1) }.')
   return {
     id,
     description,
     threshold: threshold as number | null,
     maxEpisodeSteps: maxEpisodeSteps as number | null,
     make,
-    // More than two players are refused later, by the instances.
+    // The instances reject more than two players later, so the number is not checked here.
     ...(typeof players === 'number' ? { players: players as 1 | 2 } : {}),
     ...(opponents && { opponents }),
     ...(makeVector === undefined ? {} : { makeVector: makeVector as NonNullable<EnvironmentEntry['makeVector']> }),
@@ -64,14 +71,14 @@ function areOpponents(value: unknown): value is EnvironmentEntry['opponents'] {
 }
 
 /** Merges the named exports with the members of the default export, which may be a class with static members or an object. */
-function factsOf(exported: Exported): Exported {
+function allExports(exported: Exported): Exported {
   const { default: main } = exported
   return typeof main === 'function' || (typeof main === 'object' && main !== null) ? { ...main, ...exported } : exported
 }
 
 /** The module's environment factory, or a sentence that says why it has none. */
 function makerOf(exported: Exported): EnvironmentEntry['make'] | string {
-  const { make = factsOf(exported).make } = exported
+  const { make = allExports(exported).make } = exported
   if (typeof make === 'function') return make as EnvironmentEntry['make']
   if (make !== undefined) return 'its export "make" must be a function that returns an environment.'
   const names = Object.keys(exported)

@@ -15,9 +15,10 @@ import { copyNumbers, joined, valueAt, wrongObservation } from './values.ts'
 export interface ObservationForm {
   readonly space: BoxSpace
   /**
-   * Flattens an observation. A Float32Array that needs no conversion is returned without a copy. Throws `observation` if the observation
-   * does not fit the space, or has a value that is non-finite or too large. Throws `too_many_rows` if a sequence exceeds `maxRows`,
-   * unless `beyond` is given: each sequence then appends one list to it, with the values of its further rows and without their flags.
+   * Flattens an observation. A Float32Array that needs no conversion is returned without a copy. Throws the error `observation` if the
+   * observation does not fit the space, or has a value that is non-finite or too large. Throws `too_many_rows` if a sequence exceeds
+   * `maxRows`, unless `beyond` is given. Each sequence then appends one list to `beyond`, with the values of the rows that did not fit,
+   * without their presence flags.
    */
   row(observation: unknown, beyond?: number[][]): Float32Array
 }
@@ -33,14 +34,17 @@ const WHOLE = 'observation'
 const ROW = 'row'
 
 /**
- * `maxRows` is the number of rows that each sequence holds; without it there is room for very many. Throws `space` if `declared` is not a
- * valid observation space.
+ * Builds the flat space and the conversion for the observation space that an environment declares. `maxRows` is the number of rows that
+ * each sequence holds; the default leaves room for very many. Throws the error `space` if `declared` is not a valid observation space.
  */
 export function observationForm(declared: unknown, maxRows?: number): ObservationForm {
   return formOf(declared, maxRows, (...overflow) => tooManyRows('The environment', ...overflow))
 }
 
-/** The form for a policy, which always gives `beyond`. Its bundle for browsers therefore needs no advice on settings for training. */
+/**
+ * Like `observationForm`, but for a trained policy, which always passes `beyond` to `row`. The error for too many rows has no advice on
+ * training settings here, which keeps that code out of the policy's browser bundle.
+ */
 export function policyObservationForm(declared: unknown, maxRows?: number): ObservationForm {
   return formOf(declared, maxRows, (name) => new RangeError(`"${name}" has too many rows.`))
 }
@@ -210,7 +214,7 @@ export function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnTyp
   return picture === true || looksLikeOne ? image : null
 }
 
-/** Throws `observation` where `value` is not made of `size` numbers. */
+/** Copies the numbers of `value` to `out` from index `at` on. Throws the error `observation` unless `value` consists of `size` numbers. */
 function writeNumbers(value: unknown, out: Float32Array, at: number, size: number, name: string): void {
   const count = copyNumbers(value, out, at, at + size) - at
   if (count === size) return

@@ -15,7 +15,8 @@ import { ONE_AGENT } from './turns.ts'
 
 /**
  * The options for recreating the environment of a run or policy. Adds the option `ONE_AGENT`, which turns self-play off, if the environment
- * would now be detected as a game but was not trained as one. Its parts are put in the order of training.
+ * would now be detected as a game but was not trained as a game. Also adds the options that put the keys of Dict spaces in the order of
+ * training.
  */
 export function asTrained({ id, players, spaces }: Pick<StatedEnvironment, 'id' | 'players' | 'spaces'>, options: Options): Options {
   const { kind, inPython } = sourceOf(id)

@@ -1,14 +1,14 @@
 /**
- * Recognises an asynchronous environment by the promises that it returns. Code that steps environments never waits for a promise. Whoever
- * loads a custom environment watches for one with `returnsPromises`, and then moves the instances to a thread that does wait
+ * Recognises an asynchronous environment by the promises that it returns. Code that steps environments never waits for a promise. The code
+ * that loads a custom environment watches for promises with `returnsPromises`, and then moves the instances to a thread that awaits them
  * (platform/node/modules/remote).
  */
 import { GrapevineError } from '../../util/errors.ts'
 
-/** The parts of a result, in the order of its form as an array. */
+/** The fields of a step's result, in the order that they have when the result is an array. */
 const PARTS = ['observation', 'reward', 'terminated', 'truncated', 'done']
 
-/** For each `returnsPromises` in progress: what its work has left running. */
+/** For each call of `returnsPromises` that is in progress, the promises that environments have returned during that call. */
 const watches = new Set<Promise<unknown>[]>()
 
 let refusals = 0
@@ -22,7 +22,10 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
 }
 
-/** Reports a promise of the user's code that nothing awaits. Its rejection is ignored. */
+/**
+ * Records a promise from the user's code that nothing awaits, so that `returnsPromises` learns of it. A rejection of the promise is
+ * ignored.
+ */
 export function notePromise(promise: PromiseLike<unknown>): void {
   const settled = Promise.resolve(promise).catch(() => undefined)
   for (const left of watches) left.push(settled)
@@ -37,12 +40,15 @@ export function refusePromise(returned: unknown, method: string): void {
   throw new GrapevineError('environment', 'local', message, { isPromise: true })
 }
 
-/** Throws `environment` if a part of what `method` returned is a promise. As `terminated`, a promise would end every episode. */
+/**
+ * Throws the error `environment` if a field of the result of `method` is a promise. A promise is truthy, so as the value of `terminated` it
+ * would end every episode.
+ */
 export function refuseUnawaited(returned: unknown, method: string): void {
   if (typeof returned !== 'object' || returned === null) return
   const { observation, reward, terminated, truncated, done } = returned as Readonly<Record<string, unknown>>
   const isList = Array.isArray(returned) && returned.length <= PARTS.length
-  // This runs in every step, so the usual result makes no array.
+  // This check runs in every step, so it allocates no array for the usual result.
   if (!(isList || isPromise(observation) || isPromise(reward) || isPromise(terminated) || isPromise(truncated) || isPromise(done))) return
   const parts = isList ? returned : [observation, reward, terminated, truncated, done]
   const at = parts.findIndex(isPromise)
@@ -55,7 +61,10 @@ export function isPromiseRefusal(error: unknown): boolean {
   return error instanceof GrapevineError && error.data.isPromise === true
 }
 
-/** Runs `work`. If an environment returned promises meanwhile, the outcome of `work` is dropped, and `left` has those promises. */
+/**
+ * Runs `work` and resolves with its `value`. If an environment returned promises meanwhile, the result or error of `work` is dropped
+ * instead, and `left` has those promises.
+ */
 export async function returnsPromises<T>(
   work: () => T | Promise<T>,
 ): Promise<{ readonly value: T } | { readonly left: readonly Promise<unknown>[] }> {

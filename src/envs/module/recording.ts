@@ -1,4 +1,7 @@
-/** Records seeded random steps of an environment. The check before a run, its timing and the survey all judge such a recording. */
+/**
+ * Records seeded random steps of an environment. Three things use such a recording before a run starts: the environment check, the timing
+ * of steps, and the survey for silent faults (survey.ts).
+ */
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../limits.ts'
@@ -15,31 +18,34 @@ export const SEED = 7
 export interface Recording {
   readonly sample: Sample
   readonly actions: readonly Actions[]
-  /** The rows that `digests` cover. */
+  /** The number of the vector's first rows that `digests` cover. */
   readonly rows: number
   /** One digest for the result of the reset, and one for each step. */
   readonly digests: readonly number[]
   readonly contents: readonly (Contents | null)[]
   readonly outside: Outside | null
-  /** Milliseconds of one row's step. */
+  /** The median duration of a vector step divided by the number of rows, in milliseconds. */
   readonly stepMs: number
-  /** Whether a recording without the option `steps` would have had the same steps. */
+  /** True if the recording has as many steps as it would have had without the option `Recorder.steps`. */
   readonly isUsual: boolean
 }
 
 export interface Recorder {
   nowMs(): number
-  /** The most steps. The default is what the observation space needs. */
+  /** The most steps to record. The default depends on what must be checked about the observation space. */
   readonly steps?: number
-  /** Whether images and tables are watched to the end, however long that takes. */
+  /**
+   * If true, observations with two or three axes (images and tables) are examined for all WATCHED_OBSERVATIONS steps, however long that
+   * takes.
+   */
   readonly isPatient?: boolean
-  /** An earlier recording, whose actions the vector's first rows repeat. */
+  /** An earlier recording. The vector's first rows repeat that recording's actions. */
   readonly repeats?: Recording
   /** Called after the first reset. */
   readonly begun?: ((vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void) | undefined
 }
 
-/** Leaves `vector` open, and passes on its errors. */
+/** Resets `vector` with a fixed seed and records random steps. Leaves `vector` open, and passes on its errors. */
 export function record(vector: VectorEnvironment, { nowMs, steps: most, isPatient, repeats, begun }: Recorder): Recording {
   const { observationSpace: space } = vector
   const rows = repeats?.rows ?? vector.count
@@ -73,7 +79,7 @@ export function record(vector: VectorEnvironment, { nowMs, steps: most, isPatien
   return { sample, actions, rows, digests, contents: watch.contents, outside: bounds.outside, stepMs, isUsual }
 }
 
-/** Returns what `use` makes of `vector`, and closes the vector. */
+/** Returns the result of `use(vector)`, and closes the vector even if `use` throws. */
 export function closing<T>(vector: VectorEnvironment, use: (vector: VectorEnvironment) => T): T {
   try {
     return use(vector)

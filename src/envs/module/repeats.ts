@@ -4,7 +4,7 @@
  * mark. With few distinct episodes, copies also agree by chance, which is not counted.
  */
 
-/** Agreement that independent copies would show more often than this is taken for chance. */
+/** Copies are reported as repeating each other only if independent copies would agree as much with a probability below this. */
 const CHANCE_MAX = 1e-3
 
 /** The episodes compared per copy: enough to detect two copies that alternate between two episodes. */
@@ -44,7 +44,7 @@ export class Repeats {
     return own.length < 2 || (varies(own) && repeating(this.#marks.map(() => own)) === 0)
   }
 
-  /** How many copies repeat another one. */
+  /** The number of copies that play the same sequence of episodes as an earlier copy. */
   get copies(): number {
     const shortest = Math.min(...this.#marks.map(({ length }) => length))
     return repeating(this.#marks.map((own) => own.slice(0, shortest)))

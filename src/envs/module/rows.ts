@@ -1,23 +1,32 @@
-/** Examines a two-dimensional part of the survey's observations for what decides how a table is read (learn/defaults/shapes.ts). */
+/**
+ * Examines a two-dimensional part of the observations that random steps produce before a run starts (survey.ts). The findings decide how
+ * the network reads that part as a table of rows (learn/defaults/shapes.ts).
+ */
 import { RunningMoments } from '../wrappers/moments.ts'
 
 export interface RowFindings {
-  /** Set if the values of some column differ between the rows far more than they change within one of them. */
+  /** Set if the values of some column differ between the rows far more than they change over time within one row. */
   readonly hasUnlikeRows?: true
-  /** Set if the rows, or the columns, move by one place at each step, as those of a time window do. */
+  /** Set if the rows, or the columns, shift by one position at each step, as in a sliding window over a time series. */
   readonly isWindow?: true
 }
 
-/** Rows are unlike if a column's standard deviation over all rows is this many times that within a row whose value keeps changing. */
+/**
+ * The rows count as unlike each other if a column's standard deviation over all rows is more than this many times its standard deviation
+ * over time within one row. Only rows whose value keeps changing are considered.
+ */
 const UNLIKE_FROM = 100
 
 /** The fewest observations from which the spread of an element is meaningful. */
 const LEAST_OBSERVATIONS = 16
 
-/** A line has moved if the one before it, shifted by a place, is this many times nearer to it than unshifted, in squared distance. */
+/**
+ * A row or column counts as shifted if shifting its previous values by one position brings them more than this many times nearer to its
+ * current values, in squared distance.
+ */
 const MOVED_FROM = 10
 
-/** The fewest values in a line that is compared. Shorter ones match by chance. */
+/** The fewest values in a row or column that is tested for a shift. Shorter rows and columns would match by chance. */
 const LEAST_LINE = 6
 
 export class RowWatch {
@@ -26,7 +35,10 @@ export class RowWatch {
   readonly #last: Float32Array
   /** How often each element changed. */
   readonly #changes: Int32Array
-  /** Of the columns and of the rows: the times that one changed, and the times that it moved by a place. */
+  /**
+   * Two pairs of counters, first for the columns and then for the rows: how often a column or row changed, and how often it shifted by one
+   * position.
+   */
   readonly #lines = [0, 1].map(() => ({ changed: 0, moved: 0 }))
   #count = 0
 
@@ -42,7 +54,7 @@ export class RowWatch {
     return { ...(this.#areUnlike && { hasUnlikeRows: true }), ...(isWindow && { isWindow }) }
   }
 
-  /** `continues` is false for the first observation of an episode. */
+  /** Examines one observation of the part. `continues` is false for the first observation of an episode. */
   add(values: Float32Array, continues: boolean): void {
     const [columns, rows] = [this.#columns, values.length / this.#columns]
     if (continues) {
@@ -56,8 +68,9 @@ export class RowWatch {
   }
 
   /**
-   * Compares the line of `length` values from `first` on with what it was. The differences between neighbours are compared, so that a
-   * window of prices counts even if it is relative to the newest.
+   * Compares one row or column with its values in the previous observation, and updates `counts`. The row or column has `length` values,
+   * `step` apart, from index `first` on. The differences between neighbouring values are compared, so that a sliding window of prices is
+   * recognised even if the prices are relative to the newest.
    */
   #compare(values: Float32Array, first: number, step: number, length: number, counts: { changed: number; moved: number }): void {
     if (length < LEAST_LINE) return

@@ -1,6 +1,6 @@
 /**
- * A sequence as a table of a fixed size, as the Python bridge's sequences.py writes it. Each row that is there is its values followed by
- * a 1. Those rows come first, and the rest is zeros. No row is ever dropped.
+ * Flattens a Sequence observation into a table of a fixed size, as sequences.py does in Python. Each element of the sequence becomes a row
+ * of its values followed by a 1. Those rows come first, and the rest of the table is zeros. No row is ever dropped.
  */
 
 import { GrapevineError } from '../../util/errors.ts'
@@ -20,17 +20,20 @@ export interface Piece {
   readonly asItIs: boolean
 }
 
-/** A leaf of a row, with its position in the row. */
+/** One leaf of a sequence's element space. `path` locates the leaf within an element. */
 export interface Cell extends Piece {
   readonly path: readonly (string | number)[]
 }
 
-/** The floats of a row, with its flag. */
+/** The number of floats in a row, including the flag that marks the row as present. */
 export function widthOf(cells: readonly Cell[]): number {
   return cells.reduce((sum, { size }) => sum + size, 1)
 }
 
-/** The capacity where none is given. `width` is that of one row of each sequence together. */
+/**
+ * The number of rows to which sequences are padded if `maxRows` is not given. `width` is the sum of the row widths of all sequences in the
+ * observation.
+ */
 export function unsetRows(width: number): number {
   return Math.max(1, Math.min(UNSET_ROWS, Math.floor(UNSET_ROWS_NUMBERS / width)))
 }
@@ -38,7 +41,10 @@ export function unsetRows(width: number): number {
 /** Creates the error for a sequence that has more `rows` than its `limit`. */
 export type RowsError = (name: string, rows: number, limit: number) => Error
 
-/** Its `write` throws the error of `tooMany`, or `observation` for a row that does not fit. */
+/**
+ * Describes how one sequence is flattened. The result's `write` throws the error from `tooMany` if there are more than `maxRows` rows, and
+ * the error `observation` for a row that does not fit its space.
+ */
 export function sequencePiece(name: string, cells: readonly Cell[], maxRows: number, tooMany: RowsError): Piece {
   const width = widthOf(cells)
   const size = maxRows * width

@@ -1,6 +1,7 @@
 /**
- * The declared spaces of a JavaScript environment as JSON for a policy file, in the format in which Python stores Gymnasium's spaces. Bounds
- * are left out: those of an image would be large, and those of actions are in the policy's action stages.
+ * Converts the declared spaces of a JavaScript environment to JSON for a policy file, in the format in which Python stores Gymnasium's
+ * spaces. Bounds are left out, because an image's bounds would be large, and the policy stores the action bounds with its action
+ * post-processing.
  */
 
 import type { DeclaredSpaces, StoredSpace } from '../../ports/policy.ts'
@@ -14,14 +15,14 @@ import { pictureOf } from './observing.ts'
 type FlatSpaces = Pick<Environment, 'observationSpace' | 'actionSpace'>
 
 /**
- * One entry, or one for each group of agents with the same spaces. `flat` are the spaces of the unwrapped vector environment. Undefined
- * for a Python environment, which stores its spaces itself.
+ * Returns one entry, or one entry for each group of agents with the same spaces. `flat` has the spaces of the unwrapped vector environment.
+ * Returns undefined for a Python environment, whose spaces Python itself describes.
  */
 export function declaredSpacesOf(id: string, options: Readonly<Record<string, unknown>>, flat: FlatSpaces): DeclaredSpaces[] | undefined {
   const { kind, inPython } = sourceOf(id)
   if (inPython) return undefined
   if (kind === 'builtin') return entriesOf(flat.observationSpace, flat.actionSpace)
-  // A custom environment's own vector form has only flat spaces, so a single instance is asked.
+  // A user's own `makeVector` has only flat spaces, so a single instance is created to get the declared spaces.
   const { observationSpace, actionSpace } = declarationOf(flat.observationSpace) === undefined ? closed(makeEnv(id, options)) : flat
   const [observed, acted] = [declarationOf(observationSpace), declarationOf(actionSpace)]
   return observed && acted && entriesOf(observed, acted)
@@ -53,7 +54,10 @@ function stored(space: DeclaredSpace): StoredSpace {
   return form === 'one' ? { kind: 'Discrete', n: counts[0]!, start: starts[0]! } : { kind: 'MultiDiscrete', n: counts, start: starts }
 }
 
-/** A box of actions is never checked for being an image, so its `picture` may be set although its shape allows none. */
+/**
+ * The number of axes is tested first, because `pictureOf` throws for a wrong number. An action Box may have `picture` set with any shape,
+ * since actions are never validated as images.
+ */
 function isImage(leaf: NumbersLeaf): boolean {
   return [2, 3].includes(leaf.shape.length) && pictureOf(leaf) !== null
 }

@@ -1,4 +1,7 @@
-/** Chooses `maxRows` from the rows that random actions lead to. A whole episode is played where that is cheap, because a queue may grow. */
+/**
+ * Chooses `maxRows`, the padded length of Sequence observations, from the longest sequence that random actions produce. A whole episode is
+ * played if that is cheap, because a sequence such as a queue may grow during the episode.
+ */
 import { seededRandom } from '../../util/random.ts'
 import { SURVEY_ROWS_STEPS, SURVEY_STEPS } from '../limits.ts'
 import { defaultMaxRows } from '../max-rows.ts'
@@ -7,7 +10,7 @@ import { presentRows } from '../wrappers/columns.ts'
 import { spansOf } from '../wrappers/spans.ts'
 import { type Sampling, sampleVector } from './sample.ts'
 
-/** Closes `vector`, which holds one instance. `continues` can end the steps early. */
+/** Returns the default `maxRows`, and closes `vector`, which must hold one instance. The steps end early if `continues` returns false. */
 export function surveyedMaxRows(
   vector: VectorEnvironment,
   { seed, nowMs, continues }: Pick<Sampling, 'seed' | 'nowMs' | 'continues'>,

@@ -31,17 +31,29 @@ export interface Survey {
   readonly identical?: boolean
   /** One entry per observation part; null for a one-dimensional part. */
   readonly contents?: readonly (Contents | null)[]
-  /** The default `maxRows`, with which the other findings were made. Set if the observation has a Sequence and the options gave none. */
+  /**
+   * The `maxRows` that the survey chose, and with which the other findings were made. Set only if the observation has a Sequence and the
+   * options gave no `maxRows`.
+   */
   readonly maxRows?: number
-  /** Set if the bounds of continuous actions are far wider than is useful (reach.ts). */
+  /**
+   * The distance from 0 (or from the bound nearest to 0) within which continuous actions should explore at first. Set only if their bounds
+   * are far wider than is useful (reach.ts).
+   */
   readonly reach?: Reach
-  /** Milliseconds of one step. */
+  /** The duration of one step in milliseconds. */
   readonly stepMs: number
-  /** Set if an episode ended during these few steps. */
+  /** Set if an episode ended during the survey's few steps. */
   readonly endsSoon?: true
-  /** The episodes' time limit, if the run's budget holds so few of them that it limits the number of instances. */
+  /**
+   * The episodes' time limit in steps. Set only if the run's step budget covers so few episodes that the number of instances must be
+   * limited.
+   */
   readonly episodeSteps?: number
-  /** The default number of instances, if more than usual pay because they wait side by side, or only fewer can finish an episode. */
+  /**
+   * The default number of instances, if it should differ from the usual number. It is higher if asynchronous instances mostly wait, and
+   * lower if the step budget would otherwise not let each instance finish an episode.
+   */
   readonly environments?: number
 }
 
@@ -60,20 +72,26 @@ export interface Surveying {
 export type Alone = Recording & { readonly tookMs: number; readonly reach?: Reach | undefined }
 
 /**
- * The milliseconds for the steps that look for the useful range of wide actions. A slower environment keeps its whole range. Long episodes
- * and many actions may take twice as long.
+ * The time allowed for the search for the useful range of wide continuous actions (reach.ts), in milliseconds. An environment that is too
+ * slow for this keeps its whole action range. With long episodes or many action dimensions, the search may take twice as long.
  */
 const REACH_MS = 8_000
 
-/** How often a module's shared state must show again. An environment that tosses one coin is then blamed once in 500 starts. */
+/**
+ * How many more times the instances of a JavaScript environment must interfere with each other before shared state is reported. An
+ * environment that only makes one unseeded coin toss is then wrongly reported once in 500 starts.
+ */
 const CONFIRMATIONS = 3
 
-/** Whether the survey can judge `recording`, which was made of `vector`, instead of playing an instance alone. */
+/**
+ * Whether the survey can use `recording`, which was made of the given vector environment, instead of playing its own steps with a single
+ * instance.
+ */
 export function servesSurvey(recording: Recording, { observationSpace, actionSpace }: VectorEnvironment): boolean {
   return recording.isUsual && !hasSequence(observationSpace) && !hasWideActions(actionSpace)
 }
 
-/** Passes on the environment's errors. If only a second instance fails, the error's data has `besideOthers`. */
+/** Runs the survey, and passes on the environment's errors. If only a second instance fails, the error's data has `besideOthers`. */
 export function surveyEnvironment(id: string, options: Options, how: Surveying): Survey {
   const { nowMs } = how
   const [beganMs, isPatient] = [nowMs(), how.depth === 'repeat']
@@ -93,7 +111,7 @@ export function surveyEnvironment(id: string, options: Options, how: Surveying):
   return surveyRecorded(id, options, how, { ...alone, tookMs: nowMs() - beganMs })
 }
 
-/** The survey of an environment that has already played alone. */
+/** Completes the survey, given the recording `alone` of a single instance's random steps. */
 export function surveyRecorded(id: string, options: Options, { instances, depth, nowMs }: Surveying, alone: Alone): Survey {
   const found = {
     outside: alone.outside,
@@ -110,9 +128,9 @@ export function surveyRecorded(id: string, options: Options, { instances, depth,
   }
   // A user's own vector environment is not tried with a second row, because its rows may legitimately share one random stream.
   const spec = findEnvironment(id, options)
-  const hasCompany = instances > 1 && (sourceOf(id).inPython ? spec.vector : spec.makeVector) === undefined
-  if (depth === 'brief' && (!hasCompany || alone.tookMs > SURVEY_REPEAT_MS)) return { ...found, differs: null }
-  if (!hasCompany) return { ...found, differs: repeats(1) ? null : 'unseeded' }
+  const triesPair = instances > 1 && (sourceOf(id).inPython ? spec.vector : spec.makeVector) === undefined
+  if (depth === 'brief' && (!triesPair || alone.tookMs > SURVEY_REPEAT_MS)) return { ...found, differs: null }
+  if (!triesPair) return { ...found, differs: repeats(1) ? null : 'unseeded' }
   // The two test instances share a process if any two instances of the run would.
   const placed = sourceOf(id).inPython ? { processes: Number(options.processes ?? 1) >= instances ? 2 : 1 } : {}
   let wereCompared = false
@@ -128,7 +146,7 @@ export function surveyRecorded(id: string, options: Options, { instances, depth,
   if (repeats(2, placed, compare) || (wereCompared && repeats(2, placed))) return { ...found, differs: null }
   if (!repeats(1)) return { ...found, differs: 'unseeded' }
   if (sourceOf(id).inPython) return { ...found, differs: repeats(2, { ...placed, [SEPARATE_RANDOM]: true }) ? 'global random' : 'state' }
-  // A few steps may draw from Math.random only once, and so repeat by chance.
+  // A few steps may draw from Math.random only once, and so may repeat by chance. The comparison is therefore made several times.
   for (let again = 0; again < CONFIRMATIONS; again++) if (!repeats(1) || repeats(2)) return { ...found, differs: 'unseeded' }
   return { ...found, differs: 'state' }
 }

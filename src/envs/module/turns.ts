@@ -18,13 +18,13 @@ export const ONE_AGENT = 'asOneAgent'
 
 const SUPPORTED = 'games in turns must have two players whose rewards sum to zero'
 
-/** The ids whose instances in this thread declared `players: 2` but returned no `info.player`. */
+/** The ids of the environments whose instances in this thread declared `players: 2` but returned no `info.player`. */
 const withoutMovers = new Set<string>()
 
 /**
- * Resets `own` to see whether it returns `info.player`. An environment written for an earlier release may declare `players: 2` without
- * being a game, for example if it has a built-in opponent; it still trains as one agent. If `reset` throws, the error is left to the next
- * reset.
+ * Resets `own`, and returns whether the reset gives `info.player`. An environment written for an earlier release may declare `players: 2`
+ * without being a game, for example if it has a built-in opponent; such an environment still trains as one agent. If `reset` throws, this
+ * function returns true and leaves the error to the next reset.
  */
 export function namesMovers(own: OwnEnvironment, id: string): boolean {
   try {

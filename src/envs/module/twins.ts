@@ -18,7 +18,10 @@ export function halvesAgree(values: Float32Array | Uint8Array): boolean {
   return values.subarray(0, half).every((value, i) => value === values[half + i])
 }
 
-/** `pair` holds two new instances whose first reset returned `observations`. `stepMs` is the duration of one row's step. */
+/**
+ * Whether the two instances in `pair` play the same sequence of varying episodes. They must be new, and their first reset must have
+ * returned `observations`. `stepMs` is the duration of one row's step.
+ */
 export function areTwins(pair: VectorEnvironment, observations: Float32Array, stepMs: number, nowMs: () => number): boolean {
   const { actionSpace, actionMasks, team, count } = pair
   const [out, actions, choices] = [allocateBuffers(pair), allocateActions(actionSpace, count), choicesOf(actionSpace)]

@@ -7,7 +7,7 @@ import { sha256Hex } from '../../util/sha256.ts'
 import { DIGEST_DIGITS } from '../files/limits.ts'
 import type { EnvironmentSpec } from '../types.ts'
 
-/** `own` is the file's digest in hex. `others` has the path and digest of each file that the module imports. */
+/** `own` is the hex digest of the module's own file. `others` has the path and digest of each file that the module imports. */
 export function moduleVersion(own: string, others: readonly string[]): string {
   const first = own.slice(0, DIGEST_DIGITS)
   if (others.length === 0) return first
