@@ -20,7 +20,7 @@ export function allocateMovers(count: number): Movers {
   return { observations: new Uint8Array(count), finalObservations: new Uint8Array(count) }
 }
 
-/** One action for each of `count` rows. */
+/** Allocates an array with room for one action of `space` for each of `count` rows. */
 export function allocateActions(space: Space, count: number): Int32Array | Float32Array {
   return space.kind === 'discrete' ? new Int32Array(count) : new Float32Array(count * sizeOf(space))
 }
@@ -31,7 +31,7 @@ export function allocateMasks(space: Space, count: number): ActionMasks {
   return { observations: allowed(), finalObservations: allowed() }
 }
 
-/** Throws `shape` unless `out` has `count` rows with observations of `width` values. */
+/** Throws the error `shape` unless `out` has `count` rows with observations of `width` values. */
 export function checkBuffers(out: VectorBuffers, count: number, width: number): void {
   checkLength('observations', out.observations.length, count * width)
   checkLength('final observations', out.finalObservations.length, count * width)

@@ -18,7 +18,10 @@ const WHOLE = new RegExp(`^${INDEX_PATTERN}$`)
 
 const ROLE = /\{role\}/g
 
-/** The option with an `InstanceUse`. As a symbol, it is never stored, compared, received from a peer or sent to another thread. */
+/**
+ * The key of the internal option that says what an instance is used for: training, evaluation or a check (`InstanceUse`). The key is a
+ * symbol, so the option is never stored, compared, received from a peer or sent to another thread.
+ */
 export const USE = Symbol('use')
 
 export function hasIndex(value: unknown): boolean {
@@ -34,10 +37,15 @@ function has(value: unknown, placeholder: RegExp): boolean {
   return isData(value) && Object.values(value).some((one) => has(one, placeholder))
 }
 
+/**
+ * What the instances with these options are used for. The default is a check. Instances whose options contain `{role}` are assumed to write
+ * to paths of their own, so they may keep the new files that they write.
+ */
 export function useOf(options: Options): InstanceUse {
   return { role: 'check', ...(options[USE] as InstanceUse | undefined), ...(hasRole(options) && { keeps: 'new files' }) }
 }
 
+/** Replaces `{role}` in the options with `train`, `eval` or `check`, and removes the internal option USE. */
 export function withRole(options: Options, { role } = useOf(options)): Options {
   const { [USE]: _, ...own } = options
   return { ...own, ...(mapText(own, (text) => text.replace(ROLE, role)) as Options) }
@@ -76,10 +84,10 @@ export function sameButOffsets(a: unknown, b: unknown): boolean {
   return plain(a) === plain(b)
 }
 
-/** The advice that ends a message about an instance that cannot be created beside others. */
+/** The advice that ends the error message for an environment whose instances cannot exist at the same time. */
 export const ONE_INSTANCE_HINT = `use one with ${assignment('environments', 1)}, or give each its own port or folder with {index} in an argument, as in ${assignment('env.port', '{index+5000}')}`
 
-/** The error for an environment of which only one instance could be created. `how` continues "another instance ...". */
+/** The error for an environment of which only one instance could be created. `how` completes the sentence "another instance ...". */
 export function besideOthers(id: string, how: string): GrapevineError {
   const message = `${id} could be created once, but another instance ${how}; if its instances cannot run side by side, ${ONE_INSTANCE_HINT}.`
   return new GrapevineError('environment_failed', 'local', message, { id, besideOthers: true })

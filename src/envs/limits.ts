@@ -6,12 +6,15 @@ export const VECTOR_ROWS_MAX = 1_048_576
 /** The random steps that the environment checker plays: a few episodes of most environments, or a second of a slow one. */
 export const CHECK_STEPS = 500
 
-/** The most problems that the checker reports. If there are more, the first ones are those to fix. */
+/**
+ * The most problems that the environment checker reports. Any further problems are left out, because the first ones should be fixed first.
+ */
 export const CHECK_PROBLEMS_MAX = 20
 
 /**
- * An environment is recreated after a fault (an exception, an invalid result or a hang). It is given up after more than this many faults
- * without a good step in between (for hangs, without ENVIRONMENT_RECOVERED_STEPS good steps). Python worker processes have the same limit.
+ * An environment is recreated after a fault (an exception, an invalid result or a hang). Training gives up on the environment after more
+ * than this many faults without a good step in between (for hangs, without ENVIRONMENT_RECOVERED_STEPS good steps). Python worker processes
+ * have the same limit.
  */
 export const ENVIRONMENT_FAULTS_MAX = 5
 
@@ -21,7 +24,10 @@ export const ENVIRONMENT_FAULTS_MAX = 5
  */
 export const BROKEN_EPISODES_MAX = 100
 
-/** Steps after which an environment counts as healthy again, so that a rare crash never adds up to the end of a long run. */
+/**
+ * The number of good steps after which an environment's earlier faults are forgotten, so that rare crashes do not add up and end a long
+ * run.
+ */
 export const ENVIRONMENT_RECOVERED_STEPS = 1_000
 
 /**
@@ -47,8 +53,8 @@ export const MAX_DEEP_SEA_MAPPING = 4_294_967_295
 export const OBSERVATION_NUMBERS_MAX = 4_194_304
 
 /**
- * The widest one-hot encoding of a discrete observation. Nothing can be learned from more categories, and coordinates carry the same
- * information.
+ * The most categories of a discrete observation, which is one-hot encoded. A network cannot learn from more categories, and coordinates can
+ * carry the same information.
  */
 export const ONE_HOT_MAX = 65_536
 
@@ -65,14 +71,14 @@ export const PICTURE_SIDE_MIN = 8
 export const GRID_SIDE_MAX = 32
 
 /**
- * The largest magnitude of a reward or an observation value. The square of a value about twice as large overflows float32, so nothing could
- * be learned from it.
+ * The largest magnitude of a reward or an observation value. The square of a value about twice as large overflows float32, so a network
+ * could not learn from such a value.
  */
 export const NUMBER_MAX = 9e18
 
 /**
- * The vector steps with which a custom environment is tried before a run begins, and their time limit in milliseconds. A fault that always
- * occurs shows in the first steps.
+ * The number of vector steps with which a custom environment is tried before a run begins. PREFLIGHT_STEPS_MS is the time limit of those
+ * steps in milliseconds. A fault that always occurs shows in the first steps.
  */
 export const PREFLIGHT_STEPS = 20
 export const PREFLIGHT_STEPS_MS = 500
@@ -91,27 +97,27 @@ export const NORMALISER_VALUES_MAX = 65_536
 
 /**
  * The survey (module/survey.ts) plays random steps in a custom environment before a run starts. Observations with bounds of 0 and 1 will
- * not be normalised, so it checks those bounds for this many steps, within PREFLIGHT_STEPS_MS. That is enough for a counter or a sum to
- * exceed those bounds.
+ * not be normalised, so the survey checks those bounds for this many steps, within PREFLIGHT_STEPS_MS. That is enough for a counter or a
+ * sum to exceed those bounds.
  */
 export const SURVEY_STEPS = 200
 
 /**
- * The fewest steps that the start-up survey plays in a slow environment, within SURVEY_REPEAT_MS. The survey repeats them beside a second
- * instance, and state that the two share shows from the second step on.
+ * The fewest steps that the start-up survey (module/survey.ts) plays in a slow environment, within SURVEY_REPEAT_MS. The survey repeats
+ * these steps while a second instance runs, and state that the two instances share shows from the second step on.
  */
 export const SURVEY_STEPS_MIN = 3
 
 /**
- * If the survey's first pass takes longer than this, the start of a run does not repeat the steps beside a second instance. `envs --check`
- * never skips the repeat.
+ * If the first random steps of the start-up survey (module/survey.ts) take longer than this, the start of a run does not repeat those steps
+ * beside a second instance. `envs --check` always repeats them.
  */
 export const SURVEY_REPEAT_MS = 4_000
 
 /**
- * If two instances with different seeds begin identically, the survey checks whether they also play the same episodes. These are the time
- * limits of that check in milliseconds, in total and per episode. The start of a run with a deterministic environment is delayed by this
- * much.
+ * If two instances with different seeds begin identically, the start-up survey checks whether they also play the same episodes
+ * (module/twins.ts). TWINS_MS is the total time limit of that check, and TWIN_EPISODE_MS the limit per episode, in milliseconds. The check
+ * delays the start of a run with a deterministic environment by TWINS_MS.
  */
 export const TWINS_MS = 30
 export const TWIN_EPISODE_MS = 10
@@ -123,8 +129,8 @@ export const TWIN_EPISODE_MS = 10
 export const TWIN_EPISODE_MAX_MS = 150
 
 /**
- * An observation is far outside its bounds from this distance on, in multiples of the bounds' width. Rounding, noise and overshoot stay
- * below it.
+ * An observation counts as far outside its bounds if its distance from the nearer bound is at least this many times the bounds' width.
+ * Rounding, noise and overshoot stay below this distance.
  */
 export const FAR_OUTSIDE_WIDTHS = 1
 
@@ -136,27 +142,31 @@ export const LONG_EPISODE_STEPS = 30_000
 export const LONG_EPISODE_MS = 10_000
 
 /**
- * The most metrics taken from `info`, including `is_success`. Each becomes a curve, a column and a time series, and an info may have a
- * thousand keys.
+ * The most metrics taken from `info`, including `is_success`. Each metric becomes a curve, a column and a time series, and an info may have
+ * a thousand keys.
  */
 export const INFO_NAMES_MAX = 32
 
-/** The longest name of a metric from `info`, in characters: what fits above a chart. A longer name loses its middle. */
+/** The longest name of a metric from `info`, in characters, which is what fits above a chart. The middle of a longer name is cut out. */
 export const INFO_NAME_CHARACTERS_MAX = 64
 
 /**
- * The rows of a Sequence while `maxRows` is not set, as in the survey that chooses it. Fewer if they would take more than
- * UNSET_ROWS_NUMBERS floats, which leaves room for the other parts of an observation.
+ * The number of rows to which a Sequence observation is padded while the setting `maxRows` is not set, as in the start-up survey that
+ * chooses that setting. The number is lowered if the rows would take more than UNSET_ROWS_NUMBERS floats, which leaves room for the other
+ * parts of an observation.
  */
 export const UNSET_ROWS = 4096
 export const UNSET_ROWS_NUMBERS = 1_048_576
 
 /**
- * The default `maxRows` is at least LEAST_MAX_ROWS, and at least SPARE_ROWS_TIMES the most rows seen. Padding costs memory but almost no
- * compute, while too few rows end the run.
+ * The default `maxRows` (the padded length of a Sequence observation) is at least LEAST_MAX_ROWS, and at least SPARE_ROWS_TIMES times the
+ * most rows seen. Padding costs memory but almost no compute, while too few rows end the run.
  */
 export const LEAST_MAX_ROWS = 32
 export const SPARE_ROWS_TIMES = 4
 
-/** The most steps that the survey plays to see the rows of a whole episode. That is the time limit of most environments, or more. */
+/**
+ * The most steps that the start-up survey plays to see how long a Sequence observation gets during a whole episode. The time limit of most
+ * environments is no longer than this.
+ */
 export const SURVEY_ROWS_STEPS = 1_000

@@ -1,6 +1,7 @@
 /**
- * The setting `maxRows`: the rows to which each Sequence of an observation is padded. It is stored as an option that every environment
- * takes. An environment that is made without it has room for very many rows (UNSET_ROWS), from which a new run's survey chooses the setting.
+ * The setting `maxRows` is the number of rows (elements) to which each Sequence space of an observation is padded. The setting is stored as
+ * an option that every environment takes. An environment that is created without that option has room for very many rows (UNSET_ROWS). A
+ * new run plays random steps in such an environment to choose the setting (module/survey-rows.ts).
  */
 import { assignedName, assignment, spelled } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -8,15 +9,21 @@ import { LEAST_MAX_ROWS, OBSERVATION_NUMBERS_MAX, SPARE_ROWS_TIMES } from './lim
 import type { Options } from './options.ts'
 import type { BoxSpace, Space } from './types.ts'
 
-/** The name that users give. */
+/** The name under which users give the setting. */
 export const MAX_ROWS = 'maxRows'
 
-/** The name among an environment's options. It differs from the user's, because an environment may have its own option `maxRows`. */
+/**
+ * The name of the setting `maxRows` among an environment's options. The two names differ because an environment may have its own option
+ * `maxRows`.
+ */
 export const MAX_ROWS_OPTION = 'sequenceMaxRows'
 
 export const TOO_MANY_ROWS = 'too_many_rows'
 
-/** Undefined if the option is not set. Throws `option` for an invalid value. */
+/**
+ * Reads the setting `maxRows` from an environment's options. Returns undefined if it is not set, and throws the error `option` for an
+ * invalid value.
+ */
 export function maxRowsIn({ [MAX_ROWS_OPTION]: rows }: Options): number | undefined {
   const most = OBSERVATION_NUMBERS_MAX / 2
   if (rows === undefined || (typeof rows === 'number' && Number.isInteger(rows) && rows >= 1 && rows <= most)) return rows
@@ -32,28 +39,37 @@ export function hasSequence({ parts = [] }: Pick<BoxSpace, 'parts'>): boolean {
   return parts.some(({ isSequence }) => isSequence)
 }
 
-/** Throws `option` if `maxRows` is given for an environment that has no use for it. */
+/** Throws the error `option` if `maxRows` is given although the observation space has no Sequence. */
 export function requireSequence(id: string, maxRows: number | undefined, space: Pick<BoxSpace, 'parts'>): void {
   if (maxRows === undefined || hasSequence(space)) return
   const message = `${assignedName(MAX_ROWS)} is for observations with a Sequence, and those of ${id} have none; leave it out.`
   throw new GrapevineError('option', 'local', message, { id, option: MAX_ROWS })
 }
 
-/** Throws `option` if so many rows make an observation too large. `width` is that of one row of each Sequence together. */
+/**
+ * Throws the error `option` if `maxRows` rows make an observation too large. `width` is the sum of the row widths of all Sequences in the
+ * observation.
+ */
 export function requireRoom(maxRows: number, width: number): void {
   if (maxRows * width <= OBSERVATION_NUMBERS_MAX) return
   const message = `${maxRows} rows of ${width} numbers are over the limit of ${OBSERVATION_NUMBERS_MAX} numbers in an observation; lower ${assignedName(MAX_ROWS)}.`
   throw new GrapevineError('option', 'local', message, { option: MAX_ROWS })
 }
 
-/** A capacity with room to spare above `rows`. It is a power of two, so that a few rows more or less seldom change it. */
+/**
+ * A value of `maxRows` that leaves room to spare above `rows`. The value is a power of two, so that a few rows more or less seldom change
+ * it.
+ */
 export function roomFor(rows: number): number {
   let room = LEAST_MAX_ROWS
   while (room < SPARE_ROWS_TIMES * rows) room *= 2
   return room
 }
 
-/** The default `maxRows`: room above the `seen` rows, and a row for each thing that the actions can address, as far as these fit. */
+/**
+ * The default `maxRows`. It leaves room above the most rows that were `seen`, and has a row for each item that an action can select or
+ * control. It is lowered if the observation would otherwise exceed OBSERVATION_NUMBERS_MAX.
+ */
 export function defaultMaxRows(seen: number, spaces: { readonly observationSpace: BoxSpace; readonly actionSpace: Space }): number {
   const { low, parts = [] } = spaces.observationSpace
   const tables = parts.filter(({ isSequence }) => isSequence)
@@ -68,7 +84,10 @@ function addressedRows(actions: Space): number {
   return actions.choices.reduce((most, n) => Math.max(most, n), Math.max(actions.choices.length, actions.low.length))
 }
 
-/** The error for an observation that does not fit. Nothing may recover from it by losing the episode. `what` is its text without advice. */
+/**
+ * The error for a Sequence observation that has more rows than `maxRows`. Fault recovery must pass this error on instead of dropping the
+ * episode. The error's data has `what`, the message without its advice.
+ */
 export function tooManyRows(subject: string, part: string, rows: number, limit: number): GrapevineError {
   const what = `${subject} returned ${rows} rows in "${part}", where ${spelled(MAX_ROWS)} is ${limit}, and no row may be dropped`
   return new GrapevineError(TOO_MANY_ROWS, 'local', `${what}; give ${assignment(MAX_ROWS, roomFor(rows))}.`, { what, part, rows, limit })

@@ -5,7 +5,7 @@ import { GrapevineError } from '../util/errors.ts'
 
 export type StateArray = Float64Array | Float32Array | Int32Array | Uint32Array | Uint8Array
 
-/** A copy of all arrays as bytes. */
+/** Copies the bytes of all `arrays` into one new array. */
 export function packArrays(arrays: readonly StateArray[]): Uint8Array {
   return joined(arrays.map((array) => new Uint8Array(array.buffer, array.byteOffset, array.byteLength)))
 }

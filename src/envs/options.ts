@@ -6,10 +6,12 @@ export type Options = Readonly<Record<string, unknown>>
 
 /** A number that an environment takes as an option. */
 export interface NumberOption {
+  /** The default value. */
   readonly initial: number
-  /** Both bounds are allowed. */
+  /** The lowest allowed value. `max` is inclusive too. */
   readonly min: number
   readonly max: number
+  /** True if the option takes only integers. */
   readonly whole?: boolean
   /** A description of the option, with its unit. */
   readonly meaning: string

@@ -27,7 +27,7 @@ export function isPettingZooId(id: string): boolean {
 
 /**
  * The advice that ends an error about the environment name `words`, or null if the name is not PettingZoo's. Set `guess` to true if no
- * known id resembles the name; PettingZoo's version style (`name_v0`) is then enough evidence.
+ * known id resembles the name. A version in PettingZoo's style (`name_v0`) then suffices to take the name for PettingZoo's.
  */
 export function pettingZooMeant(words: string, guess: boolean): string | null {
   const given = words.replace(/^gym:/, '').split(/[:./]/)
@@ -43,8 +43,8 @@ export function pettingZooMeant(words: string, guess: boolean): string | null {
   const factory = known === 'pettingzoo.classic' ? 'env' : 'parallel_env'
   const line = `from ${module ?? (isNamed || path.length === given.length ? 'MODULE' : path.join('.'))} import ${factory}`
   const file = `write the line "${line}" into zoo_env.py, and use ${flag('env', './zoo_env.py')}`
-  // A name that begins with gym: has already been tried in Python. The file is always suggested too, because older PettingZoo versions have
-  // no ids.
+  // A name that begins with gym: has already been tried in Python. The advice always suggests a file too, because older PettingZoo versions
+  // have no ids.
   const isUntried = known !== undefined && name !== undefined && !words.startsWith('gym:')
   return isUntried
     ? `${what}, so use ${flag('env', `gym:${name}_v${version}`)}; or ${file}`

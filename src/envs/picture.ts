@@ -3,7 +3,7 @@
  * web page can draw the list as SVG or on a canvas; `rasterise` turns it into pixels.
  */
 
-/** 0xrrggbb */
+/** An RGB colour as one integer, 0xrrggbb. */
 export type Colour = number
 
 export type Shape =
@@ -32,7 +32,7 @@ export interface PixelShape {
 }
 
 export interface Picture {
-  /** The visible part of the world. */
+  /** The left edge of the visible part of the world. `right`, `bottom` and `top` are the other edges. */
   readonly left: number
   readonly right: number
   readonly bottom: number

@@ -4,14 +4,16 @@
  */
 import type { Colour, Picture, PixelShape, Shape } from './picture.ts'
 
-/** RGB bytes [height, width, 3], top row first; the picture is stretched over all of them. */
+/** Draws the picture stretched to `width` x `height` pixels. Returns RGB bytes [height, width, 3], top row first. */
 export function rasterise(picture: Picture, width: number, height: number): Uint8Array {
   const canvas = new Canvas(picture, width, height)
   for (const shape of picture.shapes) canvas.paint(shape)
   return canvas.bytes
 }
 
-/** Makes the thinnest line a little wider than a pixel, or rounding could leave it between two pixels' centres. */
+/**
+ * The factor that makes the thinnest line a little wider than a pixel. Otherwise rounding could leave the line between two pixels' centres.
+ */
 const ROUNDED_UP = 1 + 1e-6
 
 type Point = readonly [x: number, y: number]

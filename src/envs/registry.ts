@@ -32,32 +32,32 @@ import { inTrials } from './trials/trials.ts'
 import { type Keeping, keepingOf, keepingVariant } from './trials/variant.ts'
 import type { Environment, EnvironmentSpec, FaultTeller, VectorEnvironment } from './types.ts'
 
-/** Makes one environment, without time limit. */
+/** Creates one environment, without a time limit. */
 export type EnvironmentFactory = (options: Options) => Environment
 
-/** Makes one environment with any of Gymnasium's spaces, without a time limit. */
-type OwnFactory = (options: Options) => AnyEnvironment | PromiseLike<AnyEnvironment>
+/** A user's function that creates one custom environment with any of Gymnasium's spaces, without a time limit. */
+type CustomFactory = (options: Options) => AnyEnvironment | PromiseLike<AnyEnvironment>
 
-type OwnClass = new (options: never) => AnyEnvironment
+type CustomClass = new (options: never) => AnyEnvironment
 
 /** What `registerEnv` accepts in place of a bare factory: a spec in which every field but `make` is optional. */
-export type EnvironmentEntry = Partial<Omit<EnvironmentSpec, 'id' | 'make'>> & { readonly make: OwnFactory }
+export type EnvironmentEntry = Partial<Omit<EnvironmentSpec, 'id' | 'make'>> & { readonly make: CustomFactory }
 
 const entries = new Map<string, EnvironmentSpec>(BUILTIN.map((spec) => [spec.id, spec]))
 
-/** The entries as `registerEnv` got them, with their default options applied. */
+/** The entries that were passed to `registerEnv`, by id, with their default options applied. */
 const registered = new Map<string, EnvironmentEntry>()
 
-/** Undefined unless `registerEnv` has registered `id` in this thread. */
+/** The entry that was passed to `registerEnv` for `id` in this thread, or undefined if there is none. */
 export function registeredEntry(id: string): EnvironmentEntry | undefined {
   return registered.get(id)
 }
 
 /**
- * Registers an environment, replacing any with the same id. `defaults` are default options, which those given to `makeEnv` override. A bare
- * factory gets version "1", no threshold and no time limit.
+ * Registers an environment, and replaces any entry with the same id. `defaults` are default options, which those given to `makeEnv`
+ * override. A bare factory gets version "1", no threshold and no time limit.
  */
-export function registerEnv(id: string, entry: OwnFactory | OwnClass | EnvironmentEntry, defaults: Options = {}): void {
+export function registerEnv(id: string, entry: CustomFactory | CustomClass | EnvironmentEntry, defaults: Options = {}): void {
   if (typeof id !== 'string' || !/^[A-Za-z0-9_.:/-]{1,100}$/.test(id))
     throw new GrapevineError(
       'environment_id',
@@ -65,7 +65,7 @@ export function registerEnv(id: string, entry: OwnFactory | OwnClass | Environme
       `An environment id may hold up to 100 letters, digits and _ . : / -, so "${id}" is none.`,
       { id },
     )
-  const given: EnvironmentEntry = typeof entry === 'function' ? { make: factoryOf(entry) as OwnFactory } : entry
+  const given: EnvironmentEntry = typeof entry === 'function' ? { make: factoryOf(entry) as CustomFactory } : entry
   if (typeof given?.make !== 'function') {
     const message = `registerEnv takes a class or a function that makes "${id}", or an object with such a function as make; it got ${shown(entry)}.`
     throw new GrapevineError('environment', 'local', message, { id })
@@ -90,7 +90,10 @@ export function registerEnv(id: string, entry: OwnFactory | OwnClass | Environme
   })
 }
 
-/** Returns a function that gives an id the entry that it has now, or none. */
+/**
+ * Takes a snapshot of the registry. The returned function restores the entry of one id from that snapshot, or removes the id if the
+ * snapshot lacks it.
+ */
 export function savedRegistry(): (id: string) => void {
   const [specs, given] = [new Map(entries), new Map(registered)]
   return (id) => {
@@ -133,10 +136,10 @@ export function listEnvironments(): EnvironmentSpec[] {
 }
 
 /**
- * Creates one environment with its time limit. The option `maxEpisodeSteps` replaces the registered limit (null removes it). The other
- * options go to the environment, and those that are ranges are sampled again for each episode. The option `trialEpisodes` joins several
- * episodes on one variant (the sampled options, or whatever `reset` draws) into a trial. With it, a reset that has no seed and follows a
- * step keeps the current variant.
+ * Creates one environment with its time limit. The option `maxEpisodeSteps` replaces the registered limit (null removes the limit). The
+ * other options go to the environment, and those that are ranges are sampled again for each episode. For meta-RL, the option
+ * `trialEpisodes` plays several episodes on one variant of the environment (the sampled options, or whatever `reset` draws). With that
+ * option, a reset that has no seed and follows a step keeps the current variant.
  */
 export function makeEnv(id: string, options: Options = {}): Environment {
   const spec = findEnvironment(id, options)
@@ -149,17 +152,19 @@ export function makeEnv(id: string, options: Options = {}): Environment {
 }
 
 /**
- * How a custom JavaScript environment (a module) keeps what its `reset` draws through the episodes of a trial (trials/variant.ts). Null
- * without the option `trialEpisodes`, if any option is a range, or if `id` is not a module.
+ * Finds out how a custom JavaScript environment (a module) can keep what its `reset` draws, such as a maze's layout, through the episodes
+ * of a meta-RL trial (trials/variant.ts). Returns null without the option `trialEpisodes`, if any option is a range, or if `id` is not a
+ * module.
  */
 export function variantKeeping(id: string, options: Options): Keeping | null {
   if (!keepsByReset(id, options)) return null
   const spec = findEnvironment(id, options)
   const { limit, rest } = splitLimit(spec, options)
-  return lookedOnce(keepings, spec, options, () => keepingOf(spec.make(asCheck(rest)), limit))
+  return lookedOnce(keepings, spec, options, () => keepingOf(spec.make(withoutUse(rest)), limit))
 }
 
-function asCheck({ [USE]: _, ...options }: Readonly<Record<PropertyKey, unknown>>): Options {
+/** Removes the internal option USE, so that an instance with these options counts as a check instead of training or evaluation. */
+function withoutUse({ [USE]: _, ...options }: Readonly<Record<PropertyKey, unknown>>): Options {
   return options
 }
 
@@ -169,7 +174,7 @@ function keepsByReset(id: string, options: Options): boolean {
 
 /** Whether the entry has a `makeVector` that can be used with these options. */
 function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
-  // A module's own vector form writes flat rows, whose parts cannot be put in order.
+  // A custom JavaScript `makeVector` writes observations that are already flat, so the parts of a Dict cannot be reordered.
   if (PART_ORDER in options && !sourceOf(spec.id).inPython) return false
   return spec.makeVector !== undefined && !hasRanges(options) && !keepsByReset(spec.id, options)
 }
@@ -179,10 +184,10 @@ function shown(value: unknown): string {
 }
 
 /**
- * Creates `count` environments as one vector environment with the time limit. It has one row per agent of each environment. With `faults`,
- * an instance that throws is reported there and recreated; without, the error is passed on. `workers` is the number of threads that share
- * the instances if `stepsInThreads`; with 1 they step in this thread. With the option `trialEpisodes`, that many episodes appear to the
- * caller as one (trials/trials.ts).
+ * Creates `count` environments as one vector environment with the time limit. The vector has one row per agent of each environment. If
+ * `faults` is given, an instance that throws is reported to `faults` and recreated; otherwise the error is passed on. `workers` is the
+ * number of threads that share the instances if `stepsInThreads`; with 1 the instances step in this thread. With the option
+ * `trialEpisodes`, that many episodes appear to the caller as one episode (trials/trials.ts).
  */
 export function makeVectorEnv(id: string, count: number, options: Options = {}, faults?: FaultTeller, workers = 1): VectorEnvironment {
   const spec = findEnvironment(id, options)
@@ -210,15 +215,19 @@ function vectorOfEpisodes(
       : mendedVector(() => spec.makeVector!(count, rest, limit, tell), id, tell)
     return withTeam(vector, count)
   }
-  const make = (): Environment => makeEnv(id, asCheck(options))
+  const make = (): Environment => makeEnv(id, withoutUse(options))
   if (spec.inThreads !== undefined && Math.min(workers, count) > 1)
     return spec.inThreads({ id, count, options, masked: masked(spec, options, make), workers: Math.min(workers, count), faults })
-  // For a module, probe for masks first, so that the probing instance is closed before the others are created. They may need the same port.
+  // For a custom JavaScript environment, probe for action masks first, so that the probing instance is closed before the others are
+  // created. The instances may all need the same port.
   if (spec.files !== undefined) masked(spec, options, make)
   return vectorOfInstances(id, Array(count).fill(options), (first) => masked(spec, options, () => anotherOr(make, first)), faults)
 }
 
-/** One instance for each of `options`, stepped in this thread. `isMasked` may look at the first of them. */
+/**
+ * Creates a vector environment with one instance for each entry of `options`, stepped in this thread. `isMasked` gets the first instance,
+ * and says whether the environment gives action masks.
+ */
 export function vectorOfInstances(
   id: string,
   options: readonly Options[],
@@ -233,7 +242,10 @@ export function vectorOfInstances(
   return vectorOfSingles(singles, () => isMasked(singles[0]!))
 }
 
-/** Whether `makeVectorEnv` can spread the instances over threads. True for a module's file, unless the module has its own vector form. */
+/**
+ * Whether `makeVectorEnv` can spread the instances over threads. True for a custom JavaScript environment that was loaded from a file,
+ * unless its own `makeVector` is used.
+ */
 export function stepsInThreads(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
   return spec.inThreads !== undefined && !hasVectorForm(spec, options)
@@ -249,15 +261,18 @@ export function thresholdOf(id: string, options: Options): number | null {
 }
 
 /**
- * Whether `id` with `options` is a turn-based two-player game. For a module this may create an instance, and throws `game` if the game is
- * of an unsupported kind.
+ * Whether `id` with `options` is a turn-based two-player game. For a custom JavaScript environment this function may create an instance,
+ * and throws the error `game` if the game is of an unsupported kind.
  */
 export function takesTurns(id: string, options: Options = {}): boolean {
   const spec = findEnvironment(id, options)
   return options[ONE_AGENT] !== true && knownTraits(spec, options).players === 2
 }
 
-/** Undefined unless `id` with `options` is goal-conditioned. It may try an instance, as `takesTurns` does. */
+/**
+ * Says whether hindsight replay can use a goal-conditioned environment. Returns undefined if `id` with `options` is not goal-conditioned.
+ * For a custom JavaScript environment this function may create an instance.
+ */
 export function goalsOf(id: string, options: Options): Traits['goals'] {
   return knownTraits(findEnvironment(id, options), options).goals
 }
@@ -265,7 +280,7 @@ export function goalsOf(id: string, options: Options): Traits['goals'] {
 function knownTraits(spec: EnvironmentSpec, options: Options): Pick<EnvironmentSpec, 'players' | 'goals'> {
   const { kind } = sourceOf(spec.id)
   const isKnown = kind !== 'module' || (spec.players !== undefined && spec.masked !== undefined)
-  return isKnown ? spec : lookAt(spec, options, () => makeEnv(spec.id, asCheck(options)))
+  return isKnown ? spec : probeTraits(spec, options, () => makeEnv(spec.id, withoutUse(options)))
 }
 
 /** Whether the option `name` takes only integers. Undefined if the entry does not declare the option. */
@@ -274,11 +289,12 @@ function wholeOption({ options }: EnvironmentSpec, name: string): boolean | unde
 }
 
 /** A cache of results from playing an environment, by entry and by options. */
-type Found<T> = WeakMap<EnvironmentSpec, Map<string, T>>
-const traits: Found<Traits> = new WeakMap()
-const keepings: Found<Keeping> = new WeakMap()
+type ProbeCache<T> = WeakMap<EnvironmentSpec, Map<string, T>>
+const traits: ProbeCache<Traits> = new WeakMap()
+const keepings: ProbeCache<Keeping> = new WeakMap()
 
-export function lookedOnce<T>(found: Found<T>, spec: EnvironmentSpec, options: Options, look: () => T): T {
+/** Returns the result that the cache `found` holds for this entry and these options. Calls `look` to compute a missing result. */
+export function lookedOnce<T>(found: ProbeCache<T>, spec: EnvironmentSpec, options: Options, look: () => T): T {
   const known = found.get(spec) ?? new Map<string, T>()
   found.set(spec, known)
   const key = sortedJson(options)
@@ -291,12 +307,12 @@ export function lookedOnce<T>(found: Found<T>, spec: EnvironmentSpec, options: O
  * Whether `spec` with `options` has action masks, two players or goals. These traits are probed once per thread, with an instance from
  * `make`.
  */
-function lookAt(spec: EnvironmentSpec, options: Options, make: () => Environment): Traits {
+function probeTraits(spec: EnvironmentSpec, options: Options, make: () => Environment): Traits {
   return lookedOnce(traits, spec, options, () => traitsOf(make))
 }
 
 function masked(spec: EnvironmentSpec, options: Options, make: () => Environment): boolean {
-  return spec.masked ?? lookAt(spec, options, make).masked
+  return spec.masked ?? probeTraits(spec, options, make).masked
 }
 
 function splitLimit(spec: EnvironmentSpec, options: Options): { limit: number | null; rest: Options } {

@@ -1,13 +1,22 @@
-/** What instances are created for. That fills `{role}` in their options, and decides how Python guards their files (grapevine_bridge/records). */
+/**
+ * Records what instances are created for: training, evaluation or a check. That use replaces `{role}` in their options, and decides how
+ * Python protects the files that they write (grapevine_bridge/records).
+ */
 import type { InstanceUse } from '../ports/files.ts'
 import { hasRole, USE } from './indexed.ts'
 import type { Options } from './options.ts'
 import { sourceOf } from './source.ts'
 
-/** The subfolder of a data folder for copies of files that a check or an evaluation empties. */
+/**
+ * The subfolder of a data folder that gets a backup of each file that a Python environment is about to overwrite during a check or an
+ * evaluation.
+ */
 export const COPIES_FOLDER = 'file-copies'
 
-/** The options for instances of `id` with this use. Instances without one are checks. */
+/**
+ * Adds `use` to the options for instances of `id`, if the environment needs to know it. Instances whose options state no use count as
+ * checks.
+ */
 export function usedFor(id: string, options: Options, use: InstanceUse): Options {
   return sourceOf(id).inPython || hasRole(options) ? { ...options, [USE]: use } : options
 }

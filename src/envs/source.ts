@@ -1,14 +1,15 @@
 /**
- * Where an environment comes from, and what follows from that. `sourceOf` reads an id, as a run's manifest (its shared settings) has it;
- * `namedSource` reads the value of `--env`, which only a user of this machine gives. Use these two functions instead of testing a prefix or
- * an extension. The files of a custom environment depend on its arguments, so its registry entry lists them (`EnvironmentSpec.files`).
+ * Classifies environments by where their code comes from. `sourceOf` classifies an id from a run's manifest (its shared settings);
+ * `namedSource` classifies the value of `--env`, which only a user of this machine gives. Use these two functions instead of testing a
+ * prefix or an extension. The files of a custom environment depend on its arguments, so its registry entry lists them
+ * (`EnvironmentSpec.files`).
  */
 import { BUILTIN } from './builtin/catalogue.ts'
 
 export interface EnvSource {
   /**
-   * `module` is a JavaScript or TypeScript file, or an entry of `registerEnv`. A `program` environment is stepped by the user's program, so
-   * nothing else can play or evaluate in it.
+   * A `module` is a custom environment from a JavaScript or TypeScript file, or from `registerEnv`. A `program` environment is stepped by
+   * the user's own program, so Grapevine cannot play or evaluate episodes in that environment.
    */
   readonly kind: 'builtin' | 'module' | 'python-file' | 'python-id' | 'program'
   /** True if the environment runs in Python child processes, and its arguments are Python values. */
@@ -31,7 +32,10 @@ const PROGRAM: EnvSource = { kind: 'program', inPython: false, bundled: false, j
 const PYTHON_PREFIX = 'gym:'
 const PROGRAM_PREFIX = 'program:'
 
-/** Ends the id of a loaded evaluation environment, which would otherwise replace a training environment whose file has the same name. */
+/**
+ * The suffix of a loaded evaluation environment's id. Without the suffix, that environment would replace a training environment whose file
+ * has the same name.
+ */
 export const EVAL_ID_SUFFIX = ':eval'
 
 /** Ids that stand for a user's code in this thread. */
@@ -45,7 +49,10 @@ export function markCustom(id: string, isCustom = true): void {
   else custom.delete(id)
 }
 
-/** An id that is unknown here counts as a module's, since only a module could supply it. */
+/**
+ * Classifies an environment id. An id that is unknown in this thread counts as a custom JavaScript environment (`module`), since no other
+ * source could supply that id.
+ */
 export function sourceOf(id: string): EnvSource {
   if (id.startsWith(PYTHON_PREFIX)) return custom.has(id) ? PYTHON_FILE : PYTHON_ID
   if (id.startsWith(PROGRAM_PREFIX)) return PROGRAM
@@ -60,20 +67,24 @@ export function namedSource(env: string): EnvSource | null {
   if (env.endsWith('.py')) return PYTHON_FILE
   if (env.startsWith(PYTHON_PREFIX)) return PYTHON_ID
   if (lentName(env) !== null) return MODULE
-  // A .json file describes the spaces of a program's agent.
+  // A .json file describes the spaces of an environment that the user's own program steps.
   if (env.endsWith('.json')) return PROGRAM
   return /^(\.{0,2}\/|[A-Za-z]:\\)|\.m?[jt]s$/.test(env) ? MODULE : null
 }
 
-/** Matches what stands in for the file of an environment that the user's program lends to other threads. The group is its name. */
+/**
+ * A user's program can pass an environment as a class or function instead of a file, and "lend" it to other threads, which call it remotely
+ * (platform/node/modules/remote/lending.ts). This matches the placeholder that replaces the file name of such an environment. The capture
+ * group is the environment's name.
+ */
 export const LENT_FILE = /<([\w.:/-]+) \d+\.\d+>/
 
-/** `loan` is unique in this process. */
+/** The placeholder file name for an environment that has no file (see LENT_FILE). `loan` must be unique in this process. */
 export function lentFile(name: string, loan: `${number}.${number}`): string {
   return `<${name} ${loan}>`
 }
 
-/** The name of a lent environment, or null if `file` is a real one. */
+/** The environment's name in a placeholder from `lentFile`, or null if `file` is a real path. */
 export function lentName(file: string): string | null {
   const found = LENT_FILE.exec(file)
   return found?.[0] === file ? found[1]! : null
@@ -88,14 +99,14 @@ export function stepPatienceMs(id: string, usualMs: number): number {
   return source.inPython || source === PROGRAM ? Number.POSITIVE_INFINITY : usualMs
 }
 
-/** The id of an environment that a program steps. */
+/** The id of an environment that the user's own program steps. */
 export function programId(name: string): string {
   return PROGRAM_PREFIX + name
 }
 
 /**
- * The id as Gymnasium registers it, without "gym:". Null unless `id` has the only form that manifests allow: no module, no path, and a
- * version.
+ * The id as Gymnasium registers it, without "gym:". Returns null unless `id` has the only form that a run's shared settings allow: a name
+ * with a version, and no module or path.
  */
 export function gymnasiumId(id: string): string | null {
   return /^gym:([A-Za-z0-9/_-]+-v\d+)$/.exec(id)?.[1] ?? null

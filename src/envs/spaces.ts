@@ -29,7 +29,10 @@ export function choicesOf(space: Space): number {
   return space.kind === 'box' ? 0 : space.choices.reduce((sum, n) => sum + n, 0)
 }
 
-/** One action as a typed array; a number is stored in `place`. Throws `action` for a discrete action that is not a 32-bit integer. */
+/**
+ * Returns one action as a typed array. An action that is a number is written to `place`, which is then returned. Throws the error `action`
+ * for a discrete action that is not a 32-bit integer.
+ */
 export function asRow(space: Space, action: number | Float32Array, place: Int32Array): Int32Array | Float32Array {
   if (typeof action !== 'number') return action
   place[0] = action
@@ -100,7 +103,10 @@ export function whyOutside(space: BoxSpace, observation: Float32Array): string |
   return null
 }
 
-/** Tells which elements of `observation` only pad a Sequence. Their zeros need not lie within the bounds of its rows. */
+/**
+ * Returns a function that says whether an element of `observation` is only the padding of a Sequence. Padding is zero, and need not lie
+ * within the space's bounds.
+ */
 export function paddingIn(space: BoxSpace, observation: Float32Array): (element: number) => boolean {
   const ranges = spansOf(space).flatMap(({ from, size, rows }) =>
     rows?.isSequence ? { from: from + presentRows(observation, from, rows) * strideOf(rows), to: from + size } : [],

@@ -5,14 +5,16 @@ import type { StepCost } from '../ports/machine.ts'
 export type CallTime = readonly [wallMs: number, cpuMs: number]
 
 export interface CallTimes {
-  /** In the order in which they were made. */
+  /** The timed steps, in the order in which they were made. */
   readonly steps: readonly CallTime[]
   readonly resets: readonly CallTime[]
-  /** Episodes that ended in those steps. */
+  /** The number of episodes that ended during the timed steps. */
   readonly episodes: number
-  /** For each step, how long the processes that the instance started computed, and waited for a core. */
+  /**
+   * The time per step that the instance's child processes spent computing, and the time per step that they spent waiting for a free core.
+   */
   readonly children?: readonly [cpuMs: number, queuedMs: number]
-  /** The memory of one worker with those processes, or null if unknown. */
+  /** The memory of one worker, including its instance's child processes, or null if unknown. */
   readonly workerBytes: number | null
 }
 
@@ -20,21 +22,24 @@ export interface CallTimes {
 const USUAL_EPISODE_STEPS = 200
 
 /**
- * The time that cold caches and interrupts may add to a timed step. A step that takes less than this longer than the lower quartile of all
- * steps is counted as taking the quartile's time.
+ * The time that cold caches and interrupts may add to a timed step. A step whose time exceeds the lower quartile of all steps by less than
+ * this is counted as taking the quartile's time.
  */
 const NOISE_MS = 0.15
 
 /** The memory of a worker to assume if the system does not report it: Python with NumPy and Gymnasium. A thread takes less. */
 export const USUAL_WORKER_BYTES = 40 * 1_048_576
 
-/** The most instances that wait side by side in one worker, unless the user asks for more. */
+/** The most instances of an asynchronous environment that one worker runs concurrently, unless the user asks for more. */
 export const MOST_TOGETHER = 32
 
 /** If all calls together took less than this, Windows' CPU time is meaningless, because it advances in ticks of 15.6 ms. */
 const TICKED_MS_MIN = 50
 
-/** Gives every call the overall ratio of CPU time to wall time. On Windows most calls see no tick, and would seem only to have waited. */
+/**
+ * Gives every call the overall ratio of CPU time to wall time. Windows counts CPU time in coarse ticks, so most calls would otherwise seem
+ * to have used no CPU time.
+ */
 function spreadTicks(times: readonly CallTime[]): CallTime[] {
   const total = (of: 0 | 1) => times.reduce((sum, time) => sum + time[of], 0)
   const share = total(0) < TICKED_MS_MIN ? 1 : Math.min(1, total(1) / total(0))
@@ -60,7 +65,7 @@ export function stepCostOf(times: CallTimes, maxEpisodeSteps: number | null, pla
   return { stepMs: Math.max(cpuMs, each(0) - queuedMs), cpuMs, workerBytes: workerBytes ?? USUAL_WORKER_BYTES }
 }
 
-/** The milliseconds in which one worker steps `count` instances once. */
+/** The milliseconds that one worker needs to step each of `count` instances once. */
 export function stepsMs({ stepMs, cpuMs, waitsTogether }: StepCost, count: number): number {
   return waitsTogether ? stepMs + (count - 1) * cpuMs : count * stepMs
 }

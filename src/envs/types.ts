@@ -17,13 +17,16 @@ export interface BoxSpace {
   readonly shape: readonly number[]
   readonly low: Float32Array
   readonly high: Float32Array
-  /** The parts of a flat observation, in order. Set if it has several parts, or is an image or a table; otherwise it is one vector. */
+  /**
+   * The parts of a flattened observation, in order. Set if the observation has several parts (as a Dict does), or is an image or a table of
+   * rows. Otherwise the observation is one vector.
+   */
   readonly parts?: readonly ObservationPart[]
   /** For an observation without parts: the shape that the environment gives it, if that differs from `shape`. */
   readonly axes?: readonly number[]
   /**
-   * Set on an observation space shared by agents whose own spaces differ: what each role (a group of agents with the same spaces) uses of
-   * this space and of the action space (agents/padding.ts).
+   * Set if agents whose own spaces differ share this observation space. Each entry says which parts of this space and of the action space
+   * one role uses. A role is a group of agents with the same spaces (agents/padding.ts).
    */
   readonly roles?: readonly Role[]
 }
@@ -41,15 +44,15 @@ export interface ObservationPart {
   /** Set for a part, such as a board, that the wrapper `grid` reshaped into an image for convolutions. */
   readonly isGrid?: true
   /**
-   * Set for a vector that holds a Sequence, padded with rows of zeros. `axes` is [the most rows, the values of a row + 1]. The last column
-   * is 1 in each row that is there, and those rows come first.
+   * Set for a vector that holds a Sequence space as a table, with one row per element, padded with rows of zeros. `axes` is then [the most
+   * rows, the values of a row + 1]. The last column is 1 in a real row and 0 in padding, and the real rows come first.
    */
   readonly isSequence?: true
   /** For a Sequence whose rows are dictionaries or tuples: the name of each column but the last, such as `size` or `position[1]`. */
   readonly columns?: readonly string[]
   /**
-   * Set by the wrapper `table` for a vector whose `axes` are [rows, columns]. It says what the statistics of the part are kept for. A
-   * Sequence is a table without that wrapper, and has statistics for each column.
+   * Set by the wrapper `table` for a vector whose `axes` are [rows, columns]. Says whether the observation normaliser keeps statistics for
+   * each column or for each element. A Sequence is a table even without that wrapper, and has statistics for each column.
    */
   readonly table?: 'byColumn' | 'byElement'
   /** Set for the flat copy of a table that the wrapper `copyPart` has added. */
@@ -68,7 +71,10 @@ export interface CompositeSpace extends Ordering {
 }
 
 export interface Ordering {
-  /** For each discrete component, whether its values are amounts, as in Gymnasium's integer Box. Absent if none are. */
+  /**
+   * For each discrete component, whether its values are ordered quantities, as in Gymnasium's integer Box, instead of categories. Absent if
+   * no component is ordered.
+   */
   readonly ordered?: readonly boolean[]
 }
 
@@ -95,23 +101,23 @@ export interface StepResult {
   readonly truncated: boolean
   readonly info: Readonly<Record<string, unknown>>
   /**
-   * Each agent's step, if there are several agents or one agent with lives, as in Atari. `reward` is then the sum over the agents, and
-   * `terminated` and `truncated` mean that the episode is over for all.
+   * Each agent's own result. Set if there are several agents, or one agent with lives, as in Atari. `reward` is then the sum over the
+   * agents, and `terminated` and `truncated` mean that the episode is over for all agents.
    */
   readonly team?: AgentSteps
   /** For a goal-conditioned environment: the info, encoded for `computeRewards` (goals/infos.ts). */
   readonly goalInfo?: string | undefined
 }
 
-/** One step of the agents of one environment; [agents] each, flags 0 or 1. */
+/** The result of one step for each agent of one environment. Every array has one entry per agent, and flags are 0 or 1. */
 export interface AgentSteps {
   readonly rewards: Float32Array
-  /** Whether this step ended the agent's own episode; 0 for an absent one. */
+  /** Whether this step ended the agent's own episode. Always 0 for an absent agent. */
   readonly terminated: Uint8Array
   readonly truncated: Uint8Array
-  /** The agent had not entered yet or had left, so its action was not used. */
+  /** 1 if the agent had not entered yet or had left, so that its action was not used. */
   readonly absent: Uint8Array
-  /** The agent takes part in the next step. */
+  /** 1 if the agent takes part in the next step. */
   readonly present: Uint8Array
 }
 
@@ -130,7 +136,7 @@ export interface GoalRewards {
   readonly rewards: Float32Array
   /** Whether each pair ends the episode. Null if the environment does not say. */
   readonly terminated: Uint8Array | null
-  /** Whether `set_attr` has changed the instance since its last answer. */
+  /** Whether `set_attr` has changed the instance since the instance last computed rewards. */
   readonly hasNewAttributes?: boolean
 }
 
@@ -162,35 +168,40 @@ export interface Environment {
   step(action: number | Float32Array): StepResult
   saveState?(): Uint8Array
   restoreState?(bytes: Uint8Array): void
-  /** Offered by a goal-conditioned environment. */
+  /** Present only in a goal-conditioned environment. */
   readonly computeRewards?: ComputeRewards | undefined
   /** Renders the current state. `rasterise` turns the result into RGB pixels. */
   render?(): Picture
   close(): void
-  /** Offered by an instance that lives in another thread. */
+  /** Present only if the instance lives in another thread, where its calls can be started in advance. */
   readonly ahead?: Ahead | undefined
 }
 
 /**
- * Begins a call of an instance and returns at once, so that several instances wait side by side. The instance's next call must be the same
- * one, and gives the result.
+ * Starts a call of an instance in another thread and returns at once, like `step_async` in Stable-Baselines3, so that several asynchronous
+ * instances run concurrently. The caller must next call the instance's method of the same name, which waits for the result.
  */
 export interface Ahead<Action = number | Float32Array> {
-  /** An instance may not be created until it is used. `create` begins that, and `created` waits for it and throws if it failed. */
+  /**
+   * An instance in another thread may be created lazily. `create` starts creating the instance, and `created` waits until that is done and
+   * throws if it failed.
+   */
   create(): void
   created(): void
   reset(options: ResetOptions): void
   step(action: Action): void
   close(): void
-  /** Sends the calls that have begun, which otherwise leave together when the first result is needed. */
+  /** Sends the started calls to the other thread now. Otherwise they are sent together when the first result is needed. */
   send(): void
-  /** Whether all calls of this environment's instances have settled. */
+  /** Whether all started calls of this environment's instances have finished. */
   haveSettled(): boolean
 }
 
 /** Buffers of one vector step; n = rows, d = floats of one observation. */
 export interface VectorBuffers {
-  /** [n, d]: where an episode ended, already the first observation of the next (same-step autoreset). */
+  /**
+   * [n, d] The next observations. A row whose episode ended already holds the first observation of the next episode (same-step autoreset).
+   */
   readonly observations: Float32Array
   /** [n] */
   readonly rewards: Float32Array
@@ -207,9 +218,9 @@ export interface VectorBuffers {
  * each component allows at least one value.
  */
 export interface ActionMasks {
-  /** For the observations that `reset`, `step` and `restart` wrote last. */
+  /** The masks for the observations that `reset`, `step` or `restart` wrote last. */
   readonly observations: Uint8Array
-  /** For the final observations of the last step. Rows whose episode continued are left unchanged. */
+  /** The masks for the final observations of the last step. Rows whose episode continued are left unchanged. */
   readonly finalObservations: Uint8Array
 }
 
@@ -218,7 +229,7 @@ export interface ActionMasks {
  * player who moved, whom `observations` named before the step. Either player may begin, and may move several times in a row.
  */
 export interface Movers {
-  /** For the observations that `reset`, `step` and `restart` wrote last. */
+  /** The player to move in the observations that `reset`, `step` or `restart` wrote last. */
   readonly observations: Uint8Array
   /** The player whose view the final observation is, for games that the last step truncated. Other rows are undefined. */
   readonly finalObservations: Uint8Array
@@ -227,12 +238,13 @@ export interface Movers {
 /**
  * The per-agent flags of a vector step: [n], 0 or 1, with `agents` adjacent rows per environment. A row's `terminated` and `truncated` are
  * that agent's own. An absent agent's step is flagged terminated, so that no value, trace, stacked frame or recurrent state carries across
- * it, and nothing is learned from it. A single agent has these flags in two cases. In a game with lives, a lost life terminates its row,
- * but the episode is not `over`. In a vector environment that cannot reset single rows, a row is absent between its episodes.
+ * that step, and nothing is learned from it. A single-agent environment has these flags in two cases. In a game with lives, a lost life
+ * terminates the row, but the episode is not `over`. In a vector environment that cannot reset single rows, a row is absent between its
+ * episodes.
  */
 export interface TeamStep {
   readonly agents: number
-  /** The agent had not entered yet, or had left. */
+  /** 1 if the agent had not entered yet, or had left. */
   readonly absent: Uint8Array
   /** 1 in all rows of an environment whose episode ended in this step. */
   readonly over: Uint8Array
@@ -240,7 +252,10 @@ export interface TeamStep {
 
 /** The `TeamStep` flags of the last step, and which agents are present now. */
 export interface TeamRows extends TeamStep {
-  /** For the observations that `reset`, `step` and `restart` wrote last. If 0, the row is all zeros and its action will not be used. */
+  /**
+   * 1 if the agent has an observation among those that `reset`, `step` or `restart` wrote last. If 0, the row is all zeros and its action
+   * will not be used.
+   */
   readonly present: Uint8Array
 }
 
@@ -253,35 +268,46 @@ export interface Lanes {
   readonly counts: readonly number[]
   /** Starts a step of a lane with the actions of its rows, which are copied, and returns at once. */
   begin(lane: number, actions: Int32Array | Float32Array): void
-  /** Waits for any lane to finish its step, and returns that lane's index. Lanes that are done are returned in turn. */
+  /**
+   * Waits for any lane to finish its step, and returns that lane's index. If several lanes are done, they are returned in round-robin
+   * order.
+   */
   next(): number
   /**
-   * Waits for the step of a lane and writes it to `out`, which has that lane's rows alone, and to its rows of the vector's `actionMasks`,
-   * `team` and `movers`.
+   * Waits for the step of a lane, and writes the result to `out`, which has only that lane's rows. Also updates the lane's rows of the
+   * vector's `actionMasks`, `team` and `movers`.
    */
   finish(lane: number, out: VectorBuffers): void
 }
 
-/** A user's vector environment in Python. Its rows may share one random stream, so its steps depend on how the rows are divided. */
+/**
+ * Describes a vector environment that the user supplied in Python. Its rows may share one random stream, so its steps depend on how the
+ * rows are divided among processes.
+ */
 export interface OwnVector {
   /** In a vector of SuperSuit, the number of adjacent rows that are the agents of one environment. */
   readonly agents?: number
-  /** The number of environments in a vector that was given as an instance. Null if it can be created with any number. */
+  /** The number of environments, if the user supplied an existing vector environment. Null if the vector can be created with any number. */
   readonly size: number | null
 }
 
-/** `count` environments (or agents) as rows. */
+/**
+ * A batch of environments, like a VecEnv in Stable-Baselines3. Each of the `count` rows is one environment, or one agent of an environment.
+ */
 export interface VectorEnvironment {
   readonly count: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   /** Absent if all actions are always allowed. The arrays stay the same objects for the environment's lifetime. */
   readonly actionMasks?: ActionMasks | undefined
-  /** Absent if each row's episodes are those of a whole environment. The arrays stay the same objects for the environment's lifetime. */
+  /**
+   * The per-agent flags. Absent if every row's episode is that of a whole environment. The arrays stay the same objects for the
+   * environment's lifetime.
+   */
   readonly team?: TeamRows | undefined
   /**
-   * Absent unless the environment is a turn-based game, which never has `team`. The arrays stay the same objects for the environment's
-   * lifetime.
+   * The player to move in each game. Present only in a turn-based game, which never has `team`. The arrays stay the same objects for the
+   * environment's lifetime.
    */
   readonly movers?: Movers | undefined
   /**
@@ -296,18 +322,21 @@ export interface VectorEnvironment {
    * result. Offered only by environments that step in other threads or processes, so that the caller can work meanwhile.
    */
   begin?(actions: Int32Array | Float32Array): void
-  /** Offered with `begin`: whether the `step` after `begin` would return without waiting. With `ofAnyLane`, whether `Lanes.next` would. */
+  /**
+   * Whether the `step` after `begin` would return without waiting. If `ofAnyLane` is true, the answer is instead whether `Lanes.next` would
+   * return without waiting. Offered only by environments that have `begin`.
+   */
   hasAnswer?(ofAnyLane: boolean): boolean
   /**
    * The last info of the episode that the last `step` or `restart` ended in `row`, for metrics such as the success rate. With several
    * agents, `row` is the environment's first row. Call this only for rows whose episode has just ended.
    */
   finalInfo?(row: number): StepResult['info'] | undefined
-  /** Offered if several workers step the rows. */
+  /** Steps each worker's rows independently. Present only if several workers step the rows. */
   readonly lanes?: Lanes | undefined
   /**
-   * Offered if external agents have already acted: overwrites the learner's `actions` for the latest observations with the actions really
-   * taken, in the form that learners sample.
+   * Overwrites the learner's `actions` for the latest observations with the actions that were really taken, in the form that learners
+   * sample. Present only if agents in the user's own program choose the actions.
    */
   taken?(actions: Int32Array | Float32Array): void
   /**
@@ -317,8 +346,8 @@ export interface VectorEnvironment {
    */
   ignore?(flags: Uint8Array | null): void
   /**
-   * Hands this vector's workers to a vector of `count` environments, which must be reset. Closing this one then does nothing. Returns
-   * undefined, and changes nothing, if the workers cannot step that number.
+   * Hands this vector's workers to a new vector of `count` environments, which the caller must reset. Closing the old vector then does
+   * nothing. Returns undefined, and changes nothing, if the workers cannot step that number of environments.
    */
   readonly resized?: ((count: number) => VectorEnvironment | undefined) | undefined
   /**
@@ -334,7 +363,7 @@ export interface VectorEnvironment {
   close(): void
 }
 
-/** Receives reports of an environment's faults. `first` is the number by which messages call the first row. */
+/** Receives reports of an environment's faults. `first` is the number that messages give to the vector's first row. */
 export interface FaultTeller {
   readonly first: number
   /** Reports which environment was recreated, and why. */
@@ -344,11 +373,14 @@ export interface FaultTeller {
    * subject is the environment.
    */
   readonly warn?: Warn
-  /** Called after each step of each environment. */
+  /** Called after each successful step of each instance. */
   stepped?(): void
 }
 
-/** `count` instances of a custom JavaScript environment, to be stepped in `workers` threads: at least 2, and at most `count`. */
+/**
+ * A request to step `count` instances of a custom JavaScript environment in `workers` threads. `workers` is at least 2, and at most
+ * `count`.
+ */
 export interface ThreadedJob {
   readonly id: string
   readonly count: number
@@ -379,7 +411,10 @@ export interface EnvironmentSpec {
   readonly id: string
   /** Changes whenever the environment's behaviour does. All peers of a run must have the same version. */
   readonly version: string
-  /** The version that release 0.4.0 gave a class or function, which depended on the loader. */
+  /**
+   * The version that Grapevine 0.4.0 computed for an environment given as a class or function. That version hashed the code as it was
+   * loaded, and so depended on the TypeScript loader.
+   */
   readonly earlierVersion?: string | undefined
   /** One line for `grapevine envs`: task, reward, end of an episode. */
   readonly description: string
@@ -392,8 +427,8 @@ export interface EnvironmentSpec {
   /** The number of agents that share one environment, each with its own row in the vector form. Default 1. */
   readonly agents?: number
   /**
-   * 2 for a turn-based game. Absent means 1, except for a custom JavaScript environment, whose instances must be probed. Use the registry's
-   * `takesTurns`.
+   * 2 for a turn-based game. Absent means 1, except for a custom JavaScript environment, whose instances must be probed. So call the
+   * registry's `takesTurns` instead of reading this field.
    */
   readonly players?: 1 | 2
   /**
@@ -401,11 +436,21 @@ export interface EnvironmentSpec {
    * waits for the processes to start.
    */
   readonly resetMs?: number
-  /** True for a game that declares simultaneous moves, or whose rewards are available only through PettingZoo's `last()`. */
+  /**
+   * True for a turn-based PettingZoo game that Grapevine 0.2.0 would play wrongly: either its metadata declares simultaneous moves
+   * (`is_parallelizable`), or its rewards are available only through `last()`. A run records the flag so that peers of that version cannot
+   * join.
+   */
   readonly unconventional?: boolean | undefined
-  /** True if the agents take turns although the environment declares simultaneous moves, and it is not suitable for self-play. */
+  /**
+   * True for a PettingZoo environment whose agents take turns although its metadata declares simultaneous moves, and which is not suitable
+   * for self-play.
+   */
   readonly hidesTurns?: true | undefined
-  /** Set for a goal-conditioned environment. Use the registry's `goalsOf`, which also probes custom JavaScript environments. */
+  /**
+   * Set for a goal-conditioned environment, and says whether hindsight replay can use it. Call the registry's `goalsOf` instead of reading
+   * this field, because that function also probes custom JavaScript environments.
+   */
   readonly goals?: Goals | undefined
   /** Whether the environment's infos have action masks. If absent, an instance is probed. */
   readonly masked?: boolean
@@ -415,7 +460,10 @@ export interface EnvironmentSpec {
   readonly observationNames?: readonly string[] | undefined
   /** Extra options that the environment needs in order to render. Absent if it renders without them, or cannot render at all. */
   readonly drawn?: Readonly<Record<string, unknown>> | undefined
-  /** The known wrappers inside the environment whose running statistics are not saved. */
+  /**
+   * The wrappers inside a Python environment that are known to keep running statistics, such as NormalizeObservation. Grapevine cannot save
+   * those statistics.
+   */
   readonly unsaved?: readonly { readonly name: string; readonly of: 'observations' | 'rewards' }[] | undefined
   /** Set for a Python environment that the user gave as a vector environment. */
   readonly vector?: OwnVector | undefined
@@ -433,9 +481,12 @@ export interface EnvironmentSpec {
   readonly files?: FileSource
   /** Creates a vector environment whose instances are spread over threads. Absent if other threads cannot create the instances. */
   readonly inThreads?: (job: ThreadedJob) => VectorEnvironment
-  /** True if the instances live in another thread, in which they wait side by side (platform/node/modules/remote). */
+  /**
+   * True for an asynchronous environment whose instances live in another thread, where their calls are awaited concurrently
+   * (platform/node/modules/remote).
+   */
   readonly isRemote?: boolean
-  /** One environment without time limit. */
+  /** Creates one environment, without a time limit. */
   make(options: Readonly<Record<string, unknown>>): Environment
   /**
    * Creates a fast vector form, which itself truncates episodes after `maxEpisodeSteps` (null: never). Without this method, the registry
@@ -451,7 +502,7 @@ export interface EnvironmentSpec {
 }
 
 /**
- * Warns the user. `finding` continues a sentence whose subject is the environment. A finding with the code of a `hint` is shown once. Any
- * other describes an absurd value, and is counted.
+ * Warns the user. `finding` continues a sentence whose subject is the environment. A warning that has a `hint` code is shown only once. A
+ * warning without that code reports an extreme outlier among the rewards or observations, and its occurrences are counted.
  */
 export type Warn = (finding: string, hint?: 'truncations_vary' | 'time_limit_observed') => void

@@ -1,7 +1,7 @@
 /**
- * The channels between a user's program and the thread that learns from its agents: steps go to the learner, and policies come back. Both
- * ends can receive without returning to their event loop, because the program's loop may never yield, and the learner blocks in the middle
- * of a step.
+ * The channels between a user's program, which steps its own environment, and the thread that learns from the program's agents. Steps go to
+ * the learner, and policies come back. Both ends can receive without returning to their event loop, because the program's loop may never
+ * yield, and the learner blocks in the middle of a step.
  */
 
 import { BroadcastChannel } from 'node:worker_threads'
@@ -10,13 +10,13 @@ import type { PolicyFile } from '../../ports/policy.ts'
 import { drain } from '../../util/threads/shared.ts'
 
 /**
- * Indices of the shared Int32 words: the steps that the program has sent, the steps that the learner has taken, and a flag that is 1 while
- * the learner is paused, so that the program does not wait for it.
+ * Indices into the shared Int32Array `Line.words`. TOLD counts the steps that the program has sent, and TAKEN the steps that the learner
+ * has taken. RESTING is 1 while the learner is paused, so that the program does not wait for the learner.
  */
 export const [TOLD, TAKEN, RESTING] = [0, 1, 2]
 export const WORDS = 3
 
-/** A connection between the program and the learner: the base name of its channels, and the shared words. */
+/** A connection between the program and the learner: the base name of its channels, and the counters in shared memory (`words`). */
 export interface Line {
   readonly name: string
   readonly words: Int32Array
@@ -66,6 +66,7 @@ export class Channel<Message> {
     this.#channel.postMessage(message)
   }
 
+  /** Delivers the messages that have arrived to the constructor's `take`, without waiting. */
   look(): void {
     drain(this.#channel, this.#take)
   }

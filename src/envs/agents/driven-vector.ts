@@ -1,6 +1,7 @@
 /**
- * A vector environment with one row that replays to the learner the steps that a program's agents reported, one episode after another. The
- * agents have already acted, so `taken` supplies their actions. `step` blocks without a time limit until the next step arrives.
+ * A vector environment with one row, for a user's program that steps its own environment. This vector replays to the learner the steps that
+ * the program's agents reported, one episode after another. The agents have already acted, so `taken` supplies their actions. `step` blocks
+ * without a time limit until the next step arrives.
  */
 
 import type { EpisodeInfo } from '../../ports/info.ts'
@@ -19,11 +20,14 @@ export class DrivenVector implements VectorEnvironment {
   readonly #line: Line | null
   #inbox: Inbox | null = null
   /** The current step. Null during the placeholder episode that `reset` begins, in which no agent acts. */
-  #now: Told | null = null
-  #beginning: Float32Array = new Float32Array(0)
+  #currentStep: Told | null = null
+  #placeholder: Float32Array = new Float32Array(0)
   #finalInfo: EpisodeInfo | undefined
 
-  /** `line` is null if only the spaces are needed. Throws `usage` if there is a `line` and more than one row. */
+  /**
+   * `line` is the connection to the user's program, or null if only the spaces are needed. Throws the error `usage` if there is a `line`
+   * and more than one row.
+   */
   constructor(rows: number, observationSpace: BoxSpace, actionSpace: Space, masked: boolean, line: Line | null) {
     if (rows !== 1 && line !== null) {
       const message = `Agents are one environment for their learner, however many there are; leave ${assignedName('environments')} out.`
@@ -38,26 +42,26 @@ export class DrivenVector implements VectorEnvironment {
   }
 
   /**
-   * Learners reset their environment during construction. That must not wait for the program, which is waiting for the learner. So this
-   * begins a placeholder episode, which the first step truncates.
+   * Begins a placeholder episode, which the first step truncates. A learner resets its environment during construction, and that reset must
+   * not wait for the user's program, because the program is waiting for the learner.
    */
   reset(_seed: number | null, observations: Float32Array): void {
     if (this.#line === null) throw notPlayable()
     this.#inbox ??= new Inbox(this.#line)
-    this.#now = null
-    this.#beginning = sampleAction(this.observationSpace, seededRandom(0, 'agent')) as Float32Array
-    observations.set(this.#beginning)
+    this.#currentStep = null
+    this.#placeholder = sampleAction(this.observationSpace, seededRandom(0, 'agent')) as Float32Array
+    observations.set(this.#placeholder)
     this.actionMasks?.observations.fill(1)
   }
 
   taken(actions: Int32Array | Float32Array): void {
-    if (this.#now !== null) actions.set(this.#now.action)
+    if (this.#currentStep !== null) actions.set(this.#currentStep.action)
   }
 
   step(_actions: Int32Array | Float32Array, out: VectorBuffers): void {
     const inbox = this.#inbox!
-    const cut = { observation: this.#beginning, mask: null, reward: 0, over: 'truncated', action: [] } as const
-    let now: Told = this.#now === null ? cut : inbox.next()
+    const cut = { observation: this.#placeholder, mask: null, reward: 0, over: 'truncated', action: [] } as const
+    let now: Told = this.#currentStep === null ? cut : inbox.next()
     const { reward, over, observation, mask } = now
     this.#finalInfo = now.info
     out.rewards[0] = reward
@@ -65,12 +69,12 @@ export class DrivenVector implements VectorEnvironment {
     out.truncated[0] = over === 'truncated' ? 1 : 0
     if (over !== null) {
       out.finalObservations.set(observation)
-      allow(this.actionMasks?.finalObservations, mask)
+      copyMask(this.actionMasks?.finalObservations, mask)
       now = inbox.next()
     }
-    this.#now = now
+    this.#currentStep = now
     out.observations.set(now.observation)
-    allow(this.actionMasks?.observations, now.mask)
+    copyMask(this.actionMasks?.observations, now.mask)
   }
 
   finalInfo(): EpisodeInfo | undefined {
@@ -82,7 +86,7 @@ export class DrivenVector implements VectorEnvironment {
   }
 }
 
-function allow(into: Uint8Array | undefined, mask: Uint8Array | null): void {
+function copyMask(into: Uint8Array | undefined, mask: Uint8Array | null): void {
   if (mask === null) into?.fill(1)
   else into?.set(mask)
 }

@@ -22,6 +22,7 @@ import { ownAction, paddedMask, paddedObservation } from './roles.ts'
 
 /** Converts one agent's observations to shared rows, and shared action rows to its own actions. All agents get the same spaces. */
 export interface AgentForm {
+  /** Converts the agent's observations. `acted` converts its actions and action masks. */
   readonly seen: ObservationForm
   readonly acted: Omit<ActionForm, 'layout'>
 }
@@ -32,7 +33,10 @@ export interface AgentForms {
   readonly needsMasks: boolean
 }
 
-/** The conversions for an environment that declares either one space for all `agents` or a list with one each. Throws `space`. */
+/**
+ * Builds each agent's conversions, for an environment that declares either one space for all `agents` or a list with one space per agent.
+ * Throws the error `space` for an invalid declaration.
+ */
 export function agentForms(own: OwnSpaces, agents: number, maxRows?: number): AgentForms {
   const forms = sharedForms(own, agents, maxRows)
   const { seen, acted } = forms.each[0]!

@@ -14,9 +14,9 @@ export type EpisodeEnd = (row: number, episodeReturn: number, length: number, in
 export type FinalInfo = (row: number) => EpisodeInfo | undefined
 
 export class RunningEpisodes {
-  /** [rows] */
+  /** [rows] The return so far of each row's running episode. */
   readonly returns: Float64Array
-  /** [rows] */
+  /** [rows] The steps so far of each row's running episode. */
   readonly lengths: Int32Array
   /**
    * [rows] The number of steps of the episode in which the agent was absent (had not entered yet, or had left) and got no reward. An agent
@@ -24,7 +24,7 @@ export class RunningEpisodes {
    */
   readonly missed: Int32Array
   readonly #ended: EpisodeEnd
-  /** The rows of one environment, as of the last step. */
+  /** The number of rows per environment, as of the last step. */
   #agents = 1
 
   constructor(rows: number, ended: EpisodeEnd) {

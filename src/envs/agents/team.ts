@@ -123,7 +123,7 @@ export class Team implements Environment {
     return { rewards, terminated, truncated, absent, present: this.#present() }
   }
 
-  /** Each agent's action in its own form. */
+  /** Splits the flat `actions` into one action per agent, in the form that the environment's `step` expects. */
   #native(actions: number | Float32Array): unknown[] {
     const rows = actions as Float32Array
     const width = rows.length / this.agents

@@ -20,7 +20,7 @@ import { AGENTS, SpreadRows } from './spread/spread.ts'
 
 type Facts = Omit<EnvironmentSpec, 'make' | 'makeVector'>
 
-/** A spec whose environments take no options. */
+/** Builds the registry entry of an environment that takes no options. */
 function plain(facts: Facts, build: (count: number) => Rows, buildOne: () => Rows = () => build(1)): EnvironmentSpec {
   return {
     ...facts,
@@ -35,7 +35,7 @@ function plain(facts: Facts, build: (count: number) => Rows, buildOne: () => Row
   }
 }
 
-/** A spec whose environments take numeric options. */
+/** Builds the registry entry of an environment that takes numeric options. */
 function tunable<Name extends string>(
   facts: Facts,
   options: Readonly<Record<Name, NumberOption>>,

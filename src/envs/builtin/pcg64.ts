@@ -29,7 +29,7 @@ export class Pcg64Rows {
   /** The state of all streams [count, PCG64_WORDS]. An environment saves and restores this array with its own state. */
   readonly words: Uint32Array
 
-  /** Row i starts as if seeded with i. */
+  /** Creates `count` streams. Stream i starts as if seeded with i. */
   constructor(count: number) {
     this.words = new Uint32Array(count * PCG64_WORDS)
     for (let row = 0; row < count; row++) this.seed(row, row)

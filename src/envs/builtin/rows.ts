@@ -1,8 +1,8 @@
 /**
  * Built-in environments implement `Rows`: many copies side by side, with one row per copy (or per agent), and without a time limit or
  * autoreset. In shapes, n is the number of rows, d the size of an observation, and m the number of discrete actions. `vectorOf` and
- * `singleOf` derive the vector environment and the single environment from that, so a single environment behaves like one row of the vector
- * form by construction.
+ * `singleOf` derive the vector environment and the single environment from one `Rows`, so a single environment behaves exactly like one row
+ * of the vector environment.
  */
 import { GrapevineError } from '../../util/errors.ts'
 import { checkBuffers, checkLength } from '../buffers.ts'
@@ -23,14 +23,18 @@ import type {
 
 export interface Rows {
   readonly count: number
-  /** The number of adjacent rows that share one world. They begin and end together, and `seed` and `begin` get only the first row. */
+  /**
+   * The number of adjacent rows that are the agents of one environment. Their episodes begin and end together, and `seed` and `begin` get
+   * only the first of these rows.
+   */
   readonly agents: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   /** In a turn-based game, the player to move in each row [n]. `begin` and `step` update this array, and it is part of `memory`. */
   readonly movers?: Uint8Array
   /**
-   * In a game with illegal moves, the action mask of the player to move [n, m]. `begin` and `step` update it, and it is part of `memory`.
+   * In a game with illegal moves, the action mask of the player to move [n, m]. `begin` and `step` update this array, and it is part of
+   * `memory`.
    */
   readonly masks?: Uint8Array
   /** All arrays that change between steps, including the random streams, for saving the state. Null if the state cannot be saved. */
@@ -52,7 +56,10 @@ export interface Rows {
 
 const NO_INFO = Object.freeze({})
 
-/** The vector form: same-step autoreset, and truncation after `maxEpisodeSteps` (null: never). */
+/**
+ * Wraps `rows` as a vector environment with same-step autoreset. Episodes are truncated after `maxEpisodeSteps` steps, or never if that is
+ * null.
+ */
 export function vectorOf(rows: Rows, maxEpisodeSteps: number | null): VectorEnvironment {
   const vector = new RowsVector(rows, maxEpisodeSteps)
   return Object.assign(vector, saving(rows, vector.elapsed))
@@ -158,7 +165,7 @@ class RowsSingle implements Environment {
   readonly #discrete = new Int32Array(1)
   readonly #reward = new Float32Array(1)
   readonly #terminated = new Uint8Array(1)
-  /** FRESH, RUNNING or OVER. */
+  /** The only element is FRESH before the first reset, RUNNING during an episode, and OVER after the episode has ended. */
   readonly phase = Uint8Array.of(FRESH)
 
   constructor(rows: Rows) {
@@ -221,7 +228,7 @@ export function episodeOver(never: boolean): GrapevineError {
   )
 }
 
-/** Saves the rows' state followed by `own`. Empty if the rows cannot be saved. */
+/** The methods that save and restore the rows' state followed by the array `own`. Returns an empty object if the rows cannot be saved. */
 function saving({ memory }: Rows, own: StateArray): Pick<Environment, 'saveState' | 'restoreState'> {
   if (memory === null) return {}
   return { saveState: () => packArrays([...memory, own]), restoreState: (bytes) => unpackArrays(bytes, [...memory, own]) }

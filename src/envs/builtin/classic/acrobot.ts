@@ -11,7 +11,7 @@ import { ClassicRows } from './classic-rows.ts'
 
 const TAU = 0.2
 const GRAVITY = 9.8
-/** Both links: mass 1, length 1, centre of mass at 0.5, moment of inertia 1. */
+/** The distance from a link's joint to its centre of mass. Both links have mass 1, length 1 and moment of inertia 1. */
 const CENTRE = 0.5
 const SPEED_1 = 4 * Math.PI
 const SPEED_2 = 9 * Math.PI

@@ -70,12 +70,12 @@ export class CartPoleRows extends ClassicRows {
       const cosine = small ? cosSmall(angle) : cos(angle)
       const force = actions[row] === 1 ? strength : -strength
       const push = (force + poleMassLength * (spin * spin) * sine) / totalMass
-      const spinUp = (gravity * sine - cosine * push) / (length * (FOUR_THIRDS - (poleMass * (cosine * cosine)) / totalMass))
-      const speedUp = push - (poleMassLength * spinUp * cosine) / totalMass
+      const thetaAcc = (gravity * sine - cosine * push) / (length * (FOUR_THIRDS - (poleMass * (cosine * cosine)) / totalMass))
+      const xAcc = push - (poleMassLength * thetaAcc * cosine) / totalMass
       const x = position + tau * velocity
-      const xDot = velocity + tau * speedUp
+      const xDot = velocity + tau * xAcc
       const theta = angle + tau * spin
-      const thetaDot = spin + tau * spinUp
+      const thetaDot = spin + tau * thetaAcc
       observations[at] = state[at] = x
       observations[at + 1] = state[at + 1] = xDot
       observations[at + 2] = state[at + 2] = theta

@@ -113,7 +113,7 @@ export class MountainCarRows extends MountainRows {
 export class MountainCarContinuousRows extends MountainRows {
   readonly actionSpace: Space = boxSpace([1], -1, 1)
   protected readonly goal = GOAL_CONTINUOUS
-  /** 1 before the first step of an episode, while the state is still float64. */
+  /** A flag for each row that is 1 before the first step of an episode, while the state is still float64. */
   readonly #fresh: Uint8Array
   readonly #rewards: Float64Array
 

@@ -12,9 +12,9 @@ import { ClassicRows } from './classic-rows.ts'
 const SPEED_LIMIT = 8
 const TORQUE_LIMIT = 2
 const TAU = 0.05
-/** 3 g / (2 l) with g = 10, l = 1. */
+/** The coefficient of gravity in the angular acceleration: 3 g / (2 l) with g = 10 and l = 1. */
 const PULL = 15
-/** 3 / (m l^2) with m = l = 1. */
+/** The coefficient of the torque in the angular acceleration: 3 / (m l^2) with m = l = 1. */
 const LEVER = 3
 const TWO_PI = 2 * Math.PI
 const f32 = Math.fround

@@ -70,7 +70,7 @@ export class ConnectFourRows implements Rows {
     }
   }
 
-  /** A unit is a cell, so column c lies between x = c and c + 1. A dot marks the last move. */
+  /** The picture's unit is one cell, so column c lies between x = c and c + 1. A dot marks the last move. */
   render(row: number): Picture {
     const circle = (cell: number, radius: number, colour: number): Shape => {
       return { kind: 'circle', x: (cell % COLUMNS) + 0.5, y: ROWS - Math.floor(cell / COLUMNS) - 0.5, radius, colour }

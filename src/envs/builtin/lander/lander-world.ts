@@ -15,7 +15,7 @@ const POSITION_ITERATIONS = 60
 const GRAVITY = -10
 const MAIN_POWER = 13
 const SIDE_POWER = 0.6
-/** Largest force of the push with which an episode begins, in newtons along each axis. */
+/** The largest force of the random push with which an episode begins, in newtons along each axis. */
 const FIRST_PUSH = 1000
 const CHUNKS = 11
 export const PAD_HEIGHT = HEIGHT / 4
@@ -25,7 +25,7 @@ const LEG_HALF_WIDTH = 2 / SCALE
 const LEG_HALF_HEIGHT = 8 / SCALE
 const LEG_TORQUE = 40
 const LEG_SPREAD_SPEED = 0.3
-/** Where the engines push, from the lander's centre. */
+/** This and the next three constants locate the points at which the engines push, relative to the lander's centre. */
 const MAIN_ENGINE_Y = 4 / SCALE
 const SIDE_ENGINE_AWAY = 12 / SCALE
 const SIDE_ENGINE_Y = 14 / SCALE
@@ -39,7 +39,7 @@ const HULL = [
   [14, 17],
 ].map(([x, y]): [number, number] => [x! / SCALE, y! / SCALE])
 
-/** Lander and legs touch the ground only, never each other. */
+/** The collision categories. The lander and its legs collide only with the ground, never with each other. */
 const GROUND_CATEGORY = 0x0001
 const LANDER_CATEGORY = 0x0010
 const LEG_CATEGORY = 0x0020

@@ -34,7 +34,7 @@ export class LanderRows implements Rows {
   readonly memory = null
   readonly #streams: Pcg64Rows
   readonly #worlds: readonly LanderWorld[]
-  /** [count, 8] */
+  /** [count, 8] Each row's observation in float64, before clipping. */
   readonly #state: Float64Array
   readonly #shaping: Float64Array
   #ignored: Uint8Array | null = null
@@ -62,11 +62,11 @@ export class LanderRows implements Rows {
     const world = this.#worlds[row]!
     world.build()
     world.step(0, 0)
-    this.#shaping[row] = this.#look(row)
+    this.#shaping[row] = this.#readState(row)
   }
 
   /** Copies the world's state into `#state`, and returns its reward shaping potential. */
-  #look(row: number): number {
+  #readState(row: number): number {
     const state = this.#state.subarray(row * NUMBERS, (row + 1) * NUMBERS)
     this.#worlds[row]!.read(state)
     const [x, y, vx, vy, angle, , left, right] = state
@@ -93,7 +93,7 @@ export class LanderRows implements Rows {
       const main = discrete ? (action === 2 ? 1 : 0) : mainPower(actions[2 * row]!)
       const side = discrete ? (action === 1 ? -1 : action === 3 ? 1 : 0) : sidePower(actions[2 * row + 1]!)
       world.step(main, side)
-      const shaping = this.#look(row)
+      const shaping = this.#readState(row)
       let reward = shaping - this.#shaping[row]! - MAIN_COST * main - SIDE_COST * Math.abs(side)
       this.#shaping[row] = shaping
       const lost = world.crashed || Math.abs(this.#state[row * NUMBERS]!) >= 1

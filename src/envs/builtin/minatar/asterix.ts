@@ -14,8 +14,8 @@ const MOVE_SPEED = 5
 const RAMP_TIMER = 6
 const RAMP_INDEX = 7
 /**
- * The index in the state at which the objects begin. Each of the board's rows 1 to 8 has three numbers: kind (0 none, 1 enemy, 2 gold), x,
- * step (-1 or 1).
+ * The index in the state at which the objects begin. Each of the board's rows 1 to 8 has three numbers: the kind (0 none, 1 enemy, 2 gold),
+ * x, and the direction (-1 or 1).
  */
 const THINGS = 8
 const TRACKS = 8

@@ -13,7 +13,10 @@ const LAST_X = 3
 const LAST_Y = 4
 /** The index in the state of the ball's direction: 0 up left, 1 up right, 2 down right, 3 down left. */
 const DIRECTION = 5
-/** The index of a flag that is 1 if the ball met a brick in the last frame. While it is 1, the ball passes through bricks. */
+/**
+ * The index in the state of a flag that is 1 if the ball met a brick in the last frame. While the flag is 1, the ball passes through
+ * bricks.
+ */
 const STRIKE = 6
 /** The index of three bit masks, which hold the bricks of rows 1 to 3. Bit x is column x. */
 const BRICKS = 7

@@ -34,11 +34,11 @@ export class FreewayRows extends GridRows {
     s[at + Y] = HOME
     s[at + MOVE_TIMER] = MOVE_INTERVAL
     s[at + TIME_LEFT] = TIME
-    this.#hurry(row, at)
+    this.#redrawSpeeds(row, at)
   }
 
   /** Draws new speeds and directions for all cars, which keep their positions. */
-  #hurry(row: number, at: number): void {
+  #redrawSpeeds(row: number, at: number): void {
     const s = this.state
     for (let car = at + CARS; car < at + NUMBERS; car += 3) {
       const speed = this.streams.below(row, SPEEDS) + 1
@@ -56,7 +56,7 @@ export class FreewayRows extends GridRows {
     }
     if (s[at + Y] === 0) {
       reward = 1
-      this.#hurry(row, at)
+      this.#redrawSpeeds(row, at)
       s[at + Y] = HOME
     }
     for (let track = 1; track <= TRACKS; track++) {

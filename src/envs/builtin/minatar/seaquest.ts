@@ -31,6 +31,10 @@ const RAMP_INDEX = 11
 const SHOTS_MAX = 4
 const DIVERS_MAX = 4
 const ENEMIES_MAX = 64
+/**
+ * The indices in the state at which the object lists begin (things.ts). SHOTS has the player's bullets, BOMBS the enemies' bullets, SUBS
+ * the enemy submarines, and SWIMMERS the divers that have not been picked up.
+ */
 const SHOTS = 12
 const BOMBS = SHOTS + 1 + SHOTS_MAX * THING
 const FISH = BOMBS + 1 + ENEMIES_MAX * THING
@@ -41,6 +45,7 @@ const NUMBERS = SWIMMERS + 1 + DIVERS_MAX * THING
 const GAUGE_ROW = SIZE - 1
 const DEEPEST = 8
 const OXYGEN_FULL = 200
+/** The most divers that the submarine can carry. */
 const CREW = 6
 const COOLDOWN_FRAMES = 5
 const FIRST_SPAWN_SPEED = 20

@@ -14,7 +14,7 @@ import type { GridRows } from './grid-rows.ts'
 
 const MAX_EPISODE_STEPS = 10_000
 
-/** Indexed by MinAtar's action number. */
+/** The display names of the actions, indexed by MinAtar's action number. */
 const ACTION_NAMES = ['nothing', 'left', 'up', 'right', 'down', 'fire']
 
 const games: readonly { name: GameName; description: string; channels: readonly string[]; minimal: readonly number[] }[] = [

@@ -8,7 +8,7 @@ import type { Rows } from '../rows.ts'
 import { coverLandmark } from './heuristic.ts'
 import { AGENTS } from './spread.ts'
 
-/** `rows` must hold exactly one world of Spread-v0. */
+/** Turns `rows`, which must hold exactly one Spread-v0 environment, into a single row for its first agent. */
 export function withCompanions(rows: Rows): Rows {
   const width = sizeOf(rows.observationSpace)
   const observations = new Float32Array(AGENTS * width)

@@ -17,14 +17,14 @@ import type { Rows } from '../rows.ts'
 export const AGENTS = 3
 
 const LANDMARKS = 3
-/** The state variables of one world: each agent's position and velocity, and each landmark's position. */
+/** The number of state variables of one environment: each agent's position and velocity, and each landmark's position. */
 const NUMBERS = 4 * AGENTS + 2 * LANDMARKS
 const WIDTH = 4 + 2 * LANDMARKS + 2 * (AGENTS - 1)
 
 const TAU = 0.1
 const KEPT_SPEED = 0.75
 const PUSH = 0.5
-/** Where speed settles under a constant push: 0.5 / (1 - 0.75). */
+/** The speed that an agent approaches under a constant push: 0.5 / (1 - 0.75). */
 const SPEED_LIMIT = 2
 const WALL = 1.5
 /** Landmarks and initial positions are drawn uniformly from -FIELD to FIELD on both axes. */
