@@ -47,7 +47,7 @@ const left = [
 ].map((path) => join(root, path))
 cpSync(join(root, 'src'), join(out, 'lib'), {
   recursive: true,
-  filter: (path) => !/(\.ts|__pycache__)$/.test(path) && !left.includes(path),
+  filter: (path) => !/(\.ts|\.md|__pycache__)$/.test(path) && !left.includes(path),
 })
 writePackage()
 for (const name of ['README.md', 'LICENSE']) copyFileSync(join(root, name), join(out, name))

@@ -2,7 +2,7 @@
  * `node scripts/flags.ts`: writes what is generated from the table of flags: docs/flags.md, and the types of what `createPeer`,
  * `simulate` and `train` take.
  */
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
 import { knownValues } from '../src/cli/commands/completion.ts'
@@ -141,7 +141,7 @@ function reference(): string {
   const notInTrain = NOT_IN_TRAIN.filter((name) => !FLAGS[name]?.hidden).map((name) => `\`--${name}\``)
   return `# Flags of start and join
 
-Made by \`node scripts/flags.ts\` from \`src/settings/flag-table.ts\`; a test compares.
+Made by \`node scripts/flags.ts\` from \`src/settings/flag-table.ts\` and \`scripts/flags/snapshots.txt\`; a test compares.
 
 \`--eval-every\` is \`eval-every\` in a settings file, \`evalEvery\` in [the library](library.md) and \`eval_every\` in [\`grapevine.train\`](python.md), which has no keywords for ${notInTrain.join(', ')}.
 
@@ -160,7 +160,8 @@ ${table(LOCAL_FLAGS, 4)}
 ## Command line only
 
 ${table(COMMAND_FLAGS, 2)}
-`
+
+${readFileSync(join(import.meta.dirname, 'flags/snapshots.txt'), 'utf8')}`
 }
 
 /** The text of each file, by its path. */

@@ -68,14 +68,14 @@ export function hyperparameterReference(): string {
     '- Two names of one hyperparameter with different values are an error. A flag overrides a settings file under any name.',
     "- Where the two libraries use one name differently, Stable-Baselines3's meaning holds. In CleanRL's PPO, `batch_size` is the whole rollout, `vf_coef` weighs half the squared error, and `target_kl` has no factor of 1.5.",
     '- Hyperparameters belong to the run: `join` and `--resume` cannot change them.',
-    '- [`--search`](search.md) can vary those that are marked "searched", except with A3C and IMPALA. The range is its default one, widened to hold the given value.',
+    '- [`--search`](algorithms.md#search-for-hyperparameters) can vary those that are marked "searched", except with A3C and IMPALA. The range is its default one, widened to hold the given value.',
     '',
     ...table(
       [
         '`--algo`',
         'actions',
         'recurrent layer (GRU)',
-        '[actor threads](engine.md#more-cores)',
+        '[actor threads](cores.md)',
         '`--share-experience`',
         'normalised without a preset',
       ],

@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gatherPages, navigationOf } from './site/pages.ts'
+import { REDIRECT_SCRIPT, writeRedirects } from './site/redirects.ts'
 
 const NODE_TOOLS = { typedoc: '0.28.20', 'typedoc-plugin-markdown': '4.14.1', typescript: '6.0.2' }
 
@@ -93,6 +94,7 @@ function buildSite(): void {
     validation: { omitted_files: 'ignore', anchors: 'warn' },
     markdown_extensions: [{ 'pymdownx.highlight': { pygments_lang_class: true } }, 'pymdownx.superfences', { toc: { permalink: true } }],
     extra_css: ['wrap.css'],
+    extra_javascript: [REDIRECT_SCRIPT],
     // Splitting at punctuation lets a search for load_policy find grapevine.load_policy(path).
     plugins: [
       { search: { separator: '[\\s\\-.,:=()\\[\\]"/]+' } },
@@ -106,6 +108,7 @@ function buildSite(): void {
 installTools()
 rmSync(pages, { recursive: true, force: true })
 gatherPages(root, pages)
+writeRedirects(pages)
 writeReferences()
 buildSite()
 console.log(

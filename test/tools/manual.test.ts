@@ -3,6 +3,8 @@ import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { test } from 'node:test'
+import moved from '../../scripts/site/moved.json' with { type: 'json' }
+import { movedTo } from '../../scripts/site/redirects.ts'
 
 const root = join(import.meta.dirname, '../..')
 const read = (path: string) => readFileSync(join(root, path), 'utf8')
@@ -13,7 +15,7 @@ const filesUnder = (folder: string, ending: string) =>
 const pagesUnder = (folder: string) => filesUnder(folder, '.md')
 
 const MANUAL = ['README.md', ...pagesUnder('docs')]
-const PAGES = [...MANUAL, ...pagesUnder('.github'), ...pagesUnder('scripts/bench'), ...pagesUnder('scripts/chaos')]
+const PAGES = [...MANUAL, ...['.github', 'scripts/bench', 'scripts/chaos', 'scripts/deploy', 'src'].flatMap(pagesUnder)]
 
 /** Phrases that have no other sense here, each with the field's term. */
 const DIALECT: readonly (readonly [RegExp, string])[] = [
@@ -88,6 +90,24 @@ test('every link leads to a file, and to a heading in it', () => {
   assert.deepEqual(inPages(PAGES, brokenLinks), [])
 })
 
+test('a link to a merged page or a moved section leads to its subject on the site', () => {
+  const links = Object.values(moved).map((place) => `[a](${place.replace(/#|$/, '.md$&')})`)
+  assert.deepEqual(brokenLinks('docs/README.md', links.join(' ')), [])
+  assert.equal(movedTo(moved, 'averaging.html', '#codecs'), 'flags.html#codecs')
+  assert.equal(movedTo(moved, 'gradients.html', '#faults'), 'swarms.html#groups')
+  assert.equal(movedTo(moved, 'glossary.html', ''), 'index.html#glossary')
+  assert.equal(movedTo(moved, 'swarms.html', '#groups'), null)
+})
+
+test('the sources name only pages that exist', () => {
+  const named = filesUnder('src', '.ts').flatMap((file) => read(file).match(/\bdocs\/[\w/-]+\.md/g) ?? [])
+  assert.ok(named.length > 5)
+  assert.deepEqual(
+    named.filter((page) => !existsSync(join(root, page))),
+    [],
+  )
+})
+
 test('the index links every page', () => {
   assert.deepEqual(
     pagesUnder('docs').filter((page) => !read('docs/README.md').includes(`](${relative('docs', page)})`)),
@@ -95,17 +115,23 @@ test('the index links every page', () => {
   )
 })
 
-test('the hand-written manual has at most 42,000 words', () => {
+test('the manual has at most 30 pages, and 30,000 hand-written words', () => {
+  assert.ok(pagesUnder('docs').length <= 30)
   const written = pagesUnder('docs')
     .map(read)
     .filter((text) => !/^Made by `node scripts/m.test(text))
   const words = written.flatMap((text) => text.match(/\S+/g) ?? []).length
-  assert.ok(words <= 42_000, `the hand-written pages have ${words} words; remove what is repeated or no longer true`)
+  assert.ok(words <= 30_000, `the hand-written pages have ${words} words; remove what is repeated or no longer true`)
 })
 
 test('every source file and folder that the architecture names exists', () => {
   const folders = readdirSync(join(root, 'src')).join('|')
-  const paths = [...read('docs/architecture.md').matchAll(new RegExp(`\`(?:src/)?((?:${folders})/[\\w./-]+)\``, 'g'))]
+  const paths = [
+    ...['docs/architecture.md', 'src/README.md', 'src/wire/README.md']
+      .map(read)
+      .join('\n')
+      .matchAll(new RegExp(`\`(?:src/)?((?:${folders})/[\\w./-]+)\``, 'g')),
+  ]
   assert.ok(paths.length > 40)
   assert.deepEqual(
     paths.map(([, path = '']) => path).filter((path) => !existsSync(join(root, 'src', path))),
