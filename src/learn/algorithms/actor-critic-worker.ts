@@ -41,7 +41,7 @@ export class ActorCriticWorker {
     this.use(rollout)
   }
 
-  /** A worker whose rollouts keep their size. */
+  /** Creates a worker with its own rollout of a fixed size. */
   static of(settings: GradientSettings, acting: Omit<RolloutOptions, 'policy' | 'length' | 'gamma'>): ActorCriticWorker {
     const { network, environment } = acting
     const policy = createPolicyHead(network, environment.actionSpace)

@@ -1,4 +1,4 @@
-/** Builds a learner's network with the actors that collect for it, in its own thread or in actor threads. */
+/** Builds a learner's network together with its actors, which run in the learner's thread or in threads of their own. */
 import type { EngineNetwork } from '../../engines/engine.ts'
 import { seededRandom } from '../../util/random.ts'
 import { type ActorJob, requireNoMoments, requireShared } from '../collect/actors.ts'
@@ -15,7 +15,7 @@ interface Acting extends Pick<ActorJob, 'exploration'> {
   readonly rows: number
   /** The policy lag of actors in the learner's thread, in updates. If absent, they act on the live parameters. */
   readonly lag?: number
-  /** Whether rollouts hold values that no normaliser has scaled. */
+  /** Whether rollouts hold unnormalised observations and rewards, which lets actor threads be used with normalising wrappers. */
   readonly storesRaw?: boolean
 }
 

@@ -33,14 +33,14 @@ export interface AlgorithmContext {
   /** `count` environments of the run, wrapped, as one vector of `count` rows per agent. */
   makeEnvironments(count: number): WrappedVector
   /**
-   * Reports a value from an actor thread's environment that is far outside its usual range. `finding` continues a sentence whose subject is
-   * the environment.
+   * Reports a value from an actor thread's environment that is far outside its usual range. The message must continue a sentence whose
+   * subject is the environment.
    */
   readonly warn: Warn
   /** Recreates the environments, for an algorithm that changes their number. */
   readonly remaking: Remaking
   readonly overlap: Overlap
-  /** Gives the sizes of each iteration, for an algorithm whose rollouts follow the budget and the hardware. */
+  /** Gives the rollout and minibatch sizes of each iteration, for an algorithm whose sizes depend on the budget and the hardware. */
   readonly sizer: Sizer
   /** Creates the optimiser that the algorithm's definition names, for `parameters`, with the run's learning rate schedule. */
   makeUpdateStep(network: EngineNetwork, parameters: Arena): UpdateStep
@@ -70,7 +70,7 @@ export interface Algorithm {
   readonly actor?: LaggingActor | null
   /** Normalises the critic's targets. Absent or null if nothing does. */
   readonly critic?: NormalisedCritic | null
-  /** Crashes and hangs of its actor threads; null without threads. */
+  /** The crashes and hangs of the algorithm's actor threads. Null without such threads. */
   readonly actors?: Progress['actors']
   /** A problem that hindsight replay has found with the environment's rewards. */
   readonly goalWarning?: Progress['goalWarning']

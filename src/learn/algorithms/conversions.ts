@@ -1,4 +1,4 @@
-/** Converts those settings of other libraries that need more than a renaming to become our hyperparameters. */
+/** Converts the settings of other libraries that need more than a new name to become Grapevine's hyperparameters. */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
@@ -21,13 +21,16 @@ export function only(accepted: HyperValue): (value: HyperValue) => Values | null
   return (value) => (value === accepted ? {} : null)
 }
 
-/** The share of correlated noise that stands in for gSDE. */
+/** The `noiseCorrelation` that replaces gSDE (`use_sde`). */
 const GSDE_CORRELATION = 0.9
 
 /** gSDE multiplies its standard deviation by the norm of the policy's last hidden layer. This is the logarithm of a norm of 4. */
 const GSDE_LOG_NORM = 1.4
 
-/** Serves Stable-Baselines3's gSDE with correlated noise. `hasLogStd` is false if the network computes its standard deviation. */
+/**
+ * Maps Stable-Baselines3's gSDE settings to correlated noise. `hasLogStd` is false if the network computes its standard deviation from the
+ * observation, as in SAC.
+ */
 export function gsdeConversions(hasLogStd: boolean): Conversions {
   const onlyWithGsde = (value: HyperValue, { use_sde }: Values): Values | null => (use_sde === true || value === false ? {} : null)
   const logStd: Conversions[number] = {

@@ -52,15 +52,15 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
      */
     readonly pooled?: true
     /**
-     * Set if a new run measures whether pooling experience pays, unless its creator has chosen. With `modern`, it does not for
-     * `--preset classic` and built-in environments, so that peers of older releases can join those runs. Nor does it for external agents
-     * (the user's program steps the environment), whose steps cannot be timed.
+     * Set if a new run measures whether sharing all experience is faster, and decides by itself, unless the user has chosen. The value
+     * `modern` skips this for `--preset classic` and built-in environments, so that peers of older releases can join those runs. It is also
+     * skipped for external agents (the user's program steps the environment), whose steps cannot be timed.
      */
     readonly automatic?: 'always' | 'modern'
   }
   /**
-   * Whether peers that start from the same parameters make similar updates. `--outer rounds` is accepted only if they `differ`. Absent if
-   * this was not measured.
+   * Whether peers that start from the same parameters make similar updates (`agree`) or not (`differ`). `--outer rounds` is accepted only
+   * with `differ`. Absent if this was not measured.
    */
   readonly changes?: 'differ' | 'agree'
   /** Set if the algorithm implements `Algorithm.group`. */
@@ -84,7 +84,7 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
    * normalised, because a replay buffer or actor threads would mix different scales.
    */
   readonly normalisation?: 'running' | 'deferred'
-  /** The boolean hyperparameter that turns `normalisation` on. If absent, every run has it. */
+  /** The boolean hyperparameter that turns `normalisation` on. If absent, `normalisation` is always on. */
   readonly normalisesWith?: string
   /**
    * How far apart the peers' parameters may drift before learning suffers. If this was not measured, it is absent and cautious default
@@ -159,7 +159,7 @@ export interface Preset {
   readonly normalisesValues?: true
   /** Steps per peer over which the schedules run. */
   readonly horizonSteps: number
-  /** With a smaller budget, the general preset is the default (`npm run bench -- presets`). */
+  /** If the run's budget has fewer steps than this, the general preset is the default instead (`npm run bench -- presets`). */
   readonly leastSteps?: number
   /** Updates between two averaging rounds. */
   readonly period: number
@@ -169,7 +169,7 @@ export interface Preset {
     readonly rate: { readonly rule: 'sqrt'; readonly from: number; readonly cap: number }
     /** The largest factor by which rollouts and batches shrink. If absent, they keep their size. */
     readonly shrink?: number
-    /** When absent, chosen by the size of the model. */
+    /** The averaging strategy. If absent, the size of the model decides. */
     readonly strategy?: 'broadcast' | 'pairwise'
   }
   /** Null if the preset has not been measured. */

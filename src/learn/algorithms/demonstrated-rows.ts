@@ -53,7 +53,7 @@ export class DemonstratedRows {
   readonly #fadingUpdates: number
   readonly #lacksRewards: boolean
 
-  /** Returns null if this peer has no demonstrations, or the batch has no row for them. */
+  /** Returns null if this peer has no demonstrations, or if the batch is too small to give them a row. */
   static of({ demonstrations, algorithm }: LearnerSettings, batch: ReplayBatch<Actions>, options: Options): DemonstratedRows | null {
     const { length } = batch.slots
     const first = Math.max(1, Math.floor(length * (1 - options.demonstrationShare)))

@@ -32,7 +32,7 @@ export interface Samples {
   readonly advantages: Float32Array
   /** Value targets. */
   readonly returns: Float32Array
-  /** What GAE with a higher lambda would add to the advantages. Null or missing if lambda is not adapted. */
+  /** What GAE with a higher lambda would add to the advantages (ppo/trace-length.ts). Null or missing if lambda is not adapted. */
   readonly tails?: Float32Array | null
   /** Null if the network is not recurrent. */
   readonly memory: RolloutMemory | null
@@ -67,14 +67,15 @@ export class Minibatches {
   /** The indices of the samples (or of the environments, for a recurrent network) in this epoch's order. */
   readonly #order: Uint32Array
   /** The samples in this epoch's order, without long observations. `#from` has the source row of each. */
-  readonly #dealt: Samples
+  readonly #shuffled: Samples
   readonly #from: Uint32Array
   /** The minibatches of this epoch. Long observations are filled in only by `take`. */
   readonly all: readonly Samples[]
 
   /**
-   * Makes minibatches of `size` samples, or one of all samples if `source` has fewer, unless `dealing` gives their number. With a recurrent network, a minibatch holds at least
-   * one whole environment. `inputs` has room for the observations of one minibatch.
+   * Makes minibatches of `size` samples, or a single minibatch if `source` has fewer. If `dealing` is given, it sets the number of
+   * minibatches instead. With a recurrent network, a minibatch holds all steps of at least one environment. `inputs` has room for the
+   * observations of one minibatch.
    */
   constructor(source: Samples, size: number, random: SeededRandom, inputs: Float32Array, dealing?: Dealing) {
     const rows = source.logProbs.length
@@ -92,16 +93,16 @@ export class Minibatches {
     this.#bounds = Array.from({ length: count + 1 }, (_, i) => bound(i))
     this.#order = Uint32Array.from({ length: sequences }, (_, i) => i)
     this.#from = new Uint32Array(rows)
-    this.#dealt = mapArrays(isLong ? { ...source, observations: new Float32Array(0) } : source, (array) => array.slice() as typeof array)
+    this.#shuffled = mapArrays(isLong ? { ...source, observations: new Float32Array(0) } : source, (array) => array.slice() as typeof array)
     this.all = Array.from({ length: this.count }, (_, i) => {
       const first = bound(i) * steps
       const end = bound(i + 1) * steps
-      const batch = rowsOf(this.#dealt, first, end)
+      const batch = rowsOf(this.#shuffled, first, end)
       return isLong ? { ...batch, observations: inputs.subarray(0, (end - first) * width) } : batch
     })
   }
 
-  /** Takes over the order of `before`, if that has the same length. */
+  /** Copies the shuffled order of `before`, if the two orders have the same length. */
   continueFrom(before: Minibatches): void {
     if (before.#order.length === this.#order.length) this.#order.set(before.#order)
   }
@@ -115,7 +116,7 @@ export class Minibatches {
       order[i] = order[other]!
       order[other] = moved
     }
-    this.#deal()
+    this.#copyInOrder()
   }
 
   state(fields: StateFields): void {
@@ -128,7 +129,7 @@ export class Minibatches {
   /** Minibatch `index` of the epoch, 0 <= index < count. */
   take(index: number): Samples {
     const batch = this.all[index]!
-    if (this.#dealt.observations.length > 0) return batch
+    if (this.#shuffled.observations.length > 0) return batch
     const rows = batch.logProbs.length
     const width = batch.observations.length / rows
     const first = this.#bounds[index]! * this.#steps
@@ -139,8 +140,8 @@ export class Minibatches {
     return batch
   }
 
-  #deal(): void {
-    const [source, dealt, order, from] = [this.#source, this.#dealt, this.#order, this.#from]
+  #copyInOrder(): void {
+    const [source, dealt, order, from] = [this.#source, this.#shuffled, this.#order, this.#from]
     if (dealt.memory === null) from.set(order)
     else {
       for (let i = 0, row = 0; i < this.count; i++) {

@@ -54,10 +54,10 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
   /** The rows of the batch that come from replay buffers, as opposed to demonstrations. */
   readonly #replayed: ReplayBatch<Actions>
   readonly #feed: ReplayFeed
-  /** The updates that have been earned but not yet made. */
+  /** The updates that the collected steps call for (`updatesPerStep`) and that have not been made yet. */
   #due = 0
-  /** The updates that other peers' steps have earned since this peer's last rollout. */
-  #paidByOthers = 0
+  /** The updates that other peers' steps have called for since this peer's last rollout. */
+  #dueFromOthers = 0
   /** The step count at which the replay buffer began to fill. Other peers' steps lower it, so that they count towards `learningStarts`. */
   #emptyAtSteps = 0
   #badRewards = 0
@@ -105,11 +105,12 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
     const { parameters, episodes, update } = this
     const { learningStarts, updatesPerStep } = this.settings
     const [source, replay, overlap] = [this.#source, this.#replay, this.#overlap]
-    // Other peers' steps earn updates only with the next own rollout, so that a peer that is busy updating keeps collecting.
+    // The updates for other peers' steps become due only with this peer's next rollout. Otherwise a peer that is busy updating would stop
+    // collecting.
     const othersSteps = this.sharing?.heard() ?? 0
     update.iteration.othersSteps = othersSteps
     this.#emptyAtSteps -= othersSteps
-    this.#paidByOthers = Math.min(this.#paidByOthers + othersSteps * updatesPerStep, MAX_UPDATES_DUE)
+    this.#dueFromOthers = Math.min(this.#dueFromOthers + othersSteps * updatesPerStep, MAX_UPDATES_DUE)
     while (this.#due < 1) {
       source.publish(parameters, this.updates)
       const experience = source.take()
@@ -117,13 +118,13 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
       this.#feed.take(experience)
       source.release()
       if (episodes.steps - this.#emptyAtSteps < learningStarts || !replay.ready) break
-      this.#due += experience.rewards.length * updatesPerStep + this.#paidByOthers
-      this.#paidByOthers = 0
+      this.#due += experience.rewards.length * updatesPerStep + this.#dueFromOthers
+      this.#dueFromOthers = 0
     }
     if (this.#hadBadReward()) update.skip('reward')
     if (this.#due < 1) return false
     this.#due--
-    // The episodes of the random start say nothing about the policy.
+    // The episodes with random actions before the first update say nothing about the policy, so they are dropped from the mean return.
     if (this.updates === 0 && this.startsRandomly()) episodes.restart(0)
     if (overlap.isParallel && overlap.needsMore()) source.keepUp?.()
     return true
@@ -166,10 +167,10 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
     return this.#badRewards > before
   }
 
-  /** Saves or restores the counters. The replay buffer is saved if `withMemory` is true, and restored if it was saved. */
-  state(fields: StateFields, withMemory: boolean): void {
+  /** Saves or restores the counters. The replay buffer is saved if `savesReplay` is true, and restored if it was saved. */
+  state(fields: StateFields, savesReplay: boolean): void {
     const [source, replay, { episodes, draws }] = [this.#source, this.#replay, this]
-    const withReplay = fields.restoring ? fields.has('replay/counters') : withMemory
+    const withReplay = fields.restoring ? fields.has('replay/counters') : savesReplay
     fields.numbers(
       'counters',
       () => [this.#due, this.updates, this.#emptyAtSteps],

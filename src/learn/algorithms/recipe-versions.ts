@@ -1,28 +1,33 @@
-/** The constants in which the values of the hyperparameter `recipeVersion` differ. A stored run keeps its version. */
+/** The constants of PPO's general defaults that depend on the hyperparameter `recipeVersion`. A resumed run keeps its version. */
 import type { NetworkSpec } from '../../ports/model.ts'
 
 export interface RecipeVersion {
   /** Whether neighbouring values of an integer Box share their gradient (maths/amounts.ts). */
   readonly smoothsAmounts: boolean
-  /** Whether the target of the KL divergence grows with the discrete components of an action, as it does with the continuous ones. */
+  /** Whether the KL target (`adaptiveKl`) grows with the number of discrete action components, as it does with continuous ones. */
   readonly countsComponents: boolean
-  /** The share of the log-barrier that stays. Without it, an action that has once become very rare is never tried again. */
+  /**
+   * The fraction of the log-barrier's initial weight (maths/barrier.ts) that remains at the end of its schedule. With 0, an action that has
+   * once become very rare is never tried again.
+   */
   readonly lastingBarrier: number
   /**
-   * The factor by which a long GAE trace shrinks in an iteration without evidence of late effects. A good policy gives no such evidence, so
-   * a trace that shrinks quickly unlearns actions that cost at once and pay later.
+   * The factor by which a lengthened GAE trace, 1 / (1 - lambda), shrinks in an iteration without evidence that actions have delayed
+   * effects (ppo/trace-length.ts). A good policy gives no such evidence, so with a trace that shrinks quickly it would unlearn actions that
+   * have an immediate cost and a delayed reward.
    */
   readonly traceDecay: number
-  /** Whether rewards count as rare in a rollout whose rewards are all equal, while no episode has ended early. */
+  /** Whether a rollout whose rewards are all equal turns the novelty bonus on, as long as no episode has ended early. */
   readonly exploresEqualRewards: boolean
   /**
-   * The factor of the initial weights and of the learning rate of a table's flat copy, whose noise would otherwise drown the rows. Rows
-   * that are only `pooled` give a weaker signal than rows that are `linedUp` with the actions.
+   * A table observation can also feed a dense layer as a flat vector, its "flat copy" (docs/networks.md). This factor scales that layer's
+   * initial weights and learning rate, so that its noise does not drown the signal of the layers that the rows share. `linedUp` applies if
+   * each row has its own actions. `pooled` applies if the rows are only pooled, which gives a weaker signal.
    */
   readonly flatCopyScale: { readonly pooled: number; readonly linedUp: number }
-  /** The share of the budget over which the log-barrier of an action with few choices falls. */
+  /** The smallest fraction of the budget over which the log-barrier's weight falls. It applies to actions with few options. */
   readonly leastBarrierShare: number
-  /** The most steps of `gammaWarmupSteps`, which is otherwise the budget. */
+  /** The upper limit of the default `gammaWarmupSteps`. Below this limit, the warm-up lasts for the whole budget. */
   readonly mostWarmupSteps: number
 }
 

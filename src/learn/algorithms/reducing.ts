@@ -13,7 +13,7 @@ export type Reducing<Result> = Generator<Part, Result, Part>
 /** What a member or a shard is asked to do in one iteration. */
 export interface Assignment extends Share {
   readonly sizes: IterationSizes
-  /** The schedules' position, and the factor for the learning rate. */
+  /** The position of the schedules in steps. `rateFactor` multiplies the learning rate. */
   readonly scheduleAt: number
   readonly rateFactor: number
   /** Whether other peers take part, rather than only this peer's shards. */
@@ -25,11 +25,11 @@ export interface Assignment extends Share {
 /** The interface of an algorithm that can average gradients in a group. */
 export interface GroupAlgorithm {
   readonly description: GroupDescription
-  /** The description of an iteration of other sizes than the manifest states. Absent if the sizes never change. */
+  /** Like `description`, for an iteration with these `sizes`. Absent if the sizes never change. */
   describe?(sizes: IterationSizes): GroupDescription
   /**
-   * Like `Algorithm.iterate`. The rollout is collected before the first yield. Whether it yields again depends only on the totals, so all
-   * members yield equally often.
+   * Like `Algorithm.iterate`, but yields at each all-reduce. The rollout is collected before the first yield. Whether the generator yields
+   * again depends only on the totals, so all members yield equally often.
    */
   iterate(steps: number, assignment: Assignment): Reducing<Iteration>
   /** Adaptive state, other than the optimiser's, that must be equal on all members. */
@@ -38,7 +38,10 @@ export interface GroupAlgorithm {
 
 const NO_VALUES = new Float32Array(0)
 
-/** A gossip peer's shards yield this first, and resume once all of them have what `UpdateStep.takeArrivals` gave their leader. */
+/**
+ * A marker that the shards of a gossip peer yield after collecting a rollout. The first shard then applies the changes that other peers
+ * have sent (`UpdateStep.takeArrivals`), and all shards resume with its parameters.
+ */
 export const ARRIVALS: Part = { weight: 0, sums: new Float64Array(0), values: NO_VALUES }
 
 export function* summed(numbers: readonly number[]): Reducing<readonly number[]> {
@@ -60,8 +63,8 @@ export function sumOf(parts: readonly Part[], like: GroupState, values: Float32A
 }
 
 /**
- * Runs the rest of `work` without other members: each total is its own contribution. `last` is the contribution that it has already
- * yielded.
+ * Runs the rest of `work` without other members, so each all-reduce returns the contribution unchanged. `last` is the contribution that
+ * `work` has already yielded.
  */
 export function alone<Result>(work: Reducing<Result>, last?: Part): Result {
   let next = work.next(last!)

@@ -26,12 +26,12 @@ export const PREFERRED_ALGORITHMS: readonly string[] = [a2c.id, ppo.id, apex.id]
 /** PPO is the default because it learns most environments without tuning. */
 export const DEFAULT_ALGORITHM = ppo.id
 
-/** The algorithms whose networks have an output that PPO's lack, by the name of that output. */
+/** Maps the name of a network output that PPO lacks to the algorithm that has this output. */
 export const ALGORITHM_OF_HEAD: Readonly<Record<string, string>> = { logStd: sac.id, advantage: apex.id }
 
 /**
- * The default algorithm of the first release (commit 3afa0c7). It is chosen if the user's settings fit it and not the usual algorithm, so
- * that command lines written for that release still work.
+ * The default algorithm of the first release. It is chosen if the user's settings are valid for it but not for the usual algorithm, so that
+ * command lines written for that release still work.
  */
 export const FIRST_DEFAULT_ALGORITHM = a2c.id
 

@@ -47,11 +47,11 @@ export class UpdateStep {
    * peers' steps. If null, the position is the `steps` given to `begin`.
    */
   countedSteps: (() => number) | null = null
-  /** Whether the weights came trained, from an initial policy or from another peer. The learner replaces this function. */
+  /** Whether the run began with trained weights, from an initial policy or from another peer. The learner replaces this function. */
   cameTrained = (): boolean => false
   /**
-   * Adds the other gossip peers' changes and statistics that have arrived since this iteration began. The loop that runs the learner
-   * replaces this function.
+   * Applies the parameter changes and normaliser statistics that other peers have sent by gossip since this iteration began. The loop that
+   * runs the learner replaces this function.
    */
   takeArrivals = (): void => undefined
   /**
@@ -119,7 +119,7 @@ export class UpdateStep {
     return total
   }
 
-  /** The norm to which a gradient is clipped, or null. `maxGradientNorm` limits the gradient times its `weight`. */
+  /** The norm to which a gradient is clipped, or null for no clipping. It is `maxGradientNorm` divided by the gradient's `weight`. */
   normLimit(weight = 1): number | null {
     const { maxGradientNorm = null } = this.#settings
     return maxGradientNorm === null ? null : maxGradientNorm / weight

@@ -1,6 +1,6 @@
 /**
- * The interface between algorithms and actor threads. `learn` defines what a thread does: a structured-cloneable job, and the loop that
- * runs it. The platform (src/platform/node) starts the threads, supervises them, and restarts those that crash or hang.
+ * The interface between algorithms and actor threads. The code in src/learn defines what a thread does: a structured-cloneable job, and the
+ * loop that runs it. The platform (src/platform/node) starts the threads, supervises them, and restarts those that crash or hang.
  */
 
 import type { Engine } from '../../engines/engine.ts'
@@ -36,7 +36,7 @@ export interface ActorLife {
   beat(): void
   /** Reports that an environment was recreated, and why. */
   tell(message: string): void
-  /** Marks the thread as waiting for the learner. No heartbeat is expected while it rests. */
+  /** Marks the thread as waiting for the learner, or as working again. No heartbeat is expected from a waiting thread. */
   rest(resting: boolean): void
 }
 

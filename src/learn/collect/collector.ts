@@ -69,7 +69,7 @@ export interface Turn {
   readonly parameters: Arena
 }
 
-/** What differs between algorithms while they collect. */
+/** The part of collecting that differs between algorithms: how actions are chosen, and what is recorded with them. */
 export interface RolloutPolicy {
   /**
    * Writes the actions of a step whose observations and masks are set. If external agents have already acted, the environment's `taken`
@@ -79,15 +79,15 @@ export interface RolloutPolicy {
   /** Converts sampled `actions` to those that the environments receive. */
   executable(actions: Actions): Actions
   /**
-   * Called if the step truncated episodes. Their final observations are the rows [from, to) of `into.finalObservations`. The recurrent
-   * state has not been reset yet.
+   * Called if the step truncated episodes, so that the policy can compute the values to bootstrap from. The final observations are the rows
+   * [from, to) of `into.finalObservations`. The recurrent state has not been reset yet.
    */
   bootstrap?(step: ExperienceStep, turn: Turn, from: number, to: number): void
 }
 
 /**
- * Called between two steps of a lane, with the steps that the lane has made of the rollout. It may sleep. If it returns true, the rollout
- * ends with the steps that the fastest lane has begun.
+ * Called between two steps of a lane, with the number of steps that the lane has made in this rollout. The function may sleep. If it
+ * returns true, the rollout ends early, as soon as all lanes have made the steps that the fastest lane has begun.
  */
 export type EndsAt = (made: number) => boolean
 
@@ -110,7 +110,10 @@ export class Collector {
   readonly #open: Experience[] = []
   readonly #spare: Experience[] = []
   #fresh = true
-  /** Set between `open` and `collect`. `random` is the state of the random stream at `open`, which does not depend on timing. */
+  /**
+   * Set between `open` and `collect`, while a rollout is collected ahead. `random` is the state of the random stream at `open`. A
+   * checkpoint saves that state, because it does not depend on how far the rollout has got.
+   */
   #early: { readonly version: number; readonly length: number; readonly random: SeededRandom['state'] } | null = null
 
   /** Resets all environments. */
@@ -139,15 +142,16 @@ export class Collector {
     return { states }
   }
 
-  /** The most steps that any lane has made or begun of the next rollout. */
+  /** The largest number of steps of the next rollout that any lane has made or begun. */
   get begunLength(): number {
     return Math.max(...this.#parts.map(({ at, stepping }) => at + Number(stepping)))
   }
 
   /**
-   * Lets `advance` make up to `length` steps of the next rollout, which `collect` must then complete with the same `into`. Returns false,
-   * and does nothing, unless other threads step the environments. It also returns false if a checkpoint holds the environments' state, or the
-   * earlier snapshot that plays one side of a game (`rival`) may be replaced, since either would then depend on timing.
+   * Begins to collect the next rollout ahead: `advance` may now make up to `length` steps, and `collect` must then complete the rollout
+   * with the same `into`. Returns false, and does nothing, if no worker threads or processes step the environments. It also returns false
+   * if checkpoints hold the environments' state, or if a game's `rival` (an earlier snapshot that plays one side) may be replaced in the
+   * meantime, since the results would then depend on timing.
    */
   open(parameters: Arena, version: number, into: Experience, length = into.shape.steps): boolean {
     const { environment, random } = this.#options
@@ -158,8 +162,8 @@ export class Collector {
   }
 
   /**
-   * Takes the workers' answers that have arrived, and sends their next actions. With `waits`, it waits for one answer. Returns false once
-   * nothing is left to do before `collect`.
+   * Takes the step results that have arrived from the workers, and sends the workers their next actions. With `waits`, it waits for one
+   * result. Returns false once nothing is left to do before `collect`.
    */
   advance(waits: boolean): boolean {
     if (this.#early === null) return false
@@ -178,10 +182,11 @@ export class Collector {
   }
 
   /**
-   * Fills `into` with the next steps under `parameters`, the policy after `version` updates. Fast lanes may meanwhile continue into at most
-   * `ahead` further rollouts of the same shape. Later calls return those, with the version under which they were begun. Without `ahead`,
-   * `length` may ask for fewer steps than `into` has room for, but no fewer than `begunLength`, and `endsAt` may end the rollout sooner still.
-   * Returns the rollout's length.
+   * Fills `into` with the next steps under `parameters`, the policy after `version` updates, and returns the rollout's length.
+   *
+   * Fast lanes may meanwhile continue into at most `ahead` further rollouts of the same shape. Later calls return those rollouts, with the
+   * version under which they were begun. If `ahead` is 0, `length` may be less than `into` has room for, but not less than `begunLength`,
+   * and `endsAt` may end the rollout even sooner.
    */
   collect(parameters: Arena, version: number, into: Experience, ahead = 0, length = into.shape.steps, endsAt?: EndsAt): number {
     const { split } = this.#options.environment
@@ -319,7 +324,7 @@ export class Collector {
   }
 }
 
-/** Converts `flags` from the player who made each step to 1 if the other player moves next. */
+/** Converts `flags` in place. On entry each row holds the player who moved, and on return 1 if the other player moves next. */
 function noteHandovers(flags: Uint8Array, { terminated, truncated }: VectorBuffers, movers: Movers): void {
   for (let row = 0; row < flags.length; row++) {
     const next = (truncated[row] === 1 ? movers.finalObservations : movers.observations)[row]

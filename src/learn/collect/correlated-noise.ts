@@ -1,6 +1,6 @@
 /**
- * Exploration noise for continuous actions that is correlated in time, so that it moves a body further than independent noise does. With
- * white noise w, a share c and r = 1 - 1 / noiseSteps:
+ * Exploration noise for continuous actions that is correlated in time, so that it moves a body further than independent noise does. Let w
+ * be white noise, c the fraction of the variance that is correlated (`noiseCorrelation`), and r = 1 - 1 / noiseSteps:
  *
  *     noise_t = sqrt(1 - c) w_t + sqrt(c) slow_t        slow_(t+1) = r slow_t + sqrt(1 - r^2) w_t
  *
@@ -16,14 +16,17 @@ interface Settings {
 }
 
 export class CorrelatedNoise {
-  /** The share c from the next rollout that has not begun. A rollout that is collected ahead so gets the same noise at any timing. */
+  /**
+   * The correlated fraction of the noise's variance for later rollouts. A new value takes effect only when a rollout ends. A rollout that
+   * is collected during an update therefore gets the same noise, however far it had got when the value was set.
+   */
   nextShare: number
-  #share: number
-  readonly #kept: number
-  /** [rows, continuous actions] */
+  #correlatedShare: number
+  readonly #decay: number
+  /** The slowly changing component of the noise [environments, continuous actions]. */
   readonly #slow: Float32Array
 
-  /** Null if the noise is white. */
+  /** Returns null if the run uses no correlated noise, or if the actions are discrete. */
   static of(settings: Settings, { count, actionSpace }: Pick<VectorEnvironment, 'count' | 'actionSpace'>): CorrelatedNoise | null {
     return settings.noiseCorrelation === 0 || actionSpace.kind === 'discrete'
       ? null
@@ -31,30 +34,33 @@ export class CorrelatedNoise {
   }
 
   constructor({ noiseCorrelation, noiseSteps }: Settings, size: number) {
-    this.#share = this.nextShare = noiseCorrelation
-    this.#kept = 1 - 1 / noiseSteps
+    this.#correlatedShare = this.nextShare = noiseCorrelation
+    this.#decay = 1 - 1 / noiseSteps
     this.#slow = new Float32Array(size)
   }
 
   get isOn(): boolean {
-    return this.#share > 0
+    return this.#correlatedShare > 0
   }
 
-  /** The noise of continuous action `index`, counted over all rows, from a standard normal number. */
+  /**
+   * Turns the standard normal sample `white` into the next correlated noise value. `index` is the position of the action's element in the
+   * flat array [environments, continuous actions].
+   */
   next(index: number, white: number): number {
     const slow = this.#slow[index]!
-    this.#slow[index] = this.#kept * slow + Math.sqrt(1 - this.#kept * this.#kept) * white
-    return Math.sqrt(1 - this.#share) * white + Math.sqrt(this.#share) * slow
+    this.#slow[index] = this.#decay * slow + Math.sqrt(1 - this.#decay * this.#decay) * white
+    return Math.sqrt(1 - this.#correlatedShare) * white + Math.sqrt(this.#correlatedShare) * slow
   }
 
   endRollout(): void {
-    this.#share = this.nextShare
+    this.#correlatedShare = this.nextShare
   }
 
-  /** `continues` says whether the episodes are saved too. */
+  /** Saves or restores the noise. Its slow component is included only if `continues` says that the running episodes are saved too. */
   state(fields: StateFields, continues: boolean): void {
     if (continues) fields.array('slowNoise', this.#slow)
     else if (fields.restoring) this.#slow.fill(0)
-    this.#share = numberField(fields, 'noiseShare', this.#share)
+    this.#correlatedShare = numberField(fields, 'noiseShare', this.#correlatedShare)
   }
 }

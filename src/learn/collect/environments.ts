@@ -17,8 +17,9 @@ import type { Tempo } from './tempo.ts'
 
 /**
  * Creates `count` environments as one vector. With `faults`, instances that throw are recreated. If several workers step the vector, it is
- * split into lanes (sets of rows that step at their own pace), unless the run is deterministic or the environments save their state. Throws
- * the errors of the registry and the wrappers, and `network_mismatch`. A `running` vector is wrapped in the place of a new one.
+ * split into lanes (sets of rows that step at their own pace), unless the run is deterministic or the environments save their state. If
+ * `running` is given, that existing vector is wrapped and no environment is created. Throws the errors of the registry and the wrappers,
+ * and `network_mismatch`.
  */
 export function makeEnvironments(
   settings: LearnerSettings,
@@ -59,7 +60,10 @@ export function makeEnvironments(
   )
 }
 
-/** An error of the user's constructor is not a crash of the learner. It can come late, when a learner that hung is replaced. */
+/**
+ * Calls `make`, and reports an exception from a custom environment's constructor as `environment_failed`, so that it does not count as a
+ * crash of the learner. Such an exception can also come late in a run, when a learner that hung is replaced.
+ */
 function created<Made>(id: string, make: () => Made): Made {
   try {
     return make()
@@ -69,7 +73,7 @@ function created<Made>(id: string, make: () => Made): Made {
   }
 }
 
-/** The workers of each shard. */
+/** The number of worker threads or processes that step the environments of one shard. */
 export function workersEach({ machine }: LearnerSettings): number {
   const { workers = 1, shards = 1 } = machine ?? {}
   return workers / shards
@@ -88,9 +92,9 @@ export function livingEnvironments(settings: LearnerSettings, count: number, lif
   return watchedEnvironments(environment, { begin: () => undefined, end: () => life.beat() })
 }
 
-/** Is told when the environments work, so that another thread can follow their progress. */
+/** Callbacks around each environment step, so that another thread can follow the progress and detect a hang. */
 export interface StepWatch {
-  /** Absent if nothing may delay or end a rollout. */
+  /** Slows a rollout down, or ends it early. Absent if neither can happen. */
   readonly tempo?: Tempo | undefined
   /** All environments begin a step or a reset. */
   begin(): void
@@ -131,8 +135,7 @@ export function watchedEnvironments(environment: TrainingVector, watch: Omit<Ste
       watch.end((all - before) * count)
     }
   }
-  // `next` may return a lane that is overdue and has not finished its step. The lane's `step` then waits for it, so that wait is watched
-  // too.
+  // `next` may return a late lane that has not finished its step. The lane's `step` then waits for the result, so that wait is watched too.
   const vectors = split.vectors.map(
     (lane): WrappedVector => ({ ...lane, step: (actions, out) => watched(() => lane.step(actions, out), 0) }),
   )

@@ -16,7 +16,10 @@ import { numberField, restoreFields, type StateFields, saveFields } from '../sta
 import { boundOf, OVERDUE, overdueReturns, type Running } from './overdue.ts'
 import { type EpisodeSigns, Signs } from './signs.ts'
 
-/** A shard reports this many times its even share of the window. More would rarely enter it, and would cost the leader time. */
+/**
+ * Each shard (a thread of the peer) reports at most this many times EPISODE_WINDOW / shards episodes per rollout. Further episodes would
+ * rarely stay among the last 100, and would cost the first shard time.
+ */
 const LOGGED_SHARES = 4
 
 /** `at` is the number of steps that the shard had made of its rollout when the episode ended. */
@@ -27,16 +30,19 @@ export interface EpisodeLog {
   readonly steps: number
   readonly signs: EpisodeSigns
   readonly last: readonly Logged[]
-  /** The episodes in progress that are long enough to be overdue. */
+  /** The running episodes that have lasted at least `OVERDUE.leastSteps` steps (overdue.ts). */
   readonly running: readonly Running[]
 }
 
 export class Episodes {
-  /** Environment steps recorded. */
+  /** The number of environment steps recorded. */
   steps = 0
-  /** Episodes finished. */
+  /** The number of episodes that have finished. */
   finished = 0
-  /** When the mean of a full window first reached the threshold, not counting outliers (see `soundMean`). Null until then. */
+  /**
+   * The step count and the mean return when the mean of the last 100 episodes, without outliers (see `soundMean`), first reached the
+   * threshold. Null until then.
+   */
   solved: Progress['solved'] = null
   /** True in self-play, whose returns say nothing about progress. Only `recordFinished` then adds episodes to the window. */
   isSelfPlay = false
@@ -44,13 +50,13 @@ export class Episodes {
   readonly #threshold: number | null
   readonly #counted: Uint8Array | null
   readonly #running: RunningEpisodes
-  /** `EpisodeLog.running` of the other shards. */
+  /** The long-running episodes of the other shards, from their `EpisodeLog.running`. */
   #runningElsewhere: readonly Running[] = []
-  /** The count of `steps` from which on overdue episodes are next compared with the threshold. */
+  /** The step count at which the returns of very long, unfinished episodes (overdue.ts) are next compared with the threshold. */
   #overdueCheckAt = 0
   readonly #lastReturns = new Float64Array(EPISODE_WINDOW)
   readonly #lastLengths = new Float64Array(EPISODE_WINDOW)
-  /** null until an episode has an info. */
+  /** The infos of the last 100 episodes. Null until an episode ends with an info. */
   #lastInfos: InfoTable | null = null
 
   /** The number of episodes that have entered the window so far. */
@@ -60,9 +66,12 @@ export class Episodes {
   #freshFrom = Number.NEGATIVE_INFINITY
   /** The part of `steps` that other shards have made since this learner was built. */
   #pooledSteps = 0
-  /** The calls of `restart` so far, and the last one's argument. */
+  /** The number of calls of `restart` so far, and the argument of the last call. */
   #restarts = { count: 0, length: 0 }
-  /** In a shard, the episodes since `from` steps, which enter the window only together with those of the other shards. */
+  /**
+   * If the peer has several shards: the episodes that this shard has finished since its step count was `from`. They enter the mean return
+   * only in `pool`, together with those of the other shards.
+   */
   #log: { readonly from: number; readonly episodes: Logged[] } | null = null
 
   /**
@@ -85,7 +94,10 @@ export class Episodes {
     return this.#mean(this.#lastReturns)
   }
 
-  /** The training return that the user sees: `returnMean`, with the overdue episodes (overdue.ts) counted too. */
+  /**
+   * The training return that the user sees. It is `returnMean`, but also counts unfinished episodes that have run far longer than all
+   * recent ones (overdue.ts), with their return so far.
+   */
   get reported(): Pick<Progress, 'returnMean' | 'returnBound'> {
     const [{ returnMean }, overdue] = [this, this.#overdue()]
     if (returnMean === null || overdue.length === 0) return { returnMean }
@@ -126,7 +138,7 @@ export class Episodes {
     return { ...this.#lastInfos.means(), ...(count === 0 ? {} : { successes: { count: sum, unreported } }) }
   }
 
-  /** One step of every environment: rewards, terminated and truncated, each one per row. */
+  /** Records one step of all environments. Each array has one element per row. */
   record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo): void {
     const rows = this.#running.returns.length
     requireLength('rewards', rewards, rows)
@@ -163,14 +175,17 @@ export class Episodes {
     this.#runningElsewhere = []
   }
 
-  /** Empties the window, and keeps out the episodes whose reset comes with or before each environment's next `length` steps. */
+  /**
+   * Forgets the last 100 episodes. The mean return also leaves out every episode that has already begun, or that begins within its
+   * environment's next `length` steps.
+   */
   restart(length: number): void {
     this.clear()
     this.#freshFrom = this.#ownSteps + length * this.#running.returns.length
     this.#restarts = { count: this.#restarts.count + 1, length }
   }
 
-  /** From now on, training episodes enter the window only through `takeLog` and `pool`. */
+  /** Makes this object log its training episodes for `takeLog`. They then enter the mean return only through `pool`. */
   keepLog(): void {
     this.#log = { from: this.#ownSteps, episodes: [] }
   }
@@ -182,14 +197,17 @@ export class Episodes {
     return log
   }
 
-  /** What `takeLog` would return now. */
+  /** Returns the same as `takeLog`, without emptying the log. */
   peekLog(shards: number): EpisodeLog {
     const { from, episodes } = this.#log!
     const last = episodes.slice(-Math.ceil(EPISODE_WINDOW * Math.min(1, LOGGED_SHARES / shards)))
     return { steps: this.#ownSteps - from, signs: this.signs.peek(), last, running: this.#longRunning() }
   }
 
-  /** A copy that includes all shards' unfinished rollouts. It is only shown, because what PPO reads must not depend on timing. */
+  /**
+   * A copy that includes the episodes of all shards' unfinished rollouts. The copy is only for progress reports, because the returns by
+   * which PPO adapts must not depend on timing.
+   */
   preview(others: readonly EpisodeLog[]): Episodes {
     const copy = new Episodes(0, null)
     const state = saveFields((fields) => this.state(fields))
@@ -215,7 +233,10 @@ export class Episodes {
     for (const { episode } of all.sort((a, b) => a.when - b.when)) this.#enter(episode[1], episode[2], episode[3])
   }
 
-  /** Saves or restores what other shards need of the leader's window: its returns, by which PPO adapts, and its restarts. */
+  /**
+   * Saves or restores what the other shards need from the first shard: the last 100 returns, by which PPO adapts, and the calls of
+   * `restart`.
+   */
   windowState(fields: StateFields): void {
     fields.array('returns', this.#lastReturns)
     fields.numbers(
@@ -264,26 +285,26 @@ export class Episodes {
     fields.array('elapsed', lengths)
     if (fields.restoring) missed.fill(0)
     if (fields.restoring ? fields.has('missed') : missed.some((steps) => steps > 0)) fields.array('missed', missed)
-    if (fields.restoring ? fields.has('sinceRestart') : lengths.some((length) => !this.#isFresh(length)))
+    if (fields.restoring ? fields.has('sinceRestart') : lengths.some((length) => !this.#beganAfterRestart(length)))
       this.#freshFrom = this.#ownSteps - numberField(fields, 'sinceRestart', this.#ownSteps - this.#freshFrom)
   }
 
   /** Adds an episode that was played elsewhere to the window. */
   recordFinished(episodeReturn: number, length: number, info?: EpisodeInfo): void {
     this.#count(episodeReturn, length)
-    if (this.#isFresh(length)) this.#enter(episodeReturn, length, info)
+    if (this.#beganAfterRestart(length)) this.#enter(episodeReturn, length, info)
   }
 
   get #ownSteps(): number {
     return this.steps - this.#pooledSteps
   }
 
-  #isFresh(length: number): boolean {
+  #beganAfterRestart(length: number): boolean {
     return this.#ownSteps - length * this.#running.returns.length > this.#freshFrom
   }
 
   #isScored(row: number, length: number): boolean {
-    return !this.isSelfPlay && (this.#counted === null || this.#counted[row] === 1) && this.#isFresh(length)
+    return !this.isSelfPlay && (this.#counted === null || this.#counted[row] === 1) && this.#beganAfterRestart(length)
   }
 
   #longRunning(): Running[] {
@@ -309,7 +330,10 @@ export class Episodes {
     if ((this.returnMean ?? Number.NEGATIVE_INFINITY) >= this.#threshold) this.#checkSolved()
   }
 
-  /** If no episode ends any more, the window may never fill. Its empty places then count with its lowest return. */
+  /**
+   * Sets `solved` if the mean return has reached the threshold. If episodes no longer end, there may never be 100 returns. The missing
+   * returns then count as equal to the lowest recorded one.
+   */
   #checkSolved(): void {
     if (this.solved !== null || this.#threshold === null) return
     const ended = soundMean(
@@ -334,7 +358,7 @@ export class Episodes {
   }
 }
 
-/** The mean of `count` episodes that have ended with the mean return `ended`, and of the `overdue` ones. */
+/** The mean return over `count` finished episodes, whose mean is `ended`, and the unfinished episodes with the returns `overdue`. */
 function withOverdue(ended: number, count: number, overdue: readonly number[]): { returnMean: number; returnBound?: Bound } {
   const returnBound = boundOf(overdue)
   const excess = overdue.reduce((sum, each) => sum + each - ended, 0)

@@ -31,9 +31,12 @@ export interface ExperienceShape {
   readonly players?: 2
   /** The units of the network's recurrent layer, if it has one. */
   readonly memory?: number
-  /** True if the actors record the Q values by which they chose. */
+  /** True if the actors record the Q values from which they chose their actions. */
   readonly qValues?: boolean
-  /** Whether the policy records state values as it acts. It then values final observations at once, so only those of one step are kept. */
+  /**
+   * Whether the policy records state values as it acts. It then computes the values of final observations at once, so the buffer needs room
+   * for only one step's final observations.
+   */
   readonly values?: boolean
   /**
    * For hindsight replay: the final observations of terminated episodes are kept like those of truncated ones, and so is each step's info.
@@ -80,7 +83,7 @@ export class Experience {
   readonly masks: Uint8Array | null
   /** Log-probabilities of the actions under the policy that took them [T * B]. */
   readonly logProbs: Float32Array
-  /** [T * B] */
+  /** Rewards after the wrappers [T * B]. */
   readonly rewards: Float32Array
   /** Rewards before any wrapper changed them [T * B]. */
   readonly rawRewards: Float32Array
@@ -88,7 +91,10 @@ export class Experience {
   readonly terminated: Uint8Array
   /** [T * B], 0 or 1 */
   readonly truncated: Uint8Array
-  /** [T * B], a value of HELD where the step's outcome is not the environment's, and otherwise 0. */
+  /**
+   * Nonzero if the wrapper screenOutliers replaced a value of the step because it was growing too fast [T * B]. The codes are those of HELD
+   * in envs/wrappers/layer.ts.
+   */
   readonly held: Uint8Array
   /**
    * 1 for a step that no loss counts: that of an agent that took no part in the step, or another policy's move in a game [T * B]. Null
@@ -111,7 +117,7 @@ export class Experience {
   #steps: readonly ExperienceStep[] | null = null
   /** The final info of each episode that ended with one, by row. */
   readonly finalInfos = new Map<number, EpisodeInfo>()
-  /** With `values`, copies of the final observations of the truncated episodes, by row. */
+  /** If the shape has `values`: copies of the final observations of the truncated episodes, by row. */
   readonly valuedFinals = new Map<number, Float32Array>()
   /** The rollout's whole buffer. It holds everything except `finalInfos`, `valuedFinals` and `finalRows`. */
   readonly bytes: Uint8Array
@@ -121,7 +127,7 @@ export class Experience {
   /** With several agents: 1 in all rows of an environment whose episode ended in that step [T * B]. */
   readonly #over: Uint8Array | null
   readonly #goalInfos: Uint8Array
-  /** The arrays of which steps take views: observations [(T + 1) * B, d], Q values, and a scratch buffer for final observations [B, d]. */
+  /** The arrays that the step buffers are views of: observations [(T + 1) * B, d], Q values, and scratch for final observations [B, d]. */
   readonly #views: Readonly<Record<'observations' | 'bestQ' | 'actionQ' | 'finalObservations', Float32Array>>
   /** A cache for `rows`, keyed by the first row. */
   readonly #rows = new Map<number, { readonly count: number; readonly steps: readonly ExperienceStep[] }>()

@@ -1,6 +1,7 @@
 /**
- * Actors in the learner's own thread: a rollout is collected when it is asked for, or by `keepUp` between the updates before that. They
- * act on the live parameters, or on those of `lag` updates ago, which reproduces the policy lag of actor threads deterministically.
+ * Actors in the learner's own thread. A rollout is collected when `take` asks for it, or piece by piece in `keepUp` during the updates
+ * before that. The actors use the live parameters, or those of `lag` updates ago, which reproduces the policy lag of actor threads
+ * deterministically.
  */
 
 import { type Arena, copyArena, type EngineNetwork } from '../../engines/engine.ts'

@@ -1,6 +1,6 @@
 /**
- * Limits the instances that an evaluation creates. A custom environment gets no more than in training, because a simulator may have only
- * one port or one world.
+ * Limits the number of environment instances that an evaluation creates. A custom environment gets no more instances than in training,
+ * because a simulator may have only one port or one world.
  */
 
 import { findEnvironment } from '../../envs/registry.ts'
@@ -16,7 +16,7 @@ export function trainedInstances(id: string, { hyperparameters }: LearnerSetting
   return typeof environments === 'number' && sourceOf(id).kind !== 'builtin' ? { instances: environments } : {}
 }
 
-/** Rounds `rows` up for a vector with a row for each agent, where the policy must also play the partners of the last row. */
+/** Rounds `rows` up to a multiple of the number of agents, because the policy must play all agents of a multi-agent environment. */
 export function withAllAgents(rows: number, { id, options }: Pick<LearnerSettings['environment'], 'id' | 'options'>): number {
   const agents = findEnvironment(id, options).vector?.agents ?? 1
   return Math.ceil(rows / agents) * agents

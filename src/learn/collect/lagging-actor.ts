@@ -13,7 +13,7 @@ import { Experience } from './experience.ts'
 import { samplingPolicy } from './sampling-policy.ts'
 import type { Tempo } from './tempo.ts'
 
-/** When this peer may collect ahead. None of it changes what is learned. */
+/** Decides when this peer may collect the next rollout during an update. This affects only the speed, and not what is learned. */
 export interface Overlap {
   /** Whether the environments can step while the learner computes. If not, collecting ahead only fills time in which the learner waits. */
   readonly isParallel: boolean
@@ -63,13 +63,18 @@ export class LaggingActor {
     return this.#collector
   }
 
-  /** Collects `length` steps ahead from now on. A later rollout may be up to twice as long as that or as `usual`, without notice. */
+  /**
+   * Sets the number of steps per environment that are collected ahead to `length`. The buffer gets room for twice the larger of `length`
+   * and `usual`, because the learner may ask for a longer rollout after it has begun.
+   */
   expect(length: number, usual: number): void {
     this.#length = length
     this.#room = 2 * Math.max(length, usual)
   }
 
-  /** The length nearest to `wanted` that the next rollout can have: it holds the steps that were begun, and fits into its buffer. */
+  /**
+   * The length nearest to `wanted` that the next rollout can have. The rollout must include the steps already begun, and fit its buffer.
+   */
   possibleLength(wanted: number): number {
     return this.#isOpen ? Math.min(this.#experience.shape.steps, Math.max(wanted, this.#collector.begunLength)) : wanted
   }
@@ -89,7 +94,7 @@ export class LaggingActor {
     return [this.#experience, made]
   }
 
-  /** Fixes the weights of the next rollout. Call this before the update. */
+  /** Copies `parameters` as the weights for the next rollout, and begins that rollout if possible. Call this before the update. */
   begin(parameters: Arena): void {
     this.#copy(parameters)
     this.#makeRoom()
@@ -97,12 +102,14 @@ export class LaggingActor {
     this.keepUp()
   }
 
-  /** Gives idle workers their next actions, if they can step beside the learner. The learner calls this between pieces of its work. */
+  /**
+   * Sends idle workers their next actions, if they can step in parallel with the learner. The learner calls this often during an update.
+   */
   readonly keepUp = (): void => {
     if (this.#overlap.isParallel) this.advance(false)
   }
 
-  /** See `Collector.advance`. It also returns false while the pace allows no step. */
+  /** Like `Collector.advance`, but also returns false while `maxStepsPerSecond` allows no step. */
   advance(waits: boolean): boolean {
     if (!this.#isAhead || this.#overlap.tempo?.isDue() === false) return false
     this.#stage(true)
@@ -111,7 +118,7 @@ export class LaggingActor {
     return this.#isAhead
   }
 
-  /** Acts with `parameters` from now on, because they have replaced the learner's own. */
+  /** Makes the actor use `parameters` from now on. Call this when the learner's parameters were replaced, such as by another peer's. */
   follow(parameters: Arena): void {
     if (this.#hasWeights) this.#copy(parameters)
   }

@@ -17,7 +17,7 @@ export interface Split {
 /** The environment that a collector steps. If it has `split`, only those lanes are stepped, never the vector itself. */
 export interface TrainingVector extends WrappedVector {
   readonly split?: Split
-  /** That of the vector below the wrappers. */
+  /** The method `resized` of the unwrapped vector, which reuses its workers for another number of environments. */
   readonly resized?: VectorEnvironment['resized']
   /** Set for hindsight replay, which also needs the final observations of terminated episodes, and each step's info. */
   readonly keepsTerminal?: true

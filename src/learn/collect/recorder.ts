@@ -1,12 +1,12 @@
-/** Keeps a recent stretch of a few environments' steps, in which learn/hidden-state.ts looks for what the observations hide. */
+/** Records consecutive steps of a few environments, which learn/hidden-state.ts tests for partial observability. */
 import type { Transitions } from '../../ports/learner.ts'
 import type { Experience } from './experience.ts'
 
-/** The transitions of a recording, and the most environments that they come from. */
+/** The number of transitions in a recording, and the most environments that they come from. */
 const RECORDED = { transitions: 4_096, environments: 8 }
-/** The most values of an observation. A recording is too short to predict anything from more. */
+/** Observations with more values than this are not recorded, because a recording is too short to fit a model to them. */
 const MOST_VALUES = 128
-/** The steps of each environment before the first recording, in which the observation normaliser settles. */
+/** The first recording begins after this many steps of each environment, so that the observation normaliser has settled. */
 const FIRST_STEP = 256
 
 export class Recorder {
@@ -15,10 +15,13 @@ export class Recorder {
   #open: Transitions | null = null
   #filled = 0
   #steps = 0
-  /** Each recording begins at twice the steps at which the last one ended, so that recording costs a long run nothing. */
+  /**
+   * The step count at which the next recording begins. It is twice the count at which the last recording ended, so that recording takes a
+   * negligible part of a long run.
+   */
   #nextAt = FIRST_STEP
 
-  /** Takes the first `length` steps of a rollout that continues the last one. */
+  /** Records from the first `length` steps of `rollout`, if a recording is due. Each rollout must continue the previous call's. */
   note(rollout: Experience, length: number): void {
     const { environments: all, observationSize: size, actionWidth: width } = rollout.shape
     this.#steps += length

@@ -6,7 +6,7 @@ import type { Experience } from './experience.ts'
 
 export interface Rescoring {
   readonly network: EngineNetwork
-  /** Must accept as many rows as the network. */
+  /** The policy head, which must accept as many rows as the network. */
   readonly policy: PolicyHead
   readonly parameters: Arena
   /** The final observations of the truncated episodes, in the order of their rows. */
@@ -16,8 +16,8 @@ export interface Rescoring {
 }
 
 /**
- * Writes any `logProbs` [T * B], the rollout's `values`, and the `nextValues` of its truncated steps. Returns the recurrent state after the
- * last step, which is recomputed from the actor's state at the first step.
+ * Overwrites the rollout's `values`, the `nextValues` of its truncated steps and, if given, `logProbs` [T * B]. Returns the recurrent state
+ * after the last step, which is recomputed from the actor's state at the first step.
  */
 export function rescore(
   rollout: Experience,

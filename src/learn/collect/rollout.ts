@@ -35,7 +35,7 @@ export interface RolloutOptions extends Pick<CollectorOptions, 'noise'> {
   readonly gamma: number
   /** Environment i is seeded with `seed` + i. */
   readonly seed: number
-  /** Whether `logProbs` are recorded, as they always are with a recurrent layer. */
+  /** Whether `logProbs` are recorded. They always are with a recurrent layer or a policy lag. */
   readonly scores?: boolean
   /** The actor of a run with a policy lag. */
   readonly actor?: LaggingActor | null
@@ -69,7 +69,7 @@ const PER_STEP = [
 export class Rollout {
   readonly trajectory: Trajectory
   readonly rows: number
-  /** Observations in which a policy acted [rows, d] */
+  /** The observations from which the actions were chosen [rows, d]. */
   readonly observations: Float32Array
   /** Actions as sampled [rows, a] */
   readonly actions: Actions
@@ -85,7 +85,7 @@ export class Rollout {
   readonly currentLogProbs: Float32Array | null
   /** Null if the network is not recurrent. */
   readonly memory: RolloutMemory | null
-  /** Custom algorithms of earlier releases copy this to their iteration. */
+  /** Always 0. The field exists because custom algorithms written for earlier releases copy it to `Iteration.othersSteps`. */
   readonly othersSteps = 0
   /** The discount factor for the next rollout. */
   gamma: number
@@ -97,7 +97,7 @@ export class Rollout {
   /** The final observations of the truncated episodes, if a `LaggingActor` collected them. */
   #actorsFinals: Float32Array | null = null
 
-  /** `before` is a rollout of another length whose episodes continue in this one. Without it, the environments are reset. */
+  /** If `before` is given, this rollout continues the episodes of that earlier rollout. Otherwise the environments are reset. */
   constructor(options: RolloutOptions, before: Rollout | null = null) {
     const { environment, network, policy, length, actor: lagging = null } = options
     const experience = new Experience({ ...experienceShape(environment, length, network.spec), values: true })
@@ -155,7 +155,7 @@ export class Rollout {
     return rollout
   }
 
-  /** Computes the completed rollout's values again, after `parameters` have changed. Its log-probabilities stay. */
+  /** Recomputes the values of the completed rollout after `parameters` have changed. The log-probabilities are not changed. */
   revalue(parameters: Arena): void {
     this.#complete(parameters, this.finalObservations, null)
   }
@@ -188,7 +188,10 @@ export class Rollout {
     return length
   }
 
-  /** Computes discounts and values. Given the truncated episodes' `finals`, it also replaces the values that were recorded, and writes any `logProbs`. */
+  /**
+   * Computes the discounts and `nextValues`. If `finals` (the final observations of truncated episodes) is given, it first recomputes all
+   * values with `parameters`, and also writes `logProbs` unless that is null.
+   */
   #complete(parameters: Arena, finals: Float32Array | null, logProbs: Float32Array | null): void {
     const { network, policy } = this.#options
     const { environments: count, discounts } = this.trajectory
@@ -210,7 +213,7 @@ export class Rollout {
     return this.#experience.terminated.includes(1)
   }
 
-  /** The episodes that ended in the completed rollout. Those that terminated count only `withTerminated`. */
+  /** The number of episodes that ended in the completed rollout. Terminated episodes are counted only if `withTerminated` is true. */
   ends(withTerminated: boolean): number {
     const { truncated, terminated } = this.#experience
     return truncated.reduce((sum, flag, i) => sum + (terminated[i] === 1 ? Number(withTerminated) : flag), 0)

@@ -25,7 +25,10 @@ export function samplingPolicy(
   }
 }
 
-/** Replaces the white noise in sampled `actions` [n, width], whose rows end with the continuous ones, and start at row `first` of all. */
+/**
+ * Replaces the white noise in the sampled `actions` [n, width] with correlated noise. The continuous actions are the last elements of each
+ * row. `first` is the index of the first row in the whole vector environment.
+ */
 function correlate(noise: CorrelatedNoise, network: Outputs, actions: Actions, width: number, first: number): void {
   const [means, logStd] = [network.output('mean'), network.output('logStd')]
   const size = logStd.length

@@ -1,4 +1,7 @@
-/** Collects the signs by which a run that does not learn is recognised. They do not affect training, and are not saved in checkpoints. */
+/**
+ * Collects the symptoms of a run that does not learn: returns that never differ, and continuous actions that stay at their bounds. They do
+ * not affect training, and are not saved in checkpoints.
+ */
 
 import type { Space } from '../../envs/types.ts'
 import type { LearningSigns } from '../../ports/learner.ts'
@@ -6,13 +9,13 @@ import { Recorder } from './recorder.ts'
 
 /** The share of an action's range, at each end, that counts as being at the bound, because tanh never quite reaches it. */
 const BOUND_MARGIN = 0.01
-/** The margin is that of at most this range, since the useful actions of a wider one may all lie near a bound. */
+/** A range wider than this gets the same absolute margin as this range, since all its useful actions may lie near a bound. */
 const USUAL_RANGE = 2
 /** The rows of a rollout that are sampled, so that the cost does not grow with the rollout's size. */
 const SAMPLED_ROWS = 64
 /** `atBounds` is a moving average over about this many sampled action values. */
 const BOUND_WINDOW = 128
-/** An action is stuck if it is at one bound this much more often than at the other, as a share of its values. */
+/** An action is stuck if the fraction of its values at one bound exceeds the fraction at the other bound by more than this. */
 const STUCK_SHARE = 0.8
 
 export interface EpisodeSigns {
@@ -26,7 +29,7 @@ export class Signs {
   /** The share of recent action values at their bounds. Set directly if the actions are seen only in other threads. */
   atBounds = 0
   readonly recorder = new Recorder()
-  /** For each continuous action, the recent share of its values at the upper bound less the share at the lower. */
+  /** For each continuous action, the recent fraction of its values at the upper bound minus the fraction at the lower bound. */
   readonly #leanings: number[] = []
   #episodes = 0
   #first: EpisodeSigns['first'] = null
@@ -40,7 +43,7 @@ export class Signs {
     this.#lengthsDiffer ||= length !== this.#first.length
   }
 
-  /** Returns the episodes noted since the last call, for `add` of another shard's signs. */
+  /** Returns a summary of the episodes since the last call, which a shard sends to the first shard's `add`. */
   take(): EpisodeSigns {
     const signs = this.peek()
     this.#episodes = 0
@@ -59,11 +62,11 @@ export class Signs {
     this.#lengthsDiffer ||= lengthsDiffer
   }
 
-  /** A rollout's `actions` [rows, a], not yet clipped to `space`. */
+  /** Measures how often a rollout's `actions` [rows, a] lie at the bounds of `space`. The actions are not clipped yet. */
   noteActions(actions: ArrayLike<number>, space: Space): void {
     if (space.kind !== 'box') return
     const { low, high } = space
-    // The stride is an odd number of rows, so that it does not hit the same one of 2^n environments each time.
+    // The stride is an odd number of rows, so that it does not always hit the same environment if their number is a power of two.
     const stride = low.length * (Math.ceil(actions.length / low.length / SAMPLED_ROWS) | 1)
     for (let at = 0; at < actions.length; at += stride) {
       for (let k = 0; k < low.length; k++) {

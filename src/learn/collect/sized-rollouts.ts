@@ -1,7 +1,7 @@
 /**
- * Rollouts whose size may change from one iteration to the next (sizes/sizes.ts). A peer with a part of a rollout steps fewer environments
- * rather than very short fragments. Changing their number restarts their episodes, so the number rises only
- * after a delay.
+ * Rollouts whose size may change from one iteration to the next (sizes/sizes.ts). A fragment is the consecutive steps of one environment
+ * (`n_steps`). A peer that collects only part of a rollout steps fewer environments, rather than making very short fragments. Changing the
+ * number of environments restarts their episodes, so that number rises again only after a delay.
  */
 import type { Arena } from '../../engines/engine.ts'
 import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
@@ -12,19 +12,25 @@ import type { TrainingVector } from './lanes.ts'
 import { Rollout, type RolloutOptions } from './rollout.ts'
 import type { Tempo } from './tempo.ts'
 
-/** A member takes environments back once its fragments have been `times` as long as usual for more than `rollouts` rollouts. */
+/**
+ * A peer that steps fewer environments adds some again once its fragments have been `times` as long as usual for more than `rollouts`
+ * rollouts.
+ */
 const TOO_LONG = { times: 1.6, rollouts: 20 }
 
 /**
- * The smallest fraction of its rollout that a member collects even if the others are already waiting for it, as in DD-PPO (arXiv
+ * A group member collects at least this fraction of its rollout, even if the other members are already waiting, as in DD-PPO (arXiv
  * 1911.00357). Shorter rollouts have biased advantages.
  */
-const LEAST_GIVEN = 0.25
+const LEAST_COLLECTED_FRACTION = 0.25
 
 export interface Remaking {
   /** The fewest environments that keep this shard's workers busy. */
   readonly least: number
-  /** Creates `count` environments in place of the previous ones, which it closes with `close`. Normalisers and Python workers stay. */
+  /**
+   * Creates `count` environments that replace the previous ones, and calls `close` to close those. The normalisers and the Python worker
+   * processes are reused.
+   */
   make(count: number, close: () => void): TrainingVector
 }
 
@@ -47,12 +53,14 @@ export class SizedRollouts {
     this.#rollout = new Rollout(whole)
   }
 
-  /** This shard's part of a rollout of these sizes. The same object is returned while the sizes stay the same. */
+  /**
+   * Returns the rollout that this shard collects in an iteration with these `sizes`. The object is reused while the sizes stay the same.
+   */
   next(sizes: IterationSizes): Rollout {
     const { actor } = this.#whole
     const all = this.#all
     const wanted = steppedEnvironments(sizes, all, this.#remaking.least)
-    // A recurrent network's fragments cannot get longer than its sequences.
+    // With a recurrent network, a fragment cannot be longer than the sequences that are trained on.
     const longest = sizes.sequence > 1 ? sizes.sequence : TOO_LONG.times * sizes.usualFragment
     const isLong = sizes.shortFragment === 0 || (sizes.fragment * all) / this.#count > longest
     this.#longRollouts = wanted > this.#count && isLong ? this.#longRollouts + 1 : 0
@@ -67,13 +75,13 @@ export class SizedRollouts {
   }
 
   /**
-   * Collects the rollout that `next` has returned, at the learner's pace. If other peers wait for this learner, the result is a shorter
-   * rollout with the steps made so far.
+   * Collects the rollout that `next` has returned, no faster than `maxStepsPerSecond` allows. If other peers are waiting for this learner,
+   * the result is a shorter rollout with the steps made so far.
    */
   collect(parameters: Arena, inGroup: boolean): Rollout {
     const { tempo } = this.#whole
     if (tempo === undefined) return this.#rollout.collectUntil(parameters)
-    const least = inGroup ? LEAST_GIVEN * this.#rollout.trajectory.steps : 0
+    const least = inGroup ? LEAST_COLLECTED_FRACTION * this.#rollout.trajectory.steps : 0
     return this.#rollout.collectUntil(parameters, (made) => {
       tempo.awaitDue()
       return made >= least && tempo.isLate()
@@ -84,7 +92,7 @@ export class SizedRollouts {
     const { episodes: all, random, environment: first } = this.#whole
     all.forget(0, first.count)
     const made = this.#remaking.make(count, () => this.#rollout.dispose())
-    // Do not save the state of a reduced set: a resumed learner begins with all environments, which that state would not fit.
+    // Do not save the state of a reduced set of environments. A resumed learner begins with all environments, so that state would not fit.
     const { saveState: _, ...unsaved } = made
     const episodes: EpisodeRecord = { signs: all.signs, record: (...step) => all.recordFrom(0, ...step) }
     const environment = count === this.#all ? made : unsaved

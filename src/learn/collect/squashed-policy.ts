@@ -9,7 +9,7 @@ import { SquashedHead } from '../networks/heads/squashed.ts'
 import { requireBounds } from '../networks/networks.ts'
 import type { CollectorOptions, RolloutPolicy } from './collector.ts'
 
-/** Unless `startsRandomly` says so, the policy is followed from the first step. */
+/** If `startsRandomly` returns false, the policy chooses the actions from the first step on. */
 export function squashedPolicy(
   { environment: all, network, random, noise }: CollectorOptions,
   startsRandomly = (): boolean => true,

@@ -1,4 +1,4 @@
-/** What an actor of Ape-X collects. */
+/** The rollouts and the policy of an Ape-X actor. */
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { ActorLoop } from '../../collect/actors.ts'
 import { experienceShape } from '../../collect/collector.ts'

@@ -165,7 +165,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
       this.update.apply(this.gradient)
     }
     const isTaken = this.update.iteration.updates > 0
-    if (!isTaken) this.#forgetAbsurd()
+    if (!isTaken) this.#zeroOverflowingErrors()
     this.prioritise(this.#tdErrors)
     if (isTaken && ++this.updates % targetPeriod === 0) copyArena(this.target, parameters)
   }
@@ -174,7 +174,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
    * Called after a skipped update. Zeroes the TD errors whose square overflows, so that their transitions are hardly drawn again and one
    * huge reward cannot end the run.
    */
-  #forgetAbsurd(): void {
+  #zeroOverflowingErrors(): void {
     const errors = this.#tdErrors
     for (let i = 0; i < errors.length; i++) if (!Number.isFinite(Math.fround(errors[i]! * errors[i]!))) errors[i] = 0
   }

@@ -1,11 +1,12 @@
 /**
- * Trains a gossip peer's critic on its recent rollouts. Such a peer's rollout is often one fragment of one episode. Several
- * updates on that fragment remove its common error at once, and then fit the differences within it. But the worth of a slowly changing
- * stock, such as customers or a battery's charge, shows mostly between episodes. So every peer's critic undervalues the stock, which no
- * averaging undoes, and the policy stops building it.
+ * Trains the critic of a gossip peer on its recent rollouts. Such a peer collects only a fraction of a whole rollout, often consecutive
+ * steps of a single episode. Several updates on those steps quickly remove the error that all their values share, and then fit the
+ * differences between them. But the value of a slowly changing quantity, such as a number of customers or a battery's charge, shows mostly
+ * in differences between episodes. So every peer's critic undervalues that quantity. Averaging cannot undo an error that all peers make,
+ * and the policy stops building the quantity up.
  *
- * Each iteration therefore draws earlier rollouts, computes their value targets again, and trains the critic on minibatches that mix them.
- * The policy learns only from the newest rollout. Nothing here is saved, because a few iterations replace it.
+ * Each iteration therefore draws earlier rollouts, recomputes their value targets, and trains the critic on minibatches that mix them. The
+ * policy learns only from the newest rollout. Checkpoints leave the kept rollouts out, because a few iterations replace them.
  */
 
 import type { Arena, Engine, EngineNetwork, OptimiserState } from '../../../engines/engine.ts'
@@ -20,17 +21,23 @@ import type { UpdateStep } from '../update.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 
 /**
- * An iteration draws as many rollouts as make one learner's, but at most `mostDrawn`. Up to `keptTimes` as many are kept, as far as a whole
- * episode needs them. Older rollouts would teach the critic the values of an older policy. The iteration then makes `updatesPerEpoch` updates
- * for each epoch, as one learner with two minibatches does.
- * A minibatch has the size of this peer's rollout, but at most `batchFraction` of one learner's.
+ * A "whole rollout" is the rollout that a single learner would collect, of which this peer collects a fraction.
+ *
+ * - `mostDrawn`: an iteration draws as many of this peer's rollouts as add up to a whole rollout, but at most this many.
+ * - `keptTimes`: up to this many times the drawn number are kept, if that is needed to cover a complete episode. Older rollouts would teach
+ *   the critic the values of an older policy.
+ * - `updatesPerEpoch`: the critic's updates for each of PPO's epochs. A single learner with two minibatches makes as many.
+ * - `batchFraction`: a minibatch has the size of this peer's rollout, but at most this fraction of a whole rollout.
  */
 const REPLAY = { mostDrawn: 8, keptTimes: 4, updatesPerEpoch: 2, batchFraction: 0.25 }
 
 interface Kept extends Trajectory {
   readonly observations: Float32Array
   readonly absent: Uint8Array | undefined
-  /** The mean reward at that time. The present mean would give an older policy's rewards a common error. */
+  /**
+   * The mean reward when the rollout was collected, which is subtracted from its rewards. Subtracting the current mean would shift all
+   * targets of an older policy's rollout by the same error.
+   */
   readonly centre: number
   /** The observations that follow the truncated steps, and those that follow the last step. */
   readonly finalObservations: Float32Array
@@ -39,15 +46,15 @@ interface Kept extends Trajectory {
 }
 
 /**
- * Gives a kept rollout the present gamma, which rises during a run. With their own gammas, older rollouts would get smaller targets for the
- * same rewards. The critic would then rank states by when they were visited, and the policy would drift away from what it had learned.
- * A discount is 0 at a termination, and negative where the turn passes to the opponent.
+ * Gives a kept rollout the current gamma, which rises during a run. With their own gammas, older rollouts would get smaller targets for the
+ * same rewards. The critic would then rank states by when they were visited, and the policy would drift away from what it had learned. The
+ * sign of each discount is kept: it is 0 at a termination, and negative where the turn passes to the opponent.
  */
 function setGamma({ discounts }: Trajectory, gamma: number): void {
   for (let i = 0; i < discounts.length; i++) discounts[i] = Math.sign(discounts[i]!) * gamma
 }
 
-/** How many of the newest rollouts hold a whole episode, from one end to the next. */
+/** How many of the newest rollouts are needed to cover a complete episode, from one episode end to the next. */
 function rolloutsOfEpisode(kept: readonly Kept[]): number {
   const withEnd = kept.flatMap(({ discounts, truncated }, i) => (discounts.includes(0) || truncated.includes(1) ? i + 1 : []))
   return withEnd[1] ?? kept.length
@@ -64,7 +71,7 @@ export function hasOwnCritic(spec: NetworkSpec): boolean {
 
 export class CriticReplay {
   readonly #whole: EngineNetwork
-  /** The critic as a network of its own, which halves the time of a pass. */
+  /** The critic as a separate network. A pass through it takes half as long as one through the whole network. */
   readonly #network: EngineNetwork
   readonly #parameters: Arena
   readonly #gradient: Arena
@@ -74,8 +81,11 @@ export class CriticReplay {
   /** The whole network's parameters in canonical order, and a view of the value head's part. */
   readonly #canonical: Float32Array
   readonly #ofHead: Float32Array
-  /** Room for the critic in canonical order. Its first `#shared` values belong to layers that the policy uses too, and are not trained here. */
-  readonly #room: Float32Array
+  /**
+   * A buffer for the critic's parameters in canonical (engine-independent) order. The first `#shared` values belong to layers that the
+   * policy uses too, and are not trained here.
+   */
+  readonly #criticCanonical: Float32Array
   readonly #shared: number
   /** Both lists begin with the newest rollout. */
   #kept: Kept[] = []
@@ -91,12 +101,15 @@ export class CriticReplay {
     this.#random = random
     this.#canonical = new Float32Array(whole.parameterCount)
     const { offset } = whole.slices.find(isOfValueHead)!
-    this.#room = new Float32Array(this.#network.parameterCount)
+    this.#criticCanonical = new Float32Array(this.#network.parameterCount)
     this.#shared = this.#network.slices.find(isOfValueHead)!.offset
-    this.#ofHead = this.#canonical.subarray(offset, offset + this.#room.length - this.#shared)
+    this.#ofHead = this.#canonical.subarray(offset, offset + this.#criticCanonical.length - this.#shared)
   }
 
-  /** Keeps a rollout that has just been collected, and that is this `fraction` of one learner's. Draws the rollouts of this iteration. */
+  /**
+   * Stores a rollout that has just been collected, and draws the rollouts to train on in this iteration. `centre` is the current mean
+   * reward, and `fraction` is the rollout's size divided by that of a single learner's rollout.
+   */
   keep({ trajectory, observations, finalObservations, lastObservations, absent, gamma }: Rollout, centre: number, fraction: number): void {
     const { rewards, discounts, truncated, values } = trajectory
     const seen = { observations: observations.slice(), finalObservations, lastObservations: lastObservations.slice() }
@@ -110,7 +123,10 @@ export class CriticReplay {
     for (const kept of this.#drawn) setGamma(kept, gamma)
   }
 
-  /** Computes the drawn rollouts' value targets. Call it before the iteration's updates. A rollout whose targets are not finite is left out. */
+  /**
+   * Computes the value targets of the drawn rollouts, and leaves out any rollout whose targets are not finite. Call this before the
+   * iteration's updates.
+   */
   estimate(parameters: Arena, lambda: number, units: ValueUnits): void {
     this.#network.reserve(this.#whole.maxBatch)
     this.#copyCritic(parameters)
@@ -130,8 +146,9 @@ export class CriticReplay {
   }
 
   /**
-   * Trains the critic as `estimate` found it, and writes it to `parameters`. That undoes the iteration's own updates of the critic, unless
-   * the peer has several `shards`, whose other environments reach the critic only through those updates.
+   * Trains the critic on the drawn rollouts, and writes the result to `parameters`. With one shard, training starts from the critic that
+   * `estimate` copied, so the result replaces PPO's own updates of the critic in this iteration. With several `shards`, it starts from the
+   * updated critic, because the other shards' environments reach the critic only through PPO's updates.
    */
   learn(parameters: Arena, { fraction = 1, shards }: IterationSizes, { epochs, valueCoefficient }: Hyperparameters): void {
     if (this.#drawn.length === 0) return
@@ -152,13 +169,13 @@ export class CriticReplay {
       valueLoss(network.output('value'), targets, valueCoefficient, network.outputGradient('value'))
       network.backward(this.#parameters, inputs, rows, this.#gradient)
       if (this.#shared > 0) {
-        network.read(this.#gradient, this.#room)
-        network.write(this.#gradient, this.#room.fill(0, 0, this.#shared))
+        network.read(this.#gradient, this.#criticCanonical)
+        network.write(this.#gradient, this.#criticCanonical.fill(0, 0, this.#shared))
       }
       network.step(this.#optimiser, this.#parameters, this.#gradient, this.#update.learningRate, this.#update.normLimit())
     }
-    network.read(this.#parameters, this.#room)
-    this.#ofHead.set(this.#room.subarray(this.#shared))
+    network.read(this.#parameters, this.#criticCanonical)
+    this.#ofHead.set(this.#criticCanonical.subarray(this.#shared))
     this.#whole.write(parameters, this.#canonical)
   }
 
@@ -173,9 +190,9 @@ export class CriticReplay {
 
   #copyCritic(parameters: Arena): void {
     this.#whole.read(parameters, this.#canonical)
-    this.#room.set(this.#canonical.subarray(0, this.#shared))
-    this.#room.set(this.#ofHead, this.#shared)
-    this.#network.write(this.#parameters, this.#room)
+    this.#criticCanonical.set(this.#canonical.subarray(0, this.#shared))
+    this.#criticCanonical.set(this.#ofHead, this.#shared)
+    this.#network.write(this.#parameters, this.#criticCanonical)
   }
 
   #valuesOf(observations: Float32Array): Float32Array {

@@ -1,11 +1,13 @@
 /**
- * Everything that PPO does differently while gossip peers divide one learner's rollout. A lone learner and a group have no such object.
+ * Everything that PPO does differently if peers average by gossip and divide a rollout among them. Each peer then collects a `fraction` of
+ * the rollout that a single learner would collect. A peer that trains alone or in a group does not use this class.
  *
- * The other peers keep learning while this peer collects, so it catches up with them before it learns. Its updates then follow theirs, as one
- * learner's minibatches follow each other.
+ * The other peers keep learning while this peer collects, so it applies their changes before it learns. Its updates then build on theirs,
+ * just as a single learner's minibatches build on each other.
  *
- * This peer's `fraction` of the rollout is often one fragment of one episode, whose statistics are mostly its own luck. So the statistics of
- * recent fragments stand in for the rest. sizes.ts chooses the fraction, and average/changes.ts weights what was learned from it.
+ * This peer's part is often one fragment (consecutive steps) of a single episode, whose statistics are mostly chance. So the statistics of
+ * its recent fragments replace those of the rest of the rollout. sizes/sizes.ts chooses the fraction, and average/changes.ts weights each
+ * peer's parameter change.
  */
 import type { Arena } from '../../../engines/engine.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
@@ -19,10 +21,16 @@ import type { Hyperparameters } from './hyperparameters.ts'
 import { RARE } from './novelty.ts'
 import type { PopArt } from './pop-art.ts'
 
-/** A larger fraction of one learner's rollout holds enough episodes for the critic, and needs no replay. */
+/**
+ * The critic is trained on earlier rollouts (critic-replay.ts) only if this peer collects at most this fraction of a whole rollout. A
+ * larger fraction holds enough episodes by itself.
+ */
 const MOST_REPLAYED_FRACTION = 0.6
 
-/** The KL divergence that a gossip peer measures spans two moves: that of the other peers during its rollout, and its own. */
+/**
+ * The KL divergence that a gossip peer measures covers two changes of the policy: the other peers' change during this peer's rollout, and
+ * its own change. The measurement is therefore divided by two.
+ */
 const MEASURED_MOVES = 2
 
 /** The parts of PPO that a divided rollout reads or changes. */
@@ -34,24 +42,27 @@ export interface Parts {
   /** `critic` and `values` are null if value targets are not normalised. */
   readonly critic: PopArt | null
   readonly values: ValueNormaliser | null
-  /** Null if the critic cannot be trained alone. */
+  /** Creates the replay of earlier rollouts for the critic. Null if the critic cannot be trained separately from the policy. */
   readonly makeReplay: (() => CriticReplay) | null
 }
 
 export class DividedRollout {
-  /** This peer's steps over those of one learner's rollout, in this iteration. */
+  /** The steps that this peer collects in this iteration, divided by the steps of a single learner's rollout. */
   fraction = 1
   readonly #parts: Parts
   #replay: CriticReplay | null = null
   #isReplaying = false
-  /** The mean advantage over as many recent fragments as make one learner's rollout. */
+  /** A moving average of the advantages, over about as many of this peer's rollouts as add up to a single learner's rollout. */
   #recentMean = 0
 
   constructor(parts: Parts) {
     this.#parts = parts
   }
 
-  /** Call before each divided iteration. Only the leading shard replays, since the others copy its parameters. */
+  /**
+   * Call this before each iteration with a divided rollout. Only the first shard (`isLeader`) trains the critic on earlier rollouts, since
+   * the other shards copy its parameters.
+   */
   begin({ fraction = 1 }: IterationSizes, isLeader: boolean): void {
     const { makeReplay } = this.#parts
     this.fraction = fraction
@@ -60,16 +71,19 @@ export class DividedRollout {
     else this.#replay?.forget()
   }
 
-  /** Call before an iteration that is not divided, so that the fragments of a much older policy are never used. */
+  /**
+   * Drops the kept rollouts and their mean advantage. Call this before an iteration whose rollout is not divided, so that the data of a
+   * much older policy is never used.
+   */
   forget(): void {
     this.#recentMean = 0
     this.#replay?.forget()
   }
 
   /**
-   * Adds the changes that arrived while `rollout` was collected, and values the rollout with the resulting critic. Otherwise every peer would
-   * correct the same error, and the sum of their corrections would overshoot. The log-probabilities stay those from before, so PPO's clip
-   * limits how far all peers together move the policy.
+   * Applies the other peers' changes that arrived while `rollout` was collected, and recomputes the rollout's values with the resulting
+   * critic. Otherwise every peer would correct the same error, and the sum of their corrections would overshoot. The log-probabilities stay
+   * those of the collecting policy, so PPO's clipping limits how far all peers together move the policy.
    */
   *catchUp(rollout: Rollout, hasShards: boolean): Reducing<void> {
     const { critic, parameters } = this.#parts
@@ -80,16 +94,18 @@ export class DividedRollout {
   }
 
   /**
-   * The KL divergence by which the policy's learning rate adapts, given those before the `first` update and in the `last` epoch. If the other
-   * peers have moved the policy beyond the clip, this peer's updates pull it back. The last epoch alone would hide such an oscillation.
+   * The KL divergence by which the policy's learning rate adapts. `first` was measured before the first update, and `last` in the last
+   * epoch. If the other peers have moved the policy beyond the clip range, this peer's updates pull the policy back. The last epoch alone
+   * would hide such an oscillation.
    */
   kl(first: number, last: number): number {
     return Math.max(first, last) / MEASURED_MOVES
   }
 
   /**
-   * The `powerSums` by which to standardise advantages. One learner subtracts the mean advantage, and with it the error that all the critic's
-   * values have in common. A fragment's mean is largely the effect of its own actions, and must stay, so the recent mean is subtracted.
+   * Adjusts `sums` (the advantages' count, sum and sum of squares) so that standardising subtracts the mean advantage of recent rollouts. A
+   * single learner subtracts its rollout's mean advantage, which removes the error that all the critic's values share. But the mean of one
+   * short fragment is largely the effect of its own actions, and subtracting it would remove that signal.
    */
   aroundRecentMean(sums: readonly number[]): readonly number[] {
     const [count = 0, sum = 0, squares = 0] = sums
@@ -103,23 +119,23 @@ export class DividedRollout {
   }
 
   /**
-   * Whether the goal counts as not found yet, because steps cost something and terminations are rare. One peer may pass the goal once
-   * without the swarm learning the way.
+   * Whether the policy should be treated as not having found the goal yet. That is so if the step `reward` is negative and fewer than one
+   * in `RARE.stepsApart` steps terminates. One peer may reach the goal once by chance, without the swarm learning how to get there.
    */
   hasLostGoal(reward: number): boolean {
     const { values } = this.#parts
     return reward < 0 && values !== null && values.terminatedShare * RARE.stepsApart < 1
   }
 
-  /** Computes the value targets of the recent fragments (critic-replay.ts). Call this before the iteration's updates. */
+  /** Computes the value targets of this peer's recent rollouts (critic-replay.ts). Call this before the iteration's updates. */
   estimate(): void {
     const { parameters, adaptation, values } = this.#parts
     if (this.#isReplaying) this.#replay!.estimate(parameters, adaptation.lambda, values!.units())
   }
 
   /**
-   * Trains the critic on the recent fragments. Call this after the iteration's updates. With one shard, the result replaces what those updates
-   * taught the critic. With several shards, the result is added to that.
+   * Trains the critic on this peer's recent rollouts. Call this after the iteration's updates. With one shard, the result replaces what
+   * those updates taught the critic. With several shards, the result is added to that.
    */
   learn(sizes: IterationSizes): void {
     if (this.#isReplaying) this.#replay!.learn(this.#parts.parameters, sizes, this.#parts.settings)

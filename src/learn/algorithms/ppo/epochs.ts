@@ -1,7 +1,7 @@
 /**
- * The learning part of a PPO iteration: several epochs of shuffled minibatches, each of which is one Adam step on the clipped surrogate, the
- * value loss and an entropy bonus (loss.ts). An update whose loss or gradient is not finite is skipped and reported; the rollout's other
- * minibatches are still used. In a group, and among a peer's shards, every gradient is averaged before its step.
+ * The learning part of a PPO iteration: several epochs of shuffled minibatches, each of which is one Adam step on the clipped surrogate,
+ * the value loss and an entropy bonus (loss.ts). An update whose loss or gradient is not finite is skipped and reported; the rollout's
+ * other minibatches are still used. In a group, and among a peer's shards, every gradient is averaged before its step.
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { Space } from '../../../envs/types.ts'
@@ -30,13 +30,16 @@ import { badTerms, meansOf, Sums, weighted } from './sums.ts'
 const KL_TOLERANCE = 1.5
 
 /**
- * The updates on a rollout stop once a discrete policy's entropy exceeds `times` its mean so far, plus `nats`. If every action of a rollout
- * was right, exploration has the only gradient, which Adam scales up to full steps. Neither the clip range nor the approximate KL divergence
- * restrains those steps, because both see only the actions that were taken.
+ * The updates on a rollout stop once a discrete policy's entropy exceeds `times` its mean over the iteration so far, plus `nats`. If every
+ * action of a rollout was right, only the exploration terms of the loss have a gradient, which Adam scales up to full steps. Neither the
+ * clip range nor the approximate KL divergence restrains those steps, because both see only the actions that were taken.
  */
 const ENTROPY_RISE = { times: 1.5, nats: 0.005 }
 
-/** Marks an update that is dropped, because a group is waiting for this learner to join it. The rollout may have been cut short for that. */
+/**
+ * Marks an update that is abandoned because a group is waiting for this learner to join. The rollout may have ended early for the same
+ * reason.
+ */
 const GIVEN_UP = 'given up'
 
 export interface Learning {
@@ -46,7 +49,7 @@ export interface Learning {
   readonly policy: PolicyHead
   readonly actionSpace: Space
   readonly adaptation: Adaptation
-  /** Collects the next rollout between the passes, if there is a policy lag. */
+  /** With a policy lag, the actor that collects the next rollout between the forward and backward passes. Otherwise null. */
   readonly actor: LaggingActor | null
   readonly tempo: Tempo | undefined
 }
@@ -64,9 +67,12 @@ export class Epochs {
   readonly #loss: PpoLoss
   /** Null if the policy has the same learning rate as the critic. */
   readonly #policyRate: PolicyRate | null
-  /** The action space, if it has integer actions whose neighbouring values share their gradient. */
+  /** The action space, if it has integer actions whose neighbouring values share their gradient (maths/amounts.ts). Otherwise null. */
   readonly #amounts: Space | null
-  /** The action space, if means beyond its bounds are drawn back. A preset keeps the loss with which it was tuned. */
+  /**
+   * The action space, if a Gaussian mean far beyond its bounds is pulled back (networks/heads/movable.ts). That is done only with
+   * `normaliseAdvantages` set to `running`, so that a tuned preset keeps the loss with which it was tuned.
+   */
   readonly #bounded: Exclude<Space, { kind: 'discrete' }> | null
   readonly #leastLogStd: number
   readonly #limitsEntropy: boolean
@@ -103,7 +109,7 @@ export class Epochs {
     })
   }
 
-  /** `assignment` is null for a learner without shards or a group. */
+  /** Runs all epochs over the rollout. `assignment` is null for a learner without shards or a group. */
   *run({ minibatches, normalise }: PpoSamples, assignment: Assignment | null): Reducing<void> {
     this.sums = new Sums()
     for (let epoch = 0; epoch < this.#settings.epochs; epoch++) {
@@ -131,7 +137,8 @@ export class Epochs {
     const { observations, masks, memory, advantages, weights, absent = null } = batch
     const rows = advantages.length
     if (rows === 0 || absent?.includes(0) === false) return null
-    // A weight is positive, so weighting an advantage weights the sample's whole clipped surrogate. Each epoch has a new copy of the advantages.
+    // An importance weight is positive, so multiplying the advantage by it weights the sample's whole clipped surrogate. The weights do not
+    // accumulate, because each epoch has a new copy of the advantages.
     if (weights) for (let i = 0; i < rows; i++) advantages[i]! *= weights[i]!
     actor?.keepUp()
     network.forward(parameters, observations, rows, memory)
@@ -152,7 +159,7 @@ export class Epochs {
     const own = this.#differentiate(batch)
     const samples = ofPresent(batch.advantages, batch.absent ?? null).length
     if (own !== null && !Number.isFinite(own.loss)) update.skip(badTerms(own))
-    // A peer's shards must give up at the same update, so they vote.
+    // All shards of a peer must abandon the same update, so the all-reduce also tells whether any shard wants to.
     const vote = inGroup ? [] : [Number(this.#givenUp() !== null)]
     const { weight, sums } = yield* update.averaged(this.#gradient, samples, Float64Array.of(...weighted(own, samples), ...vote))
     if (!inGroup && sums.at(-1)! > 0) return GIVEN_UP

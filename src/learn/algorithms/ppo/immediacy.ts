@@ -1,23 +1,24 @@
 /**
- * Evidence that the effects of actions lie within GAE's trace, so that a shorter trace would lose little. It measures the policy gradient
- * along one direction: making the policy's outputs differ more between states. Rewards count as immediate if the advantages pull that way
- * several times as hard as their tails (trace-length.ts) could, noise included.
+ * Tests whether rewards follow their actions so soon that a lower GAE lambda would lose little. It compares two policy gradients: that of
+ * the advantages, and that of their tails, which are what a higher lambda would add to them (trace-length.ts). Both are measured along one
+ * direction: making the policy's outputs differ more between states. Rewards count as immediate if the advantages' gradient is several
+ * times the tails' gradient plus its standard error.
  *
- * What all states share is left out of that direction, because an action that costs at once and pays later always pulls towards doing
- * nothing.
+ * The mean output over all states is left out of that direction. An action with an immediate cost and a delayed reward always shifts that
+ * mean towards doing nothing, which would look like an immediate effect.
  */
 import type { Samples } from '../minibatches.ts'
 
-/** The sums of the advantages' gradient, of the tails' gradient, and of the squares of the latter's terms. */
+/** The indices of three sums: the advantages' gradient, the tails' gradient, and the squared terms of the tails' gradient. */
 const [HEAD, TAIL, SQUARES] = [0, 1, 2]
 export const IMMEDIACY_SUMS = 3
 
-/** The advantages' gradient must be this many times the tails' gradient plus its standard error. */
+/** Rewards count as immediate if the advantages' gradient exceeds this many times the sum of the tails' gradient and its standard error. */
 const MARGIN = 2.5
 
 /**
- * Adds a minibatch to `sums`. `outputs` [n, k] are logits or means, and `scores` [n, k] the derivatives of the actions' log-probabilities by
- * them. `unit` converts an advantage to the units of the tails.
+ * Adds a minibatch to `sums`. `outputs` [n, k] are the policy's logits or means. `scores` [n, k] are the derivatives of the actions'
+ * log-probabilities with respect to those outputs. `unit` converts an advantage to the units of the tails.
  */
 export function addImmediacy(
   sums: Float64Array,

@@ -17,7 +17,7 @@ export interface PpoCoefficients {
   readonly valueClipRange: number | null
   readonly valueCoefficient: number
   entropyCoefficient: number
-  /** The weight of the log-barrier, which enters the gradient but not the reported loss. */
+  /** The weight of the log-barrier (maths/barrier.ts), which enters the gradient but not the reported loss. */
   logBarrier?: number
 }
 

@@ -35,7 +35,7 @@ export function rarityOfRewards({ shareOfLowest, lengthMean }: Pick<Episodes, 's
 }
 
 export class Novelty {
-  /** [environments, WORDS] */
+  /** The set of visited observations of each environment [environments, WORDS]. */
   #visited: Int32Array
 
   constructor(environments: number) {
@@ -43,8 +43,8 @@ export class Novelty {
   }
 
   /**
-   * Adds `weight` times the bonus of each action to `advantages`. `observations` [T * B, d] are those in which the trajectory's steps
-   * acted.
+   * Adds `weight` times the bonus of each action to `advantages`. `observations` [T * B, d] are those from which the trajectory's actions
+   * were chosen.
    */
   add(trajectory: Trajectory, observations: Float32Array, weight: number, advantages: Float32Array): void {
     const { environments, discounts, truncated } = trajectory

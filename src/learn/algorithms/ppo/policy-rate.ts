@@ -1,6 +1,9 @@
 /**
- * Gives the policy a different learning rate from the value head's within one optimiser step. Shared layers count as the policy's. Where
- * the rows of a table give outputs of their own, the ordinary head learns those outputs more slowly. A table's flat copy is slower too.
+ * Gives the policy a different learning rate from the value head's within one optimiser step. Shared layers count as the policy's.
+ *
+ * Two parts of a network for table observations (docs/networks.md) learn more slowly still. One is the ordinary dense head, for the outputs
+ * that the table's rows also compute with their shared weights. The other is the layer that reads the table as a flat vector (its flat
+ * copy).
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { DenseLayer } from '../../../engines/layout/layers.ts'
@@ -18,8 +21,9 @@ const BESIDE_ROWS = 3
 const FLAT_COPY = 4
 
 /**
- * Beside n rows, the ordinary head learns at this number over n of the policy's rate, if that is less. It has weights for each row, which
- * each get an n-th of the evidence, and at the full rate their noise drowns what the rows' shared weights learn.
+ * If n rows of a table compute outputs of their own, the ordinary dense head learns those outputs at min(1, FULL_RATE_ROWS / n) times the
+ * policy's rate. That head has separate weights for each row, which each get only 1 / n of the data. At the full rate, their noise would
+ * drown what the rows' shared weights learn.
  */
 const FULL_RATE_ROWS = 2
 
@@ -80,7 +84,10 @@ export class PolicyRate {
   }
 }
 
-/** Marks the weights of the outputs to which rows add their own as BESIDE_ROWS, and returns the most rows that line up. */
+/**
+ * Sets `owners` to BESIDE_ROWS for the last-layer weights of the outputs that a table's rows also compute. Returns the largest number of
+ * rows that have outputs of their own.
+ */
 function markBesideRows({ spec }: EngineNetwork, owners: Float32Array): number {
   let most = 0
   for (const { layers, size: width, rows } of layout(spec).heads) {

@@ -10,7 +10,7 @@ import type { Moments, RunningMoments } from '../../../envs/wrappers/moments.ts'
 const WORD = { turn: 0, warningBytes: 1, count: 2 } as const
 const TURN = { learner: 0, actor: 1 } as const
 
-/** The bytes reserved for one warning, as JSON. It has a few sentences of our own, and three numbers. */
+/** The bytes reserved for one warning, as JSON. A warning has only a few fixed sentences and three numbers, so it always fits. */
 const WARNING_BYTES = 1_024
 
 const HEAD_BYTES = WORD.count * Int32Array.BYTES_PER_ELEMENT + WARNING_BYTES
