@@ -2,12 +2,12 @@ import { algorithmNamed, DEFAULT_ALGORITHM, PREFERRED_ALGORITHMS } from '../algo
 import { CLASSIC_PRESET, hasPreset, preset } from '../presets.ts'
 
 /**
- * Why an algorithm was chosen. `settings`: the usual algorithm does not accept the given settings. `policy`: it trained the policy that the
- * run starts from.
+ * Why an algorithm was chosen. `settings` means that the usual algorithm does not accept the given settings. `policy` means that the chosen
+ * algorithm trained the policy that the run starts from.
  */
 export type AlgorithmReason = 'given' | 'best_result' | 'general' | 'classic' | 'settings' | 'policy' | 'goals'
 
-/** Returns within this share of the best one count as a tie, because seeds differ by as much. */
+/** Returns within this fraction of the best return count as a tie, because seeds differ by as much. */
 const TIED_WITHIN = 0.05
 
 /** The algorithm that version 0.2.0 chose by default. */
@@ -16,8 +16,9 @@ export function classicAlgorithm(environment: string): string {
 }
 
 /**
- * The algorithm whose preset reached the highest return; ties go to the preferred one. Epsilon-greedy algorithms report the returns of
- * greedy evaluations, and the others those of training, so only algorithms of the same kind as the first are compared.
+ * The algorithm whose preset reached the highest return; a tie goes to the earlier one in PREFERRED_ALGORITHMS. Epsilon-greedy algorithms
+ * report the returns of greedy evaluations, and the others those of training. So only algorithms of the same kind as the first tuned one
+ * are compared.
  */
 export function bestAlgorithm(environment: string): string {
   const tuned = PREFERRED_ALGORITHMS.filter((algorithm) => hasPreset(algorithm, environment))

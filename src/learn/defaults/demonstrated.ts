@@ -1,4 +1,4 @@
-/** The defaults of a run that begins with a policy cloned from demonstrations. Pure. */
+/** Pure functions that give the defaults of a run whose policy is first cloned from demonstrations. */
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import { hyperparameterRules, overPreset } from '../hyperparameters.ts'
 
@@ -6,7 +6,7 @@ type Values = Readonly<Record<string, HyperValue>>
 
 /**
  * The warm-up, in which only the critics learn, lasts this share of the run's steps, capped at these numbers. The off-policy cap is lower
- * because each step brings an update.
+ * because an off-policy algorithm updates at every step.
  */
 const WARM_UP = { share: 0.1, onPolicySteps: 50_000, offPolicySteps: 3_000 }
 

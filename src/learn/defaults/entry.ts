@@ -1,7 +1,7 @@
 /**
- * The stand-in for a preset in a run from an rl-zoo3 entry (one environment's block in a hyperparameter file): Stable-Baselines3's
- * networks, and only the wrappers that Stable-Baselines3 would apply. Nothing here reads a preset or the adaptive defaults. A
- * hyperparameter keeps Grapevine's default unless the `sb3` field of the algorithm's definition names it.
+ * What replaces the preset in a run from an rl-zoo3 entry (one environment's block in a hyperparameter file): Stable-Baselines3's networks,
+ * and only the wrappers that Stable-Baselines3 would apply. Nothing here reads a preset or the adaptive defaults. A hyperparameter keeps
+ * Grapevine's default unless the `sb3` field of the algorithm's definition names it.
  */
 import type { BoxSpace } from '../../envs/types.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'

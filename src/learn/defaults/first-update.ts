@@ -1,4 +1,4 @@
-/** Brings the first update of an algorithm with a replay buffer forward in a short run. */
+/** Lowers `learningStarts` for an algorithm with a replay buffer, if the run is short. */
 import type { Preset } from '../algorithms/definition.ts'
 import { OFF_POLICY } from '../algorithms/rules.ts'
 

@@ -22,8 +22,8 @@ interface Task {
 }
 
 /**
- * The preset that replaces `chosen` for observations of `values` values, with complete hyperparameters that include the given ones. Null if
- * `chosen` stays.
+ * The preset for large goal-conditioned tasks, which replaces `chosen` if the observation has too many `values`. Its hyperparameters are
+ * complete, and include those that the user gave. Null if `chosen` should be kept.
  */
 export function forLargeGoals(
   { algorithm, hyperparameters, given = [], horizonSteps }: Task,

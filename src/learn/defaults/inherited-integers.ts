@@ -1,12 +1,15 @@
-/** Keeps the units of integer actions when a new run starts from a policy whose integer Boxes had other bounds. */
+/** Keeps the meaning of integer actions when a new run starts from a policy whose integer Box actions had other bounds. */
 import { countsOf } from '../../envs/fit/integers.ts'
 import type { IntegerPart } from '../../ports/files.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 
-/** A new value starts with the output of the nearest trained value, less `each` for every unit between them. So only near ones are tried. */
-const HANDICAP = { each: 2, most: 10 }
+/**
+ * An action value that the policy was not trained with gets the output of the nearest trained value, minus `each` for every unit of
+ * distance, and minus `most` at the most. So the policy at first tries only new values near the trained ones.
+ */
+const NEW_VALUE_PENALTY = { each: 2, most: 10 }
 
-/** Moves each value's weights in the last layer to where that value is among the parts `here`. */
+/** Rearranges the last layer's outputs so that each integer action value keeps its weights. `here` has the new run's integer actions. */
 export function inIntegersOf(weights: InitialWeights, here: readonly IntegerPart[] = []): InitialWeights {
   const head = 'logits/bias' in weights.tensors ? 'logits' : 'advantage'
   const { [`${head}/kernel`]: kernel, [`${head}/bias`]: bias } = weights.tensors
@@ -27,7 +30,10 @@ export function inIntegersOf(weights: InitialWeights, here: readonly IntegerPart
   }
   const [inputs, width] = [kernel.shape[0]!, outputs.length]
   const weightAt = (at: number): number => kernel.data[Math.floor(at / width) * bias.data.length + outputs[at % width]!.from]!
-  const biases = Float32Array.from(outputs, ({ from, beyond }) => bias.data[from]! - Math.min(HANDICAP.most, beyond * HANDICAP.each))
+  const biases = Float32Array.from(
+    outputs,
+    ({ from, beyond }) => bias.data[from]! - Math.min(NEW_VALUE_PENALTY.most, beyond * NEW_VALUE_PENALTY.each),
+  )
   const converted = {
     [`${head}/kernel`]: { shape: [inputs, width], data: Float32Array.from({ length: inputs * width }, (_, at) => weightAt(at)) },
     [`${head}/bias`]: { shape: [width], data: biases },

@@ -1,6 +1,6 @@
 /**
- * Keeps a policy's behaviour when a new run starts from it in a changed environment. Actions stay in the environment's units, and an input
- * that never varied begins without influence.
+ * Keeps a policy's behaviour when a new run starts from it in a changed environment. The policy's actions keep their size in the
+ * environment's units. An input that was constant in the earlier training starts with zero weights.
  */
 import { statedBounds, withinBounds } from '../../envs/fit/bounds.ts'
 import type { Space } from '../../envs/types.ts'
@@ -12,7 +12,10 @@ import type { NetworkSpec } from '../../ports/model.ts'
 import type { Architecture, InitialWeights } from '../../ports/tensors.ts'
 import { log } from '../../util/maths.ts'
 
-/** Exploration starts again for an action whose useful range has grown by this factor. The survey's ranges are three times apart. */
+/**
+ * An action's standard deviation is reset to its initial value if the action's useful range has grown by more than this factor. The ranges
+ * that are tried at start-up (envs/module/reach.ts) differ by factors of three.
+ */
 const WIDER_TIMES = 2
 
 export function continuousActions({ heads }: NetworkSpec): number {
@@ -29,8 +32,9 @@ function rescalingIn(wrappers: readonly WrapperUse[]): { low?: number; high?: nu
 }
 
 /**
- * The `inherited` wrappers for the actions of `space`. Each action gets the wider of the source's useful range and the one in `usual`.
- * A policy that cannot be converted keeps the bounds of its training.
+ * Adapts the wrappers `inherited` from the source policy to the actions of `space`. The useful range of each action (the option `reach` of
+ * rescaleAction) becomes the wider of the source's range and the range in `usual`, the wrappers of a new run. A policy whose last layer
+ * cannot be converted keeps the action bounds of its training.
  */
 export function withActionRanges(
   inherited: readonly WrapperUse[],
@@ -50,7 +54,7 @@ export function withActionRanges(
   return inherited.map((wrapper) => (wrapper.id === 'rescaleAction' ? { ...wrapper, options } : wrapper))
 }
 
-/** The environment's action is `shift` + `scale` * the network's. */
+/** For each action, the linear map that the wrappers apply: environment's action = `shift` + `scale` * network's action. */
 function unitsOf(wrappers: readonly WrapperUse[], bounds: ActionBounds): { readonly scale: number; readonly shift: number }[] {
   const rescaling = rescalingIn(wrappers)
   const { low = -1, high = 1, reach } = rescaling ?? {}
@@ -83,7 +87,10 @@ export function inUnitsOf(weights: InitialWeights, run: Architecture, spaces: St
   return { ...weights, tensors: { ...tensors, ...converted } }
 }
 
-/** Clears a dense network's first weights for the inputs that never varied. Those weights are still random, since they had no gradient. */
+/**
+ * Zeroes a dense network's first-layer weights for the inputs that were constant in training. Those weights had no gradient, so they still
+ * have their random initial values.
+ */
 export function withoutConstantInputs(weights: InitialWeights): InitialWeights {
   const { architecture: source, normalisers } = weights
   if (source === undefined || source.network.parts !== undefined || normalisers.length === 0) return weights

@@ -17,8 +17,8 @@ const OF_OBSERVATIONS = ['table', 'copyPart', 'grid', 'scalePictures', 'normalis
 const OF_ACTIONS = ['boundAction', 'rescaleAction', 'clipAction']
 
 /**
- * `usual`, with the source policy's observation and action wrappers in place of its own, if they give the shapes that the source was
- * trained with.
+ * Returns the wrappers `usual`, with their observation and action wrappers replaced by the source policy's, if those give the shapes that
+ * the source was trained with.
  */
 export function inheritedWrappers(
   { network, wrappers }: Architecture,
@@ -58,8 +58,8 @@ interface ChosenLayers {
 }
 
 /**
- * `planned` with the layers of `source`, unless the user chose other layers, or the source's do not fit these observations or this
- * algorithm.
+ * Returns the `planned` network with the layers of the `trained` one. `planned` stays unchanged if the user chose other layers, or if the
+ * trained layers do not fit these observations or this algorithm.
  */
 export function inheritedNetwork(trained: NetworkSpec, planned: NetworkSpec, chosen: ChosenLayers): NetworkSpec {
   const source = withRowsOf(trained, sequencesOf(planned))
@@ -113,8 +113,9 @@ function textOf(layer: LayerSpec | undefined): string {
 }
 
 /**
- * Adapts the initial weights to a run with this network and these wrappers. Normalisers are matched by wrapper and not by position, because one run may
- * normalise rewards while the other does not. A given `logStdInit` replaces the learned value, which is otherwise raised to a floor.
+ * Adapts the initial weights to a run with this network and these wrappers. Normalisers are matched by wrapper and not by position, because
+ * one run may normalise rewards while the other does not. A given `logStdInit` replaces the learned log standard deviation. Otherwise the
+ * learned value is raised to a minimum, so that the policy still explores.
  */
 export function inheritedWeights(
   weights: InitialWeights,
@@ -130,7 +131,7 @@ export function inheritedWeights(
     there.map((id) => ({ id, options: {} })),
     normalisers,
   )
-  // The third normaliser of normaliseValues describes the source's episodes, and is gathered again.
+  // The third normaliser of normaliseValues describes the source's episodes, so it is not copied and starts empty.
   const matched = here.flatMap((id, at) => {
     const own = theirs[there[at] === id ? at : there.indexOf(id)]?.slice(0, 2)
     return emptyNormalisers(id).map((empty, i) => own?.[i] ?? empty)

@@ -41,8 +41,8 @@ export function withValueNormaliser(wrappers: readonly WrapperUse[], popArt: boo
 }
 
 /**
- * Applies the `chosen` normalisers. One that is already in `wrappers` keeps its position. Throws `usage` for an algorithm that cannot
- * normalise.
+ * Applies the `chosen` normalisers. A normaliser that is already in `wrappers` keeps its position. Throws `usage` for an algorithm that
+ * cannot normalise.
  */
 export function withNormalisers(
   wrappers: readonly WrapperUse[],

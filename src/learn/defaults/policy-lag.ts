@@ -7,8 +7,8 @@ import { assignment, flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 /**
- * A JavaScript environment whose step takes this many milliseconds is surely stepped in worker threads. A faster one may be stepped in the
- * learner's own thread, where a lag saves no time.
+ * A JavaScript environment whose step takes at least this many milliseconds is sure to be stepped in worker threads. A faster environment
+ * may be stepped in the learner's own thread, where a policy lag saves no time.
  */
 const LAGGING_MODULE_STEP_MS = 0.5
 
@@ -25,8 +25,9 @@ export interface LagFacts {
 }
 
 /**
- * A lag hides the link between machines, if workers step the environments. On one machine, shards keep the cores busy without it. A
- * recurrent policy gets none, because its stored states would be stale too. Peers that only gossip never wait for the link.
+ * The default `policyLag`, 0 or 1. With a lag, workers step the environments while the learner waits for other machines, which hides the
+ * network's latency. On a single machine, shards keep the cores busy without a lag. A recurrent policy gets no lag, because its stored
+ * states would be stale too. Peers that only gossip get none either, because they never wait for the network.
  */
 export function defaultLag(task: LagFacts, isRecurrent: boolean): number {
   if (!task.cooperation?.spansMachines || task.cooperation.gossip) return 0
@@ -34,12 +35,12 @@ export function defaultLag(task: LagFacts, isRecurrent: boolean): number {
   return Number((sourceOf(task.environment).inPython || isSlow) && !isRecurrent && collectsAlone(task))
 }
 
-/** Whether one learner alone decides when and how far its environments step. */
+/** Whether the learner decides when and how far its environments step. That is not so in a search, or with external agents. */
 export function collectsAlone(task: LagFacts): boolean {
   return conflictOf(task) === null
 }
 
-/** Throws `usage`. */
+/** Throws `usage` if `policyLag` is 1 in a run that cannot collect during an update. */
 export function requireLagFits(task: LagFacts, policyLag: unknown): void {
   const conflict = policyLag === 1 ? conflictOf(task) : null
   if (conflict !== null) throw new GrapevineError('usage', 'local', `${conflict}; leave ${assignment('policyLag', 1)} out.`)

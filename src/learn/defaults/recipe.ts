@@ -1,6 +1,6 @@
 /**
- * Fits PPO's general preset, which serves environments without a tuned one, to an environment's spaces and a run's budget of steps. Pure,
- * and blind to the environment's name. `npm run bench -- ablation` measures the worth of each rule.
+ * Fits PPO's general preset, which serves environments without a tuned preset, to an environment's spaces and a run's step budget. These
+ * functions are pure, and never read the environment's name. `npm run bench -- ablation` measures how much each rule helps.
  */
 
 import { choicesOf } from '../../envs/spaces.ts'
@@ -27,7 +27,7 @@ export interface Situation {
   readonly policyLag: number
   /** Whether the run starts from a trained or cloned policy. */
   readonly isPretrained?: boolean
-  /** The rows per environment. */
+  /** The number of agents in each environment, each of which has a row in the vector environment. */
   readonly agents: number
   /** Steps over which the schedules run. */
   readonly budget: number
@@ -37,34 +37,41 @@ export interface Situation {
   readonly searched: readonly string[]
 }
 
-/** The minibatches of a rollout. Few, large updates are fast on a CPU and over a network. */
+/** The number of minibatches per rollout. A few large updates take less time than many small ones, on a CPU and over a network. */
 const MINIBATCHES = 2
-/** The largest minibatch that a manifest states, in samples. Whether a larger one fits into memory depends on the network. */
+/**
+ * The largest `batchSize` that these defaults write into a run's manifest. Whether a larger minibatch fits into memory depends on the
+ * neural network.
+ */
 const MOST_STATED_BATCH = 8_192
 
 /**
- * The noise of many continuous actions adds up, so they share the initial standard deviation `inAll`, within these bounds for each. A wider
- * start puts most actions at their bounds, where the standard deviation has little gradient. Where each row of a table has actions of its
- * own, those of one row count.
+ * The initial standard deviation of each continuous action is `inAll` divided by the number of actions, kept between `least` and `most`,
+ * because the noise of many actions adds up. With a larger one, most samples are clipped at the bounds, where the standard deviation gets
+ * little gradient. If each row of a table observation has its own actions, only the actions of one row are counted.
  */
 const FIRST_STD = { inAll: 2, least: 0.25, most: 0.8 }
 
 /**
- * The continuous actions share this `correlation` of their noise. It biases the gradient, so it fades over a `share` of the budget, but at
- * most `mostSteps` steps.
+ * `noiseCorrelation` starts at `correlation` divided by the number of continuous actions. Correlated noise biases the gradient, so it fades
+ * out over this `share` of the budget, but over at most `mostSteps` steps.
  */
 const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
 
-/** A discrete policy's log-barrier falls over this share of the budget, but at most `mostSteps` steps. */
+/**
+ * The weight of a discrete policy's log-barrier (maths/barrier.ts) falls over this `share` of the budget, but over at most `mostSteps`
+ * steps.
+ */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /**
- * The log-barrier's first weight, for each choice of a discrete action and at `most`. A larger one slows a task that needs precise timing.
- * Observations that are not normalised get the novelty bonus instead, since the barrier harms on MiniGrid.
+ * The log-barrier's initial weight is `each` times the number of discrete actions, capped at `most`. A larger weight slows learning on
+ * tasks that need precise timing. Observations that are not normalised get the novelty bonus instead, since the barrier harms learning on
+ * MiniGrid.
  */
 const LOG_BARRIER = { each: 0.015, most: 0.1 }
 
-/** GAE's lambda falls as far as this while the rollouts show that rewards are immediate. */
+/** GAE's lambda may fall to this value while the rollouts show that rewards follow their actions at once (algorithms/ppo/immediacy.ts). */
 const LEAST_LAMBDA = 0.7
 
 /**
@@ -82,7 +89,10 @@ const GRID = {
 }
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
-/** Policy and critic share the layers of a table, and at the usual weight the critic's gradient would decide what they learn. */
+/**
+ * With a table observation, policy and critic share the layers for its rows. At the usual `valueCoefficient`, the critic's gradient would
+ * dominate what those layers learn.
+ */
 const TABLE = { valueCoefficient: 0.05 }
 
 /**
@@ -100,7 +110,7 @@ const ADAPTED_BY = {
   lambda: { adaptiveLambda: false, leastLambda: null },
 }
 
-/** The returned hyperparameters are fitted to the user's given ones, but do not include them. */
+/** Fits `preset` to the `situation`. The returned hyperparameters take the user's given ones into account, but do not include them. */
 export function fittedPreset(preset: Preset, situation: Situation): Preset & { readonly sizing: Sizing } {
   const { actionSpace, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
@@ -132,13 +142,13 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
   }
 }
 
-/** `actions` counts the continuous ones. */
+/** The default hyperparameters for exploration. `actions` is the number of continuous action dimensions. */
 function exploration(actions: number, { actionSpace, budget, isNormalised }: Situation, leastBarrierShare: number): Values {
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
   if (actions > 0)
     return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
   if (!isNormalised) return {}
-  // A lower barrier falls at the same pace, and so ends sooner.
+  // A smaller initial weight falls at the same rate, so its schedule is shorter.
   const logBarrier = firstBarrier(actionSpace)
   const share = Math.max(leastBarrierShare, EXPLORATION.share * (logBarrier / LOG_BARRIER.most))
   return { logBarrier, explorationSteps: stepsOf({ ...EXPLORATION, share }) }
@@ -153,7 +163,7 @@ function firstLogStd(actions: number): number {
   return rounded(log(Math.min(FIRST_STD.most, Math.max(FIRST_STD.least, FIRST_STD.inAll / actions))))
 }
 
-/** What differs between vectors, tables, grids and images. */
+/** The hyperparameters that depend on whether observations are vectors, tables, grids or images. */
 function byObservation({ observationSpace: space, isFlags }: Situation): Values {
   const { parts = [], high } = space
   const isGrid = isFlags && parts.every((part) => part.kind !== 'picture' || part.isGrid)
@@ -170,7 +180,7 @@ function sizingOf({ observationSpace, given }: Situation): Sizing {
   }
 }
 
-/** The sizes for the manifest. */
+/** The `rolloutLength` and `batchSize` that are written into the run's manifest. */
 function statedSizes(sizing: Sizing, usual: Values, { observationSpace, agents, budget, given }: Situation): Values {
   const rows = agents * Number(given.environments ?? usual.environments)
   const longest = Math.min(fragmentInMemory(observationSpace.low.byteLength, rows), Number(given.rolloutLength ?? MOST_STEPS))
@@ -178,7 +188,10 @@ function statedSizes(sizing: Sizing, usual: Values, { observationSpace, agents, 
   return { rolloutLength: fragment, batchSize: minibatch }
 }
 
-/** The dense layer behind convolutions serves both heads, unless other parts of the observation join it there. */
+/**
+ * For a single image, policy and value share the dense layer after the convolutions, and get no hidden layers of their own. If the
+ * observation has other parts too, the plan is unchanged.
+ */
 function layers(plan: NetworkPlan, { observationSpace: space }: Situation): NetworkPlan {
   return hasPicture(space) && (space.parts?.length ?? 1) === 1 ? { ...plan, head: [] } : plan
 }

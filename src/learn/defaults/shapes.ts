@@ -13,7 +13,7 @@ import type { NetworkPlan } from '../networks/networks.ts'
 import { SUMMARY } from '../networks/pictures.ts'
 import { isTable, linesUp } from '../networks/tables.ts'
 
-/** How a network reads the two-dimensional parts of an observation that are no images. */
+/** The ways in which a network can read a two-dimensional observation part that is not an image. */
 export const OBSERVATION_LAYOUTS = ['table', 'grid', 'flat'] as const
 export type ObservationLayout = (typeof OBSERVATION_LAYOUTS)[number]
 
@@ -23,7 +23,10 @@ type Seen = readonly (Contents | null)[]
 /** The smallest side of a grid, in cells. On a smaller one, a 3 x 3 kernel has nowhere to move. */
 const LEAST_SIDE = 4
 
-/** The largest ratio of a grid's long side to its short side. Tetris is a board, but ten entities with five features are a table. */
+/**
+ * The largest ratio of a grid's long side to its short side. `wide` applies if the short side has at least WIDE_FROM_SIDE cells, and
+ * `narrow` otherwise. So Tetris counts as a grid, but ten entities with five features count as a table.
+ */
 const MOST_ASPECT = { narrow: 1.5, wide: 2.5 }
 const WIDE_FROM_SIDE = 6
 
@@ -43,25 +46,38 @@ export interface Grids {
   readonly normalised: readonly WrapperUse[]
 }
 
-/** Fewer columns line up with the actions by chance, and dense layers read so few things about as well. */
-const LEAST_TURNED = 4
-/** A table that is read by columns, and is more than this many times as wide as it is high, is not read by rows too. */
+/**
+ * A table is read column by column only if it has at least this many columns. Fewer columns may match the number of actions by chance, and
+ * dense layers handle so few about as well.
+ */
+const LEAST_COLUMNS_TO_TRANSPOSE = 4
+/** A table that is read by columns, and is more than this many times as wide as it is high, is not also read by rows. */
 const MOST_WIDTH_FOR_ROWS = 4
-/** So many rows do not line up with the actions by chance, and the noise of a flat copy's weights would drown what they share. */
-const SURE_FROM = 16
-/** The most values of a table that dense layers read too. More would cost much time, and dense layers learn little from so many. */
-const MOST_FLAT = 4_096
+/**
+ * If at least this many rows match the number of actions, the match is not a coincidence. The table then gets no flat copy for the dense
+ * layers, whose noisy weights would drown what the rows' shared weights learn.
+ */
+const LEAST_ROWS_WITHOUT_FLAT_COPY = 16
+/**
+ * The most values of a table that dense layers also read, as a flat copy. More would cost much time, and dense layers learn little from so
+ * many values.
+ */
+const MOST_FLAT_COPY_VALUES = 4_096
 
 export interface Tables {
   /** The wrappers that mark parts as tables, and change no value. */
   readonly tables: readonly WrapperUse[]
-  /** The wrappers that add other ways to read those parts. They move values, so they follow the wrappers that read raw observations. */
+  /**
+   * The wrappers that add flat or transposed versions of those parts. They move values, so they come after the wrappers that read raw
+   * observations.
+   */
   readonly views: readonly WrapperUse[]
 }
 
 /**
- * With the layout `table`, every two-dimensional part is read by rows alone. Otherwise a part is read in each way that may suit it, so that
- * a wrong guess is harmless: by rows, by columns, and as a flat vector.
+ * The wrappers for the observation parts that look like tables, with one row per entity (docs/networks.md). With the layout `table`, every
+ * two-dimensional part is read only by rows. Otherwise a part is read in each way that may suit it, so that a wrong guess is harmless: by
+ * rows, by columns, and as a flat vector.
  */
 export function tablesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: ObservationLayout): Tables {
   const found = { tables: [] as WrapperUse[], views: [] as WrapperUse[] }
@@ -74,18 +90,22 @@ export function tablesIn(space: BoxSpace, actions: Space, seen: Seen, layout?: O
     const { part, height, width } = array
     const isGuess = layout === undefined && parts + 2 < MAX_NETWORK_PARTS
     const mayHaveRows = layout === 'table' || isLikeTable(array, actions, seen[part]?.isWindow)
-    const mayHaveColumns = width >= LEAST_TURNED && linesUp(actions, width) && !(height > width && linesUp(actions, height))
+    const mayHaveColumns = width >= LEAST_COLUMNS_TO_TRANSPOSE && linesUp(actions, width) && !(height > width && linesUp(actions, height))
     const byColumns = isGuess && mayHaveColumns && (mayHaveRows || !isSpatial(array))
     const byRows = mayHaveRows && !(byColumns && width > MOST_WIDTH_FOR_ROWS * height)
     if (byRows) found.tables.push({ id: 'table', options: { part, ...(seen[part]?.hasUnlikeRows && { byElement: 1 }) } })
-    const isSure = (byRows && height >= SURE_FROM && linesUp(actions, height)) || (byColumns && width >= SURE_FROM)
-    if (isGuess && (byRows || byColumns) && !isSure && height * width <= MOST_FLAT) copy(part, 1)
+    const isSure =
+      (byRows && height >= LEAST_ROWS_WITHOUT_FLAT_COPY && linesUp(actions, height)) || (byColumns && width >= LEAST_ROWS_WITHOUT_FLAT_COPY)
+    if (isGuess && (byRows || byColumns) && !isSure && height * width <= MOST_FLAT_COPY_VALUES) copy(part, 1)
     if (byColumns) found.views.push({ id: 'table', options: { part: byRows ? copy(part, 0) : part, turned: 1 } })
   }
   return found
 }
 
-/** With the layout `grid`, every part of two or three dimensions that is no image is a grid. */
+/**
+ * The wrappers for the observation parts that look like grids, which convolutions read. With the layout `grid`, every part of two or three
+ * dimensions that is not an image is a grid.
+ */
 export function gridsIn(space: BoxSpace, seen: Seen, layout?: ObservationLayout): Grids {
   const grids = candidatesIn(space, seen).flatMap((array) => {
     const { part, height, width, turned, isImage } = array
@@ -98,8 +118,8 @@ export function gridsIn(space: BoxSpace, seen: Seen, layout?: ObservationLayout)
 }
 
 /**
- * For grids beside other parts, uses one shared dense layer and no head layers. With more layers after it, sparse rewards were learned far
- * later.
+ * If an observation has grids and other parts, the network gets one shared dense layer and no head layers. With more layers, it takes far
+ * longer to learn from sparse rewards.
  */
 export function besideGrids(plan: NetworkPlan, { parts = [] }: BoxSpace): NetworkPlan {
   const pictures = parts.filter(({ kind }) => kind === 'picture')
@@ -122,12 +142,12 @@ interface Candidate extends Pick<Contents, 'hasFewValues' | 'largest'> {
   readonly height: number
   readonly width: number
   readonly hasChannels: boolean
-  /** NaN where the bounds differ between elements. */
+  /** The lower bound of all elements, or NaN if they have different bounds. The same holds for `high`. */
   readonly low: number
   readonly high: number
 }
 
-/** The parts of two or three dimensions that are no tables yet. */
+/** The observation parts of two or three dimensions that are not yet marked as tables. */
 function candidatesIn(space: BoxSpace, seen: Seen): readonly Candidate[] {
   return spansOf(space).flatMap(({ kind, from, size }, part) => {
     const axes = axesOf(space, part)
@@ -142,9 +162,9 @@ function candidatesIn(space: BoxSpace, seen: Seen): readonly Candidate[] {
 }
 
 /**
- * A board has few values with common bounds and is nearly square, even if it is too small for convolutions. Whatever else could be a grid
- * is a table only if the actions line up with its rows. So is a time window, in which each step may need weights of its own, and a
- * single column.
+ * Whether an array looks like a table. A board never does, even if it is too small for convolutions: it has few distinct values with common
+ * bounds, and is nearly square. Three other kinds of array count as tables only if their rows match the actions: one that could be a grid,
+ * a single column, and a time window, in which each step may need its own weights.
  */
 function isLikeTable(array: Candidate, actions: Space, isWindow = false): boolean {
   const { height, width, low, high, hasFewValues } = array

@@ -25,14 +25,17 @@ interface Choices {
   readonly survey?: Survey | null
 }
 
-/** Whether the network gets row layers for the parts that are tables. Otherwise dense layers read them, with a Sequence's padding. */
+/**
+ * Whether the network gets layers that all rows of a table share. Otherwise dense layers read the table, including the padding of a
+ * Sequence.
+ */
 export function readsTables({ observationLayout = 'table', hasOwnModel, lacksTables }: Choices): boolean {
   return observationLayout === 'table' && !hasOwnModel && !lacksTables
 }
 
 /**
- * The wrappers that mark a Box as a table. Unless the user asks for tables, there are none where something else says how to read the
- * observation: a preset, Stable-Baselines3's `policy`, stacked frames, convolutions, a whole network, or the rules of a game.
+ * The wrappers that mark a Box as a table. Unless the user asks for tables, there are no such wrappers if something else decides how to
+ * read the observation: a preset, Stable-Baselines3's `policy`, stacked frames, convolutions, a given network, or a turn-based game.
  */
 export function tableWrappers(task: Choices, inner: VectorEnvironment, isTuned: boolean): Tables {
   const { observationLayout, network, frameStack = 1 } = task
@@ -47,13 +50,16 @@ export function tableWrappers(task: Choices, inner: VectorEnvironment, isTuned: 
   return isPlain ? { ...found, views: [] } : likeSource(found, task.source?.wrappers ?? [], inner.observationSpace.parts?.length ?? 1)
 }
 
-/** The same parts are read in the same ways as in the policy that the run starts from, so that its layers fit another number of rows. */
+/**
+ * Returns the table wrappers of the policy that the run starts from, if they read the same parts as those `found`. That policy's layers
+ * then fit even if the number of rows has changed. Otherwise returns `found`.
+ */
 function likeSource(found: Tables, source: readonly WrapperUse[], parts: number): Tables {
   const views = source.filter(({ id, options }) => id === 'copyPart' || (id === 'table' && options.turned === 1))
   const theirs = { tables: source.filter((wrapper) => wrapper.id === 'table' && !views.includes(wrapper)), views }
   const read = (all: Tables) =>
     Array.from({ length: parts }, (_, part) => [...all.tables, ...all.views].some(({ options }) => options.part === part))
-  // A turned copy is addressed by its place after the parts, which holds only if there are as many parts as there were.
+  // A transposed copy is addressed by its index after the original parts, which is right only if the number of parts is unchanged.
   const placeOf = (i: number) => parts - 1 + views.slice(0, i).filter(({ id }) => id === 'copyPart').length
   const areInPlace = views.every(({ options }, i) => views[i - 1]?.options.flat !== 0 || options.part === placeOf(i))
   return areInPlace && String(read(theirs)) === String(read(found)) ? theirs : found

@@ -75,8 +75,8 @@ const WRAPPERS: readonly WrapperUse[] = [
 ]
 
 /**
- * The default wrappers that suit these spaces. `misscaled` is true if observations need a normaliser although their bounds lie within 0 and
- * 1, because they exceed those bounds or are tiny.
+ * The default wrappers that suit these spaces. `misscaled` is true if observations need a normaliser although their declared bounds lie
+ * within 0 and 1, because the real values exceed those bounds or are tiny.
  */
 function taskWrappers(
   normalisation: AlgorithmDefinition['normalisation'],
@@ -99,7 +99,7 @@ function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
   const scaled = wrapVector(inner, grids.scaled)
   const usual = taskWrappers(normalisationOf(algorithm, task.hyperparameters), scaled, misscaled)
   const needed = usual.filter(({ id }) => id !== 'frameStack' || needsFrames(scaled.observationSpace, seen))
-  // A given standard deviation, and a policy that is cloned, refer to the whole range.
+  // A given `logStdInit`, and a cloned policy, refer to the whole action range, so that range is not narrowed for them.
   const reach = task.logStdInit === undefined && !task.isCloned && survey?.reach
   const reaching = needed.map((wrapper) => (reach && wrapper.id === 'rescaleAction' ? { ...wrapper, options: { reach } } : wrapper))
   const wrappers = [...grids.scaled, ...reaching, ...grids.normalised]

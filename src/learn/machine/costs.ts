@@ -1,6 +1,7 @@
 /**
- * Predicts the time and the memory that a peer needs with a given arrangement of shards, workers and environments. The prediction is
- * continuous in every measured cost. The constants are those of a 2 GHz x86 core; the plan depends only on their rough proportions.
+ * Predicts the time and the memory that a peer needs with a given arrangement of shards, workers and environments. A shard is a thread with
+ * its own environments and part of each minibatch, and a worker is a thread or process that steps environments for a shard. The prediction
+ * is continuous in every measured cost. The constants are those of a 2 GHz x86 core; the plan depends only on their rough proportions.
  */
 import { usefulThreads } from '../../engines/capabilities.ts'
 import type { NetworkLayout } from '../../engines/layout/layout.ts'
@@ -22,26 +23,26 @@ import {
 const FORWARD_MS = { multiplyAdd: 5e-8, value: 1e-6 }
 /** A sample's forward and backward passes and its loss take this many forward passes. */
 const UPDATE_PASSES = 3
-/** The milliseconds of a sample beside the network: wrappers, sampling and advantages. */
+/** The milliseconds per sample outside the network: wrappers, sampling and advantages. */
 const SAMPLE_MS = 0.002
 /** The milliseconds of work that does not depend on the number of samples: a fixed time, and a time for each parameter. */
 const ACTING_MS = { fixed: 0.025, parameter: 6e-7 }
 const OPTIMISER_MS = { fixed: 0.02, parameter: 2e-6 }
 const ALL_REDUCE_MS = { fixed: 0.15, parameter: 4e-6 }
-/** The milliseconds of an all-reduce for each shard that has to arrive, and whose slot is read. */
+/** The milliseconds that each shard adds to an all-reduce, because the others wait for it and read its contribution. */
 const SLOT_MS = 0.005
-/** What shards exchange once in an iteration costs as much as this many all-reduces. */
+/** The data that shards exchange once per iteration takes as long as this many all-reduces. */
 const ITERATION_ALL_REDUCES = 5
 /** The CPU milliseconds of one round trip to a worker, on both sides together. */
 const EXCHANGE_MS = 0.12
-/** The share of their time that shards wait for the slowest of them, and that several workers wait for each other and for their thread. */
+/** The fraction of time lost to waiting: by `shards` for the slowest shard, and by several `workers` for each other and for their shard. */
 const WAITING = { shards: 0.08, workers: 0.25 }
-/** The share of an update that kernel threads divide. The loss and the sum of their gradients stay in one thread. */
+/** The fraction of an update that the engine's compute threads run in parallel. The loss and the sum of their gradients stay serial. */
 const THREADED_SHARE = 0.6
 /** The milliseconds by which further shards or workers delay the start. */
 const START_MS = 800
 
-/** The memory of a shard's threads, and the copies that it holds of each parameter (with the optimiser's and the all-reduce's). */
+/** The memory of a shard's threads, and how many copies of each parameter a shard holds, including the optimiser's and the all-reduce's. */
 const SHARD = { bytes: 60 * 1_048_576, copies: 10 }
 
 export interface NetworkCost {
@@ -59,11 +60,14 @@ export interface Costs {
   readonly network: NetworkCost
   /** An on-policy algorithm's passes over each rollout, or the updates for each step from a replay buffer. */
   readonly updates: { readonly epochs: number } | { readonly perStep: number }
-  /** Whether the workers are Python processes. A module's single worker is its shard's own thread. */
+  /** Whether the workers are Python processes. For a JavaScript environment with one worker, the shard's own thread is that worker. */
   readonly inPython: boolean
-  /** The cores that actor threads leave for the kernels; 1 if the engine has no threads. */
+  /** The cores that actor threads leave for the engine's compute threads ("kernel threads"). 1 if the engine has no such threads. */
   readonly kernelCores: number
-  /** The threads and processes that the system leaves for shards, workers and kernels together, and those that one worker takes. */
+  /**
+   * `spareThreads` is how many threads and processes the system still allows for shards, workers and the engine together. `workerThreads`
+   * is how many of them one worker takes.
+   */
   readonly spareThreads: number
   readonly workerThreads: number
 }
@@ -77,7 +81,7 @@ export function networkCostOf(network: NetworkLayout): NetworkCost {
   const { parameterCount: parameters, inputSize: inputs, parts, torso } = network
   const ofRows = rowLayers(network)
   const activations = ofRows.reduce((sum, { layer, rows }) => sum + rows * layer.units, activationsOf(network))
-  // Each parameter is used once, except that a convolution's kernel is used at each place of its output, and a table's in each row.
+  // Each parameter is used once, except that a convolution's kernel is used at each output position, and a table's kernel in each row.
   const multiplyAdds = [...parts.flatMap(({ layers }) => layers), ...torso].reduce(
     (sum, layer) => sum + (layer.kind === 'conv' ? layer.kernel.length * (layer.output[0] * layer.output[1] - 1) : 0),
     ofRows.reduce((sum, { layer, rows }) => sum + layer.kernel.length * (rows - 1), parameters),
@@ -91,12 +95,15 @@ export function sizesOf({ run, updates }: Costs, layout: Layout, steps: number):
   return { ...sizesAlone({ ...run, environments: layout.environments }, layout, steps), minibatch: run.minibatch }
 }
 
-/** The spare threads that an arrangement leaves for the kernels. Negative if it needs too many. A shard of Python workers has two. */
+/**
+ * The threads that an arrangement leaves for the engine, or a negative number if it needs too many. A shard with Python workers takes two
+ * threads itself.
+ */
 export function threadsLeft({ spareThreads, workerThreads, inPython }: Costs, { shards, workersEach }: Arrangement): number {
   return spareThreads - shards * ((inPython ? 2 : 1) + (inPython || workersEach > 1 ? workersEach * workerThreads : 0))
 }
 
-/** The kernel threads of each shard. */
+/** The number of compute threads that the engine uses in each shard. */
 export function threadsOf(costs: Costs, arrangement: Arrangement, { minibatch }: IterationSizes): number {
   const { shards } = arrangement
   const most = Math.min(costs.kernelCores, shards + threadsLeft(costs, arrangement))
@@ -130,7 +137,10 @@ export function timesOf(costs: Costs, arrangement: Arrangement, sizes: Iteration
   }
 }
 
-/** The milliseconds in which the arrangement learns as much as one core does from one sample, in a run of `steps` steps. */
+/**
+ * The expected milliseconds per step in a run of `steps` steps, adjusted for sample efficiency: a larger rollout needs more steps for the
+ * same return. The start-up time is spread over the run.
+ */
 export function learningMs(costs: Costs, arrangement: Arrangement, steps: number): number {
   const { run } = costs
   const sizes = sizesOf(costs, arrangement, steps)
@@ -147,8 +157,9 @@ export function processBytes({ step, network, inPython }: Costs, { shards, worke
 }
 
 /**
- * The most memory of the instances that `processBytes` does not count, in bytes. Whatever makes a worker larger than usual may belong to
- * its instance. That includes a module's data, which each shard loads again.
+ * An upper estimate, in bytes, of the memory of the environment instances that `processBytes` does not count. Whatever makes a worker
+ * larger than usual is assumed to belong to its instance. That includes the data of a JavaScript environment's module, which each shard
+ * loads again.
  */
 export function instanceBytes({ step, inPython }: Costs, { shards, workersEach, environments }: Arrangement): number {
   const counted = inPython || workersEach > 1 ? shards * workersEach : 0

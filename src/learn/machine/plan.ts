@@ -1,7 +1,10 @@
 /**
- * Plans how a peer uses its machine: shards, workers, kernel threads and environments, and with them the sizes of an iteration (sizes.ts).
- * The plan is a pure function. It tries the arrangements that the run, the machine and the user allow, and takes the one with the least
- * expected time to the same return (costs.ts). A measured time never rules an arrangement out, so the plan's speed has no cliffs.
+ * Plans how a peer uses its machine: the numbers of shards, workers, compute threads and environments, and with them the sizes of an
+ * iteration (sizes/sizes.ts). The plan is a pure function. It tries the arrangements that the run, the machine and the user allow, and
+ * takes the one with the least expected time to the same return (costs.ts). No arrangement is ruled out by a threshold on a measured time,
+ * so a small change in a measurement never makes the plan much slower.
+ *
+ * A run's "rule" is the formula by which its rollout size follows its length (`RunSizes.rule`). A run without a rule has fixed sizes.
  */
 import { MOST_TOGETHER } from '../../envs/step-cost.ts'
 import type { MachinePlan, MachineReason } from '../../ports/machine.ts'
@@ -20,21 +23,24 @@ import {
   timesOf,
 } from './costs.ts'
 
-/** The numbers of a shard's workers that are tried. The Python bridge has at most 128 workers. */
+/** The numbers of workers per shard that are tried. The Python bridge has at most 128 workers. */
 const COUNTS = [1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 14, 16, 20, 24, 28, 32, 40, 48, 56, 64, 96, 128]
-/** The numbers of a worker's environments that are tried. They fill the kernels' tiles, and divide a rollout evenly. */
+/** The numbers of environments per worker that are tried. Powers of two fill the engine's matrix blocks, and divide a rollout evenly. */
 const ENVIRONMENTS_EACH = [1, 2, 4, 8, 16, 32, 64, 128]
 
 /**
- * The share of the time that twice the processes or environments must save to be worth their memory. Sizes without a rule
- * were tuned for their number of environments, so more of those must save more.
+ * The fraction of the time that doubling the processes or the environments must save to be worth the memory. Fixed rollout sizes were tuned
+ * for their number of environments, so doubling those (`tunedEnvironments`) must save more.
  */
 const DOUBLING_COST = { processes: 0.04, environments: 0.03, tunedEnvironments: 0.12 }
 
-/** Workers may outnumber both the cores and the manifest's environments within this much memory. The peer then stays below 1 GB. */
+/**
+ * There may be more workers than both cores and the manifest's environments only if the workers and shards fit into this much memory. The
+ * peer then stays below 1 GB.
+ */
 const SURPLUS_WORKERS_BYTES = 600 * 1_048_576
 
-/** Without a rule, a peer adds environments only to occupy its workers, and gives each worker at most this many. */
+/** In a run with fixed rollout sizes, a peer adds environments only to occupy its workers, and gives each worker at most this many. */
 const MOST_ADDED_EACH = 4
 
 /**
@@ -46,7 +52,7 @@ const REPLAY = { times: 8, steps: 10_000 }
 /** The file descriptors of a shard's two threads, and those of a worker. */
 const FILES = { shard: 14, worker: 8 }
 
-/** With `maxStepsPerSecond`, the plan aims at this many times that pace, because steps come in bursts between updates. */
+/** With `maxStepsPerSecond`, the plan aims at this many times that rate, because steps come in bursts between updates. */
 const PACE_HEADROOM = 3
 
 /** A run without a budget may be stopped at any time, so its arrangement must suit runs of all these lengths, in steps. */
@@ -55,15 +61,21 @@ const OPEN_STEPS = [1e4, 1e5, 1e6, 1e7, 1e8]
 /** The budgets that the plan may suggest, in steps. */
 const SUGGESTED_STEPS = [1e5, 1e6, 1e7, 1e8, 1e9, 1e10]
 
-/** The steps of a timed run depend on its speed, and the speed on the steps. Each pass at least halves the error of their logarithm. */
+/**
+ * The passes of the fixed-point iteration for a run with a time budget, whose steps depend on its speed, and whose speed depends on its
+ * steps. Each pass at least halves the error in the logarithm of the steps.
+ */
 const TIMED_PASSES = 6
 
 export interface Workload extends Costs {
-  /** The most steps of all members together, and the most seconds. Both are absent without a budget. Only a rule uses the seconds. */
+  /**
+   * The run's budget: the most steps of all members together, and the most seconds. Both are absent without a budget. The seconds matter
+   * only if the rollout size follows the run's length (`RunSizes.rule`).
+   */
   readonly budget: { readonly steps?: number | undefined; readonly seconds?: number | undefined }
-  /** The length of an episode, if the budget holds only a few. */
+  /** The steps of an episode. Set only if the budget is enough for just a few episodes. */
   readonly episodeSteps?: number | undefined
-  /** Whether the sizes begin as those of a short run, and grow into the budget's. */
+  /** Whether the rollout starts with the size for a short run, and grows to the size for the whole budget. */
   readonly startsSmall?: boolean
   /** The peers that are expected to train as one group, each on a machine like this one. */
   readonly members: number
@@ -88,7 +100,7 @@ export interface Workload extends Costs {
 }
 
 interface Choice extends Arrangement {
-  /** The expected milliseconds for each step, with the price of the processes and environments. */
+  /** The expected milliseconds per step, increased by a penalty for more processes and environments (DOUBLING_COST). */
   readonly ms: number
   /** The steps of the run that the arrangement is for. */
   readonly steps: number
@@ -140,7 +152,7 @@ export function choose(workload: Workload): Choice {
   return best
 }
 
-/** `lengths` are the steps that the run may have, ascending. Each of them counts alike. */
+/** The arrangement with the least geometric mean of the expected times for `lengths`, the run's possible lengths in steps, ascending. */
 function cheapest(workload: Workload, lengths: readonly number[]): Choice {
   const { run, given } = workload
   const steps = lengths.at(-1)!
@@ -163,7 +175,10 @@ function cheapest(workload: Workload, lengths: readonly number[]): Choice {
   return best
 }
 
-/** One shard, with one worker or with as many of the user's as there can be environments. It is allowed whatever it costs. */
+/**
+ * The smallest arrangement, which is allowed whatever it costs. It has one shard with one worker, or with the number of workers that the
+ * user gave, as far as each can get an environment.
+ */
 function leastArrangement(workload: Workload, steps: number): Arrangement {
   const { run, given, wholeVectors } = workload
   const { workers = 1 } = given
@@ -205,24 +220,27 @@ function fits(workload: Workload, arrangement: Arrangement, lengths: readonly nu
   const { shards, workersEach, environments } = arrangement
   const workers = shards * workersEach
   const bytes = processBytes(workload, arrangement)
-  // The memory of what an asynchronous instance waits for, such as a browser's page, is not known.
+  // An asynchronous environment may wait for something whose memory is unknown, such as a browser's page, so its instances are limited.
   if (step.waitsTogether && (workers > cores || environments > workers * Math.max(run.environments, MOST_TOGETHER))) return false
   if (workers > Math.max(cores, run.environments) && bytes > SURPLUS_WORKERS_BYTES) return false
   if (!hasFilesAndThreads(workload, arrangement)) return false
   const samples = environments * run.agents * fragmentFloor(run, baseSizes(run, lengths.at(-1)!))
   const rolloutBytes = (collectsAhead ? 2 : 1) * samples * network.inputs * Float32Array.BYTES_PER_ELEMENT
-  // The manifest's instances exist in every plan, so only a plan with more of them, or with more copies of a module, pays for instances.
+  // Every plan has the manifest's number of instances. So instances count towards the memory only if a plan adds environments, or loads the
+  // environment's module in more workers.
   const instances = environments > run.environments ? environments : workers
   if (bytes + rolloutBytes + instanceBytes(workload, { ...arrangement, environments: instances }) > memoryBytes) return false
   if (run.rule === null) return true
-  // Only more hardware gets a larger rollout. A shard always steps all its environments, so they must suit the shortest run too.
+  // The rollout may grow only to occupy more workers, and not to give each worker more. A shard always steps all its environments, so their
+  // number must suit the shortest possible run too.
   const shortest = baseSizes(run, workload.startsSmall ? grownSteps(lengths[0]!, 0) : lengths[0]!)
   return (environments / workers) * fragmentFloor(run, shortest) <= run.environments * shortest.fragment
 }
 
 /**
- * Training may leave cores idle, because its budget is small or its updates take the time. An evaluation only steps, so it may use every
- * core, as far as the machine has room for its workers beside those of training.
+ * The number of workers for evaluations. Training may leave cores idle, because its budget is small or its updates take most of the time.
+ * An evaluation only steps environments, so it may use every core, if the machine has room for its workers in addition to those of
+ * training.
  */
 function evaluationWorkersOf(workload: Workload, training: Arrangement): number {
   const { cores, step, given, mostWorkersEach, memoryBytes } = workload
@@ -246,7 +264,7 @@ function usedCores(workload: Workload, choice: Choice): number {
   return Math.min(workload.cores, choice.shards * Math.max(threads, choice.workersEach))
 }
 
-/** Finds what limits the plan by lifting one limit after another, until more shards or workers pay. */
+/** Finds what limits the plan, by removing one limit after another until the best arrangement has more shards or workers. */
 function limitOf(workload: Workload, best: Choice): Pick<MachinePlan, 'reason' | 'suggested'> {
   const { cores, step, given, run, wholeVectors } = workload
   const { collectMs, updateMs } = timesOf(workload, best, sizesOf(workload, best, best.steps))

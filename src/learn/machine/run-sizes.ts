@@ -1,4 +1,4 @@
-/** Reads from a learner's settings what the run says about sizes, and which of the sizes the user has fixed. */
+/** Reads the run's rollout and minibatch sizes from a learner's settings, and finds out which of them the user has fixed. */
 import { layout } from '../../engines/layout/layout.ts'
 import { hasIndex } from '../../envs/indexed.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
@@ -48,8 +48,8 @@ export function changedByMoreEnvironments(id: string): readonly Chosen[] {
 }
 
 /**
- * Whether a peer must step exactly the manifest's environments, because the user numbers them with `{index}` or set a size that would
- * change, or because their number affects what is learned.
+ * Whether a peer must step exactly the manifest's number of environments. That is so if the user gave each environment its own options with
+ * `{index}`, or set a size that would change, or if the number affects what is learned.
  */
 export function keepsEnvironments(settings: LearnerSettings, run: RunSizes): boolean {
   const { algorithm, environment, deterministic, chosen = [] } = settings
@@ -59,17 +59,21 @@ export function keepsEnvironments(settings: LearnerSettings, run: RunSizes): boo
   return algorithmNamed(algorithm.id).widens === undefined || run.isRecurrent || !names.every((name) => isDefault(name, settings, run))
 }
 
-/** Whether the user gave `n_envs`, or numbers the environments with `{index}`. */
+/** Whether the user set `n_envs`, or gave each environment its own options with `{index}`. */
 function hasGivenEnvironments(settings: LearnerSettings, run: RunSizes): boolean {
   const { algorithm, environment, chosen = [] } = settings
   if (hasIndex(environment.options)) return true
   if (algorithm.sizing !== undefined) return algorithm.sizing.given.includes('environments')
-  // With a tuned preset or an rl-zoo3 entry, `n_envs` times `n_steps` is the rollout that a swarm divides.
+  // With a tuned preset or an rl-zoo3 entry, `n_envs` does not count as given. There it only sets the size of the rollout, `n_envs` times
+  // `n_steps`, which the peers may divide.
   if (algorithm.hyperparameters.recipeVersion === undefined || run.environments === 1) return false
   return chosen.includes('environments') || !isDefault('environments', settings, run)
 }
 
-/** A manifest without a rule does not say what the user gave, so any size that is no default counts as given. */
+/**
+ * Whether the size `name` has a value that a preset gives it. A manifest without `sizing` does not record what the user set, so any other
+ * value counts as the user's.
+ */
 function isDefault(name: Chosen, settings: LearnerSettings, run: RunSizes): boolean {
   return defaultsOf(name, settings, run).includes(Number(settings.algorithm.hyperparameters[name]))
 }

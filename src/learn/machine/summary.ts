@@ -15,7 +15,7 @@ export interface Circumstances {
   readonly actors: number
   /** Why the run has at most one shard, as a phrase that continues "limited by". Null if it can have more. */
   readonly whyOneShard: string | null
-  /** Whether the number of environments is not the plan's to choose. */
+  /** Whether the settings fix the number of environments, so that the plan cannot change it. */
   readonly keepsEnvironments: boolean
 }
 
@@ -36,7 +36,7 @@ export function summaryOf(plan: MachinePlan, settings: LearnerSettings, circumst
   return `${several(vectors * environments, 'environment')}${cost} in ${where}${kernels}, on ${used}; the speed is limited by ${limit}`
 }
 
-/** In a run without a budget: when all shards have woken. Empty if all work from the start. */
+/** For a run without a budget, a phrase that says by which step all shards are in use. Empty if all are used from the start. */
 function growthText(plan: MachinePlan, run: RunSizes): string {
   const awake = (steps: number): number => sizesAlone(run, plan, steps).shards
   if (awake(0) === plan.shards) return ''

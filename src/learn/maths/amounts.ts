@@ -1,14 +1,14 @@
 /**
- * Shares the gradient of a logit with its neighbours, where a discrete action is an amount. Otherwise each of a hundred amounts is learned
- * from its own few samples, and noise decides which is the greedy one. The filter is positive definite, so it changes how fast the logits
- * move, and not where their gradient vanishes.
+ * Smooths the gradient of the logits over neighbouring actions, for a discrete action that is an ordered quantity (an amount). Otherwise
+ * each of a hundred amounts is learned from its own few samples, and noise decides which is the greedy one. The filter is positive
+ * definite, so it changes how fast the logits move, and not where their gradient vanishes.
  */
 import type { Space } from '../../envs/types.ts'
 import { exp } from '../../util/maths.ts'
 
 /** The distance at which a neighbour's weight has fallen to 1 / e, as a share of the number of values. */
 const WIDTH = 0.05
-/** The share of its own gradient that a logit keeps beside the filtered one, so that a single good value can still stand out. */
+/** The weight of a logit's own gradient, which is added to the smoothed one so that a single good value can still stand out. */
 const OWN_SHARE = 0.1
 
 /** Filters `dLogits` [n, all components' logits] in place, for the components that `space` calls ordered. */

@@ -1,6 +1,7 @@
 /**
- * The log-barrier of a categorical policy: minus the mean log-probability of its allowed actions. Its pull on an action stays as that action
- * becomes rare, where the pull of an entropy bonus vanishes. [Agarwal et al. 2021, arXiv 1908.00261, section 5.2]
+ * The log-barrier of a categorical policy: minus the mean log-probability of its allowed actions. Its gradient keeps raising an action's
+ * probability however rare the action becomes, whereas the gradient of an entropy bonus vanishes. [Agarwal et al. 2021, arXiv 1908.00261,
+ * section 5.2]
  */
 import { exp } from '../../util/maths.ts'
 

@@ -20,8 +20,8 @@ interface Schedule {
 }
 
 /**
- * Epsilon at `steps`, or null if no exploration schedule is set. As in Stable-Baselines3, it is 1 before `learningStarts`. A `pretrained` policy
- * has no such start, and begins at the final epsilon unless the initial one is given.
+ * Epsilon at `steps`, or null if no exploration schedule is set. As in Stable-Baselines3, epsilon is 1 before `learningStarts`. A
+ * `pretrained` policy skips that random phase, and begins at the final epsilon unless the initial one is given.
  */
 export function scheduledEpsilon(schedule: Schedule, steps: number, horizonSteps: number, pretrained = false): number | null {
   const { explorationFraction: fraction, explorationInitialEps: initial, explorationFinalEps: final } = schedule
@@ -44,7 +44,7 @@ export function vanDerCorput(index: number): number {
   return value
 }
 
-/** Epsilon at position `u` of the ladder, 0 <= u <= 1. With the paper's base 0.4 and exponent 7, it falls from 0.4 to 0.4^8. */
+/** Ape-X's epsilon at the relative position `u`, 0 <= u <= 1. With the paper's base 0.4 and exponent 7, it falls from 0.4 to 0.4^8. */
 export function ladderEpsilon(u: number, { epsilonBase, epsilonExponent }: LadderShape): number {
   return pow(epsilonBase, 1 + epsilonExponent * u)
 }

@@ -14,7 +14,7 @@ import { requireLength } from '../../util/shapes.ts'
 export const LOG_STD_BOUNDS = [-20, 2] as const
 const [LEAST_LOG_STD, MOST_LOG_STD] = LOG_STD_BOUNDS
 
-/** Draws `actions`; all arrays are [n, width]. `colour` may replace the standard normal noise of each element. */
+/** Draws `actions`; all arrays are [n, width]. `colour` may replace the white noise of each element with correlated noise. */
 export function squashedActions(
   random: Random,
   mean: Float32Array,

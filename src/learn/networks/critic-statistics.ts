@@ -30,7 +30,7 @@ export class CriticStatistics {
     for (const values of this.#ofBatch) for (let i = 0; i < values.length; i++, at++) running[at]! += weight * (values[i]! - running[at]!)
   }
 
-  /** Checkpoints of version 0.3 and earlier lack the field. */
+  /** Saves or restores the statistics. Checkpoints of version 0.3 and earlier lack the field. */
   state(fields: StateFields): void {
     if (this.#running.length > 0 && (!fields.restoring || fields.has(FIELD))) fields.array(FIELD, this.#running)
   }
@@ -42,7 +42,7 @@ export function savedCriticStatistics(state: LearnerState): Float32Array | null 
   return saved instanceof Float32Array && isTracked(saved) ? saved : null
 }
 
-/** The last element is the inverse of a standard deviation, so every batch makes it positive. */
+/** Whether any batch has been added. The last element is the inverse of a standard deviation, so every batch makes it positive. */
 function isTracked(statistics: Float32Array): boolean {
   return statistics[statistics.length - 1]! > 0
 }

@@ -38,7 +38,10 @@ export function spacesFault(network: NetworkSpec, spaces: Spaces): string | null
   return other === -1 ? null : `its actions have size ${outputs(network)[other]!.size}, and here they have size ${sizes[other]}`
 }
 
-/** `spacesFault` for an environment behind a run's wrappers. It decides where names cannot: for runs that state no spaces, and flattened parts. */
+/**
+ * Like `spacesFault`, for the environment `id` with a run's wrappers. It is needed where the spaces' descriptions cannot be compared: if
+ * the run's manifest has none, or if the parts of a space were flattened.
+ */
 export function networkFault({ network, wrappers }: Architecture, id: string, options: Readonly<Record<string, unknown>>): string | null {
   const probe = makeVectorEnv(id, 1, options)
   try {

@@ -58,7 +58,10 @@ export class ForwardPass {
     for (const { name, slice } of vectors) this.#vectors.set(name, parameters.subarray(slice.offset, slice.offset + slice.length))
   }
 
-  /** Computes all outputs for `observation` [input]. `beyond` has, for each Sequence, the rows [rows, columns] that did not fit into it. */
+  /**
+   * Computes all outputs for `observation` [input]. For each Sequence part, `beyond` has the rows [rows, columns] for which the observation
+   * had no room.
+   */
   run(observation: Float32Array, beyond?: readonly (readonly number[])[]): void {
     requireLength('observation', observation, this.#input.length)
     this.#input.set(observation)

@@ -19,17 +19,23 @@ import { MAX_GRAPH_FLOATS } from '../limits.ts'
 
 export type Shape = readonly number[]
 
-/** The kinds of TableLayer. They are symbols so that no file can name them: such layers come only from a layout, which has checked them. */
+/**
+ * The kinds of TableLayer. They are symbols, so that a policy file cannot contain them. Such layers therefore come only from `layout`,
+ * which has validated them.
+ */
 export const POOLED_ROWS = Symbol('pooled rows')
 export const ROW_OUTPUTS = Symbol('row outputs')
 
 export type TableLayer = { readonly name: string; readonly inputs: readonly number[] } & (
   | {
-      /** Reads the table's flat values and, in a critic, the action. */
+      /** A layer that pools the rows of a table. Its inputs are the table's flat values and, in a critic, the action. */
       readonly kind: typeof POOLED_ROWS
       readonly table: Table
     }
-  /** Reads the table's pooled rows, the context, and the outputs to which the rows add their own. */
+  /**
+   * A layer that adds the rows' own outputs to a head's. Its inputs are the pooled rows, the hidden layer that gives the rows their
+   * context, and the head's outputs.
+   */
   | { readonly kind: typeof ROW_OUTPUTS; readonly head: RowHead }
 )
 

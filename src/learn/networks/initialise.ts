@@ -5,7 +5,7 @@
  * In the orthogonal scheme [Saxe et al. 2013, arXiv 1312.6120], kernels have gain sqrt(2) before tanh, ReLU and SiLU, 1 in a linear hidden
  * layer, and the head's own gain in its output layer; biases are 0. In the uniform scheme, kernels and biases lie within +-1 /
  * sqrt(inputs), as in PyTorch's Linear and Conv2d. Layer normalisation gains are 1, and parameter vectors outside any layer, such as
- * `logStd`, start at their `initial` value. The biases of a table's places are 0.
+ * `logStd`, start at their `initial` value. The biases that a table has for each row position start at 0.
  */
 
 import type { Layer } from '../../engines/layout/layers.ts'

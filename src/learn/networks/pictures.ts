@@ -1,4 +1,7 @@
-/** Builds a network's input stage. Images pass through convolutions that suit their size, tables through row layers, and vectors bypass both. */
+/**
+ * Builds a network's input stage. Images pass through convolutions that suit their size, and tables through layers that all rows share.
+ * Vectors go straight to the torso.
+ */
 import { GRID_SIDE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'

@@ -1,6 +1,6 @@
 /**
- * The layers of tables in the plain forward pass (forward.ts), by the formulas of engines/layout/tables.ts. Padding is not computed, and a
- * Sequence may have more rows than the observation has room for.
+ * The layers for table observations in the plain forward pass (forward.ts), by the formulas in engines/layout/tables.ts. Padding rows are
+ * skipped, and a Sequence may have more rows than the observation has room for.
  */
 import type { DenseLayer } from '../../engines/layout/layers.ts'
 import type { RowHead, Table } from '../../engines/layout/tables.ts'
@@ -8,7 +8,7 @@ import { presentRows } from '../../envs/wrappers/columns.ts'
 import type { Slice } from '../../ports/model.ts'
 import { log } from '../../util/maths.ts'
 
-/** The parameters of a network. */
+/** Gives a table's layers access to the network's parameters. */
 export interface Weights {
   of(slice: Slice): Float64Array
   /** A function that computes `layer` from `x` into `out`, without its activation. */
@@ -17,13 +17,16 @@ export interface Weights {
 
 /** What the layers of one table share during a pass. */
 export class TableRows {
-  /** [rows, columns] The rows of a Sequence that follow those in the observation, without flags. Set before each pass. */
+  /**
+   * [rows, columns] The rows of a Sequence for which the observation had no room, without the flag that ends each row. Set this before each
+   * pass.
+   */
   beyond: readonly number[] = []
   #count = 0
   /** [rows, units] The output of the second layer. */
   #hidden = new Float64Array(0)
 
-  /** The step that pools the table `values` into `out`. In a critic, `action` is the whole action. */
+  /** Returns a function that pools the rows of the table `values` into `out`. In a critic, `action` is the whole action vector. */
   pooling(table: Table, weights: Weights, [values, action]: readonly Float64Array[], out: Float64Array): () => void {
     const { columns, units, isSequence, actions } = table
     const [x, first, second] = [new Float64Array(table.first.inputs), new Float64Array(units), new Float64Array(units)]
@@ -53,7 +56,7 @@ export class TableRows {
     }
   }
 
-  /** The step that writes to `out` the outputs `before` plus those of the rows. It runs after `pooling`. */
+  /** Returns a function that adds the rows' outputs to the head's outputs `before`, into `out`. It must run after that of `pooling`. */
   adding(head: RowHead, weights: Weights, [, context, before]: readonly Float64Array[], out: Float64Array): () => void {
     const { units } = head.table
     const [shared, x, own] = [new Float64Array(units), new Float64Array(units), new Float64Array(head.size)]

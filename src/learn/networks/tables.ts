@@ -1,6 +1,7 @@
 /**
- * Finds where actions line up with the rows of a table. Each row then adds outputs of its own to those of the ordinary head, so a wrong
- * match costs only time.
+ * Finds out whether the actions "line up" with the rows of a table observation, that is, whether their number suggests one action, or
+ * equally many, for each row (docs/networks.md). Each row then computes outputs of its own, which are added to those of the ordinary dense
+ * head. A wrong match therefore costs only time.
  */
 import type { DenseLayer, Layer } from '../../engines/layout/layers.ts'
 import { layout } from '../../engines/layout/layout.ts'
@@ -12,7 +13,10 @@ import { product } from '../../util/shapes.ts'
 /** The units of the layers that the rows of a table share. */
 export const ROW_UNITS = 32
 
-/** The layer of a table's flat copy. It keeps a large copy from outweighing what the rows pool. */
+/**
+ * The layer that reads a table as a flat vector (its "flat copy"). Its few units keep a large table's copy from outweighing the pooled
+ * rows.
+ */
 export const FLAT_LAYER = { kind: 'dense', units: 32, activation: 'linear' } as const
 
 export function isFlatCopy({ layers }: { readonly layers: readonly (LayerSpec | Layer)[] }): boolean {
@@ -31,13 +35,19 @@ export function flatCopySlices(network: NetworkSpec): readonly Slice[] {
 /** The most actions, such as "wait", that may come before or after one action for each row. */
 const MOST_EXTRA = 4
 
-/** A table may also end in up to MOST_EXTRA rows without an action, such as one of totals, but in at most so many for each action. */
+/**
+ * A table may also end in up to MOST_EXTRA rows without an action, such as a row of totals. Their number may be at most this fraction of
+ * the number of actions.
+ */
 const SPARE_SHARE = 0.25
 
-/** The most outputs of one row. A larger multiple of the rows is more likely chance than an action for each. */
+/** The most outputs per row. If the outputs are a larger multiple of the rows, that is probably a coincidence. */
 const MOST_FOR_A_ROW = 64
 
-/** So many discrete components of one size may each choose a row of a Sequence. More are taken for one action of each row. */
+/**
+ * Up to this many discrete action components of equal size are each taken to select a row of a Sequence. More such components are taken to
+ * be one action for each row.
+ */
 const MOST_CHOSEN_ROWS = 2
 
 export function isTable({ table, isSequence }: ObservationPart): boolean {
@@ -53,12 +63,12 @@ export function hasTables({ parts = [] }: Pick<NetworkSpec, 'parts'>): boolean {
   return parts.some(({ table }) => table !== undefined)
 }
 
-/** The most rows of each of the network's Sequences. */
+/** The largest number of rows of each Sequence observation that the network reads. */
 export function sequencesOf({ parts = [] }: Pick<NetworkSpec, 'parts'>): readonly number[] {
   return parts.flatMap(({ table, shape }) => (table?.isSequence ? shape[0]! : []))
 }
 
-/** `network` with room for so many rows in each of its Sequences. Its parameters stay the same. */
+/** `network` with room for `rows[i]` rows in its Sequence number i. The parameters stay the same. */
 export function withRowsOf(network: NetworkSpec, rows: readonly number[]): NetworkSpec {
   if (rows.length === 0 || sequencesOf(network).length !== rows.length) return network
   const resized = (parts: readonly PartSpec[] = []) => {
@@ -70,42 +80,42 @@ export function withRowsOf(network: NetworkSpec, rows: readonly number[]): Netwo
   return { ...network, ...resized(parts), ...(critics && { critics: { ...critics, ...resized(critics.parts) } }) }
 }
 
-/** Whether `actions` line up with the rows of a Box that has so many. */
+/** Whether the number of `actions` suggests that they belong to the rows of a Box with `rows` rows. */
 export function linesUp(actions: Space, rows: number): boolean {
-  return [...amongChoices(actions, rows), ...amongNumbers(actions, rows)].length > 0
+  return [...discreteRanges(actions, rows), ...continuousRanges(actions, rows)].length > 0
 }
 
-/** The continuous actions of one row, if they line up with a table of `space`. */
+/** The number of continuous actions per row, if the actions belong to the rows of a table in the observation. Otherwise undefined. */
 export function numbersOfRow({ parts = [] }: BoxSpace, actions: Space): number | undefined {
-  return parts.filter(isTable).flatMap(({ isSequence, axes }) => amongNumbers(actions, isSequence ? null : axes![0]!))[0]?.stride
+  return parts.filter(isTable).flatMap(({ isSequence, axes }) => continuousRanges(actions, isSequence ? null : axes![0]!))[0]?.stride
 }
 
 /** `head` with the outputs that the tables among `parts` add to it. */
 export function withRows(head: HeadSpec, parts: readonly PartSpec[] | undefined, actions: Space): HeadSpec {
   if (head.name === 'value') return head
-  const among = head.name === 'logits' || head.name === 'advantage' ? amongChoices : amongNumbers
+  const among = head.name === 'logits' || head.name === 'advantage' ? discreteRanges : continuousRanges
   const rows = (parts ?? []).flatMap((part) =>
     part.table ? among(actions, rowsOf(part)).map((range) => ({ table: part.name, ...range })) : [],
   )
   return rows.length === 0 ? head : { ...head, rows: rows.slice(0, MAX_ROW_OUTPUTS) }
 }
 
-/** `part` as a critic reads it: each row of a table also gets the actions that line up with it. */
+/** `part` as a critic reads it: each row of a table also gets the continuous actions that belong to that row. */
 export function withActions(part: PartSpec, actions: Space): PartSpec {
-  const [range] = part.table ? amongNumbers(actions, rowsOf(part)) : []
+  const [range] = part.table ? continuousRanges(actions, rowsOf(part)) : []
   return part.table && range ? { ...part, table: { ...part.table, actions: range } } : part
 }
 
-/** Null for a Sequence, whose padding says nothing about the actions. */
+/** The number of rows of a table. Null for a Sequence, whose padded length says nothing about the actions. */
 function rowsOf({ shape, table }: PartSpec): number | null {
   return table?.isSequence ? null : shape[0]!
 }
 
-/** The ranges of the logits that line up with `rows` rows, or with those of a Sequence. */
-function amongChoices(actions: Space, rows: number | null): RowRange[] {
+/** The ranges of the logits that belong to the rows of a table with `rows` rows. `rows` is null for a Sequence. */
+function discreteRanges(actions: Space, rows: number | null): RowRange[] {
   const choices = actions.kind === 'discrete' ? [actions.n] : actions.kind === 'composite' ? actions.choices : []
   const ranges: RowRange[] = []
-  // Each run of components of one size is either one action for each row, or so many choices of a row.
+  // Consecutive components of equal size are either one action for each row, or several actions that each select a row.
   for (let first = 0, start = 0, end = 0; first < choices.length; start += (end - first) * choices[first]!, first = end) {
     const n = choices[first]!
     while (choices[end] === n) end++
@@ -117,8 +127,8 @@ function amongChoices(actions: Space, rows: number | null): RowRange[] {
   return ranges
 }
 
-/** The ranges of the continuous actions that line up with `rows` rows, or with those of a Sequence. */
-function amongNumbers(actions: Space, rows: number | null): RowRange[] {
+/** The ranges of the continuous actions that belong to the rows of a table with `rows` rows. `rows` is null for a Sequence. */
+function continuousRanges(actions: Space, rows: number | null): RowRange[] {
   const size = actions.kind === 'discrete' ? 0 : actions.low.length
   if (size === 0) return []
   if (rows !== null) return choiceOfRow(0, size, rows)
@@ -126,7 +136,10 @@ function amongNumbers(actions: Space, rows: number | null): RowRange[] {
   return [evenly(0, count, size / count)]
 }
 
-/** `components` of `n` logits each, as the same number of components for each row, or as one for each with a few more. */
+/**
+ * Assigns `components` discrete components of `n` logits each to `rows` rows: equally many to each row, or one to each row with a few left
+ * over. Null if neither fits.
+ */
 function forEachRow(start: number, components: number, n: number, rows: number): RowRange | null {
   const [range] = choiceOfRow(0, components, rows)
   if (range === undefined || range.size * n > MOST_FOR_A_ROW) return null
@@ -134,8 +147,8 @@ function forEachRow(start: number, components: number, n: number, rows: number):
 }
 
 /**
- * `n` outputs with one for each row, or equally many for each. Nothing tells whether a few extra ones come first or last, so each row then
- * gives an output for every place that its own could have.
+ * Assigns `n` outputs to `rows` rows, one or equally many to each row. If there are a few extra outputs, it is unknown whether they come
+ * first or last. Each row then contributes to every output that could be its own.
  */
 function choiceOfRow(start: number, n: number, rows: number | null): RowRange[] {
   if (rows === null) return [evenly(start, n, 1)]

@@ -1,18 +1,21 @@
 /**
- * Divides a rollout among shards in proportion to their speeds, so that a fast core does not wait for a slow one. A change of fragment
- * costs a shard new buffers, so the division changes only if that clearly pays.
+ * Divides a rollout among shards in proportion to their speeds, so that a fast core does not wait for a slow one. Each shard gets its own
+ * fragment length (steps per environment). A new length makes a shard allocate new buffers, so the division changes only for a clear gain.
  */
 import { SLOW_FRAGMENT_SHARE } from '../sizes/sizes.ts'
 
 /** The weight of the newest iteration in a shard's mean time. */
 const NEWEST_WEIGHT = 0.15
-/** An iteration moves a shard's mean time as if it differed by at most this share, so that one stall does not make a shard look slow. */
+/**
+ * An iteration's time counts as differing from a shard's mean time by at most this fraction, so that one stall does not make the shard look
+ * slow.
+ */
 const MOST_CHANGE = 0.4
 /** The division changes if an iteration would become faster by this factor. */
 const LEAST_GAIN = 1.08
 
 export class Balance {
-  /** Each shard's time for a step, and its fragment, as multiples of the mean over the shards. */
+  /** `#times` has each shard's time per step, and `#factors` its fragment length, both as multiples of the mean over the shards. */
   #times: readonly number[] = []
   #factors: readonly number[] = []
 
@@ -30,7 +33,7 @@ export class Balance {
     this.#times = times
   }
 
-  /** A fragment for each of `shards` shards. Their mean is `fragment`, and they differ from it by whole steps. */
+  /** The fragment length of each of `shards` shards. The lengths average to `fragment`, and differ from it by whole steps. */
   fragments(fragment: number, shards: number): number[] {
     let surplus = 0
     return Array.from({ length: shards }, (_, i) => {

@@ -1,6 +1,7 @@
 /**
- * How the shards of one peer reach each other. Shard 0 leads: it is the peer's learner, and the others follow its orders. Calls block. A
- * shard that fails or hangs is the platform's concern, which then ends all shards.
+ * How the shards of one peer communicate. A shard is a thread with its own environments and part of each minibatch. Shard 0, the leader, is
+ * the peer's learner, and the other shards (followers) carry out its orders. All calls block. If a shard fails or hangs, the platform code
+ * ends all shards.
  */
 import type { Part } from '../../ports/group.ts'
 import type { LearnerState } from '../../ports/replica.ts'
@@ -8,7 +9,7 @@ import type { EpisodeLog } from '../collect/episodes.ts'
 import type { Faults } from '../faults.ts'
 import type { StateFields } from '../state.ts'
 
-/** What a follower tells the leader about each rollout. */
+/** What a follower reports to the leader about each rollout. */
 export interface ShardReport {
   readonly episodes: EpisodeLog
   /** The faults since the last report. */
@@ -19,24 +20,27 @@ export interface ShardReport {
 
 export interface ShardLink {
   readonly rank: number
-  /** A clock that stands still while this shard waits for the others. NaN if the shards take turns on the cores. */
+  /** A clock in milliseconds that stops while this shard waits for the others. NaN if the shards do not each have a core. */
   workedMs(): number
   /** The leader publishes the fields that `describe` names, and begins an iteration of the first `shards` shards. */
   lead(shards: number, describe: (fields: StateFields) => void): void
-  /** A follower waits for its next iteration, and calls `idle` meanwhile until that returns false. Valid until the next all-reduce. */
+  /**
+   * For a follower: waits for the next iteration, and returns the fields that the leader published, which are valid until the next
+   * all-reduce. While waiting, it calls `idle` repeatedly until `idle` returns false.
+   */
   follow(idle: () => boolean): LearnerState
-  /** Every shard gets the same bits. The result is valid until the next all-reduce. */
+  /** Combines the contributions of all shards. Every shard gets a bit-identical result, which is valid until the next all-reduce. */
   allReduce(own: Part): Part
-  /** The leader replaces the result of the last all-reduce with its group's. */
+  /** For the leader: sends the followers the total over the whole group of peers, which replaces the result of the last all-reduce. */
   sendTotal(total: Part): void
-  /** A follower waits for `sendTotal`, as in `follow`. */
+  /** For a follower: waits for the total from `sendTotal`, and calls `idle` meanwhile as `follow` does. */
   receiveTotal(idle: () => boolean): Part
-  /** A follower shows the episodes of its unfinished rollout. */
+  /** For a follower: publishes the episodes of its unfinished rollout, for progress reports. */
   show(episodes: (shards: number) => EpisodeLog): void
-  /** For the leader: what each follower last showed or reported, since `reports`. */
+  /** For the leader: the episodes that each follower has most recently shown or reported, since the last call of `reports`. */
   shown(): EpisodeLog[]
-  /** A follower calls this before an iteration's first all-reduce. */
+  /** For a follower: sends its report. Call this before an iteration's first all-reduce. */
   report(report: ShardReport): void
-  /** The leader calls this after an iteration's first all-reduce. */
+  /** For the leader: the followers' reports. Call this after an iteration's first all-reduce. */
   reports(): ShardReport[]
 }

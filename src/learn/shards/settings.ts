@@ -1,4 +1,4 @@
-/** One shard's part of a peer's settings. A peer without shards is shard 0 of 1. */
+/** Derives the settings of one shard (a thread with some of the environments) from its peer's. A peer without shards is shard 0 of 1. */
 import { FIRST_ENVIRONMENT } from '../../envs/python/tasks/first-environment.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
@@ -7,8 +7,8 @@ import { resolveHyperparameters } from '../hyperparameters.ts'
 import { environmentsOf, type Layout } from '../sizes/sizes.ts'
 
 /**
- * The settings have complete hyperparameters, in which `environments` is the shard's number. `firstEnvironment` is the index of its first
- * one among the peer's. No two of the peer's environments get the same seed.
+ * The returned settings have complete hyperparameters, in which `environments` counts only this shard's environments. `firstEnvironment` is
+ * the index of the shard's first environment among the peer's. No two of the peer's environments get the same seed.
  */
 export function shardSettings(
   ofPeer: LearnerSettings,

@@ -1,7 +1,8 @@
 /**
- * One of a peer's shards: a member of a group (group-member.ts) whose all-reduce goes through shared memory. The leader begins each
- * iteration by giving the followers its state, so whatever changes the learner between iterations needs to reach only the leader. The
- * followers give the leader their episodes. If the peer is in a group, the shards' total is its one contribution.
+ * One of a peer's shards: a thread with its own environments. The shards average their gradients like the members of a group
+ * (group-member.ts), but through shared memory. Shard 0, the leader, begins each iteration by sending its state to the others, the
+ * followers. So anything that changes the learner between iterations needs to reach only the leader. The followers report their episodes to
+ * the leader. If the peer is in a group, the total over its shards is the peer's contribution to the group's all-reduce.
  */
 import type { Assignment, Reducing } from '../algorithms/reducing.ts'
 import type { Episodes } from '../collect/episodes.ts'
@@ -10,7 +11,7 @@ import { restoreFields, type StateFields } from '../state.ts'
 import { Balance } from './balance.ts'
 import type { ShardLink } from './link.ts'
 
-/** The learner of a shard. */
+/** The parts of a learner that a shard uses. */
 export interface ShardLearner {
   readonly episodes: Episodes
   readonly faults: Faults
@@ -24,7 +25,7 @@ export interface ShardLearner {
   gameState(fields: StateFields): void
 }
 
-/** What the leader asks of the followers. It travels as JSON. */
+/** The leader's order to the followers for one iteration. It is sent as JSON. */
 interface Order {
   readonly assignment: Assignment
   readonly fragments: readonly number[]
@@ -42,7 +43,7 @@ export class Shard {
   #beganMs = 0
   #inGroup = false
 
-  /** With `balances`, faster shards make longer fragments. */
+  /** If `balances` is true, faster shards collect more steps per environment (balance.ts). */
   constructor(link: ShardLink, learner: ShardLearner, balances: boolean) {
     this.#link = link
     this.#learner = learner
@@ -72,7 +73,7 @@ export class Shard {
     }
   }
 
-  /** A follower's side of an iteration, for which it first waits. */
+  /** A follower's side of an iteration. It first waits until the leader begins one. */
   follow(): void {
     const [link, learner] = [this.#link, this.#learner]
     const idle = (): boolean => this.#inGroup && learner.member.collectAhead()
@@ -89,7 +90,7 @@ export class Shard {
     }
   }
 
-  /** A follower calls this now and then during a long rollout. */
+  /** Publishes a follower's episodes for progress reports. A follower calls this now and then during a long rollout. */
   show(): void {
     this.#link.show((shards) => this.#learner.episodes.peekLog(shards))
   }

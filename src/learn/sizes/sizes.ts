@@ -1,9 +1,11 @@
 /**
- * The sizes of an iteration, as pure functions: the rollout, its fragments (the consecutive steps of one environment) and its minibatches.
- * The budget decides the minibatch and the least rollout. More hardware gets more environments, first with shorter fragments and then, once
- * the fragments are at their floor, with a larger rollout of more minibatches. A group whose all-reduces take too long also enlarges
- * the minibatches. Its members call these functions with numbers that they agree on, and so get the same rollout and the same number of
- * minibatches.
+ * Pure functions that give the sizes of an iteration: the rollout, its fragments (the consecutive steps of one environment, `n_steps`) and
+ * its minibatches.
+ *
+ * The run's budget decides the minibatch and the smallest rollout, by a formula called the rule. A run without a rule has fixed sizes. A
+ * peer with more cores steps more environments. Its fragments then get shorter, down to a minimum called the floor. Beyond that, the
+ * rollout grows and has more minibatches. A group whose all-reduces take too long also enlarges the minibatches. The members of a group
+ * call these functions with numbers that they agree on, and so get the same rollout and the same number of minibatches.
  */
 import type { Growing } from '../../ports/group.ts'
 import type { Division } from '../../ports/learner.ts'
@@ -11,26 +13,31 @@ import type { Horizon } from '../../ports/learner-settings.ts'
 import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 
 /**
- * A rollout's steps divided by the square root of the run's steps, so that a longer run gets both more iterations and less noise in each.
- * Convolutional networks need more updates.
+ * A rollout has about this many times the square root of the run's steps, so that a longer run gets both more iterations and less noise in
+ * each. Convolutional networks need more updates, and so get smaller rollouts.
  */
 export const ROLLOUT_PER_ROOT = { dense: 1.6, convolutional: 0.8 }
-/** The least sizes that the rule gives, in steps. In shorter fragments, advantages are mostly the critic's guess. */
+/** The smallest sizes that `sizesByRule` gives, in steps. In shorter fragments, advantages depend mostly on the critic's estimate. */
 const LEAST = { rollout: 128, fragment: 16, minibatch: 64 }
 /** The upper limit of the hyperparameters `rolloutLength` and `batchSize`. */
 export const MOST_STEPS = 65_536
 
 /**
- * Hardware never shortens fragments below this many of GAE's traces, which hold 85 % of an advantage's weight, or below `least` steps.
- * Beyond `most` steps, advantages gain nothing, whereas more environments step faster.
+ * The shortest fragment to which more environments may lead. It is `traces` times GAE's span of 1 / (1 - gamma lambda) steps, which holds
+ * 85 % of an advantage's weight, kept between `least` and `most` steps. Fragments longer than `most` do not improve the advantages, whereas
+ * more environments step faster.
  */
 const FLOOR = { traces: 1.9, least: 32, most: 128 }
-/** A shard or member that is slower than the others may shorten its fragments to this share of the floor, while theirs get longer. */
+/**
+ * A shard or member that is slower than the others may shorten its fragments to this fraction of `fragmentFloor`. The others' fragments
+ * then get longer.
+ */
 export const SLOW_FRAGMENT_SHARE = 0.625
 
 /**
- * Hardware may enlarge the rollout of a run of more than `fromSteps` steps, by the root of the excess, and at most `most` times. The run
- * then keeps about 100 iterations or more. Four times the rollout cost HalfCheetah no return while the number of updates stayed the same.
+ * More environments may enlarge the rollout of a run of more than `fromSteps` steps, by the factor sqrt(steps / fromSteps), capped at
+ * `most`. The run then keeps about 100 iterations or more. On HalfCheetah, a rollout four times as large reached the same return with the
+ * same number of updates.
  */
 const GROWTH = { fromSteps: 40_000, most: 4 }
 
@@ -41,75 +48,78 @@ const GROWTH = { fromSteps: 40_000, most: 4 }
 const GROUP_GROWTH = { factors: [1, 1.5, 2, 3, 4, 6, 8, 12, 16, 24], leastIterations: 100, room: 2 }
 
 /**
- * A larger rollout costs a run about this many of its iterations, because each iteration moves the policy only so far. Fewer and larger
- * updates are taken to cost as many again.
+ * Enlarging the rollout adds about this many times the added steps to the steps that a run needs, because an iteration can move the policy
+ * only a limited distance. Making fewer and larger updates is assumed to cost the same again.
  */
 export const SERIAL_ITERATIONS = 30
 
 /**
- * A gossip peer's part of a preset's rollout has at least this many minibatches. A preset makes many epochs on small minibatches, and eight
- * peers with one minibatch each learned HalfCheetah hardly better than one peer.
+ * With a tuned preset, a gossip peer collects at least this many minibatches per iteration. A preset makes many epochs on small
+ * minibatches, and eight peers with one minibatch each learned HalfCheetah hardly better than one peer.
  */
 const PRESET_MINIBATCHES = 4
 
 /**
- * A long run begins with the sizes of a run of `steps` steps, because it may be stopped early. It then has those of `times` the steps that it
- * has made, and so the sizes of its budget from a quarter of that budget on.
+ * A long run begins with the sizes for a run of `steps` steps, because it may be stopped early. Later it uses the sizes for a run of
+ * `times` the steps made so far. It therefore reaches the sizes for its whole budget after a quarter of that budget.
  */
 const SMALL_START = { steps: 100_000, times: 4 }
 
-/** The run's time reaches the learner up to this many seconds late. */
+/** The learner hears of the run's elapsed time up to this many seconds late. */
 const CLOCK_DELAY_SECONDS = 1
 
 export interface Sizes {
   readonly fragment: number
-  /** In samples. Each agent's step is one sample. */
+  /** The minibatch size in samples. Each agent's step is one sample. */
   readonly minibatch: number
 }
 
-/** How the sizes follow the steps of a run. */
+/** The formula by which the sizes follow a run's length: a rollout has about `perRoot` * sqrt(steps) samples. `most` caps the sizes. */
 export interface Rule {
   readonly perRoot: number
-  /** The minibatches of a rollout that hardware has not enlarged. */
+  /** The number of minibatches per rollout, unless additional environments have enlarged the rollout. */
   readonly minibatches: number
   readonly most: Sizes
 }
 
-/** What a manifest says about sizes. */
+/** The sizes that a run's manifest (the settings that all its peers share) states. */
 export interface RunSizes extends Sizes {
   readonly environments: number
   readonly agents: number
-  /** The steps that GAE looks across. */
+  /** The span of GAE in steps, 1 / (1 - gamma lambda). Infinite if lambda is adapted or the network is recurrent. */
   readonly traceSteps: number
   readonly isRecurrent: boolean
-  /** Null if the sizes above hold for the whole run. */
+  /** How the sizes follow the run's length. Null if `fragment` and `minibatch` are fixed for the whole run. */
   readonly rule: (Rule & { readonly keepsMinibatch: boolean }) | null
 }
 
-/** A peer's environments and shards. */
+/** A peer's numbers of environments and of shards (threads that each step some of those environments). */
 export interface Layout {
   readonly environments: number
   readonly shards: number
 }
 
-/** The environments that a member's hardware can keep busy, and the fewest that it can step. A group adds up those of its members. */
+/**
+ * The number of environments that a member's hardware can keep busy, and the fewest that it can step. A group adds up the demands of its
+ * members.
+ */
 export type Demand = readonly [wanted: number, least: number]
 
 export interface IterationSizes extends Sizes {
   /** The environment steps of all shards and members together. */
   readonly rollout: number
   readonly minibatches: number
-  /** The shards that take part. The others sleep. */
+  /** The number of shards that take part in this iteration. The others are idle. */
   readonly shards: number
   /** The steps that stay together in a minibatch: 1 unless the network is recurrent. */
   readonly sequence: number
-  /** This peer's fragment when it trains alone. */
+  /** This peer's fragment length when it trains alone. */
   readonly usualFragment: number
-  /** A peer steps fewer environments rather than make shorter fragments than this. It is 0 if the rollout is not divided among peers. */
+  /** If fragments would be shorter than this, the peer steps fewer environments instead. It is 0 if the peer always steps all of them. */
   readonly shortFragment: number
-  /** The fragment that a member makes even if its share of the rollout is smaller. */
+  /** The shortest fragment that a member collects, even if its share of the rollout is smaller. */
   readonly leastFragment: number
-  /** If gossip peers divide a rollout, `rollout` counts only this peer's steps, and `fraction` is their part of the whole. */
+  /** Set if gossip peers divide a rollout. `rollout` then counts only this peer's steps, which are this fraction of the whole rollout. */
   readonly fraction?: number
 }
 
@@ -136,12 +146,12 @@ export function traceStepsOf({ gamma = 1, lambda = 1 }: Readonly<Record<string, 
   return 1 / (1 - Number(gamma) * Number(lambda))
 }
 
-/** The fragment below which more hardware brings no shorter one. */
+/** The shortest fragment to which additional environments may lead (see FLOOR). It never exceeds the given `fragment`. */
 export function fragmentFloor(run: RunSizes, { fragment }: Sizes): number {
   return Math.min(fragment, within(Math.ceil(FLOOR.traces * run.traceSteps), FLOOR.least, FLOOR.most))
 }
 
-/** The most environments that a run of `steps` steps can use. With a rule, the number rises with `steps` without a jump. */
+/** The most environments that a run of `steps` steps can use. If the run has a `rule`, the number rises continuously with `steps`. */
 export function mostEnvironments(run: RunSizes, steps: number): number {
   if (run.rule === null) return (run.environments * run.fragment) / fragmentFloor(run, run)
   const atFloor = (run.rule.perRoot * Math.sqrt(steps)) / run.agents / FLOOR.most
@@ -155,19 +165,19 @@ export function mostEnvironments(run: RunSizes, steps: number): number {
 export function expectedSteps(horizon: Horizon, steps: number, scheduleAt: number): number {
   const { horizonSteps, horizonCounts, horizonSeconds, horizonOpen } = horizon
   if (horizonOpen) return steps
-  // The steps run ahead of the position if several peers each have the budget, or if the run was continued with a larger one.
+  // The steps exceed the schedules' position if each of several peers has the whole budget, or if the run was resumed with a larger one.
   const times = horizonCounts !== undefined && scheduleAt > 0 ? Math.max(1, steps / scheduleAt) : 1
   if (horizonSeconds === undefined) return times * horizonSteps
   const inTime = steps / Math.min(1, scheduleAt / horizonSteps + CLOCK_DELAY_SECONDS / horizonSeconds)
   return horizonCounts === 'total' ? Math.min(inTime, horizonSteps) : inTime
 }
 
-/** The length of run whose sizes hold after `steps` of the `expected` steps. */
+/** The run length for which sizes are chosen after `steps` of the `expected` steps have been made (see SMALL_START). */
 export function grownSteps(expected: number, steps: number): number {
   return Math.min(expected, Math.max(SMALL_START.steps, SMALL_START.times * steps))
 }
 
-/** The environments of the first `shards` shards. */
+/** The number of environments in the first `shards` shards together. */
 export function environmentsOf(layout: Layout, shards: number): number {
   return Math.floor((shards * layout.environments) / layout.shards)
 }
@@ -180,18 +190,18 @@ export function sizesAlone(run: RunSizes, layout: Layout, steps: number, shrink 
   const shards = within(usable, Math.ceil(shardsOf(run.environments)), layout.shards)
   const environments = environmentsOf(layout, shards)
   const usualFragment = Math.max(fragmentFloor(run, base), Math.floor((run.environments * base.fragment) / environments))
-  // Shrink factors are chosen for the manifest's fragment, so a fragment that is already shorter needs a limit.
+  // `shrink` was chosen for the manifest's fragment length, so a fragment that is already shorter needs a lower limit.
   const shortest = usualFragment < run.fragment ? Math.min(usualFragment, LEAST.fragment) : 1
   const fragment = Math.max(shortest, Math.round(usualFragment / shrink))
   const minibatch = Math.max(1, Math.round(base.minibatch / Math.min(shrink, usualFragment / shortest)))
-  const dealt = dealing(run, environments * fragment, { fragment, minibatch })
-  return { shards, fragment, usualFragment, shortFragment: 0, leastFragment: 1, ...dealt }
+  const batching = minibatchSizes(run, environments * fragment, { fragment, minibatch })
+  return { shards, fragment, usualFragment, shortFragment: 0, leastFragment: 1, ...batching }
 }
 
 /**
- * The sizes of a gossip peer, which collects its part of one learner's rollout. It keeps its shards, `leastEach` environments in each, and
- * the floor of a group's fragments. A fragment that the user gave stays as it is. Minibatches are not divided, because fewer and larger
- * ones learn more, in less time.
+ * The sizes of a gossip peer, which collects its part of the rollout that a single learner would collect. The peer keeps all its shards, at
+ * least `leastEach` environments in each, and the same minimum fragment length as a group's member. A fragment length that the user gave is
+ * not changed. Minibatches keep their full size, because fewer and larger minibatches learn more, in less time.
  */
 export function sizesInGossip(run: RunSizes, layout: Layout, steps: number, division: Division, leastEach: number): IterationSizes {
   const [whole, base] = [sizesAlone(run, layout, steps), baseSizes(run, steps)]
@@ -206,17 +216,23 @@ export function sizesInGossip(run: RunSizes, layout: Layout, steps: number, divi
   const rollout = Math.round(
     stepped * within(Math.round(wanted / stepped), floor, run.isRecurrent || isFixed ? whole.fragment : MOST_STEPS),
   )
-  return { ...sizes, ...dealing(run, rollout, base), fragment: rollout / all, fraction: rollout / whole.rollout }
+  return { ...sizes, ...minibatchSizes(run, rollout, base), fragment: rollout / all, fraction: rollout / whole.rollout }
 }
 
-/** The factor by which `peers` shorten their rollouts in a run whose manifest has `shrink`: a power of two that exceeds neither. */
+/**
+ * The factor by which `peers` peers shorten their rollouts: the largest power of two that exceeds neither `peers` nor the manifest's limit
+ * `shrink`.
+ */
 export function shrinkFor(peers: number, shrink: number): number {
   let times = 1
   while (2 * times <= Math.min(peers, shrink)) times *= 2
   return times
 }
 
-/** Undefined if the run's minibatch is fixed. `leastEach` is as in `Membership`, and `own` is this peer's demand. */
+/**
+ * The limits on how far a group may enlarge its minibatches. Undefined if the run's minibatch size is fixed. `leastEach` is as in
+ * `Membership`, and `own` is this peer's demand for environments.
+ */
 export function growingOf(run: RunSizes, layout: Layout, steps: number, leastEach: number, own: Demand = [0, 0]): Growing | undefined {
   if (run.rule?.keepsMinibatch !== false) return undefined
   const base = baseSizes(run, steps)
@@ -227,7 +243,10 @@ export function growingOf(run: RunSizes, layout: Layout, steps: number, leastEac
   return { rollout: run.environments * run.agents * base.fragment, runSteps: steps, room, leastSteps }
 }
 
-/** How many times the steps a group needs for the same return, if the environments of its `members` enlarge the rollout beyond `growth`. */
+/**
+ * The factor by which a group of `members` peers needs more steps for the same return. It exceeds 1 if the fewest steps that each member
+ * can collect add up to more than `growth` times the usual rollout.
+ */
 export function rolloutCostOf(growing: Growing | undefined, members: number, growth: number): number {
   if (growing === undefined) return 1
   const { rollout, runSteps, leastSteps = 0 } = growing
@@ -235,8 +254,8 @@ export function rolloutCostOf(growing: Growing | undefined, members: number, gro
 }
 
 /**
- * The factors up to `most` by which a group may enlarge its minibatches, ascending from 1. `cost` is how many times the steps the run then
- * needs for the same return.
+ * The factors up to `most` by which a group may enlarge its minibatches, ascending from 1. With each, `cost` is the factor by which the run
+ * then needs more steps for the same return.
  */
 export function growthsOf(growing: Growing | undefined, most: number): { readonly growth: number; readonly cost: number }[] {
   const iterations = growing ? Math.max(1, growing.runSteps / growing.rollout) : 1
@@ -256,7 +275,7 @@ export interface Membership {
   readonly growth?: number
   /** This member's share of the rollout. */
   readonly share: number
-  /** The whole group's demand. */
+  /** The sum of all members' demands for environments. */
   readonly demand: Demand
   /** This member's part of `demand`. */
   readonly ownDemand?: Demand
@@ -266,7 +285,10 @@ export interface Membership {
   readonly keepsAll?: boolean
 }
 
-/** The sizes of a member of a group. `fragment` may be fractional, and holds if the member's shards step all their environments. */
+/**
+ * The sizes of a member of a group. The returned `fragment` may be fractional, and assumes that the member's shards step all their
+ * environments. `fragmentWith` gives the real length.
+ */
 export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, membership: Membership): IterationSizes {
   const { share, demand, ownDemand, leastEach, keepsAll = false, growth = 1 } = membership
   const base = baseSizes(run, steps)
@@ -278,27 +300,35 @@ export function sizesInGroup(run: RunSizes, layout: Layout, steps: number, membe
   const shortFragment = SLOW_FRAGMENT_SHARE * kept
   const shards = keepsAll ? mostShards : within(Math.floor((share * rollout) / shortFragment / leastEach), 1, mostShards)
   const fragment = (share * rollout) / environmentsOf(layout, shards)
-  // A slow member that cannot step fewer environments makes shorter fragments, or all would wait for it. The others' are longer in turn.
+  // A slow member that cannot step fewer environments collects shorter fragments, because otherwise all members would wait for it. The
+  // other members' fragments get longer to make up for that.
   const pace = ownDemand && demand[1] > 0 ? Math.min(1, (share * demand[1]) / ownDemand[1]) : 1
   const leastFragment = run.rule === null && !keepsAll ? 1 : Math.ceil(pace * SLOW_FRAGMENT_SHARE * floor)
-  const dealt = dealing(run, rollout, { ...base, minibatch: Math.ceil(growth * base.minibatch) })
-  return { shards, fragment, usualFragment, shortFragment: keepsAll ? 0 : shortFragment, leastFragment, ...dealt }
+  const batching = minibatchSizes(run, rollout, { ...base, minibatch: Math.ceil(growth * base.minibatch) })
+  return { shards, fragment, usualFragment, shortFragment: keepsAll ? 0 : shortFragment, leastFragment, ...batching }
 }
 
-/** How many of its `all` environments a shard steps: it halves them while fragments would be short, but keeps `least`. */
+/**
+ * How many of its `all` environments a shard steps. The number is halved while fragments would be shorter than `shortFragment`, but never
+ * falls below `least`.
+ */
 export function steppedEnvironments({ fragment, shortFragment }: IterationSizes, all: number, least: number): number {
   let count = all
   while (count >= 2 * least && (fragment * all) / count < shortFragment) count = Math.ceil(count / 2)
   return count
 }
 
-/** The fragment of a shard that steps `count` of its `all` environments. */
+/** The fragment length of a shard that steps `count` of its `all` environments. */
 export function fragmentWith({ fragment, leastFragment, rollout, sequence }: IterationSizes, all: number, count: number): number {
   const longest = sequence > 1 ? sequence : Math.floor(rollout / count)
   return Math.max(leastFragment, Math.min(longest, Math.round((fragment * all) / count)))
 }
 
-function dealing(run: RunSizes, rollout: number, sizes: Sizes): Pick<IterationSizes, 'rollout' | 'minibatch' | 'minibatches' | 'sequence'> {
+function minibatchSizes(
+  run: RunSizes,
+  rollout: number,
+  sizes: Sizes,
+): Pick<IterationSizes, 'rollout' | 'minibatch' | 'minibatches' | 'sequence'> {
   const samples = rollout * run.agents
   const sequence = run.isRecurrent ? sizes.fragment : 1
   const minibatch = Math.min(samples, sizes.minibatch)
@@ -315,7 +345,7 @@ function nearestPowerOfTwo(value: number): number {
   return power
 }
 
-/** `most` wins if it is below `least`. */
+/** Clamps `value` to [least, most]. If `most` is below `least`, the result is `most`. */
 function within(value: number, least: number, most: number): number {
   return Math.min(most, Math.max(least, value))
 }

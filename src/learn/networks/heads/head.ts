@@ -26,8 +26,8 @@ export interface PolicyHead {
   /** Writes the log-probabilities of `actions` under the last forward pass into `logProbs` [n]; returns the mean entropy in nats. */
   evaluate(actions: Actions, logProbs: Float32Array): number
   /**
-   * Writes the output gradients for the last `evaluate`: from dL/d(log-probability) [n] and dL/d(entropy) of each sample. `dBarrier` is
-   * dL/d(log-barrier) of each discrete component.
+   * Writes the output gradients for the last `evaluate`, given dL/d(log-probability) [n] and dL/d(entropy) of each sample. `dBarrier` is
+   * dL/d(log-barrier) of each discrete component (maths/barrier.ts).
    */
   backward(actions: Actions, dLogProbs: Float32Array, dEntropy: number, dBarrier?: number): void
   /** A head of the same kind that works on other outputs. */
@@ -38,7 +38,7 @@ export interface PolicyHead {
 
 /** The part of a head that acting needs. */
 export interface ActingHead extends Pick<PolicyHead, 'allocate' | 'sample' | 'greedy' | 'executable'> {
-  /** Whether its samples are the policy that was learned, and not just a way to explore. */
+  /** Whether sampling from this head is the policy that was learned, and not just a way to explore. */
   readonly samples: boolean
 }
 
