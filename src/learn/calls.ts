@@ -36,7 +36,10 @@ export type CallName = keyof LearnerCalls
 export type CallArguments<Name extends CallName> = Parameters<LearnerCalls[Name]>
 export type CallAnswer<Name extends CallName> = Awaited<ReturnType<LearnerCalls[Name]>>
 
-/** The calls that bring other peers' learning. A gossip peer answers them within an iteration too (`LearnerCore.takeArrivalsWith`). */
+/**
+ * The calls that deliver other peers' parameter changes and normaliser statistics. A peer that averages by gossip also answers them in the
+ * middle of an iteration (`LearnerCore.takeArrivalsWith`).
+ */
 export const ARRIVING: readonly string[] = ['mix', 'mergeNormalisers'] satisfies CallName[]
 
 /** A base class that routes all of a learner's calls through the one method `call`. */
@@ -71,7 +74,7 @@ export abstract class CalledByName implements LearnerCalls {
   }
 }
 
-/** Controls a core's update loop, and can pause it between two updates. */
+/** Controls a core's update loop. `hold` pauses the loop between two updates, and `holding` says whether it is paused. */
 export interface Pacer {
   holding(): boolean
   run(): void
@@ -139,7 +142,7 @@ export function answer<Name extends CallName>(answers: Answers, name: Name, args
   return does(...args)
 }
 
-/** Adds to `snapshot`, in place, the averaging steps that wait for the learner's next update boundary. */
+/** Adds `deltas` to the parameters of `snapshot`, in place. They are the averaging steps that the learner has not applied yet. */
 export function withWaiting(snapshot: Snapshot, deltas: readonly Float32Array[]): Snapshot {
   for (const delta of deltas) arrayMaths().axpy(snapshot.parameters, 1, delta)
   return snapshot

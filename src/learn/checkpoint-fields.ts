@@ -15,7 +15,7 @@ import {
 
 import type { UpdateCounts } from './update-counts.ts'
 
-/** The field for the number of a shard's environments. It is saved only if that number is not the manifest's. */
+/** The checkpoint field for a shard's number of environments. It is saved only if the number differs from the run's hyperparameter. */
 const ENVIRONMENTS_FIELD = 'environmentCount'
 
 export interface LearnerParts {
@@ -23,7 +23,7 @@ export interface LearnerParts {
   readonly normalisers: readonly RunningMoments[]
   readonly position: RunPosition
   readonly counts: UpdateCounts
-  /** The number of environments of this shard, and the number that the manifest states. */
+  /** `own` is the number of environments that this shard steps, and `stated` is the number in the run's hyperparameters. */
   readonly environments: { readonly own: number; readonly stated: number }
 }
 
@@ -44,7 +44,7 @@ export function learnerFields(fields: StateFields, { parts, selfPlay, population
     },
   )
   episodes.state(fields.under('episodes'))
-  // The position needs the episodes' count of steps.
+  // Restore the episodes before the position, which is computed from their step count.
   position.state(fields)
   // Restore the normalisers before the environments, which may reset and add their first observations to the statistics.
   normaliserFields(fields, normalisers)
@@ -53,13 +53,13 @@ export function learnerFields(fields: StateFields, { parts, selfPlay, population
   population?.state(fields.under('search'))
 }
 
-/** What each shard has of its own: its environments and random streams. */
+/** Saves or restores the state that differs between shards (the threads of one peer): the environments and the random streams. */
 function shardFields(fields: StateFields, { algorithm, environments: { own, stated } }: LearnerParts, replay: boolean): void {
   if (!fields.restoring && own !== stated) fields.array(ENVIRONMENTS_FIELD, Float64Array.of(own))
   algorithm.state(fields.under('algorithm'), replay)
 }
 
-/** Saves a shard that follows another. */
+/** Saves a shard other than the first. The parameters are left out, because such a shard gets them from the first one. */
 export function saveShard(parts: LearnerParts, room: Room): LearnerState {
   return saveFields((fields) => shardFields(fields, parts, false), room)
 }
@@ -68,7 +68,7 @@ export function restoreShard(parts: LearnerParts, state: LearnerState): void {
   restoreFields(fitted(state, parts), (fields) => shardFields(fields, parts, false))
 }
 
-/** Leaves out the saved environments if this shard has another number of them. */
+/** Returns `state`, without the saved environments if they were saved with a different number of environments than this shard has. */
 export function fitted(state: LearnerState, { environments: { own, stated } }: LearnerParts): LearnerState {
   return (state[ENVIRONMENTS_FIELD]?.[0] ?? stated) === own ? state : withNewEpisodes(state, 0)
 }

@@ -23,7 +23,7 @@ export class CollectingTime {
     this.#openMs = 0
   }
 
-  /** From 0 to 1. Null before the first updates, and if other threads collect. */
+  /** The collecting time as a fraction of the total. Null before the first updates, and if actor threads do the collecting. */
   get share(): number | null {
     return this.#collectingMs === 0 ? null : this.#collectingMs / (this.#collectingMs + this.#learningMs)
   }

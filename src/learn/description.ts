@@ -32,7 +32,7 @@ export function describeLearner(
   }
 }
 
-/** Adds what is known about an iteration's time before any has been timed. */
+/** Adds estimates of an iteration's duration to `group`, for use until a real iteration has been timed. */
 function timed(group: GroupDescription, { maxStepsPerSecond, machine }: LearnerSettings): GroupDescription {
   const throttledMs = maxStepsPerSecond ? (1_000 * group.steps) / maxStepsPerSecond : 0
   const expectedMs = Math.max((machine?.reason ?? 'pace') === 'pace' ? throttledMs : 0, (machine?.sampleMs ?? 0) * group.steps)

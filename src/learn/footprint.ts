@@ -21,7 +21,10 @@ const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT
 /** The floats per rollout step besides the observation: action, reward, log-probability, value, advantage and return. */
 const STEP_FLOATS = 6
 
-/** The matrices of a table's units that the engine keeps for each of its rows, and the fewest samples whose rows it holds at once. */
+/**
+ * The engine keeps ROW_MATRICES activation matrices [rows, units] for each sample of a table observation (docs/networks.md), and holds those
+ * of at least LEAST_ROW_SAMPLES samples at once.
+ */
 const ROW_MATRICES = 6
 const LEAST_ROW_SAMPLES = 4
 
@@ -35,11 +38,11 @@ export interface Holder extends Pick<LearnerSettings, 'engine' | 'actors'> {
   readonly until: { readonly kind: string; readonly steps?: number; readonly total?: number }
 }
 
-/** One use of memory. `smaller` names the settings that reduce it. */
+/** One thing that takes memory. `smaller` names the settings that reduce its size. */
 interface Use {
   readonly what: string
   readonly smaller: string
-  /** Advice that replaces "lower `smaller`", if no setting reduces it. */
+  /** Advice that replaces "lower `smaller`" in the message, if no setting reduces the size. */
   readonly advice?: string
   readonly bytes: number
 }
@@ -61,7 +64,7 @@ interface Misfit extends Pick<Use, 'advice'> {
   readonly reason: string
   /** The settings that reduce the size. */
   readonly smaller: string
-  /** Whether the limit is this peer's own, which can be raised. */
+  /** Whether the exceeded limit is this peer's memory limit, which the user can raise. */
   readonly isOfPeer: boolean
 }
 
@@ -133,7 +136,7 @@ export function footprint(
   // Parameters and gradient, the optimiser's moments, and a target network.
   const copies = 2 + momentsOf(learner.algorithm.id, learner.algorithm.hyperparameters).length + Number(isOffPolicy) + laggingPolicies
   const isWhole = learner.network.critics?.heads.some(({ layers }) => layers.some((layer) => 'batchNorm' in layer)) === true
-  // The padding of a Sequence is part of every observation that is kept.
+  // A Sequence observation is stored padded to its largest number of rows, so lowering that number saves memory too.
   const orRows = (names: string) => (sequencesOf(learner.network).length > 0 ? `${MAX_ROWS}, ${names}` : names)
   const inEngine: Use[] = [
     {
@@ -173,7 +176,10 @@ export function footprint(
   return { inEngine, beside: [rollout, replay] }
 }
 
-/** The layers that the rows of each table share. `isWhole` is true for batch normalisation, which needs all `samples` of a batch at once. */
+/**
+ * The memory of the layers that the rows of each table observation share. `isWhole` is true with batch normalisation, which needs all
+ * `samples` of a batch at once.
+ */
 function rowLayers({ parts }: Pick<NetworkLayout, 'parts'>, samples: number, isWhole: boolean): Use[] {
   return parts.flatMap(({ table }) => {
     if (table === null) return []
@@ -193,7 +199,7 @@ function sizesOf({ algorithm: { id, hyperparameters } }: Pick<Sized, 'algorithm'
   return resolveHyperparameters(id, hyperparameters)
 }
 
-/** The floats of all layers' activations for one observation. */
+/** The number of floats in all layers' activations for one observation. */
 export function activationsOf({ parts, torso, heads, critics }: NetworkLayout): number {
   const layers = [...parts, { layers: torso }, ...heads].flatMap((chain) => chain.layers)
   return layers.reduce((sum, layer) => sum + outputSize(layer), critics === null ? 0 : activationsOf(critics))

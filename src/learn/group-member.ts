@@ -1,7 +1,7 @@
 /**
  * The learner's side of a group: peers that average their gradients at every update, and so keep identical parameters. The peer sends
  * orders to begin or continue an iteration, or to save or load the state. An iteration pauses at each all-reduce until its total arrives.
- * A peer's shards are members in the same sense (shards/shard.ts).
+ * The shards of one peer (threads with their own environments) average their gradients through this class too (shards/shard.ts).
  */
 import type { Moments, RunningMoments } from '../envs/wrappers/moments.ts'
 import type { GroupAnswer, GroupOrder, GroupState, Part, Share, StateDigest } from '../ports/group.ts'
@@ -27,7 +27,7 @@ export interface Counters {
 export class GroupMember {
   /** Null if the peer has one shard. */
   shard: Shard | null = null
-  /** What the last iteration was asked to do, or null before the first. */
+  /** The sizes and settings of the last iteration, or null before the first. */
   assignment: Assignment | null = null
   readonly #sizer: Sizer
   readonly #algorithm: Algorithm
@@ -60,7 +60,9 @@ export class GroupMember {
     return { stateDigest: this.#stateDigest(this.#read()) }
   }
 
-  /** The steps that this peer will make in its next iteration: its share of the group's, or with null, a rollout of its own. */
+  /**
+   * The steps that this peer will collect in its next iteration: its share `of` the group's rollout, or a whole rollout if `of` is null.
+   */
   nextSteps(of: Share | null): number {
     const sizer = this.#sizer
     return sizer.run.agents * (of === null ? sizer.alone().rollout : of.share * sizer.inGroup(of.share, undefined, of.growth).rollout)
@@ -111,7 +113,7 @@ export class GroupMember {
       first = work.next(first).value as Part
     }
     const seen = this.#normalisers.flatMap((moments, i) => sumsAround(known[i]!.all.mean, moments.own()))
-    const demand = this.#ifSized(this.#sizer.demand).map((count) => (isLeader ? count : 0))
+    const demand = this.#ifRunHasSizeRule(this.#sizer.demand).map((count) => (isLeader ? count : 0))
     const total = yield { ...first, sums: Float64Array.from([...first.sums, ownSteps, ...seen, ...demand]) }
     const take = reading(total.sums)
     const [sums, [steps = 0]] = [take(first.sums.length), take(1)]
@@ -123,13 +125,14 @@ export class GroupMember {
     this.#takeDemand(take)
     let next = work.next({ ...total, sums })
     while (!next.done) next = work.next(yield next.value)
-    // By now the leader's steps include those of its followers.
+    // The first shard has by now added the other shards' steps to `episodes.steps`, so the difference is what other peers collected.
     this.#counters.count({ ...next.value, othersSteps: steps - (episodes.steps - stepsBefore) })
   }
 
   /**
-   * Lets the leading shard take in what gossip has brought, and gives the other shards its parameters and statistics. Each shard's new
-   * samples stay apart. Returns the statistics without those samples, in place of `known`.
+   * Lets the first shard apply the changes that other peers have sent by gossip, and copies its parameters and normaliser statistics to the
+   * other shards. The samples of each shard's new rollout are kept separate. Returns the statistics without those samples, which replace
+   * `known`.
    */
   *#shareArrivals(known: readonly Known[], isLeader: boolean): Reducing<Known[]> {
     const { network, parameters, update } = this.#algorithm
@@ -147,7 +150,10 @@ export class GroupMember {
     return now
   }
 
-  /** Saves or restores the replica for this peer's other shards. Unlike a group's state, it keeps other peers' statistics apart. */
+  /**
+   * Saves or restores the state that the first shard sends to this peer's other shards. Unlike the state that a group's members exchange,
+   * it keeps this peer's normaliser statistics separate from those of other peers.
+   */
   commonState(fields: StateFields): void {
     const { network, parameters, update, episodes, actor } = this.#algorithm
     const { adapted } = this.#group
@@ -160,7 +166,7 @@ export class GroupMember {
       'counters',
       () => [counters.version, counters.scheduleSteps, ...(adapted?.numbers ?? [])],
       ([version, scheduleSteps, ...numbers]) => {
-        // The versions differ if the replica was replaced, or if this shard has slept.
+        // The versions differ if the replica was replaced, or if this shard took no part in the last iterations.
         if (version !== counters.version) actor?.follow(parameters)
         counters.place(version!, scheduleSteps!)
         if (adapted) adapted.numbers = numbers
@@ -173,13 +179,16 @@ export class GroupMember {
     return this.shard?.lead(assignment) ?? this.iterate(assignment)
   }
 
-  /** Released peers know no demand, so it travels only in runs with a rule for their sizes, whose groups they do not join. */
-  #ifSized(demand: readonly number[]): readonly number[] {
+  /**
+   * Returns `demand` only if the run has a rule for its rollout size, and otherwise nothing. Peers of older releases do not send a demand
+   * for environments, but they also do not join the groups of such runs.
+   */
+  #ifRunHasSizeRule(demand: readonly number[]): readonly number[] {
     return this.#sizer.run.rule === null ? [] : demand
   }
 
   #takeDemand(take: (length: number) => Float64Array): void {
-    const [wanted = 0, least = 0] = take(this.#ifSized(this.#sizer.demand).length)
+    const [wanted = 0, least = 0] = take(this.#ifRunHasSizeRule(this.#sizer.demand).length)
     this.#sizer.groupDemand = [wanted, least]
   }
 
@@ -237,7 +246,7 @@ export class GroupMember {
       scheduleSteps,
       this.#algorithm.update.optimiser.count,
       ...this.#statistics(),
-      ...this.#ifSized(this.#sizer.groupDemand),
+      ...this.#ifRunHasSizeRule(this.#sizer.groupDemand),
       ...(this.#group.adapted?.numbers ?? []),
     ])
   }
@@ -286,7 +295,10 @@ function putBack(moments: RunningMoments, { own, others }: Known): void {
   moments.setOthers([others])
 }
 
-/** Undoes `setAside`, and counts the shards' new samples as this peer's own. Other peers' samples must not be sent back to them. */
+/**
+ * Undoes `setAside`, and adds `sums`, the new samples of all shards, to this peer's own statistics. The samples of other peers stay
+ * separate, so that they are not sent back to those peers.
+ */
 function addToOwn(moments: RunningMoments, known: Known, sums: Float64Array): void {
   putBack(moments, known)
   moments.addOwn(withSums({ count: 0, mean: known.all.mean, m2: new Float64Array(moments.size) }, sums))

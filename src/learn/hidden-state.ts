@@ -1,7 +1,7 @@
 /**
- * Tests whether earlier observations predict what the present one does not. Two small networks learn to predict the reward and the change
- * of each observed value. Both get the observation and the action, one also gets earlier observations, and steps that neither was trained
- * on decide between them.
+ * Tests whether an environment is partially observable, that is, whether earlier observations predict something that the current one does
+ * not. Two small networks learn to predict the reward and the change of each observed value. Both networks get the observation and the
+ * action, and the second also gets earlier observations. Their errors are compared on held-out steps.
  */
 import type { Engine } from '../engines/engine.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
@@ -9,26 +9,33 @@ import type { Transitions } from '../ports/learner.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
 import { initialParameters } from './networks/initialise.ts'
 
-/** How many steps ago the earlier observations were made. None is from before the episode, so the last is the episode's first. */
+/** How many steps back the earlier observations lie. A lag stops at the episode's start, so Infinity means its first observation. */
 const LAGS = [1, 2, 3, 4, Number.POSITIVE_INFINITY]
 /** Up to this many discrete actions are one-hot encoded. */
 const MOST_CHOICES = 32
 /** Values are clipped at this many standard deviations, so that no single step decides. */
 const CLIP = 5
-/** A value's squared changes count from this share of its variance. Smaller ones may be only the drift of the observation normaliser. */
+/**
+ * An observed value is predicted only if its mean squared change exceeds this fraction of its variance. Smaller changes may be only the
+ * drift of the observation normaliser.
+ */
 const LEAST_CHANGE = 1e-4
-/** The network without the past tries `again`, for longer, on the values that it predicted worse. */
+/**
+ * The updates of one fit. The network without earlier observations gets a second, longer fit (`again`) on the values that it predicted
+ * worse than the other network.
+ */
 const UPDATES = { usual: 400, again: 1_600 }
 const FIT = { batch: 128, learningRate: 0.02, heldOut: 1_024 }
 const LAYER = { kind: 'dense', units: 32, activation: 'relu' } as const
 
 /**
- * A value is hidden if the present leaves `unexplained` of its variance, and the past removes `removed` of that, beyond `errors` standard
- * errors. The first two are large, because the past also helps a little wherever the dynamics are only hard to fit.
+ * A predicted value depends on hidden state if three things hold. The current observation leaves more than the fraction `unexplained` of
+ * its variance. Earlier observations remove more than the fraction `removed` of that error. And this gain exceeds `errors` standard errors.
+ * Both fractions are large, because earlier observations also help a little wherever the dynamics are merely hard to fit.
  */
 const HIDDEN = { unexplained: 0.1, removed: 0.35, errors: 4 }
 
-/** Yields often, so that other work can run. */
+/** Whether `transitions` show that the environment is partially observable. The generator yields often, so that other work can run. */
 export function* hasHiddenState(engine: Engine, transitions: Transitions): Generator<void, boolean> {
   const rows = rowsOf(transitions)
   yield

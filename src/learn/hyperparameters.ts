@@ -45,8 +45,8 @@ export function resolveHyperparameters(algorithm: string, given: Readonly<Record
 }
 
 /**
- * The hyperparameters for a manifest: `given` over `preset` over the defaults. Those marked `added`, which older releases do not know, are
- * left out if they have their default, so that peers of those releases can join.
+ * The hyperparameters for a run's manifest. `given` overrides `preset`, which overrides the defaults. Hyperparameters marked `added` are
+ * unknown to older releases, and are left out if they have their default, so that peers of those releases can join.
  */
 export function overPreset(algorithm: string, preset: Values, given: Values): Values {
   const rules = algorithmNamed(algorithm).hyperparameters

@@ -1,6 +1,7 @@
 /**
  * Paces a learner whose peer averages gradients in a group (`Learner.inGroup`). An iteration is cut into stages at its all-reduces. The
- * update loop waits while `stands` is true. While a `stage` is pending, the loop calls `makeStage` instead of making an iteration.
+ * update loop waits while `stands` is true, which means that the group has not ordered the next stage yet. While a `stage` is pending, the
+ * loop calls `makeStage` instead of running a whole iteration.
  */
 import type { GroupAnswer, GroupOrder } from '../ports/group.ts'
 import type { PacedCore } from './calls.ts'

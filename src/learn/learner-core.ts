@@ -63,7 +63,7 @@ export class LearnerCore {
   /** Whether a mix resets the optimiser's moments. */
   readonly #resetMoments: boolean
 
-  /** `normalisers` are those of the environments' wrappers. `settings` are this shard's. */
+  /** `normalisers` are the running statistics of the environments' wrappers. `settings` are those of this shard (shards/settings.ts). */
   constructor(
     algorithm: Algorithm,
     engine: Engine,
@@ -136,7 +136,7 @@ export class LearnerCore {
   }
 
   restartEpisodeWindow(): void {
-    // The next rollout may have been collected already, before the change that empties the window, so its episodes are kept out too.
+    // The next rollout may already have been collected with the old policy, so its episodes are kept out of the mean return too.
     this.#algorithm.episodes.restart(this.#sizer.alone().usualFragment)
   }
 
@@ -144,7 +144,7 @@ export class LearnerCore {
     return this.#algorithm.episodes.solved
   }
 
-  /** The number of updates that produced the replica, including those before it was adopted. */
+  /** The number of updates that produced the replica, including those that another peer made before this peer copied it. */
   get version(): number {
     return this.#counts.adoptedVersion + this.#counts.updates
   }
@@ -179,8 +179,8 @@ export class LearnerCore {
   }
 
   /**
-   * `within` is the steps made so far in an update that is in progress, or null between updates. The statistics are those of the last
-   * update.
+   * The learner's progress report. `within` is the number of steps made so far in a running update, or null between updates. The training
+   * statistics are those of the last finished update.
    */
   progress(holding: boolean, cpuMs: number | null, within: number | null = null): Progress {
     const episodes = (within !== null && this.member?.shard?.preview()) || this.#algorithm.episodes
@@ -229,7 +229,7 @@ export class LearnerCore {
     return this.#algorithm.episodes.signs.recorder.latest
   }
 
-  /** The optimiser's step count, to which its moments belong. */
+  /** The optimiser's step count, which Adam's bias correction uses. */
   get optimiserSteps(): number {
     return this.#algorithm.update.optimiser.count
   }
@@ -271,14 +271,18 @@ export class LearnerCore {
     return { own: this.#normalisers.map((moments) => moments.own()), all: this.#normalisers.map((moments) => moments.all()) }
   }
 
-  /** Replaces what other peers have added to the replica's statistics, given as one list per peer. Throws `moments` if they do not fit. */
+  /**
+   * Replaces the part of the normaliser statistics that comes from other peers. `others` has one list of normalisers per peer. Throws
+   * `moments` if their sizes do not fit.
+   */
   mergeNormalisers(others: readonly (readonly Normaliser[])[]): void {
     const { critic } = this.#algorithm
     if (this.#sizer.division === null || !critic) this.#merge(others)
     else
       critic.keepValues(() => {
         this.#merge(others)
-        // However many peers were heard, their statistics stand for the rest of the rollout.
+        // However many peers have reported, their statistics together weigh as much as the part of the rollout that this peer does not
+        // collect, and at least as much as its own part.
         const { rollout, fraction = 1 } = this.#sizer.alone()
         const rest = Math.ceil(this.#sizer.run.agents * rollout * Math.max(1, 1 / fraction - 1))
         for (const moments of critic.normalisers) moments.setOthers([withCount(moments.others(), rest)])
@@ -302,7 +306,10 @@ export class LearnerCore {
     this.#algorithm.shrink?.(times, times)
   }
 
-  /** `take` answers the calls of averaging that are waiting. A gossip peer runs it between collecting a rollout and learning from it. */
+  /**
+   * Sets `take`, which answers the pending calls that deliver other peers' changes (ARRIVING in calls.ts). A peer that averages by gossip
+   * runs `take` between collecting a rollout and learning from it.
+   */
   takeArrivalsWith(take: () => void): void {
     this.#algorithm.update.takeArrivals = take
   }
@@ -311,12 +318,12 @@ export class LearnerCore {
     this.#sizer.division = division
   }
 
-  /** The fraction of one learner's rollout that this peer collects next, outside a group. */
+  /** The fraction of a whole rollout that this peer collects next. It is below 1 only if gossip peers divide the rollout among them. */
   get rolloutFraction(): number {
     return this.#sizer.division === null ? 1 : (this.#sizer.alone().fraction ?? 1)
   }
 
-  /** Continues from a search's candidate, whose normaliser statistics replace all of this learner's. */
+  /** Loads a candidate of a hyperparameter search. The candidate's normaliser statistics replace all of this learner's. */
   takeCandidate({ parameters, normalisers, steps }: Pick<Replica, 'parameters' | 'normalisers' | 'steps'>): void {
     this.#algorithm.network.write(this.#algorithm.parameters, parameters)
     this.#position.adoptedSteps = steps - this.steps

@@ -1,4 +1,4 @@
-/** Assembles a learner from its settings. learner-core.ts has what the learner then does. */
+/** Assembles a learner from its settings. The learner's behaviour is in learner-core.ts. */
 import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
 import { takesTurns } from '../envs/registry.ts'
@@ -22,10 +22,14 @@ import { requireSharing } from './sharing-support.ts'
 import type { StateFields } from './state.ts'
 
 /**
- * Builds the environments, network and algorithm that `settings` describe. `engine` replaces the one that the settings name. `threads` is
- * needed if `settings.actors` is above 0. `watch` is told of the environments' steps in the learner's own thread. `before` has the faults
- * counted in threads that this learner replaces. `link` is needed if the machine's plan has several shards, and says which of them this
- * learner is. Throws the errors of the registry and the engine, `hyperparameter` and `network_mismatch`.
+ * Builds the environments, network and algorithm that the settings describe. Throws the errors of the registry and the engine,
+ * `hyperparameter` and `network_mismatch`.
+ *
+ * - `engine` replaces the engine that the settings name.
+ * - `threads` is needed if `settings.actors` is above 0.
+ * - `watch` is notified of the environment steps in the learner's own thread.
+ * - `before` has the faults counted in threads that this learner replaces.
+ * - `link` is needed if the peer has several shards (shards/link.ts), and says which of them this learner is.
  */
 export async function createLearner(
   ofPeer: LearnerSettings,

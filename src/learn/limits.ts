@@ -1,4 +1,4 @@
-/** Limits of the learning part. */
+/** The numeric limits of learners, each with its reason. */
 
 /**
  * The most activations that a standalone policy may compute for one observation: four times the largest layer. This bounds the memory that
@@ -57,8 +57,8 @@ export const ABSURD_RETURN_RATIO = 10
 export const ABSURD_THRESHOLD_RATIO = 100
 
 /**
- * The learner gives up after this many consecutive updates that are not finite. One may be an unlucky batch; ten mean that the replica is
- * beyond repair.
+ * The learner gives up after this many consecutive updates that are not finite. A single such update may come from an unlucky batch; ten
+ * mean that the parameters are beyond repair.
  */
 export const MAX_BAD_UPDATES = 10
 
@@ -104,12 +104,12 @@ export const THREAD_ROLLOUT_STEPS = 16
 export const EPISODES_AHEAD = 4_096
 
 /**
- * The reads of a word (a 32-bit integer) in shared memory before a thread sleeps on it. They take a few microseconds, about as long as
- * waking the thread would.
+ * How often a thread polls a 32-bit integer in shared memory before it sleeps in `Atomics.wait`. The polls take a few microseconds, about
+ * as long as waking the thread would.
  */
 export const SPINS_BEFORE_SLEEP = 200
 
-/** The longest sleep on a shared word. An actor then checks whether it should stop, and the learner checks for other work. */
+/** The longest sleep in `Atomics.wait`. An actor then checks whether it should stop, and the learner checks for other work. */
 export const SLEEP_MS = 20
 
 /**
@@ -142,7 +142,7 @@ export const MAX_REMEMBERED_BYTES = 16 * 1_048_576
 
 /**
  * With an experience share below 1, the largest share of a learner's samples that may come from all other peers (MAX_FOREIGN_SHARE) and
- * from any one of them (MAX_AUTHOR_SHARE). A dishonest peer controls at most one sample in twenty.
+ * from any one sending peer (MAX_AUTHOR_SHARE). A dishonest peer controls at most one sample in twenty.
  */
 export const MAX_FOREIGN_SHARE = 0.2
 export const MAX_AUTHOR_SHARE = 0.05
@@ -154,8 +154,8 @@ export const MAX_AUTHOR_SHARE = 0.05
 export const MAX_FOREIGN_AUTHORS = 16
 
 /**
- * In an off-policy algorithm, other peers' steps earn updates as a peer's own do. This is the most updates that they can add between two of
- * the peer's own rollouts. A learner that is slower than all environments together then makes fewer updates per step.
+ * With a shared replay buffer, other peers' steps trigger updates just as a peer's own steps do. This is the most updates that they can add
+ * between two of the peer's own rollouts. A learner that cannot keep up with all peers' environments then makes fewer updates per step.
  */
 export const MAX_UPDATES_DUE = 64
 
@@ -170,8 +170,8 @@ export const MAX_FOREIGN_BYTES = 64 * 1_048_576
 export const OFFERED_TRANSITIONS = 64
 
 /**
- * Another peer's reward is implausible beyond this multiple of the largest own reward (or of 1). No task pays a thousand times more than it
- * has shown.
+ * A reward from another peer is rejected if it exceeds this multiple of this peer's largest reward magnitude (or of 1, if that is larger).
+ * Real rewards are not expected to be a thousand times larger than any seen so far.
  */
 export const MAX_REWARD_RATIO = 1_000
 
@@ -185,12 +185,12 @@ export const MAX_CATCH_UP_MS = 1_000
 export const MAX_ENVIRONMENT_SEED = 2_147_483_648
 
 /**
- * The steps by which an off-policy algorithm's workers may get ahead of a slow one. More would give a larger policy lag than actor threads
- * have.
+ * How many steps the fast environment workers of an off-policy algorithm may get ahead of a slow worker. More would give a larger policy
+ * lag than actor threads have.
  */
 export const AHEAD_STEPS = 64
 
-/** The most bytes of the later rollouts that fast workers fill while a slow one finishes. This bounds them if observations are images. */
+/** The most bytes of later rollouts that fast workers may fill while a slow worker finishes. This limit matters for image observations. */
 export const AHEAD_BYTES = 64 * 1_048_576
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Which hyperparameter a mistyped word or an unknown flag may mean, for a message. What `--set` accepts is translated in
- * settings/hyperparameters.ts.
+ * Guesses which hyperparameter a mistyped word or an unknown flag means, so that an error message can suggest it. The names that `--set`
+ * really accepts are translated in settings/hyperparameters.ts.
  */
 import { ALGORITHMS, algorithmNamed } from './algorithms/registry.ts'
 

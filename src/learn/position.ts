@@ -1,4 +1,7 @@
-/** Where a learner stands in its run: the steps and time that move its schedules, and whether its budget of steps is spent. */
+/**
+ * Tracks a learner's progress through its run: the steps and the time that advance its schedules, and whether its step budget is spent. A
+ * "horizon" here is the length of the schedules, like `total_timesteps` in Stable-Baselines3.
+ */
 import type { OthersSteps } from '../ports/learner.ts'
 import type { Horizon, LearnerSettings } from '../ports/learner-settings.ts'
 import { openPosition, schedulePosition } from './maths/schedules.ts'
@@ -6,7 +9,7 @@ import { GIVEN_HORIZON_FIELD, numberField, RUN_TIME_FIELD, type StateFields } fr
 
 const CONTINUED_FIELD = 'continuedHorizon'
 
-/** The horizon that the general defaults give a new run without a budget. */
+/** The schedule length that the general defaults give a new run without a budget. */
 const WITHOUT_BUDGET: Horizon = { horizonSteps: 1_000_000, horizonOpen: true }
 
 export class RunPosition {
@@ -17,9 +20,12 @@ export class RunPosition {
   runMs = 0
   /** The share of the schedules' remainder that is skipped. The peer raises it to anneal early when learning has reached a plateau. */
   shortened = 0
-  /** The horizon of the budget with which the run was continued. It holds where it is further away than the manifest's. */
+  /**
+   * The schedule length from the new budget of a resumed run, or null. It applies wherever it puts the schedules at an earlier position
+   * than the run's original length does.
+   */
   continued: Horizon | null = null
-  /** Whether the run was created with a horizon other than its budget. No later budget replaces that one. */
+  /** Whether the run was created with a schedule length that differs from its budget. A later budget never replaces such a length. */
   #isHorizonGiven: boolean
   readonly #settings: LearnerSettings
   readonly #own: { readonly steps: number }
@@ -50,7 +56,7 @@ export class RunPosition {
     return this.#settings.algorithm.horizonSeconds !== undefined
   }
 
-  /** The total against which the limit is checked. It changes only with an update, so a running learner stops only after one. */
+  /** The total steps that are compared with the budget. The number changes only after an update, so a learner never stops mid-update. */
   get settledTotal(): number {
     return this.#totalAtUpdate ?? this.learnedSteps
   }
@@ -59,7 +65,7 @@ export class RunPosition {
     return this.settledTotal >= this.#untilTotal || this.#own.steps >= this.#untilSteps
   }
 
-  /** The position of the schedules, in steps of their horizon. */
+  /** The position of the schedules, in steps from 0 to `horizonSteps`. */
   get scheduleAt(): number {
     const position = this.#unshortened
     return position + this.shortened * Math.max(0, this.#settings.algorithm.horizonSteps - position)
@@ -80,8 +86,8 @@ export class RunPosition {
   }
 
   /**
-   * Counts the other gossip peers' steps, after this peer has made `steps` as its `fraction` of a rollout. They count as the rest of that
-   * rollout, unless a budget needs their exact number.
+   * Adds the steps of the other gossip peers to the replica's count, after this peer has collected `steps` as its `fraction` of a rollout.
+   * The other peers are assumed to have collected the rest of that rollout, unless a total budget needs their reported steps.
    */
   addGossiped(steps: number, fraction: number): void {
     const { horizonCounts } = this.#settings.algorithm
@@ -105,7 +111,7 @@ export class RunPosition {
       )
     const { budget } = this.#settings
     if (!fields.restoring || budget === undefined || this.#isHorizonGiven || (this.continued === null && budget.isStated)) return
-    // A run that was only interrupted needs no budget to go on with its schedules.
+    // A run that is resumed without a budget keeps its schedules if they have not ended. Otherwise it gets schedules without an end.
     const hasEnded = this.#unshortened >= this.#settings.algorithm.horizonSteps
     this.continued = budget.horizon ?? (hasEnded ? WITHOUT_BUDGET : this.continued)
   }
@@ -127,10 +133,10 @@ export class RunPosition {
   #positionOn(horizon: Horizon): number {
     const { horizonSteps, horizonCounts, horizonSeconds } = horizon
     const counted = horizonCounts === 'peer' ? this.#own.steps : this.#totalSteps
-    // A guest cannot count the trusted peers' total, which is at least the leading peer's steps.
+    // An untrusted peer (a guest) cannot count the trusted peers' total. That total is at least the steps of the most advanced peer.
     const steps = horizonCounts === undefined ? this.learnedSteps : Math.max(counted, this.others.lead)
     const position = schedulePosition(horizon, steps, this.runMs)
-    // A deterministic learner ignores the clock, so in a run that ends at a time its steps move the schedules on.
+    // A deterministic learner ignores the clock, so in a run with a time budget its steps advance the schedules instead.
     return this.#settings.deterministic && horizonSeconds !== undefined ? Math.max(position, openPosition(horizonSteps, steps)) : position
   }
 }

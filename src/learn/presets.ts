@@ -16,14 +16,14 @@ import type { NetworkPlan } from './networks/networks.ts'
 export const DEFAULT_PRESET = 'default'
 
 /**
- * The defaults of version 0.2.0, including its tuned presets. SAC is an exception: version 0.2.0 already had a preset of this name for it,
- * with the untuned settings of an even earlier version, and the name keeps that meaning.
+ * The preset with the defaults of version 0.2.0, including that version's tuned presets. For SAC, the name selects the untuned settings of
+ * an even earlier version, as it does in version 0.2.0.
  */
 export const CLASSIC_PRESET = 'classic'
 
 /**
- * The name of the current general preset (the one for environments without a tuned preset), which can be chosen even if another one is the
- * default.
+ * The name of the current general preset, which serves environments without a tuned preset. The user can choose it by this name even if
+ * another preset is the default.
  */
 export const MODERN_PRESET = 'modern'
 
@@ -60,8 +60,8 @@ function generalPresets(algorithm: string, environment: string, game = false): R
 }
 
 /**
- * The key under which an environment's presets are stored. Gymnasium's Python environments share those of the built-in ones with the same
- * id, and all Atari games share one entry.
+ * The key under which an environment's presets are stored. A Gymnasium environment in Python shares the presets of the built-in environment
+ * with the same id, and all Atari games share one entry.
  */
 function nativeId(environment: string): string {
   return isGame(environment) ? 'Atari' : environment.replace(/^gym:/, '')

@@ -2,7 +2,7 @@
 import type { Progress } from '../ports/learner.ts'
 
 export class ReachWaiters {
-  /** The update count that each call waits for, by the function that resolves the call. */
+  /** Maps the function that resolves each pending call to the update count that the call waits for. */
   readonly #waiting = new Map<(progress: Progress) => void, number>()
 
   /** The lowest update count that a call waits for. Infinite if none waits. */

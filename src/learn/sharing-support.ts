@@ -1,4 +1,4 @@
-/** Whether an algorithm can learn from a given share of other peers' experience, by its definition. */
+/** Checks in an algorithm's definition whether it can learn from other peers' experience (`--share-experience`). */
 
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { assignedName, flag } from '../util/advice.ts'

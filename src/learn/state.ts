@@ -116,8 +116,8 @@ const NUMBERS = new Float64Array(0)
 const BYTES = new Uint8Array(0)
 
 /**
- * Changes a saved learner so that its environments begin new episodes and its random streams differ, so that whatever led to a crash or a
- * hang is not replayed. `life` counts the learner's restarts, and each value gives different streams. This relies on the field names
+ * Changes a saved learner so that its environments begin new episodes and its random streams differ. Whatever led to a crash or a hang is
+ * then not replayed. `life` counts the learner's restarts, and each value gives different streams. This relies on the field names
  * "environments" and "random" (see `environmentFields` and `randomField`).
  */
 export function withNewEpisodes(state: LearnerState, life: number): LearnerState {
@@ -158,7 +158,7 @@ export function savedScheduleSteps(state: LearnerState): number {
 /** The field for the run's elapsed time. It is saved only in runs whose schedules follow the clock. */
 export const RUN_TIME_FIELD = 'runMs'
 
-/** A field that is present if the run was created with a horizon other than its budget. */
+/** A field that is present if the run was created with a schedule length (`horizonSteps`) that differs from its budget. */
 export const GIVEN_HORIZON_FIELD = 'isHorizonGiven'
 
 /** The run's elapsed time when the learner was saved, in milliseconds, or 0 if it was not saved. */
@@ -216,7 +216,7 @@ export function normalisersOf(state: LearnerState): Normaliser[] {
   return savedNormalisers(state).map((moments) => moments.all())
 }
 
-/** Saves or restores a parameter-shaped vector, in canonical order. */
+/** Saves or restores an arena (an engine's buffer with one value per parameter), in canonical (engine-independent) order. */
 export function arenaField(fields: StateFields, name: string, network: EngineNetwork, arena: Arena): void {
   fields.floats(
     name,
@@ -232,7 +232,7 @@ export function optimiserFields(fields: StateFields, network: EngineNetwork, opt
   optimiser.count = numberField(fields, 'count', optimiser.count)
 }
 
-/** Saves or restores the first `used` elements of `array`. A state that holds the whole array fits too. */
+/** Saves or restores the first `used` elements of `array`. A saved state that holds the whole array can be restored too. */
 export function usedField(fields: StateFields, name: string, array: StateArray, used: number): void {
   fields.array(name, fields.has(name, array.length) ? array : array.subarray(0, used))
 }

@@ -1,8 +1,8 @@
 /**
- * Limits a learner's environment steps per second, to leave a machine free for other work or for a fair comparison. The learner asks between
- * steps or updates how long to wait. An update may overshoot, and the next one then waits longer. A learner that has fallen behind may exceed
- * the rate to catch up. If it is more than MAX_CATCH_UP_MS behind, as after a pause, counting starts again instead. The caller supplies all
- * times, in milliseconds.
+ * Limits a learner's environment steps per second, to leave a machine free for other work or for a fair comparison. The learner asks
+ * between steps or updates how long to wait. An update may overshoot, and the next one then waits longer. A learner that has fallen behind
+ * may exceed the rate to catch up. If it is more than MAX_CATCH_UP_MS behind, as after a pause, counting starts again instead. The caller
+ * supplies all times, in milliseconds.
  */
 import { MAX_CATCH_UP_MS } from './limits.ts'
 

@@ -35,9 +35,9 @@ export interface TaskPlan {
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
   /** The number of values in each of the wrappers' running statistics. */
   readonly normaliserSizes: readonly number[]
-  /** Absent if the hyperparameters' sizes hold for the whole run. */
+  /** The rule by which rollout and minibatch sizes follow the run's length. Absent if the hyperparameters fix them for the whole run. */
   readonly sizing?: Sizing
-  /** Set if PPO's general defaults train this run, and peers may divide its rollouts. */
+  /** Set if the run uses PPO's general defaults, and gossip peers may each collect a fraction of one rollout. */
   readonly isDivisible?: true
 }
 
@@ -75,7 +75,7 @@ export function planTask(task: Task): TaskPlan {
     const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
     requireLayout(task, network)
     requireChosen(network, task.convolves, task.criticLayers !== undefined)
-    const untunedValues = suited({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
+    const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
     return {
       ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
       ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
@@ -106,7 +106,8 @@ function requireSuitedSpaces(task: Task, wrapped: VectorEnvironment): void {
 }
 
 /**
- * The algorithm's preset for environments without a tuned one, fitted to this environment and step budget, with complete hyperparameters.
+ * Fits the algorithm's general preset, which serves environments without a tuned preset, to this environment and step budget. The result
+ * has complete hyperparameters.
  */
 function fittedTo(
   task: Task,
@@ -144,7 +145,7 @@ function fittedTo(
  * Shortens rollouts and shrinks the replay buffer if observations are so large that the preset's sizes would not fit. Removes the entropy
  * bonus for purely continuous actions, whose standard deviation it would increase without bound. The creator's choices are kept.
  */
-function suited(
+function limitedForSpaces(
   { hyperparameters, given = [] }: Task,
   { observationSpace, actionSpace }: VectorEnvironment,
 ): Readonly<Record<string, HyperValue>> {

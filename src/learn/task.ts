@@ -12,7 +12,7 @@ import type { ObservationLayout } from './defaults/shapes.ts'
 export interface TaskChoices {
   /** Innermost first. */
   readonly wrappers?: readonly WrapperUse[]
-  /** The wrappers from rl-zoo3's `env_wrapper`. They go inside all others, and replace those with the same id. */
+  /** The wrappers from rl-zoo3's `env_wrapper`. They are applied before all other wrappers, and replace those with the same id. */
   readonly innerWrappers?: readonly WrapperUse[]
   /** The number of stacked frames; 1 turns stacking off. */
   readonly frameStack?: number
@@ -30,7 +30,7 @@ export interface TaskChoices {
   readonly network?: NetworkSpec
   /** The activation of the dense layers. */
   readonly activation?: Activation
-  /** By default, each part of an observation is read as its shape and contents suggest. */
+  /** How the network reads two-dimensional observation parts. By default, each part's shape and contents decide. */
   readonly observationLayout?: ObservationLayout
   /** Log standard deviation of continuous actions at the start. */
   readonly logStdInit?: number
@@ -59,7 +59,7 @@ export interface Task extends TaskChoices, Pick<LagFacts, 'cooperation'> {
   readonly survey?: Survey | null
   /** Set if a custom model will replace the planned network. */
   readonly hasOwnModel?: true
-  /** Set if the engine has no layers for the rows of a table. */
+  /** Set if the engine cannot read an observation as a table, with layers that all rows share (docs/networks.md). */
   readonly lacksTables?: true
   /** Whether the policy is cloned from demonstrations first. */
   readonly isCloned?: true

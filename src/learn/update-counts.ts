@@ -1,4 +1,4 @@
-/** Counts a learner's updates, and ends a run whose updates keep being not finite. */
+/** Counts a learner's updates, and ends a run after too many consecutive updates whose loss or gradient is not finite. */
 import { GrapevineError } from '../util/errors.ts'
 import { MAX_BAD_UPDATES } from './limits.ts'
 
@@ -6,10 +6,13 @@ export class UpdateCounts {
   updates = 0
   badUpdates = 0
   badInARow = 0
-  /** The replica's updates that this peer did not make, because it adopted the replica. */
+  /** The updates that another peer had made to the replica before this peer copied it. */
   adoptedVersion = 0
 
-  /** `bad` names the terms that were not finite in an iteration of `updates` updates. Throws `diverged`. */
+  /**
+   * Records an iteration that made `updates` updates. `bad` names the loss terms that were not finite, or is null. Throws `diverged` after
+   * MAX_BAD_UPDATES consecutive iterations in which no update succeeded.
+   */
   judge(updates: number, bad: string | null, steps: number): void {
     if (bad !== null) this.badUpdates++
     if (updates > 0) this.badInARow = 0

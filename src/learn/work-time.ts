@@ -1,6 +1,6 @@
 /**
  * Adds up how long a learner collects and updates in one iteration of gradient averaging. The iteration runs in stages, with an all-reduce
- * between two of them. Timing the stages from outside would not do, because the learner may also collect while it waits for an all-reduce.
+ * between two of them. The stages cannot be timed from outside, because the learner may also collect while it waits for an all-reduce.
  */
 import type { GroupAnswer, GroupOrder, Worked } from '../ports/group.ts'
 

@@ -88,7 +88,7 @@ class Fit {
     for (let i = offset; i < offset + length; i++) this.#initial[i] = Math.min(initial[i]!, CLONED_LOG_STD)
   }
 
-  /** Trains on `episodes` with early stopping. Returns the lowest loss on `held`, and the number of updates that reached it. */
+  /** Trains on `episodes` with early stopping. Returns the lowest loss on the held-out episodes `held`, and the updates that reached it. */
   *trial(episodes: readonly Demonstration[], held: readonly Demonstration[]): Generator<undefined, { loss: number; updates: number }> {
     const update = this.#begin(episodes)
     let best = { loss: Infinity, updates: 0 }

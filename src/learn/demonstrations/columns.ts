@@ -31,13 +31,16 @@ interface Stored {
   readonly high?: readonly string[]
 }
 
-/** Whether a file's rows of shape `found` hold the column. A row may also be flat, or have further axes of length 1. */
+/** Whether a file's rows of shape `found` match the column. A row may also be flat, or have further axes of length 1. */
 export function fitsColumn(column: Column, found: readonly number[]): boolean {
   const { shape } = asFound(column, found)
   return [shape, [product(shape)]].some((axes) => squeezed(axes) === squeezed(found))
 }
 
-/** Stable-Baselines3 stores images with their channels first, also where the environment has them last. A Sequence gets the file's rows. */
+/**
+ * Adapts `column` to a file whose rows have the shape `found`. Stable-Baselines3 stores images with their channels first, even if the
+ * environment has them last. A Sequence takes the number of rows to which the file is padded.
+ */
 export function asFound(column: Column, found: readonly number[]): Column {
   if (column.isSequence) return found.length === 2 && found[1] === column.shape[1] ? { ...column, shape: found } : column
   const [height, width, channels] = column.shape

@@ -110,8 +110,8 @@ class Table {
   }
 
   /**
-   * A writer for the arrays `name`. Those of a `state` may have an extra row for each episode's end, and their discrete values are one-hot
-   * encoded.
+   * Returns a function that copies one step of the arrays `name` into a flat row. If `of` is `state`, the arrays may have an extra row for
+   * each episode's end, and their discrete values are one-hot encoded.
    */
   writer(name: string, columns: readonly Column[], of: 'state' | 'step'): Writer {
     const sources = columns.map((wanted) => {

@@ -78,7 +78,7 @@ function terminationRule(ends: readonly End[], kinds: number, { timeLimit, isRep
   if (kinds & TERMINATED) return ({ mark }) => (mark & TERMINATED) !== 0
   const over = kinds & TERMINAL ? TERMINAL : DONE | RESTARTED
   if (kinds & TRUNCATED) {
-    // As in Stable-Baselines3's `dones`, the flag may be set at every time limit as well.
+    // The end-of-episode flag may also be set at every time limit, as Stable-Baselines3's `dones` is.
     const includesLimits = over !== TERMINAL || ends.every(({ mark }) => !(mark & TRUNCATED) || mark & TERMINAL)
     return ({ mark }) => (mark & over) !== 0 && !(includesLimits && mark & TRUNCATED)
   }

@@ -60,7 +60,7 @@ export function wrapEpisodes(
   const normalisers = wrapped.moments.map((moments) => moments.all())
   const ofRewards = used.findIndex(({ id }) => id === 'normaliseRewards')
   if (playing.lacksRewards && ofRewards >= 0) {
-    // Zeros in the place of unknown rewards must not set the scale of the real ones.
+    // Missing rewards were filled with zeros. Reset the reward normaliser, so that those zeros do not set the scale of real rewards.
     const at = wrapFor(network.input, playback, used.slice(0, ofRewards)).moments.length
     normalisers[at] = new RunningMoments(wrapped.moments[at]!.size).all()
   }

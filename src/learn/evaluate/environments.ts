@@ -11,7 +11,10 @@ import { EVALUATION_ROWS } from '../limits.ts'
 import { type PlayedVector, playedVector } from './match.ts'
 import { evaluationWorkers } from './workers.ts'
 
-/** Python recreates an instance that raised, and its broken episode would be scored. This fails the evaluation, as a module's exception does. */
+/**
+ * Makes the evaluation fail if a Python environment raises, just as it does if a JavaScript environment throws. Otherwise the Python bridge
+ * would recreate the instance, and its broken episode would be scored.
+ */
 const FAILING: FaultTeller = {
   first: 0,
   tell(message) {
@@ -30,7 +33,7 @@ export function evaluationEnvironments(settings: LearnerSettings, faults?: Fault
   return playedVector(settings, makeVectorEnv(environment.id, rows, evaluationOptions(settings), faults, workers))
 }
 
-/** The environments of an evaluator beside training, spread evenly over `evaluationWorkers`. */
+/** The environments for evaluations during training, spread evenly over the workers that `evaluationWorkers` allows. */
 export function environmentsInWorkers(settings: LearnerSettings): PlayedVector {
   const workers = evaluationWorkers(settings)
   const faults = settings.inEvalEnv && sourceOf(settings.environment.id).inPython ? FAILING : undefined

@@ -86,7 +86,8 @@ export class EpisodeRunner {
       this.network.write(this.#snapshot.parameters, snapshot)
     }
     this.network.write(this.#parameters, parameters.subarray(0, this.network.parameterCount))
-    // Only training reads these statistics, whose size depends on the rows to which a Sequence is padded.
+    // The third normaliser of normaliseValues is left empty. Only training reads it, and its size depends on how many rows a Sequence
+    // observation is padded to.
     const [, , ofHorizon] = this.environment.values?.moments ?? []
     for (const [i, moments] of this.environment.moments.entries())
       moments.setOwn(normalisers[i]?.count && moments !== ofHorizon ? normalisers[i] : noMoments(moments.size))
@@ -100,7 +101,7 @@ export class EpisodeRunner {
     this.environment.reset(seed, this.#out.observations)
   }
 
-  /** A hash of the current observations of `rows` rows from `first` on. */
+  /** A hash of the current observations of `rows` rows, starting at row `first`. */
   seen(first: number, rows: number): number {
     const width = this.environment.observationSpace.low.length
     return hashed(1, new Int32Array(this.#out.observations.buffer), first * width, (first + rows) * width)

@@ -68,13 +68,19 @@ export interface Evaluation extends InfoMetrics {
 export class Evaluator {
   readonly #engine: Engine
   #runner: EpisodeRunner
-  /** Replaces the environments. After an `error` the new ones have room for more rows, or that error is thrown. */
+  /**
+   * Replaces the environments with new ones. If it is given an `error` about a Sequence observation with too many rows, the new
+   * environments have room for more rows. Any other error is thrown again.
+   */
   #renew: ((error?: unknown) => void) | null = null
   #isUsed = false
-  /** Null if the next evaluation is to be traced, and then the check that replays it. */
+  /**
+   * Whether the environment follows its seed. Null until an evaluation has been recorded for that check. After that it is a function that
+   * makes the check by replaying the evaluation, until `describe` replaces it with the result.
+   */
   #seeding: Seeding | (() => Seeding) | null = 'seeded'
   /** [rows] 1 once a row has played all its episodes. */
-  readonly #played: Uint8Array
+  readonly #isRowDone: Uint8Array
   /** The end-of-episode handler of the evaluation in progress. */
   #finish: EpisodeEnd | null = null
 
@@ -84,11 +90,14 @@ export class Evaluator {
    */
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine) {
     this.#engine = engine
-    this.#played = new Uint8Array(environment.count)
+    this.#isRowDone = new Uint8Array(environment.count)
     this.#runner = this.#runnerOf(environment, network)
   }
 
-  /** An evaluator in the environments that `open` creates. If a Sequence has too many rows, it begins again in new ones with more room. */
+  /**
+   * An evaluator in the environments that `open` creates. If a Sequence observation has more rows than it is padded to, the evaluation
+   * starts again in new environments with more room.
+   */
   static growing<P extends Played & { readonly inEvalEnv?: boolean | undefined }>(
     played: P,
     open: (played: P) => PlayedVector,
@@ -98,13 +107,14 @@ export class Evaluator {
     let current = played
     evaluator.#renew = (error) => {
       if (error !== undefined) current = withMoreRows(current, error)
-      // A simulator may allow no further instances beside the old ones.
+      // Close the old environments first, because a simulator may not allow further instances.
       evaluator.dispose()
       evaluator.#runner = evaluator.#runnerOf(open(current), current.network)
       evaluator.#isUsed = false
     }
     const { count, team, match } = evaluator.#runner.environment
-    // What may be a real system is not restarted for a check. Games count their distinct games instead.
+    // The seeding check restarts environments, so it is skipped for one that may be a real system. It is also skipped for games, which
+    // count their distinct games instead.
     const mayBeReal = hasIndex(played.environment.options) || (count === (team?.agents ?? 1) && !played.inEvalEnv)
     if (!mayBeReal && match === undefined) evaluator.#seeding = null
     return evaluator
@@ -112,12 +122,15 @@ export class Evaluator {
 
   #runnerOf(environment: PlayedVector, network: NetworkSpec): EpisodeRunner {
     const runner = new EpisodeRunner(environment, network, this.#engine, (...episode) => this.#finish?.(...episode))
-    environment.ignore?.(this.#played)
-    if (environment.match !== undefined) environment.match.idle = this.#played
+    environment.ignore?.(this.#isRowDone)
+    if (environment.match !== undefined) environment.match.idle = this.#isRowDone
     return runner
   }
 
-  /** The first call after an evaluation checks the seeding. That plays a few uncounted steps, and may replace the environments. */
+  /**
+   * Describes the policy's actions and the environment's seeding. The first call after an evaluation checks whether the environment follows
+   * its seed. That check plays a few uncounted steps, and may replace the environments.
+   */
   describe(): EvaluatorFacts {
     if (typeof this.#seeding === 'function') this.#seeding = this.#seeding()
     const { actionSpace: space, actionMasks } = this.#runner.environment
@@ -167,7 +180,7 @@ export class Evaluator {
     return trace.join()
   }
 
-  /** `trace` gets the observations and returns of the first TRACED_STEPS steps. */
+  /** Plays one evaluation. The observations' hashes and the returns of its first TRACED_STEPS steps are appended to `trace`. */
   *#playOnce(replica: ActingReplica, options: EvaluationOptions, trace: number[] | null): Generator<undefined, Evaluation> {
     const { episodes, deterministic, seed, snapshot, ended, progress, baseline, inOrder, mostLength = EVALUATION_EPISODE_STEPS } = options
     const runner = this.#runner
@@ -182,7 +195,7 @@ export class Evaluator {
     const next = Int32Array.of(0, ...end.subarray(0, count - 1))
     const random = deterministic ? null : seededRandom(seed, 'evaluation')
     const blind = baseline === undefined ? null : drawsOf(baseline, seed)
-    const idle = this.#played
+    const idle = this.#isRowDone
     let infos = null as InfoTable | null
     const cut = new Set<number>()
     const now = { played: 0, episodes, steps: 0 }
@@ -266,7 +279,7 @@ export class Evaluator {
   }
 }
 
-/** The draws from which `sampleAction` makes the actions of a baseline. */
+/** The source of the numbers from which `sampleAction` makes a baseline's actions: random numbers, or constants for a constant action. */
 function drawsOf(baseline: Baseline, seed: number): Pick<Random, 'uniform'> {
   if (baseline === 'random') return seededRandom(seed, 'baseline')
   const positions = [baseline].flat()

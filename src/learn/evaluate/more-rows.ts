@@ -1,10 +1,13 @@
-/** A policy's parameters do not depend on the rows of a Sequence, so an evaluation that meets too many begins again with room for more. */
+/**
+ * Lets an evaluation start again with more padding if a Sequence observation has too many rows. That is possible because a policy's
+ * parameters do not depend on the number of rows.
+ */
 import { isTooManyRows, MAX_ROWS_OPTION, maxRowsIn, roomFor } from '../../envs/max-rows.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { sequencesOf, withRowsOf } from '../networks/tables.ts'
 import type { Played } from './match.ts'
 
-/** `network` for an environment with these options. It stays as it is unless it has row layers for a Sequence. */
+/** Resizes the Sequence inputs of `network` to the row limit in the environment's `options`. A network without such inputs is unchanged. */
 export function networkFor(network: NetworkSpec, options: Played['environment']['options']): NetworkSpec {
   const maxRows = maxRowsIn(options)
   return withRowsOf(

@@ -89,7 +89,7 @@ export class InlineEvaluator implements ReplicaEvaluator {
     this.#evaluator = null
   }
 
-  /** An evaluator that threw or was stopped is not reused. */
+  /** Runs `work` on the evaluator, which is created if needed. An evaluator that threw or was stopped is not reused. */
   async #using<T>(work: (evaluator: Evaluator) => Promise<T>): Promise<T> {
     const evaluator = this.#evaluator ?? (await evaluatorFor(this.#settings))
     this.#evaluator = null

@@ -1,6 +1,6 @@
 /** Wins, draws and losses of an evaluation in a game. */
 
-/** A game is won where the policy's return is above 0. */
+/** A game counts as won if the policy's return is above 0, and as drawn if it is 0. */
 export interface Outcomes {
   readonly wins: number
   readonly draws: number

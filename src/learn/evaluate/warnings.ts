@@ -2,7 +2,7 @@
 import type { EvaluationWarning, Seeding } from '../../ports/evaluator.ts'
 import { assignment, byCaller } from '../../util/advice.ts'
 
-/** `cut` of the `played` episodes did not end; `wanted` were asked for. */
+/** The warning that `cut` of the `played` episodes were stopped after `mostLength` steps. `wanted` episodes were asked for. */
 export function cutWarning(cut: number, played: number, wanted: number, mostLength: number): EvaluationWarning {
   const others = played < wanted ? `, and ${wanted - played} more were not played` : ''
   const steps = mostLength.toLocaleString('en-US')
@@ -24,7 +24,10 @@ function alone(): string {
   return byCaller({ shell: 'eval --n-envs 1', python: 'policy.evaluate(n_envs=1)', typescript: 'policy.evaluate({ nEnvs: 1 })' })
 }
 
-/** Unseeded randomness alone does no harm, but in an evaluation environment it may hide that a validation set is played in order. */
+/**
+ * Warns if the environment does not follow its seed. Unseeded randomness is harmless in itself, so it is reported only for a separate
+ * evaluation environment, where it may hide that a validation set is played in order.
+ */
 export function seedingWarnings(seeding: Seeding | null, episodes: number, inEvalEnv: boolean): EvaluationWarning[] {
   if (seeding !== 'ordered' && !(seeding === 'unseeded' && inEvalEnv)) return []
   const effect =

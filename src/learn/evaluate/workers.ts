@@ -4,16 +4,22 @@ import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { StepCost } from '../../ports/machine.ts'
 import { MAX_EVALUATION_ROWS } from '../limits.ts'
 
-/** With faster steps, a short run's evaluations would be over before further workers have started. */
+/**
+ * An evaluation uses several workers only if a step takes at least this many milliseconds. With faster steps, a short run's evaluations
+ * would be over before further workers have started.
+ */
 export const LEAST_STEP_MS = 0.2
 
-/** A run's Python workers pay from this step time, in milliseconds, because they start side by side. */
+/** Replaces LEAST_STEP_MS for a run's Python environments. It is lower because their workers start in parallel. */
 const LEAST_PYTHON_STEP_MS = 0.1
 
-/** The share of the memory limit that the workers of a saved policy may take. A run may be training beside them. */
+/** The share of the memory limit that the workers for evaluating a saved policy may take. A run may be training at the same time. */
 const MEMORY_SHARE = 0.25
 
-/** The workers that the machine's plan allows, if steps are slow enough for several. A deterministic run does not depend on the cores. */
+/**
+ * The number of workers for a run's evaluations: as many as the machine's plan allows, if steps are slow enough for several. A
+ * deterministic run uses one worker, so that its results do not depend on the cores.
+ */
 export function evaluationWorkers({ machine, deterministic, environment }: LearnerSettings): number {
   const leastMs = sourceOf(environment.id).inPython ? LEAST_PYTHON_STEP_MS : LEAST_STEP_MS
   if (machine === undefined || deterministic || machine.wholeVectors || (machine.step?.stepMs ?? 0) < leastMs) return 1
@@ -21,7 +27,10 @@ export function evaluationWorkers({ machine, deterministic, environment }: Learn
   return Math.min(machine.evaluationWorkers ?? machine.workers, MAX_EVALUATION_ROWS)
 }
 
-/** The workers for `copies` environments of a saved policy: enough to keep the cores busy, and so more of them if steps wait. */
+/**
+ * The number of workers that evaluate a saved policy in `copies` environments. It is enough to keep the cores busy, and so is larger if the
+ * environment spends part of each step waiting.
+ */
 export function workersFor(step: StepCost, copies: number, machine: { readonly cores: number; readonly memoryBytes: number }): number {
   if (step.stepMs < LEAST_STEP_MS) return 1
   const useful = (machine.cores * step.stepMs) / step.cpuMs

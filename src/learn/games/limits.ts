@@ -13,7 +13,7 @@ export const MOST_SCORED_MOVES = 1_000
 /** The moves played against snapshots per move of self-play: half of SCORED_SHARE, because two networks act in these games. */
 export const RATED_SHARE = 1 / 32
 
-/** Steps before the first snapshot is rated: an earlier one would only be noise around the untrained network. */
+/** The steps before the first snapshot is rated. An earlier snapshot would differ from the untrained network only by noise. */
 export const FIRST_SNAPSHOT_STEPS = 10_000
 
 /** The most snapshots that a policy is rated against. [PufferLib] */
@@ -41,7 +41,7 @@ export const LOST_BY_ERRORS = 2
 export const RIVAL_EVERY_ROWS = 5
 
 /**
- * A later checkpoint of a game counts as equal to the best if it is within this many standard errors. Returns against a fixed opponent
- * level off long before learning does, and the highest return is then only the luckiest.
+ * A later checkpoint of a game counts as equal to the best if its return is within this many standard errors. Returns against a fixed
+ * opponent level off long before learning does, and the highest return is then only the luckiest.
  */
 export const EQUAL_WITHIN_ERRORS = 2

@@ -1,8 +1,8 @@
 /**
  * Earlier snapshots of a policy, with their Elo ratings. The first is the untrained network, rated 0. A new snapshot plays each of the
- * others, one match per call so that the learner is never held up for long. If any beat it, it plays a rematch against the clearest winner.
- * If it loses that too, the winner becomes the `rival`, which plays one side in some training games, until the next snapshot is rated. A
- * full pool drops a snapshot where they are most closely spaced.
+ * others, one match per call so that the learner is never held up for long. If the new snapshot loses any match, it plays a rematch against
+ * the clearest winner. If it loses the rematch too, the winner becomes the `rival`, which plays one side in some training games until the
+ * next snapshot is rated. A full pool drops a snapshot where the snapshots are closest together in steps.
  */
 import type { Evaluation } from '../evaluate/evaluate.ts'
 import type { StateFields } from '../state.ts'

@@ -24,7 +24,7 @@ export class Rival implements OtherPlayer {
     this.#first = first
   }
 
-  /** Saves or restores the rival, for the other shards. */
+  /** Saves or restores the rival, so that the first shard can send it to the other shards. */
   state(fields: StateFields, parameterCount: number): void {
     if (fields.restoring) this.parameters = fields.has('rival') ? new Float32Array(parameterCount) : null
     if (this.parameters !== null) fields.array('rival', this.parameters)

@@ -93,7 +93,10 @@ export class SelfPlay {
     this.#rival.seat = Math.abs(Math.round(this.#pool.rating)) % 2
   }
 
-  /** Plays games against the fixed opponent, equally many in each seat, and returns their number: two while their length is unknown. */
+  /**
+   * Plays games against the fixed opponent, equally many as each player, and returns their number. It plays two games as long as their
+   * length is unknown.
+   */
   #score(played: number): number {
     const pairs = Math.floor(MOST_SCORED_MOVES / (2 * (this.#algorithm.episodes.lengthMean ?? MOST_SCORED_MOVES)))
     const games = Math.min(2 * Math.max(1, pairs), EVALUATION_EPISODES)

@@ -5,7 +5,7 @@
 import type { GoalLayout } from '../../envs/goals/layout.ts'
 import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
 
-/** The goal values (1 MiB) after which the rest of a batch goes into another call of the environment. */
+/** The most goal values (1 MiB) in one call of `compute_reward`. The rest of a batch goes into another call. */
 const CALL_VALUES = 262_144
 
 export class GoalQuestions {

@@ -3,9 +3,9 @@
  * replay buffer, most get a goal that was achieved later in their episode. Their n-step return, discount and next observation are rebuilt
  * for that goal, with one call of the environment for the batch.
  *
- * A relabelled reward is `compute_reward` for the new goal, plus whatever the real reward had beyond `compute_reward` for the real goal.
- * That difference is measured for every step soon after it is stored. A step keeps its real goal until then, and for good if the difference
- * is unknown.
+ * A relabelled reward is `compute_reward` for the new goal, plus the difference between the real reward and `compute_reward` for the real
+ * goal. That difference is measured for every step soon after the step is stored. A step keeps its real goal until then, and permanently if
+ * the difference cannot be measured.
  */
 import type { GoalLayout } from '../../envs/goals/layout.ts'
 import type { GoalRewards } from '../../envs/types.ts'
@@ -152,8 +152,7 @@ export class Hindsight {
       if (this.#goals[i] !== NONE) this.#questions.copyGoal(this.#goals[i]!, 'achieved', observations, i * this.#width + desired)
   }
 
-  /** Saves or restores the state that belongs to the replay buffer's contents. */
-  /** `filled` is the number of slots in use. */
+  /** Saves or restores the state that belongs to the replay buffer's contents. `filled` is the number of slots in use. */
   state(fields: StateFields, filled: number): void {
     usedField(fields, 'successors', this.#successors, filled)
     randomField(fields, 'goals', this.#options.random)

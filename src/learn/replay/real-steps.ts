@@ -13,7 +13,10 @@ import type { GoalQuestions } from './goal-questions.ts'
 import { RewardDifferences } from './reward-differences.ts'
 import { StepInfos } from './step-infos.ts'
 
-/** Steps whose real rewards are compared in one call of the environment: enough to make the call cheap, and a tiny part of a buffer. */
+/**
+ * The number of steps whose real rewards are compared with `compute_reward` in one call. It is enough to make the call's overhead small,
+ * and still a tiny part of a replay buffer.
+ */
 const COMPARED_AT_ONCE = 64
 
 /**
@@ -48,7 +51,7 @@ type Waiting = readonly [from: number, to: number, reward: number, terminated: n
 const WAITING_NUMBERS = 5
 
 export class RealSteps {
-  /** For each slot, the real reward of the step from it minus that of `compute_reward`. NaN if unknown. */
+  /** For each slot, the real reward of its step minus the reward from `compute_reward`. NaN if unknown. */
   readonly differences: Float32Array
   readonly infos: StepInfos
   readonly #options: RealStepsOptions

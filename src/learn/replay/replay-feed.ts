@@ -1,8 +1,11 @@
 /**
  * Feeds actors' rollouts into the replay buffer as n-step transitions, and counts their steps and episodes. Initial priorities come from
  * the actors' own Q values; actors without Q values must use uniform replay. In a multi-agent environment, the rows of agents that took no
- * part in a step are left out. So are steps whose values were held back, and the steps before them once their episode has run away. A
- * critic would bootstrap from such transitions for as long as the buffer keeps them.
+ * part in a step are left out.
+ *
+ * Steps in which the wrapper screenOutliers replaced a value that grew too fast (`Experience.held`) are left out too. If an episode's
+ * values explode (`HELD.runaway`), its preceding steps are also discarded. Otherwise a critic would bootstrap from such transitions for as
+ * long as the buffer keeps them.
  */
 import { readGoalInfo } from '../../envs/goals/infos.ts'
 import { boxSpace } from '../../envs/spaces.ts'
@@ -17,7 +20,10 @@ import type { RewardUnits } from './units.ts'
 /** The range of stored continuous actions, which are not yet scaled to the environment's bounds. */
 const SQUASHED = boxSpace([1], -1, 1)
 
-/** At least this many steps of an episode are discarded when it runs away. Values that grow by 3 % a step get that far in fewer. */
+/**
+ * When an episode's values explode, at least this many of its last steps are discarded. Values that grow by 3 % per step need fewer steps
+ * than this to count as exploding.
+ */
 const DISCARDED_STEPS = 256
 
 export interface ReplayFeedOptions {

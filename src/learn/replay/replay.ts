@@ -172,7 +172,7 @@ export class PrioritisedReplay implements TransitionSink {
     this.#priorities.set(slot, this.#priority(tdError))
   }
 
-  /** The transition in `slot` is never drawn again. */
+  /** Ensures that the transition in `slot` is never drawn again. */
   discard(slot: number): void {
     this.#priorities.set(slot, 0)
   }
@@ -260,7 +260,7 @@ export class PrioritisedReplay implements TransitionSink {
     return sum / slots.length
   }
 
-  /** Only the filled slots are saved. */
+  /** Saves or restores the buffer. Only the filled slots are saved. */
   state(fields: StateFields): void {
     fields.numbers(
       'counters',

@@ -10,12 +10,12 @@ import type { StateFields } from '../state.ts'
 /** The number of differing steps that triggers a warning. Rounding at the edge of a goal, or a crashed episode, can explain fewer. */
 const WARNING_STEPS = 5
 
-/** The fewest steps that reached their goal, and that missed it, before the two kinds are compared. */
+/** The fewest steps that reached their goal, and the fewest that missed it, before the two kinds of step are compared. */
 const COMPARED_STEPS = 10
 
 /**
- * The difference depends on the goal if its frequency in steps that reached the goal and in steps that missed it is at least this far
- * apart.
+ * Reward differences count as depending on the goal if their frequencies in steps that reached the goal and in steps that missed it are at
+ * least this far apart.
  */
 const DEPENDENT_GAP = 0.8
 
@@ -56,7 +56,7 @@ export class RewardDifferences {
     return counts[MISSED + 1]! + counts[REACHED + 1]! < WARNING_STEPS ? undefined : { stopped: false, reason: example }
   }
 
-  /** Checkpoints of version 0.3.0 lack this field. */
+  /** Saves or restores the counts. Checkpoints of version 0.3.0 lack this field. */
   state(fields: StateFields): void {
     if (!fields.restoring || fields.has('rewardDifferences')) fields.array('rewardDifferences', this.#counts)
   }

@@ -112,8 +112,7 @@ export class SumTree {
     for (let i = 0; i < n; i++) indices[i] = at[i]! - this.capacity
   }
 
-  /** Saves or restores the leaves. The sums are recomputed on restore. */
-  /** All priorities from `filled` on are 0. */
+  /** Saves or restores the first `filled` leaves; all later priorities must be 0. The sums are recomputed on restore. */
   state(fields: StateFields, filled = this.capacity): void {
     const nodes = this.#nodes
     usedField(fields, 'priorities', nodes.subarray(this.capacity), filled)

@@ -47,7 +47,7 @@ export class UniformSlots {
     }
   }
 
-  /** No slot from `filled` on is flagged. */
+  /** Saves or restores the flags of the first `filled` slots. No later slot may be flagged. */
   state(fields: StateFields, filled = this.#flags.length): void {
     const leaves = leavesFor(this.#flags.length)
     const priorities = new Float64Array(fields.has('priorities', leaves) ? leaves : filled)

@@ -25,8 +25,8 @@ export const NOMINATION_ERRORS = 1.5
 export const CHECK_ERRORS = 2
 
 /**
- * The standard errors by which a score that another peer claims may exceed what this peer measures for the same candidate. The margin is
- * wide because both are noisy, and the best of many claims tends to be a lucky one.
+ * The standard errors by which the score that another peer reports for a candidate may exceed this peer's measurement of it. The margin is
+ * wide because both numbers are noisy, and the best of many reported scores tends to be a lucky one.
  */
 export const CLAIM_ERRORS = 6
 
@@ -52,17 +52,18 @@ export const KEPT_EVENTS = 64
 export const MOST_DIVERGENCES = 12
 
 /**
- * A candidate that copies another draws this many perturbations of the copied hyperparameters. It takes the one that most consistently
- * continues in the direction from its own old values to the copied ones.
+ * A candidate that copies another draws this many perturbations of the copied hyperparameters. It takes the perturbation that most
+ * consistently continues in the direction from its own old values to the copied values.
  */
 export const PERTURBATIONS = 4
 
 /**
- * Where the first candidates draw their learning rate, apart from the one that keeps the user's hyperparameters. Each entry starts an
- * interval of width RATE_PLACE_WIDTH, both as fractions of the searched range. Fixed intervals are needed because three uniform draws miss
- * the top sixth of the range six times in ten, and small perturbations cannot get there across rates that are all bad.
+ * The intervals from which the first candidates draw their learning rate, except for the candidate that keeps the user's hyperparameters.
+ * Each entry starts an interval of width RATE_PLACE_WIDTH, both as fractions of the searched range. Fixed intervals are needed because
+ * three uniform draws miss the top sixth of the range six times in ten, and small perturbations cannot get there across rates that are all
+ * bad.
  */
 export const RATE_PLACES = [0.9, 0, 0.67, 0.23] as const
 export const RATE_PLACE_WIDTH = 0.1
-/** The first this many entries of RATE_PLACES are the ends of the range. */
+/** How many entries at the start of RATE_PLACES lie at an end of the searched range. */
 export const END_PLACES = 2

@@ -1,10 +1,10 @@
 /**
  * Population-based training on one peer. Its candidates (`members` in the code) take turns in one learner, on the same environments and
- * replay buffer. Each turn ends with a score on fresh episodes. After every candidate has had a turn, those that are behind copy a local
- * one that is ahead. Other peers' candidates arrive through `answer`.
+ * replay buffer. Each turn ends with a score on fresh episodes. After every candidate has had a turn, those that are behind copy a better
+ * candidate of this peer. Other peers' candidates arrive through `answer`.
  *
  * A candidate's schedules advance by the steps of all candidates that share the learner, so they end at the peer's `horizonSteps`.
- * Everything here is synchronous, and follows from the seeds and the calls.
+ * Everything here is synchronous, and depends only on the seeds and the calls.
  */
 import type { CandidateState, Copy, Finding, SearchAnswer, SearchCall, SearchEvent, SearchProgress } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
@@ -143,8 +143,8 @@ export class Population {
   }
 
   /**
-   * Adjusts the wanted number of candidates to `peers`. Surplus ones that have not had a turn are dropped at once; the others stay until
-   * all have a score.
+   * Adjusts the wanted number of candidates to the number of `peers`. Surplus candidates that have not had a turn are dropped at once. The
+   * other surplus candidates stay until all have a score.
    */
   #expect(peers: number): void {
     const { members, current } = this.#roster
@@ -200,8 +200,8 @@ export class Population {
   }
 
   /**
-   * Replaces a diverged candidate by the best other local one. Without one, it restarts from its own last turn with new values, and if that
-   * diverges too, from the run's initial weights.
+   * Replaces a diverged candidate with this peer's best other candidate. If there is none, the candidate restarts from its own last turn
+   * with new hyperparameters, and if that diverges too, from the run's initial weights.
    */
   #recover(): void {
     const member = this.#current

@@ -26,9 +26,9 @@ export interface Nominee<Other> {
 }
 
 /**
- * The others that a candidate with the latest score `own` should check, in order. Empty unless the candidate is in the worse half. Only
- * those clearly ahead are listed, best first, except that `pick` in [0, 1) chooses the very first among the best quarter, so that not all
- * copy the same one.
+ * The other candidates that a candidate with the latest score `own` should be compared with on fresh episodes, in order. Empty unless the
+ * candidate is in the worse half. Only those clearly ahead are listed, best first. But the very first is chosen among the best quarter by
+ * `pick` in [0, 1), so that not all candidates copy the same rival.
  */
 export function nominees<Other extends { readonly scores: readonly Score[] }>(
   own: Score,

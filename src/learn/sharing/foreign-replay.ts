@@ -30,7 +30,7 @@ export class ForeignReplay implements Sharing {
   readonly format: TransitionFormat
   readonly #options: ForeignReplayOptions
   readonly #rowsOfOne: number
-  readonly #places: number
+  readonly #sectionCount: number
   /** Each author's buffer, ordered from least to most recently heard. */
   readonly #authors = new Map<string, PrioritisedReplay>()
   /** Views of this peer's own rows of the batch, indexed by the number of authors in the batch. */
@@ -49,10 +49,10 @@ export class ForeignReplay implements Sharing {
     this.format = format
     this.#options = options
     this.#rowsOfOne = ofOne
-    this.#places = Math.floor(all / ofOne)
+    this.#sectionCount = Math.floor(all / ofOne)
     const from = (place: number) => rows - place * ofOne
-    this.#own = Array.from({ length: this.#places + 1 }, (_, places) => rowsOfBatch(batch, 0, from(places)))
-    this.#parts = Array.from({ length: this.#places }, (_, place) => rowsOfBatch(batch, from(place + 1), from(place)))
+    this.#own = Array.from({ length: this.#sectionCount + 1 }, (_, places) => rowsOfBatch(batch, 0, from(places)))
+    this.#parts = Array.from({ length: this.#sectionCount }, (_, place) => rowsOfBatch(batch, from(place + 1), from(place)))
   }
 
   /** The batch's slots in this peer's own buffer. */
@@ -72,21 +72,21 @@ export class ForeignReplay implements Sharing {
   sample(random: Random, beta: number): void {
     // Skip authors with fewer transitions than rows, which would be drawn repeatedly. An author's transition takes two slots, one for its
     // observation and one for the next.
-    const ready = [...this.#authors.values()].filter((memory) => memory.size >= 2 * this.#rowsOfOne)
-    const places = Math.min(this.#places, ready.length)
+    const ready = [...this.#authors.values()].filter((buffer) => buffer.size >= 2 * this.#rowsOfOne)
+    const places = Math.min(this.#sectionCount, ready.length)
     this.#drawn = Array.from({ length: places }, (_, place) => ready[(this.#turn + place) % ready.length]!)
     this.#turn = (this.#turn + places) % Math.max(1, ready.length)
     this.#options.own.sample(random, beta, this.#own[places]!)
-    for (const [place, memory] of this.#drawn.entries()) memory.sample(random, beta, this.#parts[place]!)
+    for (const [place, buffer] of this.#drawn.entries()) buffer.sample(random, beta, this.#parts[place]!)
   }
 
   /** Updates the priorities of the drawn transitions from `tdErrors`, which are in batch order. */
   update(tdErrors: Float32Array): void {
     const { slots } = this.#own[this.#drawn.length]!
     this.#options.own.update(slots, tdErrors.subarray(0, slots.length))
-    for (const [place, memory] of this.#drawn.entries()) {
+    for (const [place, buffer] of this.#drawn.entries()) {
       const end = tdErrors.length - place * this.#rowsOfOne
-      memory.update(this.#parts[place]!.slots, tdErrors.subarray(end - this.#rowsOfOne, end))
+      buffer.update(this.#parts[place]!.slots, tdErrors.subarray(end - this.#rowsOfOne, end))
     }
   }
 
@@ -102,20 +102,20 @@ export class ForeignReplay implements Sharing {
   take(author: string, experience: SharedExperience): boolean {
     if (experience.kind !== 'transitions') return false
     if (!arePlausible(experience.rewards, this.#options.own.largestReward)) return false
-    const memory = this.#authors.get(author) ?? this.#newMemory()
-    setLatest(this.#authors, author, memory, MAX_FOREIGN_AUTHORS)
-    storeIn(memory, experience)
+    const buffer = this.#authors.get(author) ?? this.#newBuffer()
+    setLatest(this.#authors, author, buffer, MAX_FOREIGN_AUTHORS)
+    storeIn(buffer, experience)
     return true
   }
 
   describe(statistics: Record<string, number>): void {
     let size = 0
-    for (const memory of this.#authors.values()) size += memory.size / 2
+    for (const buffer of this.#authors.values()) size += buffer.size / 2
     statistics['replay/foreign_size'] = size
     statistics['replay/foreign_share'] = (this.#drawn.length * this.#rowsOfOne) / this.#options.batch.slots.length
   }
 
-  #newMemory(): PrioritisedReplay {
+  #newBuffer(): PrioritisedReplay {
     const { format, alpha } = this.#options
     const shape = shapeOf(format)
     const bytesOfOne = replayBytes({ capacity: 2, ...shape })

@@ -15,7 +15,7 @@ interface ForeignRolloutsOptions {
   readonly actionSpace: Space
   /** Share of the updates that may be made from others' rollouts. */
   readonly share: number
-  /** Updates after which a rollout that waits is dropped. */
+  /** A rollout that has waited for more than this many updates is dropped. */
   readonly maxLag: number
 }
 
@@ -31,7 +31,7 @@ export class ForeignRollouts implements Sharing {
   readonly #spacing: number
   readonly #authorSpacing: number
   readonly #waiting = new Map<string, Waiting>()
-  /** Update at which each author had its last turn. */
+  /** For each sending peer, the number of the last update that used one of its rollouts. */
   readonly #lastOf = new Map<string, number>()
   readonly #own: Experience
   /** True until `#own` has been offered to other peers. */

@@ -1,4 +1,7 @@
-/** `learning.SharedRollouts`, which custom algorithms of earlier releases use. It collects from this peer's environments only. */
+/**
+ * Keeps `learning.SharedRollouts` available for custom algorithms written for earlier releases. The class collects from this peer's
+ * environments only.
+ */
 import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { experienceShape } from '../collect/collector.ts'

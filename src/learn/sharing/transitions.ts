@@ -15,7 +15,7 @@ export function shapeOf({
 }
 
 /** A copy of the transitions in `slots`, for sending to other peers. Null if `slots` is empty. */
-export function copiedFrom(memory: PrioritisedReplay, slots: Int32Array, format: TransitionFormat): SharedTransitions | null {
+export function copiedFrom(buffer: PrioritisedReplay, slots: Int32Array, format: TransitionFormat): SharedTransitions | null {
   const n = slots.length
   if (n === 0) return null
   const nextMasks = format.masked === true ? new Uint8Array(n * (format.actions ?? 0)) : null
@@ -26,9 +26,9 @@ export function copiedFrom(memory: PrioritisedReplay, slots: Int32Array, format:
     actions: format.actions === null ? new Float32Array(n * (format.actionWidth ?? 0)) : new Int32Array(n),
     rewards: new Float32Array(n),
     discounts: new Float32Array(n),
-    tdErrors: Float32Array.from(slots, (slot) => memory.tdError(slot)),
+    tdErrors: Float32Array.from(slots, (slot) => buffer.tdError(slot)),
   }
-  memory.copy({ slots, ...copied, nextMasks })
+  buffer.copy({ slots, ...copied, nextMasks })
   return nextMasks === null ? copied : { ...copied, nextMasks }
 }
 
@@ -36,12 +36,12 @@ export function copiedFrom(memory: PrioritisedReplay, slots: Int32Array, format:
  * Stores each transition in two slots: its observation, and the next one. The buffer's capacity must be even, so that an observation and
  * its successor are overwritten together.
  */
-export function storeIn(memory: PrioritisedReplay, transitions: SharedTransitions): void {
+export function storeIn(buffer: PrioritisedReplay, transitions: SharedTransitions): void {
   const { observations, nextObservations, nextMasks = null, actions, rewards, discounts, tdErrors } = transitions
   for (let i = 0; i < rewards.length; i++) {
-    const slot = memory.push(observations, i)
-    memory.act(slot, actions, i)
-    memory.transition(slot, actions[i]!, rewards[i]!, discounts[i]!, memory.push(nextObservations, i, nextMasks), tdErrors[i]!)
+    const slot = buffer.push(observations, i)
+    buffer.act(slot, actions, i)
+    buffer.transition(slot, actions[i]!, rewards[i]!, discounts[i]!, buffer.push(nextObservations, i, nextMasks), tdErrors[i]!)
   }
 }
 
