@@ -22,8 +22,8 @@ const FLOAT_BYTES = Float32Array.BYTES_PER_ELEMENT
 const STEP_FLOATS = 6
 
 /**
- * The engine keeps ROW_MATRICES activation matrices [rows, units] for each sample of a table observation (docs/networks.md), and holds those
- * of at least LEAST_ROW_SAMPLES samples at once.
+ * The engine keeps ROW_MATRICES activation matrices [rows, units] for each sample of a table observation (docs/networks.md), and holds
+ * those of at least LEAST_ROW_SAMPLES samples at once.
  */
 const ROW_MATRICES = 6
 const LEAST_ROW_SAMPLES = 4
