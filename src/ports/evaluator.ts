@@ -1,6 +1,6 @@
 /**
- * The peer's interface to evaluation. A frozen copy of the replica plays whole episodes without affecting training, in its own thread
- * (daemon) or inline on virtual time (simulator). All values can be structured-cloned.
+ * The peer's interface to evaluation. A frozen copy of the replica (this peer's weights and normalisers) plays whole episodes without
+ * affecting training, in its own thread (daemon) or inline on virtual time (simulator). All values can be structured-cloned.
  */
 import type { InfoMetrics } from './info.ts'
 import type { Replica } from './replica.ts'
@@ -25,9 +25,12 @@ export interface EvaluationReturns extends InfoMetrics {
   readonly stochastic: number | null
   /** The number of episodes in each of the two means. */
   readonly episodes: number
-  /** The episodes of `deterministic`; null for one that was not played. Equal seeds and numbers of episodes give the same ones in order. */
+  /**
+   * The greedy episodes whose mean is `deterministic`, with null for an episode that was not played. Evaluations with the same seed and
+   * number of episodes list the same episodes in the same order.
+   */
   readonly outcomes: readonly (Outcome | null)[]
-  /** The time until the first reset of new environments had returned, which is when Python's processes start. */
+  /** The time until the first reset of newly created environments returned. It includes the start of any Python processes. */
   readonly startMs?: number
   /** Absent if there are no warnings. */
   readonly warnings?: readonly EvaluationWarning[]
@@ -40,7 +43,7 @@ export interface EvaluationReturns extends InfoMetrics {
  */
 export type Baseline = 'random' | number | readonly number[]
 
-/** The episodes of an evaluation and its actions, which are greedy by default. */
+/** How many episodes an evaluation plays, and how it chooses actions. Actions are greedy by default. */
 export interface EvaluationPlan {
   readonly episodes: number
   /** The steps after which an episode without a time limit is cut. */
@@ -51,29 +54,31 @@ export interface EvaluationPlan {
   readonly baseline?: Baseline
   /** If set, a policy that can sample plays as many episodes again with sampled actions. */
   readonly alsoSamples?: true
-  /** If true, one new instance plays all episodes, as an `ordered` environment needs. */
+  /** If true, one new instance of the environment plays all episodes, as an environment whose `Seeding` is `ordered` needs. */
   readonly inOrder?: boolean
 }
 
 /**
- * What decides an environment's episodes. `seeded`: its seed, as far as is known. `ordered`: also the episodes that the instance has played
- * before, as in a validation set that is taken in turn. `unseeded`: not even new instances repeat an episode.
+ * What determines an environment's episodes:
+ * - `seeded`: only the seed, as far as is known.
+ * - `ordered`: the seed and the episodes that the instance has played before, as when it steps through a validation set.
+ * - `unseeded`: something else as well, so that even new instances with the same seed do not repeat an episode.
  */
 export type Seeding = 'seeded' | 'ordered' | 'unseeded'
 
 export interface EvaluatorFacts {
   /** Whether the policy can sample its actions. */
   readonly samples: boolean
-  /** The number of options of each discrete component of an action, and the number of continuous components. */
+  /** The number of options of each discrete component of an action. `continuous` is the number of continuous components. */
   readonly choices: readonly number[]
   readonly continuous: number
   readonly isMasked: boolean
-  /** Checked after the first evaluation. Absent means `seeded`. */
+  /** What determines the environment's episodes, as checked after the first evaluation. Absent means `seeded`. */
   readonly seeding?: Seeding
 }
 
 export interface ReplicaEvaluator {
-  /** Begins to load in the background, so that the first evaluation need not wait for that. A failure shows in that evaluation. */
+  /** Starts loading the evaluator in the background, so that the first evaluation need not wait. That evaluation reports any failure. */
   prepare?(): void
   /** Starts the evaluator unless it is running. Rejects as `evaluate` does. */
   describe(): Promise<EvaluatorFacts>

@@ -15,7 +15,7 @@ export interface TransitionFormat {
   readonly masked?: true
   /**
    * Set for a shared replay buffer, where every peer receives all transitions. If absent, peers share only a selection of the most useful
-   * ones.
+   * transitions.
    */
   readonly together?: true
 }

@@ -14,23 +14,26 @@ export interface ListedFiles {
 /** A leaf of a space, such as `['observation.jobs[].size', 'Box(2)']`. */
 export type SpacePart = readonly [name: string, space: string]
 
-/** What a policy sees and does in an environment (envs/fit). An empty list or an absent field is unknown. Stored runs depend on the texts. */
+/**
+ * An environment's observation and action spaces as text, which envs/fit compares. An empty list or an absent field means "unknown". Stored
+ * runs contain these texts, so their format must not change.
+ */
 export interface StatedSpaces {
-  /** In the order in which the network has them. */
+  /** The leaves of the observation space, in the order of the network's inputs. */
   readonly observation: readonly SpacePart[]
   readonly action: readonly SpacePart[]
   readonly masked: boolean
-  /** In steps, or null for none. */
+  /** The most steps of an episode, or null if there is no limit. */
   readonly timeLimit?: number | null
   readonly observationRange?: string
   readonly actionRange?: string
   /** The bounds of each continuous action, or null for none. Present only if `actionRange` does not show them. */
   readonly actionBounds?: readonly (readonly [number, number] | null)[]
-  /** Set if the environment lists its parts in another order, because the run began with a policy that has this one. */
+  /** Set if the parts above are in the order of the pretrained policy that the run began with, and the environment's own order differs. */
   readonly reordered?: true
   /** The integer Boxes among the actions of a Python environment. */
   readonly integers?: readonly IntegerPart[]
-  /** Set if one of them is rounded although versions up to 0.6.0 would give each of its values an output. */
+  /** Set if an integer Box is treated as a rounded continuous action, although versions up to 0.6.0 would treat it as a discrete action. */
   readonly rounded?: true
 }
 
@@ -38,7 +41,7 @@ export interface IntegerPart {
   readonly name: string
   readonly low: readonly number[]
   readonly high: readonly number[]
-  /** The place of its first value among the network's discrete outputs. Absent if the part is a continuous action that is rounded. */
+  /** The index of this Box's first element among the network's discrete outputs. Absent if the Box is a rounded continuous action. */
   readonly firstOutput?: number
 }
 
@@ -56,7 +59,7 @@ export interface StatedEnvironment {
   readonly unconventional?: true | undefined
   /**
    * Set for a Python environment that Grapevine 0.3.0 or later pickled. Version 0.2.0 left most of a pickle's data out of the digest by
-   * which peers compare environments. This says whether the current digest covers `more` data than that one, or the `same`.
+   * which peers compare environments. This field says whether the current digest covers `more` data than the old digest, or the `same`.
    */
   readonly coversData?: 'same' | 'more' | undefined
   /** For a game: the opponent against which returns are measured. If absent, the opponent plays randomly. */
@@ -70,11 +73,11 @@ export interface StatedEnvironment {
 /** What an environment's instances are for, and what that means for the files that they write. */
 export interface InstanceUse {
   readonly role: 'train' | 'eval' | 'check'
-  /** Where the instances may keep logs and videos of their own, outside training. */
+  /** Allows instances that do not train to keep their own logs and videos, in files or in folders that they newly create. */
   readonly keeps?: 'new files' | 'new folders'
-  /** If true, the instances end rather than write a file that training writes. */
+  /** If true, the instances stop instead of writing to a file that the training instances also write. */
   readonly yields?: boolean
-  /** The file in which a worker names the first file that it shares with training. */
+  /** The path of a file in which a worker process records the first file that both it and training write. */
   readonly note?: string
   /** The folder into which a file is copied before a check or an evaluation empties it. */
   readonly copies?: string

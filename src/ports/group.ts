@@ -1,6 +1,6 @@
 /**
- * The learner's interface for gradient averaging in a group. The peer starts an iteration, and the learner calls the peer's all-reduce
- * between the iteration's stages.
+ * The learner's interface for gradient averaging in a group (trusted peers that wait for each other in every iteration). The peer starts an
+ * iteration, and the learner calls the peer's all-reduce between the iteration's stages.
  */
 
 /**
@@ -26,16 +26,16 @@ export interface Share {
   readonly share: number
   /** This member's index in the group, in the order of peer ids. */
   readonly rank: number
-  /** The factor by which the group has enlarged its minibatches, to need fewer all-reduces. The default is 1. */
+  /** The factor by which the group has enlarged its minibatches, so that it needs fewer all-reduces. The default is 1. */
   readonly growth?: number
 }
 
-/** Combines this member's contribution with those of the others. `own` is valid until the result arrives. */
+/** Combines this member's contribution `own` with those of the other members. The arrays of `own` stay valid until the result arrives. */
 export type AllReduce = (own: Part) => Promise<Part>
 
 /**
- * What a peer asks of its learner. `stand` makes it give up the iteration that it is making alone, and wait. `save` and `load` read and
- * replace its `GroupState`, and `begin` runs a whole iteration.
+ * What a peer asks of its learner. `stand` makes the learner abandon any iteration that it is running alone, and wait. `save` and `load`
+ * read and replace the learner's `GroupState`, and `begin` runs a whole iteration.
  */
 export type GroupCall =
   | { readonly kind: 'stand' }
@@ -43,7 +43,7 @@ export type GroupCall =
   | { readonly kind: 'load'; readonly state: GroupState }
   | ({ readonly kind: 'begin'; readonly scheduleAt: number } & Share)
 
-/** One stage of the learner's work. After an all-reduce, the learner continues by itself. */
+/** An order that starts one stage of the learner's work. `continue` delivers the result of the all-reduce that ended the last stage. */
 export type GroupOrder = GroupCall | { readonly kind: 'continue'; readonly total: Part }
 
 /** A summary of the learner's state between two iterations. */
@@ -78,12 +78,12 @@ export type GroupAnswer = { readonly part: Part } | GroupResult
 
 export type GroupResult = { readonly stateDigest: StateDigest } | { readonly state: GroupState }
 
-/** What limits the growth of a group's minibatches, and of its rollout with them. */
+/** The limits on how far a group may enlarge its minibatches, and its rollout along with them. */
 export interface Growing {
-  /** The steps of a rollout that nothing has enlarged, and the expected steps of the whole run. */
+  /** The environment steps of a rollout before any enlargement. `runSteps` is the expected number of steps of the whole run. */
   readonly rollout: number
   readonly runSteps: number
-  /** How many times that rollout and its minibatches fit into this learner's memory. */
+  /** The largest factor by which the rollout and its minibatches can grow and still fit into this learner's memory. */
   readonly room: number
   /** The fewest steps that this learner adds to a group's rollout, since it cannot step fewer environments. */
   readonly leastSteps?: number
@@ -96,7 +96,10 @@ export interface GroupDescription {
   readonly exchanges: number
   /** The time that an iteration's steps take at this learner's `maxStepsPerSecond`. Absent if it has no such limit. */
   readonly throttledMs?: number
-  /** The time that an iteration takes this learner alone, if its pace or its environment's measured step accounts for most of that. */
+  /**
+   * The expected time of one iteration if this learner trains alone. Present only if its `maxStepsPerSecond` or the measured step time of
+   * its environment accounts for most of that time.
+   */
   readonly expectedMs?: number
   /** Absent if a group must not enlarge the minibatches. */
   readonly growing?: Growing | undefined
@@ -109,7 +112,7 @@ export interface GroupDescription {
 
 /**
  * `factor` is a group's steps per second divided by those that its fastest member would make alone. `limit` names what holds that factor
- * back most.
+ * back most: the number of members, the slower members, each member working slower than it does alone, or waiting for all-reduces.
  */
 export interface Speedup {
   readonly factor: number

@@ -26,7 +26,7 @@ export interface HostPeer {
   readonly exceptions: readonly Raised[]
   /** The peer's summary of its results: the current one, or the final one if the peer has ended. */
   readonly summary?: RunSummary | undefined
-  /** True if the peer's host was given back with `stop --host`. */
+  /** True if the user released the peer's host from the run with `stop --host`. */
   readonly givenBack?: boolean | undefined
 }
 

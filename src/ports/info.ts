@@ -17,5 +17,5 @@ export interface TrainingInfo extends InfoMetrics {
   readonly successes?: { readonly count: number; readonly unreported: number }
 }
 
-/** Marks a mean return that includes unfinished episodes, each with its return so far. */
+/** Says that a mean return is only a lower or an upper bound, because it counts unfinished episodes with their return so far. */
 export type Bound = 'lower' | 'upper'

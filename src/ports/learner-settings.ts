@@ -1,4 +1,7 @@
-/** The settings that a learner is built from: the manifest's and this machine's. All values can be structured-cloned. */
+/**
+ * The settings that a learner is built from. Some come from the manifest (the settings that all peers of a run share), and the others are
+ * local to this machine. All values can be structured-cloned.
+ */
 
 import type { Demonstration } from './demonstrations.ts'
 import type { InstanceUse } from './files.ts'
@@ -29,7 +32,7 @@ export interface OwnModule {
   readonly idSuffix?: string
 }
 
-/** engines/capabilities.ts lists what each engine supports. */
+/** The engine that computes the networks. engines/capabilities.ts lists what each engine supports. */
 export type EngineName = 'wasm' | 'tfjs'
 
 /** The TensorFlow.js backend. `tensorflow` is the native one. */
@@ -126,26 +129,35 @@ export interface Sizing {
   readonly rule: 'root'
   readonly perRoot: number
   readonly minibatches: number
-  /** The sizes that the user gave, which hold as the hyperparameters state them. */
+  /** The sizes that the user set explicitly. The rule leaves these at the values of their hyperparameters. */
   readonly given: readonly ('environments' | 'batchSize')[]
 }
 
-/** What the creator of a run has found or chosen beside its hyperparameters. Peers up to version 0.6.0 skip these fields, and still take part. */
+/**
+ * Facts that a run's creator records for the algorithm besides its hyperparameters. Peers up to version 0.6.0 ignore these fields, and can
+ * still take part in the run.
+ */
 export interface Circumstances {
-  /** With PPO's general defaults, 1 means that large budgets start with small rollouts, and that exploration cannot unsettle the policy. */
+  /**
+   * The revision of PPO's general defaults. From revision 1 on, a run with a large step budget starts with small rollouts, and with
+   * discrete actions the epochs of an update stop early if the policy's entropy rises sharply.
+   */
   readonly revision?: number
-  /** Set if the run began with a trained policy, so that an algorithm with a replay buffer has no random start. */
+  /** Set if the run began with a trained policy. An off-policy algorithm then skips its random actions before `learningStarts`. */
   readonly pretrained?: true
-  /** Set if the run has a single environment although the user did not ask for that, so that further instances may be created. */
+  /** Set if the run has a single environment instance although the user did not ask for that. Peers may then create more instances. */
   readonly freeInstances?: true
-  /** The time limit of episodes that are not known to end sooner. */
+  /** The time limit of an episode in steps. Set only if episodes are not known to end sooner, and few of them fit the run's budget. */
   readonly episodeSteps?: number
 }
 
 /** Whose steps the schedules count: one peer's (`peer`), or those of all trusted peers together (`total`). */
 export type HorizonCounts = 'peer' | 'total'
 
-/** The horizon that the present `--until` would give a new run, or null without a budget. `isStated` says whether the manifest has the same one. */
+/**
+ * `horizon` is where the schedules of a new run would end with the current `--until`, or null if that sets no step or time budget.
+ * `isStated` is true if the run's manifest states the same horizon.
+ */
 export interface RunBudget {
   readonly horizon: Horizon | null
   readonly isStated: boolean

@@ -50,8 +50,12 @@ export interface Progress extends TrainingInfo {
   readonly lengthMean: number | null
   /** The step count and the mean return when the 100-episode mean first reached the threshold. Null until then. */
   readonly solved: { readonly steps: number; readonly returnMean: number; readonly returnBound?: Bound } | null
-  /** The ring buffer of the returns in `returnMean`, and how many have entered it. `successes` has those episodes' `is_success`. */
+  /**
+   * The ring buffer of the returns that `returnMean` averages, and how many returns have been written to it in total. `successes` holds the
+   * `is_success` of the same episodes.
+   */
   readonly recent?: { readonly returns: Float64Array; readonly successes?: Float64Array; readonly recorded: number }
+  /** True while the learner is paused (see `hold`). */
   readonly holding: boolean
   /** The steps of all trusted peers, as counted for `untilTotal`. Absent if that limit is not set. */
   readonly totalSteps?: number
@@ -69,11 +73,11 @@ export interface Progress extends TrainingInfo {
   readonly absurd?: { readonly count: number; readonly last: string }
   /** What training has noticed about the environment, by the code of its warning. Each text continues a sentence about the environment. */
   readonly hints?: Readonly<Record<string, string>>
-  /** How far the replica is, if this learner can be in a group. */
+  /** The steps that the replica has learned from, and the position of its schedules. Present only if this learner can join a group. */
   readonly position?: Pick<StateDigest, 'steps' | 'scheduleAt'>
-  /** The horizon of the schedules, if the run was continued with another budget than its first. */
+  /** Where the schedules now end, if the run was resumed with a step or time budget that differs from its original budget. */
   readonly continuedHorizon?: Horizon
-  /** The size of the next iteration in a group, if the run's sizes change as it goes on. */
+  /** The size of the next iteration in a group. Present only if the run's rollout and minibatch sizes change during training. */
   readonly iteration?: GroupDescription
   /** The CPU time of the learner's shards in milliseconds, or null if it is unknown. */
   readonly cpuMs: number | null
@@ -149,14 +153,14 @@ export interface LearnerCalls {
    * ignored.
    */
   setRunTime(ms: number): Promise<void>
-  /** Raises the replica's version to that of a replica with which it is being averaged. */
+  /** Raises the replica's version (its count of updates) to the version of another replica with which it is being averaged. */
   raiseVersion(version: number): Promise<void>
   /**
    * Sets the fraction of the schedules' remaining steps that is skipped, so that a run can anneal early. Each call replaces the previous
    * `share`, which starts at 0 and is not saved in checkpoints.
    */
   shortenSchedules(share: number): Promise<void>
-  /** Sets `Progress.continuedHorizon`, which checkpoints keep. */
+  /** Moves the end of the hyperparameter schedules to `horizon`. Checkpoints save it, and `Progress.continuedHorizon` reports it. */
   continueSchedules(horizon: Horizon): Promise<void>
   /** A few thousand recent steps of training. Null if none were recorded. */
   transitions(): Promise<Transitions | null>
@@ -206,8 +210,8 @@ export interface Learner extends LearnerCalls {
   /**
    * Answers a call of a group of peers that average their gradients, at the next update boundary. The learner then waits, still handling
    * calls, until `inGroup` or `release` is called. An iteration (`begin`) calls `allReduce` for each of its sums and gradients. A learner
-   * that is released in the middle of an iteration finishes it alone. Returns null if the learner is paused or pauses before it finishes,
-   * which also releases it. Requires `group` in the learner's description.
+   * that is released in the middle of an iteration finishes it alone. Returns null if the learner is paused or pauses before it finishes; a
+   * pause also releases the learner from the group. Requires `group` in the learner's description.
    */
   inGroup?(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null>
   /** Asks the learner to end the rollout of its group's current iteration with the steps that it has. */
@@ -217,7 +221,7 @@ export interface Learner extends LearnerCalls {
    * given up, and its steps do not count.
    */
   settle?(waitMs: number): Promise<void>
-  /** Closes the environments of a learner that has settled. Its replica can still be read and saved, but no longer changes. */
+  /** Closes the environments after `settle`. The learner's replica can still be read and saved, but no longer changes. */
   closeEnvironments?(): Promise<void>
   progress(): Progress
   /**
@@ -239,13 +243,15 @@ export interface ConsensusLevels {
   readonly danger: number
 }
 
-/** How gossip peers divide one learner's rollout. */
+/**
+ * How peers that average by gossip share the collection of one rollout, so that together they collect as much as a single learner would.
+ */
 export interface Division {
   /** The swarm's steps for each step of this peer. With equal speeds, that is the number of peers. */
   readonly peers: number
-  /** The steps that this peer makes in the shortest round that its link allows. */
+  /** The steps that this peer makes in the shortest round (time between two averaging steps) that its network connection allows. */
   readonly leastSteps: number
-  /** True if fragments may get shorter than the manifest states, although the run has no rule for sizes. */
+  /** True if the peer may lower `n_steps` below the manifest's value, although the run has no `Sizing` rule. */
   readonly shortens?: boolean
 }
 

@@ -1,4 +1,4 @@
-/** How a peer uses its machine. These values are local, and never go into a manifest. */
+/** How a peer uses its machine. These values are local, and never go into a manifest (the settings that all peers of a run share). */
 
 /** What one instance of an environment costs on this machine. */
 export interface StepCost {
@@ -8,7 +8,7 @@ export interface StepCost {
   readonly cpuMs: number
   /** Memory of a worker with one instance. */
   readonly workerBytes: number
-  /** True if the instances of one worker wait side by side, as those of an asynchronous module do. */
+  /** True if the instances in one worker wait concurrently, as those of an asynchronous JavaScript environment do. */
   readonly waitsTogether?: true
 }
 
@@ -53,9 +53,12 @@ export interface MachinePlan {
   readonly usedCores: number
   /** The threads that each step their own environments and compute their part of each minibatch. */
   readonly shards: number
-  /** The processes (Python) or threads (modules) that step environments, over all shards. A module's only worker is its shard's thread. */
+  /**
+   * The processes (Python) or threads (JavaScript) that step environments, over all shards. If a shard has only one worker for a JavaScript
+   * environment, that worker is the shard's own thread.
+   */
   readonly workers: number
-  /** The most workers of an evaluation: one for each core, or as many as train. Absent from the status of older daemons. */
+  /** The most workers that an evaluation may use: one per core, or as many as training uses. Absent from the status of older daemons. */
   readonly evaluationWorkers?: number
   /** The environments of all shards: the manifest's number times `widening`. */
   readonly environments: number
@@ -63,23 +66,23 @@ export interface MachinePlan {
   /** The number of each shard's threads for the numerical kernels. */
   readonly threads: number
   /**
-   * The samples of a rollout and of a minibatch, and the consecutive steps of one environment, while this peer trains alone. With a time
-   * limit they are a forecast, and without a budget they are those of a run that has grown long.
+   * The samples of a rollout and of a minibatch, and the consecutive steps of one environment (`fragment`, SB3's `n_steps`), while this
+   * peer trains alone. If the run has a time limit, these sizes are a forecast. If it has no budget, they are the sizes late in a long run.
    */
   readonly rollout: number
   readonly minibatch: number
   readonly fragment: number
-  /** The predicted milliseconds for each sample. Present only if the measured step accounts for most of them. */
+  /** The predicted milliseconds per sample. Present only if the measured step time of the environment accounts for most of that time. */
   readonly sampleMs?: number
   /** Set if the workers step while the learner updates. */
   readonly overlaps?: true
-  /** Set if faster shards make longer fragments. */
+  /** Set if faster shards collect more steps per environment than slower shards, so that they need not wait. */
   readonly balances?: true
   /** Set if each worker steps one whole vector environment of the user's. */
   readonly wholeVectors?: true
   /** @deprecated Never set. */
   readonly halves?: true
-  /** With the reason `budget`: the steps of a run that would use more cores, and how many. */
+  /** If `reason` is `budget`: the length in steps from which a run would use more cores, and how many cores it would use. */
   readonly suggested?: { readonly steps: number; readonly cores: number }
   readonly reason: MachineReason
   /** The measured cost of a step, or null if it was not measured. */

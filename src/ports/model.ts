@@ -23,7 +23,10 @@ export type LayerSpec =
     }
   | { readonly kind: 'layerNorm' }
 
-/** The elements of a vector that belong to the rows of a table: row i, if it is below `count`, has `size` from `start` + i * `stride` on. */
+/**
+ * Maps the rows of a table (an observation part of shape [rows, columns]) to elements of a flat vector, such as a head's outputs. Each row
+ * i below `count` owns the `size` elements from index `start` + i * `stride` on.
+ */
 export interface RowRange {
   readonly start: number
   readonly count: number
@@ -38,7 +41,7 @@ export interface HeadSpec {
   readonly size: number
   /** Gain of the orthogonal initialisation of the output layer (0.01 for a policy, 1 for a value). */
   readonly gain: number
-  /** The outputs to which the rows of a table add their own. `table` is the name of its part. */
+  /** The ranges of this head's outputs to which the rows of a table add per-row outputs. `table` names that part of the observation. */
   readonly rows?: readonly (RowRange & { readonly table: string })[] | undefined
 }
 
@@ -58,13 +61,15 @@ export interface OwnModelSpec {
   readonly weights: readonly { readonly name: string; readonly shape: readonly number[] }[]
 }
 
-/** Layers that all rows of a part share, and whose outputs are pooled (engines/layout/tables.ts). */
+/**
+ * The layers of a table: an observation part whose rows all pass through the same weights and are then pooled (engines/layout/tables.ts).
+ */
 export interface TableSpec {
   /** The units of each layer, a multiple of 8. */
   readonly units: number
-  /** Set if the number of rows varies. The last column is then 1 in each row that is there, and 0 in the padding after them. */
+  /** Set if the number of rows varies. The last column is then a flag, which is 1 in each real row and 0 in the padding rows after them. */
   readonly isSequence?: true | undefined
-  /** For critics only: the actions that each row reads after its own values. */
+  /** For critics only: the elements of the action that are appended to each row's own values. */
   readonly actions?: RowRange | undefined
 }
 

@@ -175,9 +175,9 @@ export interface Network {
   /** Whether earlier gossip is still queued for most neighbours. Absent if the network has no bandwidth limits. */
   isCongested?(): boolean
   /**
-   * Forwards the accepted messages of `topic` without delay to the `neighbours` that want their authors, and counts their bytes there. A
-   * copy is dropped if it would queue for long. The caller may keep changing the map. `isForwarder` says whether a neighbour does the same
-   * for this peer, so that its queue does not count as this peer's congestion.
+   * Forwards the accepted messages of `topic` without delay to each of the `neighbours` that lists the message's author, and counts the
+   * bytes in that neighbour's entry. A copy is dropped if it would queue for long. The caller may keep changing the map. `isForwarder` says
+   * whether a neighbour forwards in the same way for this peer; the queue to such a neighbour does not count as congestion.
    */
   forwardAtOnce?(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>, isForwarder: (peer: PeerId) => boolean): void
 }

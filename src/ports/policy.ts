@@ -15,7 +15,10 @@ export interface ValueOffset {
   readonly length: number | null
   /** The element of an observation that counts the steps of an episode, or null if there is none. */
   readonly clock: EpisodeClock | null
-  /** Elements that are 1 only after about `steps` steps, as in a one-hot step. The first of them that is 1 takes precedence over `clock`. */
+  /**
+   * Observation elements that are 1 only when about `steps` steps of the episode have passed, as in a one-hot encoding of the time step.
+   * The first such element that is 1 takes precedence over `clock`.
+   */
   readonly flags?: readonly { readonly index: number; readonly steps: number }[]
 }
 
@@ -30,7 +33,7 @@ export interface EpisodeClock {
 export type ObservationStage =
   /**
    * Computes (x - mean) / sqrt(variance + epsilon), clipped to ±`clip`. If `runs` is given, only those index ranges are normalised, and the
-   * statistics cover them in order. A run with `columns` is a table, each of whose rows repeats the same statistics.
+   * statistics cover them in order. A range with `columns` is a table, all of whose rows use the same statistics.
    */
   | {
       readonly kind: 'normalise'
@@ -43,8 +46,9 @@ export type ObservationStage =
       readonly constants?: readonly { readonly at: number; readonly name: string }[]
     }
   /**
-   * Like `normalise`, for the Sequence whose `rows` rows begin at `from`. A row has one value for each element of `mean`, and then its flag.
-   * Flags and padding stay as they are. `sequence` is its index in `PolicyFacts.sequences`.
+   * Like `normalise`, for a Sequence space whose `rows` rows begin at index `from`. A row has one value for each element of `mean`, and
+   * then a flag that is 1 unless the row is padding. Flags and padding stay as they are. `sequence` is an index into
+   * `PolicyFacts.sequences`.
    */
   | {
       readonly kind: 'normaliseRows'
@@ -174,7 +178,7 @@ export type StoredSpace =
       readonly high?: readonly string[]
     }
   | { readonly kind: 'Dict'; readonly keys: readonly (string | number)[]; readonly parts: readonly StoredSpace[] }
-  /** The one part of a Sequence is the space of a row. */
+  /** For a Sequence, `parts` has a single entry: the space of one row. */
   | { readonly kind: 'Tuple' | 'Sequence'; readonly parts: readonly StoredSpace[] }
 
 /** The spaces that a JavaScript environment declares. */
@@ -194,7 +198,10 @@ export interface StoredSpaces {
   readonly masked: boolean
 }
 
-/** A Sequence in a flat observation: from `from` on there is room for `rows` rows, each of `columns` values and then a flag. */
+/**
+ * Where a Sequence space lies in a flat observation. From index `from` on there is room for `rows` rows. Each row has `columns` values and
+ * then a flag that is 1 unless the row is padding.
+ */
 export interface SequenceFacts {
   readonly name: string
   readonly from: number
@@ -252,7 +259,10 @@ export interface PolicyFacts {
    * earlier versions of Python's loader would then return other actions. Absent in files from version 0.4 and earlier.
    */
   readonly declaredSpaces?: readonly DeclaredSpaces[]
-  /** The default of the option `forms` of `loadPolicy`. */
+  /**
+   * The default of `loadPolicy`'s option `forms`: whether the policy takes and returns values in the structure of the environment's spaces
+   * (`own`), or as flat arrays (`flat`).
+   */
   readonly forms?: 'own' | 'flat'
   /**
    * The number of instances of a custom environment used in training. Evaluation creates no more than this. If absent, there is no limit.

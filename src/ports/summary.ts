@@ -1,6 +1,6 @@
 /** What a run has achieved, as the terminal, `status`, the dashboard, the report and Python's `policy.summary` show it. Plain JSON. */
 
-/** Once the run has reached its end, it describes the best policy. While it continues, it describes the latest evaluated one. */
+/** The results of a run. Once the run has ended, they describe its best policy. Until then, they describe the latest evaluated policy. */
 export interface RunSummary {
   /** Where `mean` comes from: an evaluation, or the last training episodes, which include exploration. */
   readonly source: 'evaluation' | 'training'
@@ -8,19 +8,19 @@ export interface RunSummary {
   readonly mean: number | null
   readonly std: number | null
   readonly episodes: number
-  /** The mean return of the last training episodes when the policy was taken. Null if it is not known; absent in earlier releases. */
+  /** The mean return of the last training episodes at the time when the policy was saved. Null if unknown; absent in earlier releases. */
   readonly trainingMean?: number | null | undefined
   /** True if evaluations play the environment of `--eval-env`. */
   readonly inEvalEnv?: boolean | undefined
   /** The evaluation's episodes that were cut before their end. They count with their return so far, so `mean` is then a bound. */
   readonly cutEpisodes?: number | undefined
-  /** True if the policy has learned only with sampled actions, and `mean` is theirs. An evaluation's actions are greedy otherwise. */
+  /** True if the policy does well only with sampled actions, so that `mean` was measured with those. Otherwise evaluations are greedy. */
   readonly sampled?: boolean | undefined
   /** The number of updates of the policy that was evaluated. */
   readonly version?: number | undefined
-  /** The summary of the last policy, if an earlier one has beaten it. */
+  /** The summary of the final policy. Present only if an earlier policy was better. */
   readonly last?: RunSummary | undefined
-  /** True if `last` is so much worse that `train` returns this policy, unless it is given `keep`. */
+  /** True if `last` is so much worse that `train` returns the best policy instead of the final one, unless its option `keep` is given. */
   readonly hasFallen?: true | undefined
   /** The mean returns of random actions and of the best constant action that was tried. Null if they were not measured. */
   readonly randomMean: number | null
@@ -36,7 +36,10 @@ export interface RunSummary {
   readonly steps: number
   /** The steps of each peer that made any, most first, whether it is running or has left. Absent in earlier releases. */
   readonly peerSteps?: readonly number[] | undefined
-  /** How long the run has trained, without its starts, pauses and final evaluation. Absent on a guest, and in earlier releases. */
+  /**
+   * How long the run has trained, not counting start-up, pauses and the final evaluation. Absent on an untrusted peer (a guest), and in
+   * earlier releases.
+   */
   readonly seconds?: number | undefined
   /** The speed of the fastest peer alone. Absent if only one peer has trained, or if no speed alone was measured. */
   readonly aloneStepsPerSecond?: number | undefined
@@ -48,9 +51,12 @@ export interface RunSummary {
   readonly lines: readonly string[]
 }
 
-/** What training has shown beside the return. */
+/** Possible problems that were noticed during training, apart from what the return shows. */
 export interface Findings {
-  /** Set if the run could have a recurrent layer and has none: whether earlier observations were found to predict what the present does not. */
+  /**
+   * True if the environment seems partially observable: earlier observations predict something that the current observation does not.
+   * Present only if the network could have a recurrent layer and has none.
+   */
   readonly hiddenState?: boolean | undefined
   /** A continuous action that is nearly always at one bound. */
   readonly stuck?: { readonly action: number; readonly bound: 'lower' | 'upper' } | undefined
@@ -62,7 +68,7 @@ export interface Findings {
 export interface Contribution {
   readonly id: string | null
   readonly name: string | null
-  /** `unknown` means that neither the peer nor its host can be reached, and `frozen` that only its host answers. */
+  /** `unknown` means that neither the peer nor its host can be reached. `frozen` means that the host answers but the peer does not. */
   readonly state: 'running' | 'frozen' | 'finished' | 'failed' | 'unknown'
   readonly steps: number
   readonly returnMean: number | null

@@ -26,7 +26,7 @@ export interface InitialWeights {
   readonly normalisers: readonly Normaliser[]
   /** The environment that the weights were trained in. Absent if it is unknown. */
   readonly environment?: StatedEnvironment
-  /** Absent if the file was not written by Grapevine. */
+  /** The network and wrappers that the weights were trained with. Absent if the file was not written by Grapevine. */
   readonly architecture?: Architecture
 }
 

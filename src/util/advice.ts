@@ -20,7 +20,7 @@ export type Caller = 'shell' | 'train' | 'policy' | 'loop'
 /** The environment variable that names the caller. Threads and launched peers inherit it. */
 export const CALLER_VARIABLE = 'GRAPEVINE_CALLER'
 
-/** A value of CALLER_VARIABLE. The ending says that the caller is in TypeScript. */
+/** A value of CALLER_VARIABLE. The suffix `.ts` means that the caller is TypeScript code, and not Python. */
 export type NamedCaller = Caller | `${Caller}.ts`
 
 type Value = string | number | boolean
@@ -28,9 +28,9 @@ type Value = string | number | boolean
 /** The flags that `grapevine.train` does not accept, because it sets them itself or could not return a policy if they were given. */
 export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'observe', 'network', 'program']
 
-/** The flags that are keywords of `Policy.evaluate`, and of `Swarm`. */
-const OF_POLICY = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent']
-const OF_LOOP = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'include']
+/** The flags that are also keyword arguments of `Policy.evaluate`. LOOP_KEYWORDS lists those of `Swarm`. */
+const POLICY_KEYWORDS = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent']
+const LOOP_KEYWORDS = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'include']
 
 /** The `--set` names whose Python keyword is not simply the name in snake case. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([
@@ -54,17 +54,20 @@ export function namedCaller(): NamedCaller {
   return inTypeScript() ? `${caller()}.ts` : caller()
 }
 
-/** A keyword of `train` as its caller spells it. `name` may be in any case. */
+/** Spells a keyword argument of `train` for the caller: camelCase in TypeScript, snake_case in Python. `name` may be in either style. */
 export function keywordName(name: string): string {
   return inTypeScript() ? camelCase(name) : snakeCase(name)
 }
 
-/** A keyword of `train` with its value. Without a value, the keyword is only mentioned. */
+/** Formats a keyword argument of `train` with its value, as the caller would write it. Without a value, only the keyword appears. */
 export function keyword(name: string, value?: unknown): string {
   return keywordName(name) + (inTypeScript() ? (value === undefined ? '' : ': ') : '=') + literal(value)
 }
 
-/** Picks the text for the current caller, for advice that differs in more than syntax. `python` is the fallback for all callers but the shell. */
+/**
+ * Picks the text for the current caller, for advice that differs in more than syntax. A caller without its own text gets the `python` text,
+ * or else the `shell` text.
+ */
 export function byCaller(texts: { readonly shell: string } & { readonly [Name in Caller | 'python' | 'typescript']?: string }): string {
   return (inTypeScript() ? texts.typescript : undefined) ?? texts[caller()] ?? texts.python ?? texts.shell
 }
@@ -128,14 +131,14 @@ export function camelCase(name: string): string {
 }
 
 function hasKeyword(from: Caller, name: string): boolean {
-  return from === 'train' ? !NOT_IN_TRAIN.includes(name) : (from === 'policy' ? OF_POLICY : OF_LOOP).includes(name)
+  return from === 'train' ? !NOT_IN_TRAIN.includes(name) : (from === 'policy' ? POLICY_KEYWORDS : LOOP_KEYWORDS).includes(name)
 }
 
 function takesAssignments(): boolean {
   return caller() === 'train' || caller() === 'policy'
 }
 
-/** Splits `env.fee` into its prefix and the option. The prefix is undefined if `name` has a keyword of its own. */
+/** Splits a name such as `env.fee` into its prefix and the option. The prefix is undefined if `name` has a keyword argument of its own. */
 function optionIn(name: string): [prefix: string | undefined, option: string] {
   const [, prefix, option = name] = (!KEYWORDS.has(name) && /^(env|evalEnv)\.(.*)/.exec(name)) || []
   return [prefix, option]
@@ -173,7 +176,7 @@ function literal(value: unknown): string {
   return `{${entries.join(', ')}}`
 }
 
-/** Rewrites a message's advice on the options of the training environment for the evaluation environment. */
+/** Rewrites a message that advises on the training environment's options, so that it names those of the evaluation environment. */
 export function withEvalEnvAdvice(message: string): string {
   return message.replace(/(--set ["']?)env\./g, '$1evalEnv.').replace(/\benv(_k|K)wargs\b/g, keywordName('eval_env_kwargs'))
 }

@@ -69,7 +69,7 @@ export class KeyedGcra {
   take(key: string, nowMs: number, units = 1): number {
     const limit = this.#byKey.get(key) ?? new Gcra(this.#rate)
     if (!this.#byKey.has(key) && this.#byKey.size >= this.#maxKeys)
-      for (const [other, its] of this.#byKey) if (its.isIdle(nowMs)) this.#byKey.delete(other)
+      for (const [other, otherLimit] of this.#byKey) if (otherLimit.isIdle(nowMs)) this.#byKey.delete(other)
     setLatest(this.#byKey, key, limit, this.#maxKeys)
     return limit.take(nowMs, units)
   }

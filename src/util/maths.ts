@@ -9,7 +9,7 @@
 import { LITTLE_ENDIAN } from './bytes.ts'
 
 const HALF_PI_INVERSE = 0.6366197723675814
-/** First 33 bits of pi/2, so that n * HALF_PI_HIGH is exact for n < 2^20; and the rest. */
+/** The first 33 bits of pi/2, so that n * HALF_PI_HIGH is exact for n < 2^20. HALF_PI_LOW is the remainder. */
 const HALF_PI_HIGH = 1.5707963267341256
 const HALF_PI_LOW = 6.077100506506192e-11
 const QUARTER_PI = Math.PI / 4
@@ -32,13 +32,13 @@ const C4 = -2.7557314351390663e-7
 const C5 = 2.087572321298175e-9
 const C6 = -1.1359647557788195e-11
 
-/** sin(x) for |x| <= pi/4, without a check. */
+/** sin(x) for |x| <= pi/4. The range of x is not checked. */
 export function sinSmall(x: number): number {
   const z = x * x
   return x + x * z * (S1 + z * (S2 + z * (S3 + z * (S4 + z * (S5 + z * S6)))))
 }
 
-/** cos(x) for |x| <= pi/4, without a check. */
+/** cos(x) for |x| <= pi/4. The range of x is not checked. */
 export function cosSmall(x: number): number {
   const z = x * x
   const half = 0.5 * z
@@ -67,7 +67,7 @@ function quadrantSin(quadrant: number, x: number, tail: number): number {
   return (quadrant & 2) === 0 ? value : -value
 }
 
-function turnedSin(argument: number, turn: number): number {
+function shiftedSin(argument: number, quarterTurns: number): number {
   if (!(argument <= LARGEST_DIRECT && argument >= -LARGEST_DIRECT)) {
     if (argument - argument !== 0) return Number.NaN
     argument %= TWO_PI
@@ -76,18 +76,18 @@ function turnedSin(argument: number, turn: number): number {
   const high = argument - n * HALF_PI_HIGH
   const low = n * HALF_PI_LOW
   const x = high - low
-  return quadrantSin(n + turn, x, high - x - low)
+  return quadrantSin(n + quarterTurns, x, high - x - low)
 }
 
 /** Sine of `x` radians. */
 export function sin(x: number): number {
   if (x === 0) return x
-  return x <= QUARTER_PI && x >= -QUARTER_PI ? sinSmall(x) : turnedSin(x, 0)
+  return x <= QUARTER_PI && x >= -QUARTER_PI ? sinSmall(x) : shiftedSin(x, 0)
 }
 
 /** Cosine of `x` radians. */
 export function cos(x: number): number {
-  return x <= QUARTER_PI && x >= -QUARTER_PI ? cosSmall(x) : turnedSin(x, 1)
+  return x <= QUARTER_PI && x >= -QUARTER_PI ? cosSmall(x) : shiftedSin(x, 1)
 }
 
 const LN2_HIGH = 0.6931471803691238
@@ -213,7 +213,7 @@ function positivePow(x: number, y: number): number {
   const small = sLow + (cubicLow + s * z * z * series)
   const head = s + cubic
   const headLow = s - head + cubic + small
-  // + k ln 2
+  // Add k ln 2, which gives log(x) as the pair of doubles l + lLow.
   const a = k * LN2_HIGH
   const b = 2 * head
   const sum = a + b
@@ -244,13 +244,13 @@ export function pow(x: number, y: number): number {
   if (size === 1) return sign
   if (y === 1) return x
   if (y >= 1e300 || y <= -1e300) return size > 1 === y > 0 ? sign * Number.POSITIVE_INFINITY : sign * 0
-  // A subnormal base is 2^-54 times a normal one; its logarithm is so large that the factor's own rounding does not show.
+  // A subnormal base is 2^-54 times a normal number. Its logarithm is so large that the rounding error of the extra factor is negligible.
   if (size < SMALLEST_NORMAL) return sign * positivePow(size * TWO_54, y) * positivePow(TWO_54, -y)
   return sign * positivePow(size, y)
 }
 
 /** Hyperbolic tangent, to 1e-16. */
 export function tanh(x: number): number {
-  // 1 - 2 / (e^2x + 1): beyond 20 it is 1 in float64.
+  // tanh(x) = 1 - 2 / (e^2x + 1), which rounds to ±1 in float64 for |x| > 20.
   return x > 20 ? 1 : x < -20 ? -1 : 1 - 2 / (exp(2 * x) + 1)
 }

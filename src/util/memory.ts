@@ -32,7 +32,7 @@ function allocateBuffer(bytes: number): ArrayBufferLike {
 }
 
 // A pool of reusable buffers. New shared memory costs a page fault for every 4 KiB, and freeing it takes a full garbage collection. After
-// one of those, V8 may discard compiled code that refers to object shapes which no longer have instances.
+// such a collection, V8 may discard compiled code that refers to object shapes which no longer have instances.
 
 /**
  * The sizes of large pooled buffers are rounded up to a multiple of this, so that a parameter vector and the slightly longer message that
@@ -41,12 +41,12 @@ function allocateBuffer(bytes: number): ArrayBufferLike {
 const REUSED_MULTIPLE_BYTES = 65_536
 
 /**
- * The most spare large buffers. Averaging with one other peer uses five: a copy of our parameters, the messages sent and received, the
- * difference, and our parameters after the previous averaging step.
+ * The most large buffers that the pool keeps. Averaging with one other peer uses five: a copy of our parameters, the messages sent and
+ * received, the difference, and our parameters after the previous averaging step.
  */
 const MOST_SPARE = 5
 
-/** The most spare small buffers. It is doubled because the simulator runs both sides of an exchange in one thread. */
+/** The most small buffers that the pool keeps. The simulator runs both sides of an exchange in one thread, and so needs twice as many. */
 const MOST_SPARE_SMALL = 2 * MOST_SPARE
 
 /** The spare buffers, oldest first. Small buffers have their own list, so that they never evict a large one. */

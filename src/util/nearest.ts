@@ -1,5 +1,5 @@
 /** The most by which a further suggestion's edit distance may exceed the best one's. Worse suggestions are only noise. */
-const MOST_WORSE = 4
+const MAX_EXTRA_DISTANCE = 4
 
 /**
  * Up to `most` entries of `choices` that are most similar to `word`, best first, for messages such as "did you mean CartPole-v1?". If
@@ -9,26 +9,26 @@ const MOST_WORSE = 4
 export function nearest(word: string, choices: readonly string[], most = 3): string[] {
   const wanted = word.toLowerCase()
   return choices
-    .map((choice) => ({ choice, distance: unlike(wanted, choice.toLowerCase()) }))
-    .filter(({ choice, distance }) => distance <= Math.floor(Math.max(bare(word).length, bare(choice).length) / 2))
+    .map((choice) => ({ choice, distance: dissimilarity(wanted, choice.toLowerCase()) }))
+    .filter(({ choice, distance }) => distance <= Math.floor(Math.max(withoutDashes(word).length, withoutDashes(choice).length) / 2))
     .sort((a, b) => a.distance - b.distance || (a.choice < b.choice ? -1 : 1))
-    .filter(({ distance }, _, [best]) => distance <= best!.distance + MOST_WORSE)
+    .filter(({ distance }, _, [best]) => distance <= best!.distance + MAX_EXTRA_DISTANCE)
     .slice(0, most)
     .map(({ choice }) => choice)
 }
 
-function bare(flag: string): string {
+function withoutDashes(flag: string): string {
   return flag.replace(/^-+/, '')
 }
 
-function unlike(wanted: string, choice: string): number {
-  const begins = begin(wanted, choice) || begin(wanted, choice.slice(choice.lastIndexOf('/') + 1))
+function dissimilarity(wanted: string, choice: string): number {
+  const begins = isEitherPrefix(wanted, choice) || isEitherPrefix(wanted, choice.slice(choice.lastIndexOf('/') + 1))
   return begins ? Math.min(1, Math.abs(choice.length - wanted.length)) : distance(wanted, choice)
 }
 
 /** Whether one string is a prefix of the other, and both have at least two characters besides leading dashes. */
-function begin(a: string, b: string): boolean {
-  return Math.min(bare(a).length, bare(b).length) > 1 && (a.startsWith(b) || b.startsWith(a))
+function isEitherPrefix(a: string, b: string): boolean {
+  return Math.min(withoutDashes(a).length, withoutDashes(b).length) > 1 && (a.startsWith(b) || b.startsWith(a))
 }
 
 /** The edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters (optimal string alignment). */

@@ -6,7 +6,7 @@ export function sumOf(values: ArrayLike<number>): number {
   return sum
 }
 
-/** NaN if there are no values. */
+/** The arithmetic mean, or NaN if there are no values. */
 export function meanOf(values: ArrayLike<number>): number {
   return sumOf(values) / values.length
 }

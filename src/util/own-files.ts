@@ -10,7 +10,7 @@ export function ownFile(path: string): URL {
   return new URL(`../${path}`, import.meta.url)
 }
 
-/** A module that is loaded by its URL, such as a thread's entry. `path` has no extension. */
+/** The URL of a module that is loaded by URL, such as a worker thread's entry point. `path` has no extension. */
 export function ownEntry(path: string): URL {
   return ownFile(`${path}${IS_SOURCE ? '.ts' : '.js'}`)
 }

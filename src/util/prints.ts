@@ -13,7 +13,10 @@ const SECOND_MS = 1_000
 /** The escape sequence that clears a terminal's live status line, which is soon redrawn. */
 const CLEAR_LINE = '\r\u001b[2K'
 
-/** Indices of a limiter's counters: when its current second began, the texts in that second, and those dropped since one was shown. */
+/**
+ * Indices of a rate limiter's counters: the start time of the current second, the number of texts in that second, and the number of texts
+ * dropped since the last text that was shown.
+ */
 const [BEGAN_MS, TEXTS, DROPPED] = [0, 1, 2]
 const newCounters = () => new BigInt64Array(new SharedArrayBuffer(3 * BigInt64Array.BYTES_PER_ELEMENT))
 

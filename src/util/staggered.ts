@@ -1,6 +1,6 @@
 /**
- * Tries several alternatives ("ways"), such as a peer's addresses, in parallel with staggered starts (Happy Eyeballs). [RFC 8305, section
- * 5]
+ * Tries several alternatives ("ways"), such as a peer's addresses, in parallel with staggered starts.
+ * [Happy Eyeballs, RFC 8305, section 5]
  */
 
 interface Timer {

@@ -12,7 +12,9 @@ export function flagWords(flags: Flags): string[] {
   })
 }
 
-/** The flags that take a path. One marked `file` also takes other values, such as an id, or a placeholder for the user to replace. */
+/**
+ * The flags that take a path. A flag of the kind `file` also takes other values, such as an id, or a placeholder for the user to replace.
+ */
 const PATH_FLAGS: Readonly<Record<string, PathKind>> = {
   'data-dir': 'path',
   'init-from': 'path',
@@ -35,19 +37,19 @@ export type PathKind = 'path' | 'file'
 
 let absolute = (typed: string, _kind: PathKind): string => typed
 
-/** From now on, commands name their paths as `resolve` gives them, so that they work in any folder. */
+/** Sets the function that makes the paths in printed commands absolute, so that the commands work in any folder. */
 export function resolvePrintedPaths(resolve: typeof absolute): void {
   absolute = resolve
 }
 
-/** The flags for a command that is pasted in any folder of this machine. */
+/** Makes the paths among the flags absolute, so that a printed command works in any folder of this machine. */
 export function withAbsolutePaths(flags: Flags): Flags {
   const resolved = (value: Flags[string], kind: PathKind | undefined): Flags[string] =>
     kind === undefined || value === undefined || typeof value === 'boolean' ? value : [value].flat().map((one) => absolute(one, kind))
   return Object.fromEntries(Object.entries(flags).map(([name, value]) => [name, resolved(value, PATH_FLAGS[name])]))
 }
 
-/** A command for any folder of this machine. The first parameter holds the subcommand and its arguments. */
+/** Formats a `grapevine` command with absolute paths. The first parameter holds the subcommand and its arguments. */
 export function commandLine([name = '', ...given]: readonly string[], flags: Flags = {}): string {
   const words = PATH_COMMANDS.includes(name) ? given.map((path) => absolute(path, 'path')) : given
   return commandAsTyped([name, ...words], withAbsolutePaths(flags))

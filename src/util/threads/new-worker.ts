@@ -16,9 +16,9 @@ const THREAD_BYTES = 96 * 1_048_576
 let starting = 0
 
 /**
- * `entry` is a `.js` file in the published package. In the source tree it is a `.ts` file, which is loaded through the cache of
- * type-stripped sources, because stripping types would cost each thread a second of CPU time. Throws `address_space` and
- * `thread_limit`.
+ * Starts a worker thread. `entry` is a `.js` file in the published package. In the source tree it is a `.ts` file, which is loaded through
+ * the cache of type-stripped sources, because stripping types would cost each thread a second of CPU time. Throws GrapevineError
+ * `address_space` or `thread_limit`.
  */
 export function newWorker(entry: URL, options: WorkerOptions): Worker {
   const spare = spareAddresses()
@@ -29,7 +29,7 @@ export function newWorker(entry: URL, options: WorkerOptions): Worker {
 }
 
 function start(entry: URL, given: WorkerOptions): Worker {
-  // A thread inherits Node's options, and cannot load its file with that of `node --input-type=module -e`.
+  // A thread inherits Node's options, and `--input-type` (as in `node --input-type=module -e`) would stop it from loading its entry file.
   const options = process.execArgv.some((word) => word.startsWith('--input-type')) ? { execArgv: [], ...given } : given
   try {
     return entry.pathname.endsWith('.ts')

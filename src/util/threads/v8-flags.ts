@@ -16,11 +16,11 @@ const TRIED_V8 = ['12.4', '12.9', '13.6', '14.1', '14.6']
  * Milliseconds after which a thread that still holds the lock is assumed to have been terminated. It is a hundred times as long as the
  * longest use of the lock, compiling the WebAssembly kernels.
  */
-const TURN_TIMEOUT_MS = 5_000
+const LOCK_TIMEOUT_MS = 5_000
 
-const TURN = 'grapevine V8 flags'
+const LOCK_KEY = 'grapevine V8 flags'
 /** The lock, which is 1 while a thread has temporary flags set. */
-const turn = (getEnvironmentData(TURN) as Int32Array | undefined) ?? new Int32Array(new SharedArrayBuffer(4))
+const lock = (getEnvironmentData(LOCK_KEY) as Int32Array | undefined) ?? new Int32Array(new SharedArrayBuffer(4))
 
 const [major, minor] = process.versions.v8.split('.')
 
@@ -29,7 +29,7 @@ export const triedV8: number | null = TRIED_V8.includes(`${major}.${minor}`) ? N
 
 /** Shares the lock with the threads that this thread starts from now on. */
 export function shareFlagTurns(): void {
-  setEnvironmentData(TURN, turn)
+  setEnvironmentData(LOCK_KEY, lock)
 }
 
 /** Sets a flag for the rest of the process's life. */
@@ -40,14 +40,14 @@ export function setFlag(flag: string): void {
 /** Runs `work` with `flags` set, and then unsets them in reverse order. A numeric flag is reset to 0. */
 export function withFlags<Result>(flags: readonly string[], work: () => Result): Result {
   if (triedV8 === null) return work()
-  while (Atomics.compareExchange(turn, 0, 0, 1) !== 0) if (Atomics.wait(turn, 0, 1, TURN_TIMEOUT_MS) === 'timed-out') break
+  while (Atomics.compareExchange(lock, 0, 0, 1) !== 0) if (Atomics.wait(lock, 0, 1, LOCK_TIMEOUT_MS) === 'timed-out') break
   try {
     for (const flag of flags) setFlagsFromString(flag)
     return work()
   } finally {
     for (const flag of flags.toReversed()) setFlagsFromString(opposite(flag))
-    Atomics.store(turn, 0, 0)
-    Atomics.notify(turn, 0)
+    Atomics.store(lock, 0, 0)
+    Atomics.notify(lock, 0)
   }
 }
 
