@@ -11,13 +11,13 @@ interface Features {
   readonly recurrent: boolean
   /** Networks that take an observation and an action (`EngineNetwork.critics`). */
   readonly critics: boolean
-  /** Layers that the rows of a table share. */
+  /** Shared layers for the rows of a table, which is an observation part of shape [rows, columns] (layout/tables.ts). */
   readonly tables: boolean
   /** Custom networks from a user's module (`--network`). */
   readonly customModels: boolean
   /** Splits large batches over `EngineOptions.threads`. */
   readonly threads: boolean
-  /** Runs on one of `BACKEND_NAMES`. */
+  /** Runs on a TensorFlow.js backend, which is one of `BACKEND_NAMES`. */
   readonly backends: boolean
 }
 

@@ -29,7 +29,7 @@ export function copyArena(to: Arena, from: Arena): void {
 
 export type OptimiserSpec =
   | { readonly kind: 'sgd'; readonly momentum: number }
-  /** epsilonInside: the TensorFlow form g / sqrt(v + eps); else PyTorch's g / (sqrt(v) + eps). */
+  /** With `epsilonInside`, the step is TensorFlow's g / sqrt(v + eps). Otherwise it is PyTorch's g / (sqrt(v) + eps). */
   | { readonly kind: 'rmsprop'; readonly decay: number; readonly epsilon: number; readonly epsilonInside: boolean }
   | { readonly kind: 'adam'; readonly beta1: number; readonly beta2: number; readonly epsilon: number }
   | { readonly kind: 'adamw'; readonly beta1: number; readonly beta2: number; readonly epsilon: number; readonly weightDecay: number }
@@ -107,9 +107,9 @@ export interface Critics extends Passes {
 
 export interface EngineNetwork extends Passes {
   readonly spec: NetworkSpec
-  /** The most rows of a pass, until `reserve` raises that number. */
+  /** The largest batch that a pass accepts, in rows. `reserve` raises it. */
   readonly maxBatch: number
-  /** Canonical slices; `parameterCount` is the sum of their lengths. */
+  /** The named tensors of the flat parameter vector, in canonical order. `parameterCount` is the sum of their lengths. */
   readonly slices: readonly Slice[]
   readonly parameterCount: number
   readonly outputs: readonly NetworkOutput[]

@@ -14,9 +14,9 @@ import { layout } from './layout/layout.ts'
 import type { Tfjs } from './tfjs/backend.ts'
 
 /**
- * The argument of the user's function, which returns a tf.LayersModel or a promise of one. `tf` has the types of `@tensorflow/tfjs` if the
- * project has installed that package, and is `any` otherwise. With a linked clone of Grapevine, name them:
- * `NetworkContext<typeof import('@tensorflow/tfjs')>`.
+ * The argument of the user's function, which returns a tf.LayersModel or a promise of such a model. `tf` has the types of
+ * `@tensorflow/tfjs` if the project has installed that package, and is `any` otherwise. With a linked clone of Grapevine, pass the types
+ * explicitly: `NetworkContext<typeof import('@tensorflow/tfjs')>`.
  */
 export interface NetworkContext<Tf = Tfjs> {
   /** TensorFlow.js, the instance that will train the model. */
@@ -79,24 +79,25 @@ export function judge(
   like: NetworkSpec,
   module: Omit<OwnModelSpec, 'weights'> & { readonly file: string },
 ): OwnModel {
-  const amiss = (what: string) => networkModuleError(module.file, what)
+  const moduleError = (what: string) => networkModuleError(module.file, what)
   const made = unwrapped(tf, returned)
   if (!isLayersModel(made))
-    throw amiss('what its function returned is no tf.LayersModel; return what tf.model(...) or tf.sequential(...) made.')
+    throw moduleError('what its function returned is no tf.LayersModel; return what tf.model(...) or tf.sequential(...) made.')
   const wanted = like.input.join('x')
-  if (made.inputs.length !== 1) throw amiss(`its model has ${made.inputs.length} inputs, and there is one: the observation, ${wanted}.`)
+  if (made.inputs.length !== 1)
+    throw moduleError(`its model has ${made.inputs.length} inputs, and there is one: the observation, ${wanted}.`)
   const [rows, ...input] = made.inputs[0]!.shape
   if (String(input) !== String(like.input))
-    throw amiss(`its model takes inputs of ${input.join('x')}, and observations here are ${wanted}.`)
-  if (rows !== null) throw amiss(`its model takes exactly ${rows} rows; give tf.input a shape, not a batchShape.`)
-  const heads = headsOf(made, like, amiss)
+    throw moduleError(`its model takes inputs of ${input.join('x')}, and observations here are ${wanted}.`)
+  if (rows !== null) throw moduleError(`its model takes exactly ${rows} rows; give tf.input a shape, not a batchShape.`)
+  const heads = headsOf(made, like, moduleError)
   const frozen = made.nonTrainableWeights.map(({ name }) => name)
   if (frozen.length > 0) {
-    throw amiss(
+    throw moduleError(
       `its weights ${frozen.join(', ')} are not trained; leave out frozen layers and batch normalisation (layerNormalization works).`,
     )
   }
-  if (made.trainableWeights.length === 0) throw amiss('its model has no weights, so there is nothing to learn.')
+  if (made.trainableWeights.length === 0) throw moduleError('its model has no weights, so there is nothing to learn.')
   const weights = namesOf(made).map((name, i) => ({ name, shape: made.weights[i]!.shape as number[] }))
   const { id, digest } = module
   const vectors = heads.some(({ name }) => name === 'logStd') ? [] : like.vectors
@@ -106,7 +107,7 @@ export function judge(
   let offset = 0
   for (const weight of made.weights) {
     const values = weight.read().dataSync()
-    if (!values.every(Number.isFinite)) throw amiss(`its weight ${weight.name} begins with values that are not finite.`)
+    if (!values.every(Number.isFinite)) throw moduleError(`its weight ${weight.name} begins with values that are not finite.`)
     initial.set(values, offset)
     offset += values.length
   }
@@ -130,27 +131,28 @@ function unwrapped(tf: Tfjs, returned: unknown): unknown {
   return (returned as unknown as { readonly model: unknown }).model
 }
 
-/** Checks by shape instead of `instanceof`, because the module may use its own copy of TensorFlow.js. */
+/** Checks the object's members instead of using `instanceof`, because the user's module may use its own copy of TensorFlow.js. */
 function isLayersModel(made: unknown): made is LayersModel {
   if (made === null || typeof made !== 'object') return false
   const { inputs, outputs, outputNames, layers, apply } = made as Partial<LayersModel>
   return [inputs, outputs, outputNames, layers].every(Array.isArray) && typeof apply === 'function'
 }
 
-function headsOf(made: LayersModel, like: NetworkSpec, amiss: (what: string) => Error): readonly HeadSpec[] {
+function headsOf(made: LayersModel, like: NetworkSpec, moduleError: (what: string) => Error): readonly HeadSpec[] {
   const needed = outputsNeeded(like)
-  const there = new Map(made.outputNames.map((name, i) => [name, made.outputs[i]!.shape.slice(1)]))
-  const dueling = 'q' in needed && there.has('advantage') ? { value: 1, advantage: needed.q! } : null
+  const outputShapes = new Map(made.outputNames.map((name, i) => [name, made.outputs[i]!.shape.slice(1)]))
+  const dueling = 'q' in needed && outputShapes.has('advantage') ? { value: 1, advantage: needed.q! } : null
   const wanted: Readonly<Record<string, number>> = dueling ?? {
     ...needed,
-    ...('mean' in needed && there.has('logStd') ? { logStd: needed.mean! } : {}),
+    ...('mean' in needed && outputShapes.has('logStd') ? { logStd: needed.mean! } : {}),
   }
   const say = (outputs: readonly string[]) => (outputs.length === 0 ? 'none' : outputs.join(' and '))
   const asked = say(Object.entries(wanted).map(([name, size]) => `${name} [${size}]`))
-  const told = say([...there].map(([name, shape]) => `${name} [${shape.join(', ')}]`))
+  const actual = say([...outputShapes].map(([name, shape]) => `${name} [${shape.join(', ')}]`))
   const fits =
-    there.size === Object.keys(wanted).length && Object.entries(wanted).every(([name, size]) => String(there.get(name)) === String([size]))
-  if (!fits) throw amiss(`its model has the outputs ${told}, and ${asked} are needed; the name of an output is that of its layer.`)
+    outputShapes.size === Object.keys(wanted).length &&
+    Object.entries(wanted).every(([name, size]) => String(outputShapes.get(name)) === String([size]))
+  if (!fits) throw moduleError(`its model has the outputs ${actual}, and ${asked} are needed; the name of an output is that of its layer.`)
   const heads = Object.entries(wanted).map(([name, size]) => ({ name, layers: [], size, gain: 1 }))
   // Ape-X expects a value and advantages, so the engine derives both from q.
   return heads.flatMap((head) =>

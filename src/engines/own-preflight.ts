@@ -27,8 +27,9 @@ export function tryOut(backend: TfjsBackend, spec: NetworkSpec, file: string): v
   } catch (error) {
     throw networkModuleError(file, untrainable(backend, messageOf(error)))
   }
-  const wild = network.outputs.find(({ name }) => !network.output(name).every(Number.isFinite))
-  if (wild !== undefined) throw networkModuleError(file, `its output ${wild.name} is not finite for observations between -1 and 1.`)
+  const nonFinite = network.outputs.find(({ name }) => !network.output(name).every(Number.isFinite))
+  if (nonFinite !== undefined)
+    throw networkModuleError(file, `its output ${nonFinite.name} is not finite for observations between -1 and 1.`)
   if (!gradient.data.every(Number.isFinite)) throw networkModuleError(file, 'its gradient is not finite for observations between -1 and 1.')
   if (network.idle.length > 0) {
     throw networkModuleError(file, `its weights ${network.idle.join(', ')} lead to none of its outputs; leave those layers out.`)

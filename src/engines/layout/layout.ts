@@ -4,8 +4,8 @@
  * does not depend on the input.
  *
  * The canonical order is: the layers of the observation's parts, the torso, the GRU (`memory/input`, `memory/state`), each head's hidden
- * layers, linear output and layers for rows (tables.ts), and the free vectors. Within a layer the kernel (or a layer norm's gain) precedes the bias. Critics come last,
- * with the prefix `critics/`, so the actor's parameters are at the front.
+ * layers, linear output and layers for table rows (tables.ts), and the free vectors. Within a layer the kernel (or a layer norm's gain)
+ * precedes the bias. Critics come last, with the prefix `critics/`, so the actor's parameters are at the front.
  *
  * Layers are numbered by kind from 1 (`conv1/kernel`, `dense2/bias`, `norm1/gain`). A head's hidden layers have its name as a prefix
  * (`value/dense1/kernel`), and a part's layers have `part/` and its name (`part/camera/conv1/kernel`). A head's output layer
@@ -45,7 +45,10 @@ export interface Head {
   readonly size: number
   readonly gain: number
   readonly layers: readonly Layer[]
-  /** Their context is the input of the linear output or, in a recurrent network, the torso's output. */
+  /**
+   * The per-row outputs that tables add to this head (tables.ts). Their context vector is the input of the head's linear output or, in a
+   * recurrent network, the torso's output.
+   */
   readonly rows: readonly RowHead[]
 }
 

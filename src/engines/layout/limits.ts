@@ -15,5 +15,5 @@ export const MAX_LAYER_FLOATS = 4 * 1_048_576
 /** The largest number of observation parts with their own layers: enough for a dozen cameras with other sensor values between them. */
 export const MAX_NETWORK_PARTS = 32
 
-/** The most ranges of one head's outputs to which rows add their own. Each costs a pass over the rows of its table. */
+/** The most ranges of one head's outputs to which the rows of a table add per-row outputs. Each range costs a pass over its table. */
 export const MAX_ROW_OUTPUTS = 4

@@ -1,5 +1,6 @@
 /**
- * The layers of a table, whose rows all pass through the same weights. For row i with the values x, and a head's hidden layer c:
+ * The layers of a table: an observation part of shape [rows, columns], whose rows all pass through the same weights. `places` is a learned
+ * bias for each row position. For row i with the values x, and a head's last hidden layer c:
  *
  *     h(i)       = second(relu(first(x) + places[i]))          a Sequence has no `places`
  *     pooled     = mean of relu(h), maximum of relu(h)         a Sequence adds log(1 + rows) / 2; all are 0 if it is empty
@@ -16,16 +17,16 @@ import { bad, positive, type SliceList } from './slices.ts'
 const UNIT_STEP = 8
 
 export interface Table {
-  /** The rows of a Box, or the most rows of a Sequence. */
+  /** The number of rows of a Box space, or the largest number of rows of a Sequence space. */
   readonly rows: number
-  /** The values of a row, without the flag that ends each row of a Sequence. */
+  /** The number of values in a row, not counting the flag that ends each row of a Sequence. */
   readonly columns: number
   readonly isSequence: boolean
   readonly units: number
-  /** In a critic, the actions that follow each row's values. */
+  /** In a critic, the elements of the action that are appended to each row's values. */
   readonly actions: RowRange | null
   readonly first: DenseLayer
-  /** [rows, units], or null for a Sequence. */
+  /** A learned bias for each row position [rows, units], or null for a Sequence. */
   readonly places: Slice | null
   readonly second: DenseLayer
   readonly pooledSize: number
@@ -38,7 +39,10 @@ export interface RowHead extends RowRange {
   readonly output: DenseLayer
 }
 
-/** `actionSize` is the size of the last part, which in a critic is the action. Null if the part is no table. */
+/**
+ * Builds the layers of a table and adds their slices. Returns null if the part is not a table. `actionSize` is the size of the network's
+ * last input part, which in a critic is the action.
+ */
 export function tableOf({ name, shape, layers, table }: PartSpec, actionSize: number, slices: SliceList): Table | null {
   if (table === undefined) return null
   const { units, isSequence = false, actions = null } = table
@@ -54,7 +58,7 @@ export function tableOf({ name, shape, layers, table }: PartSpec, actionSize: nu
   return { rows, columns, isSequence, units, actions, first, places, second, pooledSize: 2 * units + Number(isSequence) }
 }
 
-/** `contextSize` is the size of the layer that feeds the rows again. */
+/** Builds the layers by which tables add per-row outputs to a head. `contextSize` is the size of the hidden layer that each row sees. */
 export function rowHeadsOf(
   { name, size, rows = [] }: HeadSpec,
   parts: readonly { readonly name: string; readonly table: Table | null }[],
@@ -71,7 +75,7 @@ export function rowHeadsOf(
   })
 }
 
-/** The layers through which every row of the network's tables passes, each with the most rows of its table. */
+/** The layers through which every row of the network's tables passes, each with the largest number of rows of its table. */
 export function rowLayers({
   parts,
   heads,

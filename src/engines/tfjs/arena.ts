@@ -1,7 +1,8 @@
 /**
- * An arena stores one vector of the size of the parameters: the parameters themselves, a gradient or an optimiser moment. This one keeps
- * its values in the form in which they were last changed: a flat array, one tensor per slice (a named weight or bias), or native TensorFlow
- * variables. Other forms are created on demand and cached until the next change. The arena owns its tensors, so `tidy` does not free them.
+ * An arena stores one vector of the size of the parameters: the parameters themselves, a gradient or an optimiser moment. A TensorArena
+ * keeps its values in the form in which they were last changed: a flat array, one tensor per slice (a named weight or bias), or native
+ * TensorFlow variables. Other forms are created on demand and cached until the next change. The arena owns its tensors, so `tidy` does not
+ * free them.
  */
 import type { Tensor } from '@tensorflow/tfjs'
 import type { Slice } from '../../ports/model.ts'

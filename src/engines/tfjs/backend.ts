@@ -30,8 +30,8 @@ export interface TfjsBackend {
 }
 
 /**
- * The command that installs the native backend. In a clone, npm skips an optional peer dependency unless it is requested as another kind of
- * dependency.
+ * The command that installs the native backend. In a git clone of Grapevine, npm skips an optional peer dependency unless it is requested
+ * as another kind of dependency.
  */
 export const INSTALL_NATIVE = `npm install ${IS_SOURCE ? '--no-save --save-dev ' : ''}@tensorflow/tfjs-node`
 

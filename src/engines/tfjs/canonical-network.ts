@@ -16,7 +16,7 @@ import { part, TensorArena } from './arena.ts'
 import type { TfjsBackend } from './backend.ts'
 import { clipTensors, hasNativeStep, stepVariables } from './native-step.ts'
 
-/** A tensor per slice: weights, or their gradients. */
+/** One tensor per slice (a named weight or bias): the weights, or their gradients. */
 export type BySlice = Map<Slice, Tensor>
 
 /**
@@ -135,22 +135,22 @@ export abstract class CanonicalNetwork implements EngineNetwork {
   step(optimiser: OptimiserState, parameters: Arena, gradient: Arena, learningRate: number, maxNorm: number | null): number {
     const { spec } = optimiser
     const weights = this.#arena(parameters, 'parameters')
-    const slope = this.#arena(gradient, 'gradient')
+    const gradientArena = this.#arena(gradient, 'gradient')
     const moments = optimiser.moments.map((moment) => this.#arena(moment, 'moment'))
     const rates = this.rateFactors.map((factor) => factor * learningRate)
-    const isNative = this.backend.native !== null && !slope.isInArray && hasNativeStep(spec)
-    const norm = isNative ? this.tidy(() => clipTensors(this.backend, slope, maxNorm)) : clipGlobalNorm(slope.data, maxNorm)
+    const isNative = this.backend.native !== null && !gradientArena.isInArray && hasNativeStep(spec)
+    const norm = isNative ? this.tidy(() => clipTensors(this.backend, gradientArena, maxNorm)) : clipGlobalNorm(gradientArena.data, maxNorm)
     if (!Number.isFinite(norm)) return norm
     const count = ++optimiser.count
     if (isNative) {
       if (moments.length === 1) this.#momentum ??= this.allocate()
-      this.tidy(() => stepVariables(this.backend, spec, count, [weights, moments[0]!, moments[1] ?? this.#momentum!], slope, rates))
+      this.tidy(() => stepVariables(this.backend, spec, count, [weights, moments[0]!, moments[1] ?? this.#momentum!], gradientArena, rates))
       return norm
     }
-    const arrays = [weights, slope, ...moments].map(({ data }) => data)
+    const arrays = [weights, gradientArena, ...moments].map(({ data }) => data)
     for (const [i, slice] of this.slices.entries()) {
-      const [ofWeights, ofSlope, ...ofMoments] = arrays.map((array) => part(array, slice))
-      optimiserStep(spec, ofMoments, count, ofWeights!, ofSlope!, rates[i]!)
+      const [ofWeights, ofGradient, ...ofMoments] = arrays.map((array) => part(array, slice))
+      optimiserStep(spec, ofMoments, count, ofWeights!, ofGradient!, rates[i]!)
     }
     return norm
   }

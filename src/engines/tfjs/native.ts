@@ -30,23 +30,23 @@ const ANONYMOUS_VARIABLE = 'cd2c89b7-88b7-44c8-ad83-06c2a9158347'
 export class NativeOperations {
   readonly usesGpu: boolean
   readonly #backend: NodeBackend
-  readonly #ofFloats: Attribute
-  readonly #holdsFloats: Attribute
+  readonly #floatTypeAttribute: Attribute
+  readonly #floatDtypeAttribute: Attribute
 
   constructor(backend: NodeBackend) {
     this.usesGpu = backend.isUsingGpuDevice
     this.#backend = backend
-    this.#ofFloats = { name: 'T', type: backend.binding.TF_ATTR_TYPE, value: backend.binding.TF_FLOAT }
-    this.#holdsFloats = { ...this.#ofFloats, name: 'dtype' }
+    this.#floatTypeAttribute = { name: 'T', type: backend.binding.TF_ATTR_TYPE, value: backend.binding.TF_FLOAT }
+    this.#floatDtypeAttribute = { ...this.#floatTypeAttribute, name: 'dtype' }
   }
 
   run(operation: string, ...inputs: readonly Tensor[]): Tensor {
-    return this.#backend.executeMultipleOutputs(operation, [this.#ofFloats], inputs, 1)[0]!
+    return this.#backend.executeMultipleOutputs(operation, [this.#floatTypeAttribute], inputs, 1)[0]!
   }
 
   product(a: Tensor, b: Tensor, transposed?: 'a' | 'b'): Tensor {
     const flags = transposed ? [{ name: `transpose_${transposed}`, type: this.#backend.binding.TF_ATTR_BOOL, value: true }] : []
-    return this.#backend.executeMultipleOutputs('MatMul', [this.#ofFloats, ...flags], [a, b], 1)[0]!
+    return this.#backend.executeMultipleOutputs('MatMul', [this.#floatTypeAttribute, ...flags], [a, b], 1)[0]!
   }
 
   /**
@@ -57,18 +57,18 @@ export class NativeOperations {
     const { TF_ATTR_SHAPE, TF_ATTR_STRING } = this.#backend.binding
     const shape = { name: 'shape', type: TF_ATTR_SHAPE, value: value.shape }
     const name = { name: 'shared_name', type: TF_ATTR_STRING, value: ANONYMOUS_VARIABLE }
-    const handle = this.#backend.executeMultipleOutputs('VarHandleOp', [this.#holdsFloats, shape, name], [], 1)[0]!
-    this.#backend.executeMultipleOutputs('AssignVariableOp', [this.#holdsFloats], [handle, value], 0)
+    const handle = this.#backend.executeMultipleOutputs('VarHandleOp', [this.#floatDtypeAttribute, shape, name], [], 1)[0]!
+    this.#backend.executeMultipleOutputs('AssignVariableOp', [this.#floatDtypeAttribute], [handle, value], 0)
     return handle
   }
 
   read(variable: Tensor): Tensor {
-    return this.#backend.executeMultipleOutputs('ReadVariableOp', [this.#holdsFloats], [variable], 1)[0]!
+    return this.#backend.executeMultipleOutputs('ReadVariableOp', [this.#floatDtypeAttribute], [variable], 1)[0]!
   }
 
   /** Runs an operation that modifies the variables among its inputs. */
   update(operation: string, ...inputs: readonly Tensor[]): void {
-    this.#backend.executeMultipleOutputs(operation, [this.#ofFloats], inputs, 0)
+    this.#backend.executeMultipleOutputs(operation, [this.#floatTypeAttribute], inputs, 0)
   }
 }
 

@@ -47,10 +47,10 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
     const { tf } = this.backend
     this.setGradient(gradient, (into) => {
       this.#load(weights)
-      const slopes = this.#model.outputNames.map((name) => this.#slope(tf, name, batch))
+      const outputGradients = this.#model.outputNames.map((name) => this.#outputGradientTensor(tf, name, batch))
       const weighted = () => {
         const result = this.#apply(tf, observations, batch)
-        const terms = this.#model.outputNames.map((name, i) => outputTensor(this.#model, result, name).mul(slopes[i]!).sum())
+        const terms = this.#model.outputNames.map((name, i) => outputTensor(this.#model, result, name).mul(outputGradients[i]!).sum())
         return tf.addN(terms).asScalar()
       }
       const { grads } = tf.variableGrads(weighted, [...this.#variables])
@@ -91,7 +91,7 @@ export class TfjsOwnNetwork extends CanonicalNetwork {
   }
 
   /** The gradient dL/d(output) [batch, size] for the model's output `name`. */
-  #slope(tf: Tfjs, name: string, batch: number): Tensor {
+  #outputGradientTensor(tf: Tfjs, name: string, batch: number): Tensor {
     if (name === 'logStd') {
       // `logStd` is the same in every row, so the whole gradient goes to the first row.
       const row = tf.tensor1d(this.outputGradient(name).slice()) as Tensor1D

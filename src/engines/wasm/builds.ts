@@ -3,8 +3,8 @@
  * relaxed (with fused multiply-add), wide (256-bit SIMD) and native (an addon for AVX2 or AVX-512).
  *
  * The wide build is compiled by an experimental pass of V8, so it is used only if it matches the deterministic build bit for bit on a probe
- * network that uses every kernel. A native build is used only if it gives nearly the same numbers, and then always, so that a
- * noisy timing cannot reject it. Without one, the builds are ranked by their speed on layers as large as those that dominate training.
+ * network that uses every kernel. A native build is used whenever it gives nearly the same numbers, and is not timed, so that noise cannot
+ * reject it. Without a native build, the others are ranked by their speed on layers as large as those that dominate training.
  */
 
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -16,7 +16,7 @@ import { kernelRanking, setKernelRanking } from './kernels/ranking.ts'
 import { fastestOfEach } from './kernels/timing.ts'
 import { KernelNetwork } from './network.ts'
 
-/** The probe's batch size, chosen to give full tiles and a remainder. */
+/** The batch size of the probe network. It fills whole tiles of the matrix kernels and leaves a remainder, so both code paths run. */
 const PROBE_ROWS = 21
 
 /**
@@ -30,13 +30,13 @@ const TIMED_ROWS = 48
 /** The number of timed passes per build. The builds take turns, and all passes together take 15 ms. */
 const TIMED_RUNS = 10
 /**
- * The factor by which the relaxed build must be faster to be preferred, as its results differ from those of other machines. On x86
- * the wide build takes 0.75 of the relaxed build's time with AVX2 and 1.7 without. The deterministic build takes 1.3 with fused
- * multiply-add and 1.0 without.
+ * The factor by which the relaxed build must be faster to be preferred, as its results differ from those of other machines. On x86 the wide
+ * build takes 0.75 times as long as the relaxed build with AVX2, and 1.7 times without. The deterministic build takes 1.3 times as long if
+ * the CPU has fused multiply-add, and the same time otherwise.
  */
 const RELAXED_HANDICAP = 1.1
 
-const fuses = (build: KernelBuild): boolean => build !== 'deterministic' && build !== 'wide'
+const usesFusedMultiplyAdd = (build: KernelBuild): boolean => build !== 'deterministic' && build !== 'wide'
 
 const timed: NetworkSpec = {
   input: [64],
@@ -73,21 +73,21 @@ const probe: NetworkSpec = {
 }
 
 /**
- * In the result, `relaxed` is true if `options` allows results that differ in the last bit from other machines', and this machine has such
- * a build.
+ * Loads the fastest build that `options` allows. In the result, `relaxed` is true if `options` allows results that differ in the last bit
+ * from other machines', and this machine has such a build.
  */
 export function chooseKernels(
   memory: WebAssembly.Memory,
   options: { readonly deterministic: boolean; readonly kernels?: KernelBuild },
 ): { readonly kernels: Kernels; readonly relaxed: boolean } {
   const ranking = rankKernels()
-  const allowed = options.deterministic ? ranking.filter((build) => !fuses(build)) : ranking
+  const allowed = options.deterministic ? ranking.filter((build) => !usesFusedMultiplyAdd(build)) : ranking
   const build = options.kernels ?? allowed[0]
   const kernels = build === undefined ? null : loadKernels(memory, build)
   if (kernels === null) {
     throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use Node 22 or newer on a 64-bit CPU.')
   }
-  return { kernels, relaxed: !options.deterministic && ranking.some(fuses) }
+  return { kernels, relaxed: !options.deterministic && ranking.some(usesFusedMultiplyAdd) }
 }
 
 /** The builds that run here, fastest first. They are measured unless this thread already has a ranking. */
@@ -110,7 +110,7 @@ function rank(): readonly KernelBuild[] {
   return fastestFirst(right.map(({ build }, i) => ({ build, milliseconds: milliseconds[i]! })))
 }
 
-/** Sorts the builds by their measured time with RELAXED_HANDICAP. */
+/** Sorts the builds by their measured time, after multiplying the relaxed build's time by RELAXED_HANDICAP. */
 export function fastestFirst(timings: readonly { readonly build: KernelBuild; readonly milliseconds: number }[]): readonly KernelBuild[] {
   return timings
     .map(({ build, milliseconds }) => ({ build, cost: milliseconds * (build === 'relaxed' ? RELAXED_HANDICAP : 1) }))
@@ -142,8 +142,8 @@ function probed(kernels: Kernels): readonly Float32Array[] {
   const gradient = network.allocate()
   const values = numbers(network.parameterCount)
   // Make half of this layer's ReLU outputs zero, so that the probe covers the sparse kernels.
-  const silent = network.slices.find(({ name }) => name === 'a/dense1/bias')!
-  values.fill(-100, silent.offset, silent.offset + silent.length / 2)
+  const reluBias = network.slices.find(({ name }) => name === 'a/dense1/bias')!
+  values.fill(-100, reluBias.offset, reluBias.offset + reluBias.length / 2)
   network.write(parameters, values)
   const observations = numbers(PROBE_ROWS * probe.input.reduce((product, length) => product * length, 1))
   network.forward(parameters, observations, PROBE_ROWS)

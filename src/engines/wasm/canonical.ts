@@ -16,7 +16,7 @@ const PIECE_FLOATS = 4_096
 /** One staging buffer per heap. A heap belongs to one thread, so its networks can share the buffer. */
 const stages = new WeakMap<Heap, Float32Array>()
 
-/** `arena` is the arena's address in bytes. */
+/** Copies or adds the parameters between an arena and `canonical`, as `direction` says. `arena` is the arena's address in bytes. */
 export function repack(
   kernels: KernelExports,
   heap: Heap,

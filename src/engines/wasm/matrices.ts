@@ -56,7 +56,10 @@ export interface Value {
   readonly before: number
   /** The address of the gradient for one chunk, in the same layout. It is 0 for the observations, which need no gradient. */
   readonly gradient: number
-  /** For the rows of a table, the address of their list (tables.ts). The matrix then holds only one chunk. Otherwise 0. */
+  /**
+   * If the matrix holds the rows of a table, the address of the list of those rows (tables.ts), and otherwise 0. Such a matrix holds only
+   * one chunk of the batch.
+   */
   readonly listed: number
   /**
    * The number of layers that read this matrix and have not yet added to its gradient. It counts down while the backward pass is planned.
@@ -110,7 +113,10 @@ export class Matrices {
     return this.#ownedByThread((this.#chunk + 2) * 4)
   }
 
-  /** Allocates `run` floats for each of the rows in `listed`, of which a sample has at most `rows`. `activation` is not SiLU. */
+  /**
+   * Allocates a layer's output for a table: `run` floats for each row in the list at address `listed`. One sample has at most `rows` rows.
+   * `activation` must not be SiLU.
+   */
   rowValue(listed: number, rows: number, run: number, activation: Activation, hasGradient = true): Value {
     const stride = roundUp(run, 8)
     const allocate = () => this.#ownedByThread(this.#chunk * rows * stride * 4)
@@ -172,7 +178,7 @@ export class Matrices {
   }
 }
 
-/** The fields that tell a step where its input is. The field `transposed` doubles as the offset of a part within an observation. */
+/** The fields that tell a step where its input is. The field `transposed` is reused for the byte offset of a part within an observation. */
 export function read({ address, offset, stride, listed }: Value) {
   return { source: address, transposed: offset, sourceStride: stride * 4, listed }
 }

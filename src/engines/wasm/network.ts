@@ -89,7 +89,8 @@ export class KernelNetwork implements WasmNetwork {
   reserve(rows: number): void {
     if (rows <= this.maxBatch) return
     this.#free(this.#planned.buffers)
-    // The heap reuses a freed block only for the same size. Doubling keeps all the blocks that are left behind smaller than the new ones.
+    // The heap reuses a freed block only for the same size, so the old buffers are wasted. Doubling keeps that waste below the new buffers'
+    // size.
     this.#planned = this.#plan(Math.max(rows, 2 * this.maxBatch))
   }
 
@@ -161,14 +162,14 @@ export class KernelNetwork implements WasmNetwork {
     const g = this.address(gradient)
     const size = this.#packing.size
     // The actor's parameters come first in the arena. With delayed actor updates, they skip steps and have their own step count.
-    const waiting = actorPeriod > 1 ? (this.critics?.from ?? 0) : 0
-    const from = optimiser.count % actorPeriod === 0 ? 0 : waiting
+    const delayedActorSize = actorPeriod > 1 ? (this.critics?.from ?? 0) : 0
+    const from = optimiser.count % actorPeriod === 0 ? 0 : delayedActorSize
     const norm = Math.sqrt(this.#kernels.dot(g + from * 4, g + from * 4, size - from))
     if (!Number.isFinite(norm)) return norm
     const scale = maxNorm !== null && norm > maxNorm ? maxNorm / norm : 1
     const count = ++optimiser.count
-    if (from < waiting) this.#stepRange(optimiser, Math.ceil(count / actorPeriod), p, g, 0, waiting, learningRate, scale)
-    this.#stepRange(optimiser, count, p, g, waiting, size, learningRate, scale)
+    if (from < delayedActorSize) this.#stepRange(optimiser, Math.ceil(count / actorPeriod), p, g, 0, delayedActorSize, learningRate, scale)
+    this.#stepRange(optimiser, count, p, g, delayedActorSize, size, learningRate, scale)
     this.critics?.afterStep(p)
     return norm
   }

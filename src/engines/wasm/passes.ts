@@ -28,7 +28,7 @@ interface Loaded {
   readonly count: number
 }
 
-/** A pass in memory: the steps that run once at the start, and those that run for each chunk. */
+/** A pass in the kernels' memory: the steps that run once at the start, and those that run for each chunk of rows. */
 interface Pass {
   readonly once: Loaded
   readonly perChunk: Loaded
@@ -77,8 +77,8 @@ export class KernelPasses implements Critics {
   readonly #toActions: (Pass & { readonly actions: Output }) | null
   readonly #size: number
   /**
-   * The address of the gradients of a batch's parts after the first. With helper threads each part has its own buffer; otherwise all parts
-   * reuse one. `actionGradient` also writes the parameter gradients that it does not need here.
+   * The address of the buffers for the gradients of a batch's second and later parts. With helper threads each part has its own buffer;
+   * otherwise all parts reuse the same buffer. `actionGradient` also discards the parameter gradients that it does not need here.
    */
   readonly #partials: number
   readonly #partialStride: number
@@ -115,8 +115,11 @@ export class KernelPasses implements Critics {
     this.#backward = this.#pass(made.backward, ofHelpers)
     this.#toActions = made.toActions === null ? null : { ...this.#pass(made.toActions), actions: this.#actionOutput(made.toActions) }
     // A layer norm's backward step always writes its parameter gradient too, so `actionGradient` needs a buffer to discard it in.
-    const isTwofold = made.toActions?.perChunk.some(({ kind }) => kind === 'normGradient') === true
-    const partials = Math.max(Number(isTwofold), helpers === null ? Math.min(1, partsOf(maxBatch) - 1) : partsOf(maxBatch) - 1)
+    const writesParameterGradient = made.toActions?.perChunk.some(({ kind }) => kind === 'normGradient') === true
+    const partials = Math.max(
+      Number(writesParameterGradient),
+      helpers === null ? Math.min(1, partsOf(maxBatch) - 1) : partsOf(maxBatch) - 1,
+    )
     this.#partialStride = roundUp(packing.size * 4, BLOCK_ALIGNMENT)
     this.#partials = partials === 0 ? 0 : allocate(partials * this.#partialStride)
     made.outputs.forEach((buffers, index) => {

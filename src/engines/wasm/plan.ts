@@ -60,12 +60,12 @@ export class Planner {
   readonly #afterStep: Step[] = []
   readonly #batchStatistics: Plan['batchStatistics'][number][] = []
   /** The number of entries of `#reverse` that belong to the input's parts, up to and including their concatenation. */
-  #below = 0
+  #inputPartEntries = 0
   /**
    * The concatenation of the input's parts, if no part has layers of its own. No parameters come before that value, so only
    * `actionGradient` needs its gradient.
    */
-  #bare: Value | null = null
+  #rawConcatenation: Value | null = null
 
   constructor(layout: NetworkLayout, { maxBatch, allocate, memory, packing }: PlanOptions) {
     this.#layout = layout
@@ -97,10 +97,10 @@ export class Planner {
       this.#backwardOnce.push({ kind: 'vectorGradient', source: gradient, weights, width: slice.length })
     }
     const reversed = this.#reverse.reverse().map((steps) => steps())
-    const unneeded = reversed.flat().filter(({ kind, inner }) => kind === 'denseInput' && inner === this.#bare?.gradient)
+    const unneeded = reversed.flat().filter(({ kind, inner }) => kind === 'denseInput' && inner === this.#rawConcatenation?.gradient)
     const perChunk = reversed.flat().filter((step) => !unneeded.includes(step))
     const once = this.#backwardOnce.filter((step) => !unneeded.some(({ transposed }) => transposed === step.transposed))
-    const above = reversed.slice(0, reversed.length - this.#below).flat()
+    const above = reversed.slice(0, reversed.length - this.#inputPartEntries).flat()
     const { again, toActions: ofRows } = this.#tables
     const wayToActions = (width: number) =>
       ofRows.length === 0
@@ -142,8 +142,8 @@ export class Planner {
       else this.#tables.pool(part.table, raw(part), raw(parts.at(-1)!), joint, column)
       column += part.outputSize
     }
-    this.#below = this.#reverse.length
-    if (parts.every(({ layers, table }) => layers.length === 0 && table === null)) this.#bare = joint
+    this.#inputPartEntries = this.#reverse.length
+    if (parts.every(({ layers, table }) => layers.length === 0 && table === null)) this.#rawConcatenation = joint
     return joint
   }
 
@@ -155,11 +155,14 @@ export class Planner {
     this.#forward.push({ kind: 'gather', ...read(part), target: joint.address + column * 4, ...runs })
     this.#reverse.push(() => {
       if (part.gradient === 0) return []
-      return [{ kind: 'scatter', target: joint.gradient + column * 4, ...this.#inner(part), ...runs }, ...this.#slope(part, false)]
+      return [
+        { kind: 'scatter', target: joint.gradient + column * 4, ...this.#inputGradientFields(part), ...runs },
+        ...this.#activationGradient(part, false),
+      ]
     })
   }
 
-  /** A head without layers has only the outputs of its rows. */
+  /** Plans all heads on the torso's output `top`. A head without layers starts at zero, and gets only the per-row outputs of tables. */
   #allHeads(heads: readonly Head[], top: Value): void {
     const hidden = heads.map(({ layers }) => layers.slice(0, -1).reduce((value, layer) => this.#layer(layer, value), top))
     // Output layers come last, so that those with the same input can share one product.
@@ -261,13 +264,13 @@ export class Planner {
       const d = { target: output.gradient, targetStride: output.stride * 4 }
       const steps: Step[] = [{ kind: 'denseWeights', ...from, ...d, weights, bias, depth, ...shape }]
       if (transposed !== 0) {
-        const inner = this.#inner(input)
-        const fused = this.#fusedSlope(input)
+        const inner = this.#inputGradientFields(input)
+        const fused = this.#fusedActivationGradient(input)
         const mode = fused ?? EPILOGUES.none
         // In the transposed product, the depth is the number of units and the columns are the inputs.
         const back = { panelRows: packed.columns, depth: units, columns: packed.panelRows, room: this.#matrices.sparseRoom(output) }
         steps.push({ kind: 'denseInput', ...from, ...d, ...inner, transposed, ...back, mode })
-        steps.push(...this.#slope(input, fused !== null))
+        steps.push(...this.#activationGradient(input, fused !== null))
       }
       return steps
     })
@@ -293,8 +296,8 @@ export class Planner {
       const d = { target: output.gradient, targetStride: output.stride * 4 }
       const steps: Step[] = [{ kind: 'convWeights', ...from, ...d, ...geometry }]
       if (transposed !== 0) {
-        steps.push({ kind: 'convInput', ...d, ...this.#inner(input), ...geometry, transposed })
-        steps.push(...this.#slope(input, false))
+        steps.push({ kind: 'convInput', ...d, ...this.#inputGradientFields(input), ...geometry, transposed })
+        steps.push(...this.#activationGradient(input, false))
       }
       return steps
     })
@@ -313,9 +316,9 @@ export class Planner {
     }
     this.#forward.push({ kind: 'norm', ...shared, target: output.address, targetStride: output.stride * 4 })
     this.#reverse.push(() => {
-      const inner = input.gradient === 0 ? {} : this.#inner(input)
+      const inner = input.gradient === 0 ? {} : this.#inputGradientFields(input)
       const steps: Step[] = [{ kind: 'normGradient', ...shared, target: output.gradient, targetStride: output.stride * 4, ...inner }]
-      if (input.gradient !== 0) steps.push(...this.#slope(input, false))
+      if (input.gradient !== 0) steps.push(...this.#activationGradient(input, false))
       return steps
     })
     return output
@@ -351,7 +354,7 @@ export class Planner {
   }
 
   /** The fields of a step that computes the gradient at `input`. The first such step overwrites the gradient, and the others add to it. */
-  #inner(input: Value) {
+  #inputGradientFields(input: Value) {
     const add = input.written ? 1 : 0
     input.written = true
     input.readers--
@@ -362,13 +365,13 @@ export class Planner {
    * The epilogue that applies the derivative of `input`'s activation, if this product is the last to add to its gradient. Returns null if
    * the derivative cannot be fused.
    */
-  #fusedSlope(input: Value): number | null {
+  #fusedActivationGradient(input: Value): number | null {
     if (input.readers > 0) return null
     if (input.activation === 'tanh') return EPILOGUES.tanhSlope
     return input.activation === 'relu' ? EPILOGUES.reluSlope : null
   }
 
-  #slope(input: Value, fused: boolean): Step[] {
+  #activationGradient(input: Value, fused: boolean): Step[] {
     if (fused || input.readers > 0 || input.activation === 'linear') return []
     return [
       {

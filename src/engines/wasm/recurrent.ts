@@ -20,7 +20,7 @@ export class RecurrentPasses {
   readonly #inputs: KernelPasses
   readonly #states: KernelPasses
   readonly #heads: KernelPasses
-  /** The heads to which the rows of tables add outputs. `#inputs` computes those, with the torso's output as their context. */
+  /** The names of the heads to which tables add per-row outputs. `#inputs` computes those outputs, with the torso's output as context. */
   readonly #withRows: readonly string[]
   /**
    * For all rows, the saved gates [maxBatch, 4 N] and the gradient at the hidden state's projection [maxBatch, 3 N], where N is the number
@@ -43,9 +43,9 @@ export class RecurrentPasses {
     this.#withRows = ofRows.map(({ name }) => name)
     this.#inputs = new KernelPasses(toGates(layout, cell.input, ofRows), options, null)
     const heads = layout.heads.map((head) => ({ ...head, rows: [] }))
-    const remembered = { ...layout, inputSize: units, parts: [partOf(units)], torso: [], heads }
-    this.#states = new KernelPasses(toGates(remembered, cell.state), options, 'states')
-    this.#heads = new KernelPasses(remembered, options, 'states')
+    const afterGru = { ...layout, inputSize: units, parts: [partOf(units)], torso: [], heads }
+    this.#states = new KernelPasses(toGates(afterGru, cell.state), options, 'states')
+    this.#heads = new KernelPasses(afterGru, options, 'states')
     this.#gates = new Float32Array(maxBatch * GATES * units)
     this.#dStates = new Float32Array(maxBatch * 3 * units)
     this.#tanh = tanhOnKernels(maxBatch * 2 * units, options)
@@ -66,14 +66,14 @@ export class RecurrentPasses {
     this.#sequences = sequences
     this.#begins = begins
     const x = this.#inputs.output(TO_GATES)
-    const places = this.#placesOf(sequences)
+    const stateViews = this.#stateViews(sequences)
     let last = states
     for (let first = 0, t = 0; first < batch; first += sequences, t++) {
-      const before = places.before[t]!
+      const before = stateViews.before[t]!
       before.set(last)
-      if (begins !== null) forget(before, units, begins, first)
+      if (begins !== null) resetAtEpisodeStarts(before, units, begins, first)
       this.#states.forward(parameters, before, sequences)
-      last = places.after[t]!
+      last = stateViews.after[t]!
       gruStep(units, first, x, this.#states.output(TO_GATES), before, last, this.#gates, this.#tanh)
     }
     after?.set(last)
@@ -96,22 +96,22 @@ export class RecurrentPasses {
   backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void {
     const units = this.#units
     const sequences = this.#sequences
-    const places = this.#placesOf(sequences)
+    const stateViews = this.#stateViews(sequences)
     this.#heads.backward(parameters, this.#heads.inputs.subarray(0, batch * units), batch, gradient)
     const fromHeads = this.#heads.actionGradient(parameters, batch)
     const dInputs = this.#inputs.outputGradient(TO_GATES)
     const dStates = this.#dStates
     // This forward pass only sets the batch size. A linear layer's input gradient does not depend on its input.
-    this.#states.forward(parameters, places.before[0]!, sequences)
+    this.#states.forward(parameters, stateViews.before[0]!, sequences)
     const dStep = this.#states.outputGradient(TO_GATES)
     const d = new Float32Array(sequences * units)
     for (let first = batch - sequences, t = batch / sequences - 1; t >= 0; first -= sequences, t--) {
       for (let i = 0; i < d.length; i++) d[i]! += fromHeads[first * units + i]!
-      gruGradient(units, first, this.#gates, places.before[t]!, d, dInputs, dStates)
+      gruGradient(units, first, this.#gates, stateViews.before[t]!, d, dInputs, dStates)
       for (let i = 0; i < dStep.length; i++) dStep[i] = dStates[first * 3 * units + i]!
       const through = this.#states.actionGradient(parameters, sequences)
       for (let i = 0; i < d.length; i++) d[i]! += through[i]!
-      if (this.#begins !== null) forget(d, units, this.#begins, first)
+      if (this.#begins !== null) resetAtEpisodeStarts(d, units, this.#begins, first)
     }
     const before = this.#states.inputs.subarray(0, batch * units)
     this.#states.forward(parameters, before, batch)
@@ -122,7 +122,7 @@ export class RecurrentPasses {
   }
 
   /** Views of each time step's states inside the passes' input buffers, so that the passes read them without a copy. */
-  #placesOf(sequences: number) {
+  #stateViews(sequences: number) {
     const known = this.#steps.get(sequences)
     if (known !== undefined) return known
     const size = sequences * this.#units
@@ -156,7 +156,7 @@ function tanhOnKernels(size: number, { allocate, heap, kernels }: PassOptions): 
 }
 
 /** Zeroes the states [rows, units] of the rows that start an episode. `begins` is indexed from `first`. */
-function forget(states: Float32Array, units: number, begins: Uint8Array, first: number): void {
+function resetAtEpisodeStarts(states: Float32Array, units: number, begins: Uint8Array, first: number): void {
   const rows = states.length / units
   for (let row = 0; row < rows; row++) if (begins[first + row] === 1) states.fill(0, row * units, (row + 1) * units)
 }

@@ -74,7 +74,7 @@ const STEP_FIELDS = [
 
 export const STEP_WORDS = STEP_FIELDS.length
 
-/** Fields left out are 0. */
+/** One call of a kernel, with its arguments. Fields that are left out are 0. */
 export type Step = { readonly kind: (typeof STEP_KINDS)[number] } & {
   readonly [field in Exclude<(typeof STEP_FIELDS)[number], 'kind'>]?: number
 }

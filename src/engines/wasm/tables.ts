@@ -1,7 +1,8 @@
 /**
- * Plans the steps of a network's tables (../layout/tables.ts). The rows of a chunk's samples are listed in one matrix, and pass through the
- * ordinary products. Their activations are kept for one chunk only, and the backward pass computes them again. That takes a third more
- * multiplications, but keeps them in the cache, and makes their memory independent of the batch size.
+ * Plans the steps of a network's tables (observation parts whose rows share their weights, see ../layout/tables.ts). The table rows of all
+ * samples in a chunk of the batch are listed in one matrix, and pass through ordinary matrix products. Their activations are kept for one
+ * chunk only, and the backward pass computes them again. That takes a third more multiplications, but keeps the activations in the cache,
+ * and makes their memory independent of the batch size.
  */
 import type { RowRange } from '../../ports/model.ts'
 import type { DenseLayer } from '../layout/layers.ts'
@@ -10,11 +11,11 @@ import { type HeadBuffers, type Matrices, read, type Value } from './matrices.ts
 import type { Packing } from './packing.ts'
 import type { Step } from './steps.ts'
 
-/** The rows in a chunk. At 32 units, the six matrices of a table and a head then take 400 KB, and stay in the L2 cache. */
+/** The number of table rows to aim for in a chunk. At 32 units, the six matrices of a table and a head then fit the L2 cache (400 KB). */
 const CHUNK_ROWS = 512
-/** The fewest samples in a chunk. With fewer, the dense layers after a table would leave their tiles part empty. */
+/** The fewest samples in a chunk. With fewer, the matrix kernels of the dense layers after a table would work on partly empty tiles. */
 const LEAST_CHUNK = 4
-/** The share of a Sequence's most rows that it is expected to have. */
+/** The expected length of a Sequence, as a fraction of its maximum length. */
 const SEQUENCE_FILL = 0.25
 
 /** The most samples that should pass through the steps together. Infinite without tables. */
@@ -23,21 +24,21 @@ export function chunkFor(tables: readonly Table[]): number {
   return Math.max(LEAST_CHUNK, Math.floor(CHUNK_ROWS / expected))
 }
 
-/** What plan.ts lends to the tables. */
+/** The state and functions of the main planner (plan.ts) that TablePlanner uses. */
 export interface Planning {
   readonly matrices: Matrices
   readonly packing: Packing
   readonly forward: Step[]
   /** Functions that create backward steps, which are called in reverse order. */
   readonly reverse: (() => Step[])[]
-  /** Plans the product of `layer` in both directions. */
+  /** Plans the forward and backward steps of the dense `layer`. */
   product(layer: DenseLayer, input: Value, output: Value): void
 }
 
 export class TablePlanner {
-  /** The forward steps with which each chunk of a backward pass begins. */
+  /** The forward steps that recompute the tables' activations at the start of each chunk of a backward pass. */
   readonly again: Step[] = []
-  /** Creates, for each table whose rows read a critic's action, the step that adds their gradient to that of the action. */
+  /** One function for each table whose rows read a critic's action. It creates the step that adds the rows' gradient to the action's. */
   readonly toActions: ((actions: HeadBuffers) => Step)[] = []
   readonly #planning: Planning
   /** Each table's rows after its second layer. */
@@ -47,7 +48,10 @@ export class TablePlanner {
     this.#planning = planning
   }
 
-  /** Plans the layers of the table in `observed`, and pools its rows into `joint` from `column` on. `actions` is a critic's input. */
+  /**
+   * Plans the layers of a table whose values are in `observed`, and pools its rows into the matrix `joint` from `column` on. `actions` is a
+   * critic's action input.
+   */
   pool(table: Table, observed: Value, actions: Value, joint: Value, column: number): void {
     const { matrices, packing, forward, reverse, product } = this.#planning
     const { rows, columns, units, first, places, second } = table
@@ -59,7 +63,7 @@ export class TablePlanner {
     if (table.actions !== null) this.#readActions(table.actions, actions, input, columns)
 
     const hidden = matrices.rowValue(listed, rows, units, 'relu')
-    // The biases of the places come before the ReLU, so their step applies it.
+    // The bias of each row position (`places`) is added before the ReLU, so the step `addPlaces` applies the ReLU instead of the product.
     product(first, input, places === null ? hidden : { ...hidden, activation: 'linear' })
     if (places !== null) {
       const shape = { weights: packing.flat([places]) * 4, columns: places.length }
@@ -82,7 +86,7 @@ export class TablePlanner {
     reverse.push(() => [{ kind: 'poolGradient', ...pooled, target: joint.gradient + column * 4, ...gradientOf(output) }])
   }
 
-  /** Plans the outputs that the rows add to `buffers`. `hidden` is the layer that gives them their context. */
+  /** Plans the per-row outputs that a table adds to a head's `buffers`. `hidden` is the layer output that every row gets as context. */
   add(head: RowHead, hidden: Value, buffers: HeadBuffers): void {
     const { matrices, forward, reverse, product } = this.#planning
     const { rows, units } = head.table
@@ -111,17 +115,20 @@ export class TablePlanner {
   }
 }
 
-/** The fields for the row matrix at `address`, which is laid out like `value`. */
+/** The fields that point a step at the matrix of table rows at `address`, which has the stride and the row list of the given matrix. */
 function rowsAt({ stride, listed }: Value, address: number) {
   return { inner: address, innerStride: stride * 4, offsets: listed }
 }
 
-/** The fields for the vectors of `length` floats at `address`, one for each sample, with which the rows line up. */
+/**
+ * The fields that point a step at one vector of `length` floats per sample, at `address`. The range says which elements of such a vector
+ * belong to each table row.
+ */
 function linedUp({ start, count, stride, size }: RowRange, address: number, length: number) {
   return { source: address + start * 4, sourceStride: length * 4, groups: count, run: stride, width: size }
 }
 
-/** The fields of a step that computes the gradient at `value`. The first such step overwrites it, and the others add to it. */
+/** The fields of a step that computes the gradient at `value`. The first such step overwrites the gradient, and the others add to it. */
 function gradientOf(value: Value) {
   const add = Number(value.written)
   value.written = true

@@ -16,17 +16,17 @@ export interface WayToActions extends Program {
 const OF_PARAMETERS: readonly Step['kind'][] = ['denseWeights', 'convWeights', 'placeGradient']
 
 /**
- * `above` are the backward steps from the outputs to `input`, whose last `width` floats are the action. `once` are the steps that run
- * before them.
+ * Plans the backward pass to the action. `above` are the backward steps from the outputs to `input`, whose last `width` floats are the
+ * action. `once` are the steps that run before them.
  */
 export function toActions(above: readonly Step[], once: readonly Step[], input: Value, width: number, matrices: Matrices): WayToActions {
   const actions = matrices.output('actions', width)
   const first = input.run - width
-  const steps = above.filter(({ kind }) => !OF_PARAMETERS.includes(kind)).map((step) => narrowed(held(step), input, first))
-  const ways = separateWays(steps, input)
+  const steps = above.filter(({ kind }) => !OF_PARAMETERS.includes(kind)).map((step) => narrowed(withFixedStatistics(step), input, first))
+  const ways = pathsPerOutput(steps, input)
   // The list of picked rows: their count, then their indices.
   const picked = matrices.perRow(8)
-  const emit = emitted(input, actions, picked)
+  const emit = actionGradientStep(input, actions, picked)
   const perChunk = (ways ?? [steps]).flatMap((way, index): Step[] => [
     { ...way[0]!, kind: 'pickRows', offsets: picked, ...(ways === null && { width: 0 }) },
     ...onPickedRows(way, picked),
@@ -36,8 +36,8 @@ export function toActions(above: readonly Step[], once: readonly Step[], input: 
 }
 
 /**
- * Like `toActions`, where the rows of tables read the action too. `steps` are the whole backward pass, and all samples go through it.
- * `ofRows` create the steps that add the rows' gradients to the action's.
+ * Like `toActions`, for critics in which the rows of a table also read the action. `steps` are the whole backward pass, and no samples are
+ * skipped. `ofRows` create the steps that add the rows' gradients to the action's gradient.
  */
 export function throughTables(
   steps: readonly Step[],
@@ -50,16 +50,16 @@ export function throughTables(
   const actions = matrices.output('actions', width)
   const picked = matrices.perRow(8)
   const perChunk: Step[] = [
-    ...steps.filter(({ kind }) => !OF_PARAMETERS.includes(kind)).map(held),
+    ...steps.filter(({ kind }) => !OF_PARAMETERS.includes(kind)).map(withFixedStatistics),
     { kind: 'pickRows', offsets: picked },
-    emitted(input, actions, picked),
+    actionGradientStep(input, actions, picked),
     ...ofRows.map((create) => create(actions)),
   ]
   return { once: once.filter(({ kind }) => kind === 'transpose'), perChunk, actions }
 }
 
 /** The step that writes the last floats of the gradient at `input` to the action's gradient. */
-function emitted(input: Value, { gradient, size }: HeadBuffers, picked: number): Step {
+function actionGradientStep(input: Value, { gradient, size }: HeadBuffers, picked: number): Step {
   return {
     ...{ kind: 'emit', inner: input.gradient + (input.run - size) * 4, innerStride: input.stride * 4 },
     ...{ target: gradient, targetStride: size * 4, width: size, offsets: picked },
@@ -67,7 +67,7 @@ function emitted(input: Value, { gradient, size }: HeadBuffers, picked: number):
 }
 
 /** Makes a batch normalisation's backward step treat its statistics as constants, so that the rows are independent. */
-function held(step: Step): Step {
+function withFixedStatistics(step: Step): Step {
   return step.kind === 'batchNormGradient' ? { ...step, kind: 'heldNormGradient', source: 0 } : step
 }
 
@@ -85,7 +85,7 @@ function narrowed(step: Step, input: Value, first: number): Step {
 /**
  * Splits the steps into one path per output, each of which overwrites the gradient at `input`. Returns null if the outputs share any steps.
  */
-function separateWays(steps: readonly Step[], input: Value): Step[][] | null {
+function pathsPerOutput(steps: readonly Step[], input: Value): Step[][] | null {
   const isAtInput = ({ inner = 0 }: Step) => inner >= input.gradient && inner < input.gradient + input.stride * 4
   const ways = steps
     .filter(({ kind }) => kind === 'join')

@@ -1,7 +1,7 @@
 /**
  * Array maths on the WebAssembly kernels. It uses their deterministic build, which has no fused multiply-add, so results have the same bits
- * on every machine. The caller's arrays are copied block by block through a small memory of this thread. SIMD saves more than the copies
- * cost: on 1M floats, plain loops take from 1.3 (dot) to 6 times (largest) as long.
+ * on every machine. The caller's arrays are copied block by block through a small WebAssembly memory of this thread. SIMD saves more than
+ * the copies cost: on 1M floats, plain loops take from 1.3 times (`dot`) to 6 times (`largest`) as long.
  */
 
 import { requireLength } from '../../../util/shapes.ts'
@@ -30,7 +30,7 @@ const BLOCK = SUMMED
 
 let shared: ArrayMaths | null = null
 
-/** The array maths of this thread, made at first use. Plain TypeScript on machines without WebAssembly SIMD. */
+/** Returns this thread's array maths, which is created at first use. Machines without WebAssembly SIMD get plain TypeScript. */
 export function arrayMaths(): ArrayMaths {
   shared ??= create()
   return shared
@@ -65,7 +65,7 @@ class Block {
   }
 }
 
-/** The rounded form of the BLOCK elements from `at` on. */
+/** The bytes of `blocks` that hold the quantised form (bits.ts) of the BLOCK elements from index `at` on. */
 function blocksAt(blocks: Uint8Array, bits: Bits, at: number): Uint8Array {
   return blocks.subarray((at / BLOCK_VALUES) * blockBytes(bits), ((at + BLOCK) / BLOCK_VALUES) * blockBytes(bits))
 }

@@ -1,15 +1,19 @@
 /**
- * Values at one or two bits each, in blocks of 64. A block is a code for its scale (1 byte), the signs (8 bytes), and with two bits a flag
- * for each large value (8 bytes). The scale is the block's mean magnitude. This file serves machines that cannot run the kernels.
+ * Quantises values to one or two bits each, in blocks of 64. A block is a code for its scale (1 byte), the signs (8 bytes), and with two
+ * bits a flag for each large value (8 bytes). The scale is the block's mean magnitude. The functions here are the plain TypeScript fallback
+ * for machines that cannot run the WebAssembly kernels.
  */
 export type Bits = 1 | 2
 
 export const BLOCK_VALUES = 64
 
-/** A code is a float32's exponent and first two bits of mantissa, less this offset. So scales reach from 2^-50 to 2^14, and code 0 is 0. */
+/** A scale's code is its float32 exponent and first two mantissa bits, minus this offset. Scales range from 2^-50 to 2^14; code 0 is 0. */
 const CODE_OFFSET = 308
 
-/** With two bits, a value above `threshold` scales becomes `large`, and any other `small`. That suits normally distributed values. */
+/**
+ * The levels of two-bit quantisation, in multiples of the block's scale. A magnitude above `threshold` becomes `large`, and any other
+ * becomes `small`. These levels suit normally distributed values.
+ */
 const LEVELS = { small: 0.5625, threshold: 1.25, large: 1.875 }
 
 const float = new Float32Array(1)

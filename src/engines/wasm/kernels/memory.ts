@@ -13,14 +13,14 @@ const PAGE_BYTES = 65_536
 const USED_LINES = 1
 
 /**
- * The share of the spare address space that a memory reserves under `ulimit -v`, by use. The share of a workspace (scratch memory for
- * losses and sampling) is small because every thread has one. A `fixed` memory needs only LEAST_PAGES.
+ * The fraction of the spare address space that a memory reserves under `ulimit -v`, by use. The fraction for a workspace (scratch memory
+ * for losses and sampling) is small because every thread has its own workspace. A `fixed` memory needs only LEAST_PAGES.
  */
 const SHARES = { networks: 1 / 6, workspace: 1 / 64, fixed: 0 }
 /** The smallest reservation, in pages: 16 MiB. */
 const LEAST_PAGES = 256
 
-/** Throws `address_space`. */
+/** Creates a shared WebAssembly memory. Throws GrapevineError `address_space` if `ulimit -v` leaves no room for it. */
 export function createMemory(use: keyof typeof SHARES = 'networks'): WebAssembly.Memory {
   const spare = spareAddresses() / PAGE_BYTES
   const pages = Number.isFinite(spare) ? Math.max(LEAST_PAGES, Math.floor(SHARES[use] * spare)) : spare

@@ -4,7 +4,7 @@
  * helper that has no core.
  */
 
-/** The milliseconds of passes that are timed with helpers, and again without: dozens of the scheduler's time slices. */
+/** Passes are timed for this many milliseconds with helpers, and as long again without. That spans dozens of scheduler time slices. */
 const SHARING_PROBE_MS = 100
 
 /** The milliseconds of passes for which the better choice is kept. The worse choice then gets a fortieth of the time. */
@@ -23,12 +23,12 @@ export class Payoff {
   #ms = 0
   #sharedRowsPerMs = 0
 
-  /** Whether to share the next pass. */
+  /** Whether the next pass should use the helper threads. */
   get shares(): boolean {
     return this.#phase === 'kept' ? this.#pays : this.#phase === 'shared'
   }
 
-  /** Records that a pass over `rows` rows, run as `shares` said, took `ms` milliseconds. */
+  /** Records that a pass over `rows` rows took `ms` milliseconds. The pass must have used the helpers if and only if `shares` was true. */
   note(rows: number, ms: number): void {
     this.#rows += rows
     this.#ms += ms

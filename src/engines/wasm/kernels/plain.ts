@@ -6,7 +6,7 @@ import { addBlocks, type Bits, roundBlocks } from './bits.ts'
 export interface ArrayMaths {
   /** y += a x, product and sum rounded to float32 each. */
   axpy(y: Float32Array, a: number, x: Float32Array): void
-  /** sum of x_i y_i to a relative 1e-6 of the sum of magnitudes. */
+  /** The sum of x_i y_i. Its error is at most 1e-6 times the sum of the products' magnitudes. */
   dot(x: Float32Array, y: Float32Array): number
   /** x = weight (x - y), each operation rounded to float32; returns the sum of squares of x - y, as exact as `sumOfSquares`. */
   difference(x: Float32Array, y: Float32Array, weight: number): number
@@ -22,12 +22,12 @@ export interface ArrayMaths {
   encodeInt8(x: Float32Array, inverse: number, q: Int8Array): void
   /** x_i = q_i * scale, in float32. */
   decodeInt8(q: Int8Array, scale: number, x: Float32Array): void
-  /** Bits of half precision, ties to even; finite values beyond 65,504 become 65,504, infinities and NaN stay. */
+  /** Converts to half-precision bits, with ties to even. Finite values beyond ±65,504 are clamped; infinities and NaN are kept. */
   encodeF16(x: Float32Array, h: Uint16Array): void
   decodeF16(h: Uint16Array, x: Float32Array): void
-  /** Rounds the finite values `x` into `blocks`, which bits.ts describes. */
+  /** Quantises the finite values `x` to `bits` bits each, and writes them to `blocks` in the format that bits.ts describes. */
   roundBlocks(x: Float32Array, bits: Bits, blocks: Uint8Array): void
-  /** x += the values of `blocks` */
+  /** Adds the quantised values in `blocks` to `x`. */
   addBlocks(x: Float32Array, bits: Bits, blocks: Uint8Array): void
 }
 

@@ -9,8 +9,8 @@ export function kernelRanking(): readonly KernelBuild[] | null {
 }
 
 /**
- * Sets the ranking unless there is one already, and returns the one in effect. One measurement is enough, because all threads run on the
- * same machine.
+ * Sets the ranking unless this thread already has one, and returns the ranking in effect. One measurement is enough, because all threads
+ * run on the same machine.
  */
 export function setKernelRanking(measured: readonly KernelBuild[]): readonly KernelBuild[] {
   ranking ??= measured
