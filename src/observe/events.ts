@@ -20,7 +20,10 @@ export interface SwarmTotals {
   readonly stepsPerSecond: number | null
 }
 
-/** What the `peers` that train at present gain: `factor` is their steps per second, divided by those of the fastest one alone. */
+/**
+ * The speed-up of the `peers` that are training now. `factor` is their total steps per second, divided by those of the fastest peer when it
+ * trains alone.
+ */
 export interface Gain {
   readonly peers: number
   readonly factor: number
@@ -52,16 +55,19 @@ export type PeerEvent =
       readonly http: string | null
       /** The link that lets a browser join. Absent if browsers cannot join. */
       readonly browsers?: string
-      /** The same as in PeerStatus. */
+      /** `machine` and `kernels` have the same meaning as in PeerStatus. */
       readonly machine?: MachineUse | undefined
       readonly kernels?: KernelsInUse | undefined
     }
   /**
-   * The peer has downloaded the swarm's weights. `digest` is the hex SHA-256 of the parameters, and equals the one in the source peer's
+   * The peer has downloaded the swarm's weights. `digest` is the hex SHA-256 of the parameters, and equals the digest in the source peer's
    * `served` event.
    */
   | { readonly event: 'joined'; readonly run: string; readonly from: string; readonly version: number; readonly digest: string }
-  /** The running peer was far behind a trusted one, and took its replica. `kept` is the former replica's file in the data folder. */
+  /**
+   * This peer was far behind a trusted peer, and replaced its weights with that peer's. `before` and `version` are the update counts of the
+   * old and the new weights. `kept` is the file in the data folder that holds the old weights.
+   */
   | { readonly event: 'caught_up'; readonly from: string; readonly version: number; readonly before: number; readonly kept: string }
   | { readonly event: 'served'; readonly peer: string; readonly version: number; readonly digest: string }
   | { readonly event: 'peer'; readonly id: string; readonly state: PeerState }
@@ -111,8 +117,8 @@ export type PeerEvent =
   /** Sent once, when the system has agreed to keep this machine from idle sleep while the peer trains. */
   | { readonly event: 'awake'; readonly message: string }
   /**
-   * Sent before the first update of a run with `--demonstrations`. `demonstrated` is their mean return (NaN if they have no rewards), and
-   * `returnMean` is the cloned policy's greedy return (null if it was not evaluated).
+   * Sent after behaviour cloning, before the first update of a run with `--demonstrations`. `demonstrated` is the demonstrations' mean
+   * return (NaN if they have no rewards), and `returnMean` is the cloned policy's greedy return (null if it was not evaluated).
    */
   | {
       readonly event: 'cloned'
@@ -192,18 +198,22 @@ export interface PeerStatus extends InfoMetrics {
    * cooperate, and why.
    */
   readonly swarm?: SwarmTotals
-  /** Absent with one peer, and if no peer's speed alone was measured. */
+  /** The speed-up over a single peer. Absent if there is only one peer, or if no peer's speed was measured while it trained alone. */
   readonly gain?: Gain
-  /** How long the run has trained, over all its starts. Absent on a guest, and in the status of older daemons. */
+  /** How long the run has trained, summed over restarts. Absent on an untrusted peer (a guest), and in the status of older daemons. */
   readonly trainingSeconds?: number
   readonly trusts?: TrustScope
   readonly cooperation?: string
-  /** The averaging rule in force, as a code and in words. With `changes`, `strategy` is `broadcast`. Absent up to version 0.6.0. */
+  /**
+   * What the peers average: parameter deltas (`changes`) or full copies of their weights (`snapshots`). With `changes`, `strategy` is
+   * `broadcast`. `averaging` describes the rule in words. Both are absent up to version 0.6.0.
+   */
   readonly rule?: 'changes' | 'snapshots'
   readonly averaging?: string
   /**
-   * How the trusted peers cooperate, as a code: gradient averaging, shared replay (`rollouts`), averaging with a sample of all experience,
-   * a search, or averaging alone. Only daemons of earlier releases report `rounds`, and the oldest report no way.
+   * How the trusted peers cooperate: gradient averaging (`gradients`), shared replay (`rollouts`), parameter averaging with a shared sample
+   * of experience (`samples`), a hyperparameter search (`search`), or parameter averaging only (`averaging`). Only daemons of earlier
+   * releases report `rounds`, and the oldest releases omit this field.
    */
   readonly way?: 'gradients' | 'rollouts' | 'samples' | 'rounds' | 'search' | 'averaging'
   /** The reason for `way`, as a code such as `slow_steps`. */
@@ -212,8 +222,8 @@ export interface PeerStatus extends InfoMetrics {
   readonly rounds?: Readonly<Record<'peers' | 'r' | 'factor' | 'waiting', number>> | null
   /**
    * The group in which the peer averages gradients: the number of members, and this peer's share of each rollout. `times`, once measured,
-   * has the shares of the peer's time, and the group's speed-up from one more such machine. Null if the peer is in no group at present, and
-   * absent if it cannot be in one.
+   * has the fractions of the peer's time by stage, and the group's expected speed-up from one more such machine (`soonerWithOneMore`). Null
+   * if the peer is in no group at present, and absent if it cannot join a group.
    */
   readonly group?: {
     readonly peers: number
@@ -223,7 +233,7 @@ export interface PeerStatus extends InfoMetrics {
   } | null
   /** The peers of `--hosts`, including those that failed. Absent if the run has none. */
   readonly launched?: readonly HostRow[]
-  /** Set by `grapevine dashboard` if no daemon runs in the data folder, so that this status is its last recorded one. */
+  /** Set by `grapevine dashboard` if no daemon runs in the data folder. The status is then the last one that the daemon recorded. */
   readonly stopped?: true
   /** What the run has achieved so far. Absent before any training, and in the status of older daemons. */
   readonly summary?: RunSummary
@@ -233,7 +243,9 @@ export interface PeerStatus extends InfoMetrics {
   readonly search?: SearchStatus
   /** With shared replay, the share of the peer's time that is spent in environments. Absent if it is unknown. */
   readonly collecting?: number
-  /** A sentence about what another machine would gain. Absent if that is unknown, or if the last machine has not helped. */
+  /**
+   * A sentence about the speed-up that another machine would bring. Absent if that is unknown, or if the last machine added did not help.
+   */
   readonly forecast?: string
   /** Whether the user has paused the peer. A paused peer averages but does not train. */
   readonly paused: boolean
@@ -248,7 +260,7 @@ export interface PeerStatus extends InfoMetrics {
     readonly id: string
     /** The peer's name, which is unique in this list. Absent if the peer is untrusted or gave none. */
     readonly name?: string
-    /** Whether this peer trusts that one. This is unrelated to the score `trust`. */
+    /** Whether the local peer trusts the listed peer. This is unrelated to the score `trust`. */
     readonly trusted?: boolean
     readonly state: PeerState
     readonly steps: number | null
@@ -256,7 +268,7 @@ export interface PeerStatus extends InfoMetrics {
     /** `stepsPerSecond`, `paused` and `mixedBytes` are absent from the status of older daemons. */
     readonly stepsPerSecond?: number | null
     readonly paused?: boolean
-    /** The bytes of the peer's parameters, changes and gradients that this peer has averaged in. */
+    /** The bytes of the listed peer's parameters, parameter deltas and gradients that the local peer has averaged in. */
     readonly mixedBytes?: number
     readonly mixes: number
     readonly refused: number

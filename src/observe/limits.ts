@@ -17,7 +17,7 @@ export const MAX_RETURN_CURVES = 100
 
 /**
  * The numbers of `mix` events (one for each averaging with another peer) and of other events that are kept for the dashboard's log. They
- * have separate limits because the mixes of 50 peers fill a list in seconds.
+ * have separate limits because the `mix` events of 50 peers fill a list in seconds.
  */
 export const MAX_EVENTS_KEPT = 500
 export const MAX_NOTABLE_EVENTS_KEPT = 500
@@ -51,7 +51,10 @@ export const TOKEN_BYTES = 32
 
 // The record of a run: the history that a peer keeps in its data folder, for reports
 
-/** The numbers of evaluations, events of each kind, daemon starts and mixes that a record keeps: more than a person would read. */
+/**
+ * How many evaluations, events of each kind, daemon starts ("lives") and averaging steps ("mixes") a run's record keeps for its report.
+ * Each limit is more than a person would read.
+ */
 export const MAX_RECORDED_EVALUATIONS = 512
 export const MAX_RECORDED_EVENTS = 300
 export const MAX_RECORDED_LIVES = 300
@@ -63,22 +66,22 @@ export const MAX_RECORDED_MIXES = 30
  */
 export const MAX_EARLY_STATISTICS = 100
 
-/** The number of peers whose status and curve are recorded: a table of one page, and 500 kB of curves. */
+/** The most peers whose status and curve are recorded. Their table fills one page of a report, and their curves take 500 kB. */
 export const MAX_RECORDED_PEERS = 64
 
-/** Characters of a recorded message. */
+/** The most characters of a warning or error message that are recorded. */
 export const MAX_RECORDED_TEXT = 1_000
 
-/** A record is compacted after it has grown by this many bytes: every half hour on the first day, and rarely after that. */
+/** A run's record file is compacted after it has grown by this many bytes: every half hour on the first day, and rarely after that. */
 export const MAX_RECORD_GROWTH_BYTES = 1_048_576
 
 /** The peer's status is recorded once per this many `stats` events, which come every 2 s. */
 export const STATUS_EVERY_STATS = 10
 
-/** The most bytes of a record that are read: twice the size that a record reaches. */
+/** The most bytes that are read from a run's record file. This is twice the size that such a file reaches. */
 export const MAX_RECORD_BYTES = 8_388_608
 
-/** Peers named in the progress line: three host names fit beside its figures in a wide terminal. */
+/** The most peers that the progress line names. Three host names fit beside its figures in a wide terminal. */
 export const MAX_NAMES_IN_LINE = 3
 
 /** The number of `info` metrics in the progress line, besides the success rate. The line is for a glance, and `status` shows them all. */

@@ -7,7 +7,7 @@ type Figures = Omit<RunSummary, 'lines'>
 /** The units of the recurrent layer that is advised. */
 const MEMORY_UNITS = 64
 
-/** A sentence for each finding, each after a space. */
+/** One sentence for each problem that training has noticed. Each sentence begins with a space. */
 export function findingsText({ findings: { hiddenState, stuck, quits } = {} }: Figures): string {
   const sentences = [
     stuck && ` The policy keeps action ${stuck.action} at its ${stuck.bound} bound.`,
@@ -18,8 +18,8 @@ export function findingsText({ findings: { hiddenState, stuck, quits } = {} }: F
 }
 
 /**
- * The words after "Next: ". `taking` says how to get the best policy, which is advised only if that policy is known to be better than
- * chance. `wasSolved` is true if the run reached its threshold and then trained on.
+ * The advice that follows "Next: " in a summary. `taking` says how to get the best policy, which is advised only if that policy is known to
+ * be better than chance. `wasSolved` is true if the run reached its threshold and then continued training.
  */
 export function nextStep(figures: Figures, taking: string, wasSolved = false): string {
   const { mean, learned, improving, reason, randomMean, findings = {} } = figures
@@ -36,7 +36,7 @@ export function nextStep(figures: Figures, taking: string, wasSolved = false): s
   return 'compare the return with that of random actions or a rule, because the policy may be no better.'
 }
 
-/** For a policy that does not beat the baselines. */
+/** The advice for a policy that does not beat random or constant actions. */
 function remedy({ inEvalEnv, findings: { quits, stuck } = {} }: Figures): string {
   if (quits) return 'check that ending an episode costs more than continuing it, and mask the actions that are invalid.'
   if (stuck) return "if that bound is not the best action, narrow the action's range to what is useful, and check the reward."

@@ -50,5 +50,5 @@ export class Spaced<T extends { readonly seconds: number }> {
   }
 }
 
-/** The first gap is one and a half times the smallest one, so that every second point of an even series is dropped, whatever its jitter. */
+/** The first minimum gap is this multiple of the smallest gap, so that every second point of an even series is dropped despite jitter. */
 const SLACK = 1.5

@@ -12,23 +12,23 @@ export type SummaryFigures = Omit<RunSummary, 'lines'>
 export interface ResultNotes {
   /** Continues "The policy was not evaluated, because ...". */
   readonly unevaluated?: string
-  /** Takes the place of the return if no episode counts towards it. */
+  /** The text that is shown instead of the return if no episode counts towards the return. */
   readonly noReturn?: string
-  /** The last evaluation, if it was of an earlier policy. */
+  /** The last evaluation, if it measured an earlier policy than the current one. */
   readonly outdated?: { readonly steps: number; readonly mean: number } | undefined
-  /** The sentence that says how to get a verdict, if there is none. */
+  /** The sentence that says how to find out whether the policy has learned, for when that is unknown. */
   readonly judging?: string | undefined
   /** True if the evaluation's episodes were not drawn from its seeds. */
   readonly ignoresSeed?: boolean | undefined
   /** Set if the mean is a bound, because episodes were cut short. */
   readonly bound?: Bound | undefined
-  /** The number of constant actions that were tried, unless those were all. */
+  /** The number of constant actions that were tried as a baseline. Absent if every possible constant action was tried. */
   readonly constants?: number | undefined
-  /** The mean returns with both kinds of actions, if sampled ones are better. `greedy` is null if no such episode ended. */
+  /** The mean returns with greedy and with sampled actions, if sampled actions are better. `greedy` is null if no greedy episode ended. */
   readonly sampling?: { readonly greedy: number | null; readonly sampled: number } | undefined
-  /** The peer's steps when the policy was taken, unless it is the last policy. */
+  /** The peer's step count when the policy was saved. Absent for the final policy. */
   readonly earlierSteps?: number | undefined
-  /** For the last policy: the mean return of the earlier one that has beaten it. */
+  /** In the summary of the final policy: the mean return of an earlier policy that was better. */
   readonly bestMean?: number | undefined
 }
 
@@ -50,7 +50,7 @@ export function endOf(reason: string): string {
   return Object.hasOwn(ENDS, reason) ? reason : 'stopped'
 }
 
-/** `result` is the first line. `taking` says how to get the best policy. */
+/** Adds the sentences for the user to a summary's figures. `result` is the first line. `taking` says how to get the best policy. */
 export function withLines(figures: SummaryFigures, result: string, taking: string, wasSolved = false): RunSummary {
   const { steps, reason, improving, continuingPeers } = figures
   const peerSteps = figures.peerSteps?.filter((made) => made > 0).sort((a, b) => b - a) ?? []
@@ -67,7 +67,7 @@ export function withLines(figures: SummaryFigures, result: string, taking: strin
   return { ...figures, peerSteps, lines: [result, ...(ending || [])] }
 }
 
-/** A peer that `wasStopped` knows the others' steps only from their last heartbeats. */
+/** A sentence on how many steps each peer made. A peer that `wasStopped` knows the others' steps only from their last heartbeats. */
 function sharesText(peerSteps: readonly number[], wasStopped: boolean): string {
   const shares = peerSteps.map((made) => count(made))
   const made = shares.length > LISTED_PEERS ? `${shares.at(-1)} to ${shares[0]} steps each` : `${listed(shares)} steps`
@@ -76,7 +76,7 @@ function sharesText(peerSteps: readonly number[], wasStopped: boolean): string {
     : ` Its ${plural(shares.length, 'peer')} made ${made}${wasStopped ? ', as far as this peer has heard' : ''}.`
 }
 
-/** What several `peers` have gained over one. Begins with a space, or is empty. */
+/** A sentence on how long the run took on several `peers`, compared with the fastest peer alone. It begins with a space, or is empty. */
 function timeText({ steps, seconds, aloneStepsPerSecond, continuingPeers }: SummaryFigures, peers: number): string {
   if (peers < 2 || !seconds) return ''
   const took = ` It ${continuingPeers ? 'has taken' : 'took'} ${duration(seconds)} on ${plural(peers, 'peer')}`
@@ -93,7 +93,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   const keeping = byCaller({ shell: '--of best', python: 'keep="best"', typescript: 'keep: "best"' })
   const sentences = [
     verdictText(figures, notes),
-    figures.inEvalEnv && figures.source === 'evaluation' && sideBySide(figures),
+    figures.inEvalEnv && figures.source === 'evaluation' && evalEnvText(figures),
     cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(episodes || cutEpisodes, 'episode')} short${counted}.`,
     sampling !== undefined && samplingText(sampling),
     earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
@@ -119,14 +119,17 @@ function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresS
   return `${learned === null ? open : verdict}: ${own}, random actions return ${mean(randomMean)}, and ${constant} ${mean(constantMean)}.`
 }
 
-/** Says how far each of several `environments` has come, while none has finished an episode. Begins with a space, or is empty. */
+/**
+ * A sentence on how many steps each of several `environments` has made, for when none has finished an episode. It begins with a space, or
+ * is empty.
+ */
 export function unfinishedText(steps: number, environments: number): string {
   if (environments <= 1) return ''
   const each = `Each of the ${environments} environments has made about ${plural(Math.round(steps / environments), 'step')}`
   return ` ${each}, and the policy has seen nothing that comes later; with ${assignment('n_envs', 1)}, all steps go to one episode.`
 }
 
-function sideBySide({ mean: evaluated, trainingMean = null }: SummaryFigures): string {
+function evalEnvText({ mean: evaluated, trainingMean = null }: SummaryFigures): string {
   if (trainingMean === null) return 'That is in the evaluation environment.'
   if (evaluated === null) return `That is in the evaluation environment; in training the return is ${mean(trainingMean)}.`
   return `The return is ${mean(evaluated)} in the evaluation environment, and ${mean(trainingMean)} in training.`

@@ -10,7 +10,10 @@ const STATES: Readonly<Partial<Record<HostRow['state'], Contribution['state']>>>
   frozen: 'frozen',
 }
 
-/** `stored` has the last known steps of other trusted peers, by id. A peer's heartbeats replace that figure if they report more steps. */
+/**
+ * Lists what each trusted peer has contributed to the run. `stored` has the last known steps of other trusted peers, by id. A peer's
+ * heartbeats replace that figure if they report more steps.
+ */
 export function contributionsOf(status: PeerStatus, stored: Readonly<Record<string, number>>): Contribution[] {
   const all = new Map<string, Contribution>()
   const add = (key: string, news: Contribution) => {
@@ -37,7 +40,10 @@ export function contributionsOf(status: PeerStatus, stored: Readonly<Record<stri
   return [...all.values()]
 }
 
-/** A host notices that its peer is dead or frozen before the peer's heartbeats are overdue. */
+/**
+ * Combines a peer's state from its heartbeats with the state that its host reports. The host's `frozen` or `failed` wins, because a host
+ * notices those before the peer's heartbeats are overdue.
+ */
 function stateOfHeard({ state, connected }: PeerStatus['peers'][number], onHost: Contribution['state']): Contribution['state'] {
   if (onHost === 'frozen' || (onHost === 'failed' && !(state === 'alive' && connected))) return onHost
   return state === 'alive' ? 'running' : state === 'left' ? 'finished' : onHost
@@ -45,7 +51,8 @@ function stateOfHeard({ state, connected }: PeerStatus['peers'][number], onHost:
 
 /**
  * Whether a run on hosts ended because its peers failed or were killed. A peer that stopped because the user released its host
- * (`givenBack`) is not counted. `launcher` is the launcher's last status: a launcher that trained and outlived its hosts decides alone.
+ * (`givenBack`) is not counted. `launcher` is the last status of the process that was given `--hosts`. If that process trained too and
+ * outlived its hosts, only its own outcome counts.
  */
 export function hasRunFailed(peers: readonly Pick<HostRow, 'state' | 'givenBack'>[], launcher?: PeerStatus): boolean {
   if (launcher?.summary?.reason && !launcher.observing && launcher.launched?.every(hasEnded)) return launcher.summary.reason === 'failed'
@@ -65,14 +72,17 @@ export function ofWholeRun(status: PeerStatus, contributions: readonly Contribut
 
 type RunSteps = Pick<RunSummary, 'steps' | 'peerSteps'>
 
-/** The steps of the whole run and of each peer, guests included, from a status that `ofWholeRun` has widened. */
+/** The steps of the whole run and of each peer, including untrusted peers (guests). The status must come from `ofWholeRun`. */
 export function stepsOfRun({ peer, steps, swarm, peers, contributions }: PeerStatus): RunSteps {
   const trusted = contributions ?? [{ id: peer, steps }]
   const guests = peers.filter(({ id, state, muted }) => state !== 'banned' && !muted && !trusted.some((each) => each.id === id))
   return { steps: swarm?.steps ?? steps, peerSteps: [...trusted, ...guests].map((each) => each.steps ?? 0) }
 }
 
-/** The number of other peers that train at present. A launched peer's host knows of its end before its last heartbeat has arrived. */
+/**
+ * The number of other peers that are training now. A peer whose host reports that it has ended is not counted, even if its heartbeats still
+ * say that it is alive.
+ */
 export function othersTraining({ peers, launched = [] }: PeerStatus): number {
   const ended = launched.filter(hasEnded).map(({ id }) => id)
   return peers.filter(({ id, state, observing, paused }) => state === 'alive' && !observing && !paused && !ended.includes(id)).length

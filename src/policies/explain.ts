@@ -1,8 +1,8 @@
 /**
  * Measures which parts of the observation a policy relies on: the return that is lost when one part at a time is shuffled (permutation
  * importance, Breiman 2001, https://doi.org/10.1023/A:1010933404324). At each step, the shuffled part takes its values from a random step
- * of an undisturbed evaluation. Each column of a table is a part. In a Sequence, each row that is there takes that column from a random
- * row of that evaluation, and flags and padding stay as they are.
+ * of an undisturbed evaluation. Each column of a table is a part. In a Sequence, each real row takes that column from a random row of that
+ * evaluation, and the padding rows and their flags stay as they are.
  */
 
 import type { Engine } from '../engines/engine.ts'
@@ -73,7 +73,7 @@ function range(from: number, size: number, step = 1): number[] {
   return Array.from({ length: Math.ceil(size / step) }, (_, i) => from + i * step)
 }
 
-/** Where the rows of a Sequence begin, in the observation at `values[at]`. */
+/** The indices in `values` at which the real (not padding) rows of a Sequence begin, for the observation that starts at index `at`. */
 function rowStarts(values: Float32Array, at: number, { from, rows }: Span): number[] {
   const stride = strideOf(rows!)
   return range(at + from, presentRows(values, at + from, rows!) * stride, stride)
@@ -83,7 +83,7 @@ export class Explainer {
   readonly #parts: readonly Part[]
   readonly #evaluator: Evaluator
   /** The part being shuffled. Null during the undisturbed evaluation, which records the observations to draw from. */
-  #hidden: Part | null = null
+  #shuffled: Part | null = null
 
   /** Throws the errors of the environment registry and the wrappers, and `network_mismatch`. */
   constructor(played: Played, engine: Engine, episodes: number, opponent?: OpponentChoice) {
@@ -94,7 +94,7 @@ export class Explainer {
     )
     this.#parts = partsOf(inner.observationSpace, findEnvironment(id, options).observationNames, tables)
     this.#evaluator = new Evaluator(
-      playedVector(played, inner, opponent, (seen) => this.#over(seen)),
+      playedVector(played, inner, opponent, (seen) => this.#withShuffling(seen)),
       played.network,
       engine,
     )
@@ -102,11 +102,11 @@ export class Explainer {
 
   /** Evaluates once undisturbed and once per shuffled part, yielding after each step. Returns the most important part first. */
   *explain(replica: ActingReplica, options: EvaluationOptions): Generator<undefined, readonly Importance[]> {
-    this.#hidden = null
+    this.#shuffled = null
     const whole = yield* this.#evaluator.play(replica, options)
     const parts: Importance[] = []
     for (const part of this.#parts) {
-      this.#hidden = part
+      this.#shuffled = part
       const what = `with part ${parts.length + 1} of ${this.#parts.length} shuffled`
       const { mean } = yield* this.#evaluator.play(replica, { ...options, progress: (now) => options.progress?.(now, what) })
       parts.push({ part: part.name, mean, lost: whole.mean - mean })
@@ -118,7 +118,7 @@ export class Explainer {
     this.#evaluator.dispose()
   }
 
-  #over(inner: VectorEnvironment): VectorEnvironment {
+  #withShuffling(inner: VectorEnvironment): VectorEnvironment {
     const width = inner.observationSpace.low.length
     const room = Math.max(1, Math.min(MAX_REMEMBERED_ROWS, Math.floor(MAX_REMEMBERED_BYTES / (width * Float32Array.BYTES_PER_ELEMENT))))
     const remembered = new Float32Array(room * width)
@@ -140,20 +140,21 @@ export class Explainer {
     }
     const pass = (observations: Float32Array, row: number) => {
       const at = row * width
-      if (this.#hidden === null) {
+      if (this.#shuffled === null) {
         // Reservoir sampling: every observation so far has the same chance of being kept.
         const place = seen < room ? seen : Math.floor(random.uniform() * (seen + 1))
         seen++
         known.clear()
         if (place < room) remembered.set(observations.subarray(at, at + width), place * width)
-      } else if (this.#hidden.sequence !== undefined) {
-        shuffleRows(observations, at, this.#hidden.sequence, this.#hidden.columns)
+      } else if (this.#shuffled.sequence !== undefined) {
+        shuffleRows(observations, at, this.#shuffled.sequence, this.#shuffled.columns)
       } else {
         const from = Math.floor(random.uniform() * Math.min(seen, room)) * width
-        for (const column of this.#hidden.columns) observations[at + column] = remembered[from + column]!
+        for (const column of this.#shuffled.columns) observations[at + column] = remembered[from + column]!
       }
     }
-    // Every row is remembered, so none may stand still after its last episode.
+    // Drop `ignore`, so that an environment keeps stepping after its last episode. Otherwise its frozen observation would be recorded
+    // repeatedly.
     const { ignore: _, ...stepped } = overlay(inner, changingObservations(inner, pass))
     return stepped
   }

@@ -1,4 +1,4 @@
-/** Action distributions and values from the outputs of a policy's network; python/grapevine/_inside.py does the same. */
+/** Computes action distributions and values from the outputs of a policy's network. python/grapevine/_inside.py does the same in Python. */
 import type { ForwardPass } from '../learn/networks/forward.ts'
 import type { ActionStage, PolicyFacts, ValueOffset } from '../ports/policy.ts'
 import { usageError } from '../util/errors.ts'
@@ -23,7 +23,10 @@ export interface Seen {
   output(name: string): Float32Array | null
 }
 
-/** Extends `one` to batches. `isBatch` tells an array of observations from one observation; by default any array of arrays is a batch. */
+/**
+ * Extends the function `one`, which takes a single observation, to batches. `isBatch` distinguishes an array of observations from one
+ * observation; by default any array of arrays is a batch.
+ */
 export function batched<Observation, Result>(
   one: (observation: Observation, options: LookOptions) => Result,
   isBatch = (given: readonly unknown[]): boolean => given.length === 0 || Object(given[0]) === given[0],
@@ -37,7 +40,7 @@ export function batched<Observation, Result>(
   return any as Batched<Observation, Result>
 }
 
-/** Throws `usage` where there are no discrete actions. */
+/** Throws `usage` if there are no discrete actions. */
 export function requireChoices(choices: readonly number[]): void {
   if (choices.length === 0) throw usageError('Continuous actions have no probabilities; call meanAndStd.')
 }
@@ -59,7 +62,7 @@ export function probabilitiesIn({ facts, mask, output }: Seen): Float32Array {
   return Float32Array.from(parts)
 }
 
-/** Throws `usage` where there are no continuous actions. */
+/** Throws `usage` if there are no continuous actions. */
 export function requireContinuous(size: number): void {
   if (size === 0) throw usageError('Discrete actions have no mean and standard deviation; call probabilities.')
 }

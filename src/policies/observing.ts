@@ -6,12 +6,12 @@ import { interleave } from '../envs/wrappers/grid.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import { product, requireLength } from '../util/shapes.ts'
 
-/** For each Sequence, the rows that a flat observation has no room for: [rows, columns], without flags. */
+/** For each Sequence, the rows beyond the number that a flat observation has room for: [rows, columns], row-major and without flags. */
 export type Beyond = readonly number[][]
 
 export interface Stage {
   readonly width: number
-  /** `beyond` has the rows of each Sequence that `x` has no room for. They are changed in place. */
+  /** Transforms the observation `x`. `beyond` has the rows of each Sequence that `x` has no room for, and is changed in place. */
   apply(x: Float32Array, beyond?: Beyond): Float32Array
   /** The stage's state within an episode. All zeros at the start of an episode. */
   readonly state?: Float32Array
@@ -68,7 +68,7 @@ function copying(width: number, change: (values: Float32Array, source: Float32Ar
 type Normalising = StageOf<'normalise' | 'normaliseRows'>
 type Warn = (message: string) => void
 
-/** A smaller change of a constant input, as a share of its value, is rounding. */
+/** If an input that was constant in training changes by less than this fraction of its value, the change counts as rounding error. */
 const ROUNDING = 1e-6
 
 export function scalesOf({ variance, epsilon, constants = [] }: Normalising): number[] {
@@ -77,7 +77,10 @@ export function scalesOf({ variance, epsilon, constants = [] }: Normalising): nu
   return scales
 }
 
-/** Normalises input `k`, and warns once if a constant input has changed. A policy of 0.5.0 or earlier lists none, and still reads them. */
+/**
+ * Returns a function that normalises input `k`, and warns once if an input that was constant in training has changed. Policies from version
+ * 0.5.0 or earlier do not list their constant inputs, and so do not ignore them.
+ */
 function normaliser(stage: Normalising, warn: Warn): (value: number, k: number) => number {
   const { mean, variance, clip, constants } = stage
   const scales = scalesOf(stage)

@@ -44,10 +44,10 @@ export class Player {
   step(): PlayFrame {
     const runner = this.#runner
     const { match } = runner.environment
-    const picture = this.#look()
+    const picture = this.#render()
     runner.observe()
     const before = {
-      ...this.#thoughts(),
+      ...this.#estimates(),
       step: runner.running.lengths[0]!,
       episodeReturn: runner.running.returnOf(0, runner.environment.count),
       episode: this.#episode,
@@ -63,7 +63,7 @@ export class Player {
   }
 
   /** Renders the environment. Returns null if it cannot be rendered on this machine, so that the episode continues without images. */
-  #look(): Picture | null {
+  #render(): Picture | null {
     try {
       return this.#runner.environment.render?.(0) ?? null
     } catch (error) {
@@ -84,7 +84,7 @@ export class Player {
     return { mean: Array.from(mean), deviation: Array.from(logStd, exp) }
   }
 
-  #thoughts(): Pick<PlayFrame, 'choices' | 'probabilities' | 'gaussian' | 'value' | 'actionValues'> {
+  #estimates(): Pick<PlayFrame, 'choices' | 'probabilities' | 'gaussian' | 'value' | 'actionValues'> {
     const { actionMasks, actionSpace } = this.#runner.environment
     const isAllowed = (choice: number) => actionMasks === undefined || actionMasks.observations[choice] === 1
     const network = this.#runner.network

@@ -70,7 +70,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
   }
   const { actionSpace } = whole
   const inner = hasTrials(options) ? spacesWith(id, withoutTrials(options), [], input) : (spaces[0] ?? whole)
-  const channelsFirst = turnedImages((spaces[0] ?? whole).observationSpace)
+  const channelsFirst = channelsFirstImages((spaces[0] ?? whole).observationSpace)
   const sequences = sequencesIn(inner.observationSpace)
   const { version, storedSpaces } = findEnvironment(id, options)
   const declaredSpaces = declaredSpacesOf(id, options, inner)
@@ -105,7 +105,7 @@ function spacesWith(id: string, options: Readonly<Record<string, unknown>>, wrap
   return { observationSpace, actionSpace, masked: actionMasks !== undefined, isGame: movers !== undefined }
 }
 
-function turnedImages(space: BoxSpace): Planes[] {
+function channelsFirstImages(space: BoxSpace): Planes[] {
   if (space.shape.length > 1) return []
   return spansOf(space).flatMap(({ from, size, shape }, i) => (space.parts?.[i]?.channelsFirst ? { from, size, channels: shape[2]! } : []))
 }
@@ -116,7 +116,10 @@ function sequencesIn(space: BoxSpace): SequenceFacts[] {
   )
 }
 
-/** One stage for all that has a fixed size, in which a table repeats the statistics of its columns, and one for each Sequence. */
+/**
+ * The stages of the wrapper `normaliseObservations`: one stage for all parts of fixed size, and one for each Sequence. In the first, a
+ * table repeats the statistics of its columns for every row.
+ */
 function normalisations(
   { options }: WrapperUse,
   space: BoxSpace,
@@ -157,7 +160,7 @@ function normalisations(
   return fixed.length === 0 ? ofSequences : [{ kind: 'normalise', ...runs, ...statistics(fixed) }, ...ofSequences]
 }
 
-/** `names` are those that the environment gives the values of a flat observation. */
+/** The name of an input value, for warnings. `names` are the names that the environment gives the values of a flat observation. */
 function inputName(space: BoxSpace, { from, size, rows }: Span, index: number, names: readonly string[]): string {
   const part = space.parts?.[spansOf(space).findIndex((span) => span.from === from)]
   const name = part?.name || 'observation'
@@ -187,7 +190,7 @@ function actionFacts(space: Space, stages: readonly ActionStage[], isSquashed: b
   return space.kind === 'box' ? { kind: 'box', ...numbers } : { kind: 'composite', choices: space.choices, ...numbers }
 }
 
-/** The bounds of a policy's continuous actions, which are those of its last stage. */
+/** The bounds of a policy's continuous actions, which are those of its last postprocessing stage. Null marks an unbounded action. */
 export function boundsOfPolicy(action: PolicyFacts['action']): ActionBounds {
   const stages = action.kind === 'discrete' ? [] : action.stages.filter((stage) => stage.kind !== 'squash')
   const clip = stages.findLast(({ kind }) => kind === 'clip')

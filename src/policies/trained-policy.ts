@@ -84,7 +84,7 @@ export function requireFlat(facts: PolicyFacts, observation: ArrayLike<number>, 
   throw new GrapevineError('shape', 'local', `This policy takes an observation as an array of ${width} numbers: ${whyFlat(facts)}.`)
 }
 
-/** Why a policy does not convert the environment's own forms, and what to do about it. */
+/** Explains why a policy takes and returns only flat arrays instead of the environment's structured values, and what to do about it. */
 export function whyFlat({ forms, declaredSpaces, spaces = [] }: PolicyFacts): string {
   if (forms === 'flat') return "it was loaded with { forms: 'flat' }"
   return (declaredSpaces ?? spaces).length > 1
@@ -116,14 +116,14 @@ class NetworkPolicy implements TrainedPolicy {
 
   readonly probabilities = batched((observation: ArrayLike<number>, options) => {
     if (options.actionMask === undefined && this.facts.masked) warnOfMask(this)
-    return probabilitiesIn(this.#look(observation, options))
+    return probabilitiesIn(this.#peek(observation, options))
   })
 
-  readonly value = batched((observation: ArrayLike<number>, options) => valueIn(this.#look(observation, options)))
+  readonly value = batched((observation: ArrayLike<number>, options) => valueIn(this.#peek(observation, options)))
 
-  readonly qValues = batched((observation: ArrayLike<number>, options) => qValuesIn(this.#look(observation, options)))
+  readonly qValues = batched((observation: ArrayLike<number>, options) => qValuesIn(this.#peek(observation, options)))
 
-  readonly meanAndStd = batched((observation: ArrayLike<number>, options) => gaussianIn(this.#look(observation, options)))
+  readonly meanAndStd = batched((observation: ArrayLike<number>, options) => gaussianIn(this.#peek(observation, options)))
 
   constructor(file: PolicyFile, forward: Pass, random: SeededRandom) {
     const { facts } = file
@@ -133,7 +133,8 @@ class NetworkPolicy implements TrainedPolicy {
     this.#forward = forward
     this.#width = product(facts.observationShape)
     this.#observed = new Float32Array(observedWidth(facts))
-    // A policy without a run's id acts for a learner, whose statistics are still being gathered.
+    // A policy with an empty run id acts for a learner whose statistics are still being gathered, so it gives no warning of constant
+    // inputs.
     this.#stages = stagesOf(facts.observe, this.#observed.length, facts.run ? (message) => warnOnce(this, message) : undefined)
     const { action } = facts
     this.#sampled = new Float32Array(action.kind === 'discrete' ? 0 : action.size)
@@ -146,12 +147,12 @@ class NetworkPolicy implements TrainedPolicy {
     const { action, trialEpisodes = 0 } = this.facts
     if (seed !== undefined && !Number.isSafeInteger(seed))
       throw new GrapevineError('seed', 'local', `A seed is a whole number, not ${seed}.`)
-    this.#see(observation, options)
+    this.#runNetwork(observation, options)
     const masked = options.actionMask !== undefined
     if (!masked && this.facts.masked) warnOfMask(this)
     if (seed !== undefined) this.#random = seededRandom(seed, 'policy')
-    this.#taken = this.#choose(deterministic, masked)
-    const row = this.#sampled.length === 0 ? this.#taken : [...this.#taken, ...this.#move(deterministic)]
+    this.#taken = this.#discreteAction(deterministic, masked)
+    const row = this.#sampled.length === 0 ? this.#taken : [...this.#taken, ...this.#continuousAction(deterministic)]
     if (trialEpisodes > 0) writeAction(this.#choices, row, this.#observed.fill(0), this.#width)
     return action.kind === 'discrete' ? row[0]! : Float32Array.from(row)
   }
@@ -162,7 +163,7 @@ class NetworkPolicy implements TrainedPolicy {
     for (const [i, { state }] of this.#stages.entries()) state?.set(other.#stages[i]!.state!)
   }
 
-  #look(observation: ArrayLike<number>, options: FlatOptions): Seen {
+  #peek(observation: ArrayLike<number>, options: FlatOptions): Seen {
     const { facts, parameters, critics } = this.#file
     this.#critics ??= critics && new ForwardPass(critics, critics.parameters)
     this.#probe ??= new NetworkPolicy({ facts, parameters }, new ForwardPass(facts, parameters), this.#random)
@@ -171,12 +172,12 @@ class NetworkPolicy implements TrainedPolicy {
     probe.#observed.set(this.#observed)
     probe.#episodes = this.#episodes
     probe.#mask.fill(1)
-    const seen = probe.#see(observation, options)
+    const seen = probe.#runNetwork(observation, options)
     return { facts, ...seen, critics: this.#critics, mask: probe.#mask, output: (name) => probe.#forward.output(name) }
   }
 
   /** Runs the network on the next observation, and returns what the network read. */
-  #see(observation: ArrayLike<number>, options: FlatOptions): Pick<Seen, 'observation' | 'input' | 'beyond'> {
+  #runNetwork(observation: ArrayLike<number>, options: FlatOptions): Pick<Seen, 'observation' | 'input' | 'beyond'> {
     const { actionMask, episodeStart = false, reward, beyond = [] } = options
     requireFlat(this.facts, observation, this.#width)
     this.#observed.set(observation)
@@ -225,7 +226,7 @@ class NetworkPolicy implements TrainedPolicy {
   }
 
   /** Picks a value for each discrete component. Value-based policies have one component, and pick greedily. */
-  #choose(deterministic: boolean, masked: boolean): number[] {
+  #discreteAction(deterministic: boolean, masked: boolean): number[] {
     if (this.#choices.length === 0) return []
     const values = this.#forward.output('advantage') ?? this.#forward.output('q')
     const scores = values ?? this.#output('logits')
@@ -240,18 +241,18 @@ class NetworkPolicy implements TrainedPolicy {
     })
   }
 
-  #move(deterministic: boolean): Float32Array {
+  #continuousAction(deterministic: boolean): Float32Array {
     const { stages } = this.facts.action as { readonly stages: readonly ActionStage[] }
     const mean = this.#output('mean')
     if (deterministic) this.#sampled.set(mean)
     else {
       const logStd = this.#output('logStd')
-      for (const stage of stages) if (stage.kind === 'squash') within(logStd, stage.logStd)
+      for (const stage of stages) if (stage.kind === 'squash') clampInPlace(logStd, stage.logStd)
       sampleGaussian(mean, logStd, this.#random, this.#sampled)
     }
     const action = this.#sampled.slice()
     for (const stage of stages) {
-      for (let i = 0; i < action.length; i++) action[i] = moved(stage, action[i]!, i)
+      for (let i = 0; i < action.length; i++) action[i] = applyActionStage(stage, action[i]!, i)
       if (stage.kind === 'squash') this.#sampled.set(action)
     }
     return action
@@ -264,11 +265,11 @@ class NetworkPolicy implements TrainedPolicy {
   }
 }
 
-function within(values: Float32Array, [least, most]: readonly [number, number]): void {
+function clampInPlace(values: Float32Array, [least, most]: readonly [number, number]): void {
   for (let i = 0; i < values.length; i++) values[i] = Math.min(Math.max(values[i]!, least), most)
 }
 
-function moved(stage: ActionStage, value: number, i: number): number {
+function applyActionStage(stage: ActionStage, value: number, i: number): number {
   if (stage.kind === 'squash') return tanh(value)
   if (stage.kind === 'clip')
     return Math.min(Math.max(value, stage.low[i] ?? Number.NEGATIVE_INFINITY), stage.high[i] ?? Number.POSITIVE_INFINITY)

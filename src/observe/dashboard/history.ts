@@ -4,7 +4,7 @@ import { setLatest } from '../../util/latest.ts'
 import { isSnapshotMix, type PeerEvent, type PeerStatus } from '../events.ts'
 import { MAX_EVENTS_KEPT, MAX_NOTABLE_EVENTS_KEPT, MAX_POINTS, MAX_RETURN_CURVES, MAX_RETURN_POINTS } from '../limits.ts'
 
-/** One instant of the curves; unknown numbers are null. */
+/** One point in time of the dashboard's curves. Unknown numbers are null. */
 export interface Point
   extends Pick<Stats, 'steps' | 'stepsPerSecond' | 'returnMean' | 'consensusDistance' | 'peers' | 'bytesIn' | 'bytesOut'> {
   /** Seconds since the daemon began. */
@@ -73,14 +73,14 @@ export class Returns {
 
   readonly #past: Past['returns']
 
-  /** `past` is stored separately, so that a few minutes of new points do not thin out the points of a whole night. */
+  /** `past` is stored separately, so that a few minutes of new points do not thin out many hours of earlier points. */
   constructor(past: Past['returns'] = []) {
     this.#past = past
   }
 
   /** Adds each peer's latest return, unless its step count has not changed. */
   add({ peer, steps, returnMean, peers, contributions = [], stopped }: PeerStatus, seconds: number): void {
-    // The last return of a peer that has ended is not from now.
+    // Skip peers that have ended and already have a stored curve, because their last return would be plotted at the current time.
     const current = contributions.filter(({ id, state }) => state === 'running' || !this.#past.some((curve) => curve.id === id))
     for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? current : peers)]) {
       if (one.id === null || one.steps === null || one.returnMean === null) continue

@@ -51,7 +51,7 @@ export class Recorder {
       const timed = this.#journal.add(event, seconds)
       if (timed !== null && streams.size > 0) this.#events.push(timed)
     })
-    this.#timer = setInterval(() => this.#tell(), STREAM_PERIOD_MS)
+    this.#timer = setInterval(() => this.#sendUpdates(), STREAM_PERIOD_MS)
     // In a browser the timer is a number, and has no `unref`.
     if (typeof this.#timer === 'object') this.#timer.unref()
   }
@@ -69,7 +69,7 @@ export class Recorder {
     this.#unsubscribe()
   }
 
-  #tell(): void {
+  #sendUpdates(): void {
     const points = this.#points
     const events = this.#events
     this.#points = []

@@ -15,18 +15,18 @@ export class SearchRecorder {
   constructor(observed: Observed) {
     this.#observed = observed
     this.close = observed.on((event) => {
-      if (movesSearch(event)) this.#look()
+      if (movesSearch(event)) this.#recordStatus()
     })
   }
 
   /** Returns null if the run is not a search. Throws a GrapevineError if the peer is not running. */
   view(): SearchView | null {
-    this.#look()
+    this.#recordStatus()
     const { all } = this.#history
     return all === null ? null : searchView(all)
   }
 
-  #look(): void {
+  #recordStatus(): void {
     this.#history.take(this.#observed.status(), Math.round(performance.now() - this.#startedAtMs) / 1_000)
   }
 }

@@ -1,7 +1,7 @@
 /**
  * The dashboard's HTTP server for one peer: the page, its JSON API, Server-Sent Events and `/metrics`. docs/dashboard.md describes the
- * routes. The server reads from `Observed`, and changes the peer only through its commands. Every request must first pass `judge`. `close`
- * ends all connections.
+ * routes. The server reads from `Observed`, and changes the peer only through its commands. Every request must first pass the access check
+ * in guard.ts. `close` ends all connections.
  */
 
 import { once } from 'node:events'
@@ -91,7 +91,7 @@ class Routes {
   readonly #recorder: Recorder
   readonly #metrics: Metrics
   readonly #search: SearchRecorder
-  readonly #players: Streams
+  readonly #policyViewers: Streams
   #stopPlay: (() => void) | null = null
 
   constructor(observed: Observed, files: ReadonlyMap<string, PageFile>, door: Door) {
@@ -101,7 +101,7 @@ class Routes {
     this.#recorder = new Recorder(observed, this.#streams)
     this.#metrics = createMetrics(observed)
     this.#search = new SearchRecorder(observed)
-    this.#players = new Streams((watchers) => this.#playFor(watchers))
+    this.#policyViewers = new Streams((watchers) => this.#playFor(watchers))
   }
 
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -137,7 +137,7 @@ class Routes {
 
   close(): void {
     this.#streams.close()
-    this.#players.close()
+    this.#policyViewers.close()
     this.#playFor(0)
     this.#recorder.close()
     this.#metrics.close()
@@ -173,7 +173,7 @@ class Routes {
         return
       case '/api/policy':
         if (observed.watch === null) return notFound(response)
-        if (!this.#players.add(response)) return tooMany(response)
+        if (!this.#policyViewers.add(response)) return tooMany(response)
         return
       case '/api/board': {
         if (!observed.board) return notFound(response)
@@ -212,8 +212,8 @@ class Routes {
       this.#stopPlay = null
     } else {
       this.#stopPlay ??= this.#observed.watch!(
-        (frame) => this.#players.send('frame', frame),
-        (message) => this.#players.send('failed', { message }),
+        (frame) => this.#policyViewers.send('frame', frame),
+        (message) => this.#policyViewers.send('failed', { message }),
       )
     }
   }

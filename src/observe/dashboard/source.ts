@@ -47,7 +47,7 @@ export interface Observed {
   on(listener: (event: PeerEvent) => void): () => void
   /** The available commands. The page shows buttons only for these. */
   readonly commands: Readonly<Partial<Record<CommandName, Command>>>
-  /** Plays the policy until the returned function is called. Null if the policy cannot be played. */
+  /** Plays the policy and passes each frame to `show`, until the returned function is called. Null if the policy cannot be played. */
   readonly watch: ((show: (frame: PlayFrame) => void, failed: (message: string) => void) => () => void) | null
   /**
    * The Connect Four position after the policy has replied to `moves`. Throws `illegal_move`. Absent or null if users cannot play against

@@ -22,7 +22,7 @@ export interface MetricFilesOptions {
   readonly failed: (message: string) => void
 }
 
-/** The columns that each row has besides the training statistics. They are named to sort next to those in TensorBoard. */
+/** The columns that each row has besides the training statistics. Their names make them sort next to those statistics in TensorBoard. */
 export const COLUMNS = {
   'time/steps': 'Environment steps of this peer; the step of every scalar.',
   'time/updates': 'Optimiser steps of this peer.',
@@ -74,7 +74,7 @@ export class MetricFiles {
     }
     const statistics = this.#options.statistics()
     if (this.#options.kinds.includes('tensorboard')) this.#writeScalars(line, statistics)
-    // The statistics' names are known from the first update on.
+    // Wait for the first update, because the names of the statistics' columns are not known before it.
     if (this.#options.kinds.includes('csv') && event.updates > 0) this.#writeRow(line, statistics)
   }
 

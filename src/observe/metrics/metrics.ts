@@ -23,7 +23,7 @@ const OWN_METRIC = /^(bytesIn|bytesOut|refused_.*|experience.*)$/
 /** The sampling interval of the event loop delay, in milliseconds. An idle loop reports this value, so it is subtracted. */
 const DELAY_RESOLUTION_MS = 10
 
-/** The caller must call `close`. */
+/** Creates the Prometheus metrics of a peer. The caller must call `close`. */
 export function createMetrics(observed: Observed): Metrics {
   const registry = new Registry()
   const delay = monitorEventLoopDelay({ resolution: DELAY_RESOLUTION_MS })
@@ -51,24 +51,24 @@ export function createMetrics(observed: Observed): Metrics {
       counter?.inc(labels, value)
     }
   }
-  const one = (name: MetricName, value: number | null) => set(name, [[{}, value]])
+  const setSingle = (name: MetricName, value: number | null) => set(name, [[{}, value]])
 
   const collect = () => {
     const status = statusOf(observed)
     if (status !== null) {
       const { peer, run, name, environment, algorithm, strategy, engine, version } = status
       set('grapevine_info', [[{ peer, run, name, environment, algorithm, strategy, engine, version }, 1]])
-      one('grapevine_uptime_seconds', status.uptimeSeconds)
-      one('grapevine_steps_total', status.steps)
-      one('grapevine_updates_total', status.updates)
-      one('grapevine_episodes_total', status.episodes)
-      one('grapevine_steps_per_second', status.stepsPerSecond)
-      one('grapevine_swarm_steps', status.swarm?.steps ?? null)
-      one('grapevine_swarm_steps_per_second', status.swarm?.stepsPerSecond ?? null)
-      one('grapevine_return_mean', status.returnMean)
-      one('grapevine_paused', status.paused ? 1 : 0)
-      one('grapevine_consensus_distance_ratio', status.consensusDistance)
-      one('grapevine_group_peers', status.group?.peers ?? null)
+      setSingle('grapevine_uptime_seconds', status.uptimeSeconds)
+      setSingle('grapevine_steps_total', status.steps)
+      setSingle('grapevine_updates_total', status.updates)
+      setSingle('grapevine_episodes_total', status.episodes)
+      setSingle('grapevine_steps_per_second', status.stepsPerSecond)
+      setSingle('grapevine_swarm_steps', status.swarm?.steps ?? null)
+      setSingle('grapevine_swarm_steps_per_second', status.swarm?.stepsPerSecond ?? null)
+      setSingle('grapevine_return_mean', status.returnMean)
+      setSingle('grapevine_paused', status.paused ? 1 : 0)
+      setSingle('grapevine_consensus_distance_ratio', status.consensusDistance)
+      setSingle('grapevine_group_peers', status.group?.peers ?? null)
       set(
         'grapevine_group_time_ratio',
         (['collecting', 'updating', 'waiting'] as const).map((stage) => [{ stage }, status.group?.times?.[stage] ?? null]),
@@ -77,8 +77,8 @@ export function createMetrics(observed: Observed): Metrics {
         'grapevine_peers',
         STATES.map((state) => [{ state }, status.peers.filter((other) => other.state === state).length]),
       )
-      one('grapevine_network_received_bytes_total', status.counters.bytesIn ?? null)
-      one('grapevine_network_sent_bytes_total', status.counters.bytesOut ?? null)
+      setSingle('grapevine_network_received_bytes_total', status.counters.bytesIn ?? null)
+      setSingle('grapevine_network_sent_bytes_total', status.counters.bytesOut ?? null)
       set(
         'grapevine_experience_total',
         Object.entries(status.counters).flatMap(([counter, value]) => {
@@ -108,11 +108,11 @@ export function createMetrics(observed: Observed): Metrics {
       Object.entries(observed.statistics()).map(([statistic, value]) => [{ name: statistic }, value]),
     )
     const cpuMs = observed.learnerCpuMs()
-    one('grapevine_learner_cpu_seconds_total', cpuMs === null ? null : cpuMs / 1_000)
+    setSingle('grapevine_learner_cpu_seconds_total', cpuMs === null ? null : cpuMs / 1_000)
     const { user, system } = process.cpuUsage()
-    one('grapevine_process_cpu_seconds_total', (user + system) / 1e6)
-    one('grapevine_process_resident_bytes', process.memoryUsage.rss())
-    one('grapevine_event_loop_delay_seconds', Math.max(0, delay.percentile(99) / 1e9 - DELAY_RESOLUTION_MS / 1e3))
+    setSingle('grapevine_process_cpu_seconds_total', (user + system) / 1e6)
+    setSingle('grapevine_process_resident_bytes', process.memoryUsage.rss())
+    setSingle('grapevine_event_loop_delay_seconds', Math.max(0, delay.percentile(99) / 1e9 - DELAY_RESOLUTION_MS / 1e3))
     delay.reset()
   }
 

@@ -14,7 +14,7 @@ export interface Line {
   readonly dots?: boolean
   /** If set, the line is drawn only with this x axis. */
   readonly axis?: ReportData['axis']
-  /** Marks a line that belongs to the preceding mean: an edge of its band, or a seed that ran longer. */
+  /** Marks a line that belongs to the preceding mean over seeds: an edge of its min-max band, or a seed that ran longer than the others. */
   readonly part?: 'low' | 'high' | 'seed'
   readonly points: readonly LinePoint[]
 }
@@ -86,7 +86,7 @@ const SHOWN_ELSEWHERE = [
 const COLOURS = 6
 const DASHES = ['solid', 'dashed', 'dotted'] as const
 
-/** Points of a line in a small chart, which has about as many pixels. */
+/** The most points of a line in a small chart, which is about that many pixels wide. */
 const MAX_SMALL_POINTS = 300
 
 /**
@@ -146,7 +146,7 @@ export function linesOf(drawn: readonly Drawn[], points: (record: RunRecord) => 
   return drawn.map(({ record, place = (point) => point, ...line }) => ({ ...line, points: points(record).map(place) }))
 }
 
-/** `more` are lines to draw in addition to the training lines. */
+/** The chart of the success rate. `more` are lines to draw in addition to the training lines. */
 export function successChart(drawn: readonly Drawn[], about: string, more: readonly Line[] = []): Chart[] {
   const lines = [...linesOf(drawn, (record) => statisticPoints(record, SUCCESS_RATE)), ...more]
   return chartOf({ title: 'Success rate', about, lines, isShare: true })

@@ -25,7 +25,7 @@ import { bySetting, type LabelledReport, type Setting } from './seeds.ts'
 import { escaped, type PageParts, selfContainedPage } from './self-contained.ts'
 import { type Cell, number } from './table-markup.ts'
 
-/** `missing` has one sentence for each thing that the page lacks. */
+/** Renders the page. `missing` has one sentence for each thing that the page lacks. */
 export function comparisonPage(reports: readonly LabelledReport[], missing: readonly string[], parts: PageParts): string {
   const { version, unixSeconds } = reports[0]!
   const title = `${plural(reports.length, 'run')} compared`
@@ -76,7 +76,7 @@ function runReturns(record: RunRecord): LinePoint[] {
   return own.length > 0 || heard === undefined ? own : heard.points.map(([seconds, , value]) => [seconds, 0, value])
 }
 
-/** A column that no run has a figure for is left out. */
+/** The table of results, with one row per run. A column is left out if no run has a figure for it. */
 function resultTable(reports: readonly RunReport[], names: readonly Cell[]): string {
   const all = reports.map((report) => ({ ...report, ...resultsOf(report) }))
   const figures = (title: string, pick: (run: (typeof all)[number]) => number | null, show: (value: number) => string) => {

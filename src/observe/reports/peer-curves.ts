@@ -41,8 +41,8 @@ export class PeerCurves {
   }
 
   /**
-   * Adds points to a peer's curve. Once MAX_RECORDED_PEERS curves are kept, a new peer gets one only if it has a name, as only trusted
-   * peers do, and can replace an unnamed one.
+   * Adds points to a peer's curve. Once MAX_RECORDED_PEERS curves are kept, a new peer gets a curve only if it has a name (as only trusted
+   * peers do) and an unnamed peer's curve can be dropped for it.
    */
   add({ id, name, points }: PeerCurve): void {
     let kept = this.#peers.get(id)

@@ -12,7 +12,7 @@ import type { ReportedCheckpoint } from './run-report.ts'
 import { escaped } from './self-contained.ts'
 import { type Cell, number, type Rows, tableMarkup } from './table-markup.ts'
 
-/** A card with its title above; nothing where there are no rows. */
+/** An HTML section with a title and a table. Returns an empty string if there are no rows. */
 export function card(title: string, about: string, head: readonly Cell[], rows: Rows): string {
   return rows.length === 0 ? '' : `<section><h2>${escaped(title)}</h2>${tableMarkup(title, about, head, rows)}</section>`
 }

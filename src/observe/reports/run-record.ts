@@ -69,7 +69,10 @@ export interface Recorded<Event = PeerEvent> {
 
 type Named<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
 
-/** A recorded status. It lists only the peers with the most mixes, and adds the total number of known peers and the latest mixes. */
+/**
+ * A recorded status. It lists only the peers that were averaged with most often, and adds the total number of known peers and the latest
+ * `mix` events.
+ */
 export interface RecordedStatus {
   readonly seconds: number
   readonly status: PeerStatus
@@ -99,7 +102,7 @@ export class RunRecord {
   /** The best evaluation so far. */
   best: Recorded<Named<'evaluation'>> | null = null
   readonly #mixes: Recorded<Named<'mix'>>[] = []
-  /** The mean staleness of the mixes since the last point. */
+  /** The mean staleness of the other peers' weights that were averaged in since the last point. */
   readonly #mixMeans = new MixMeans()
   #distances = new Mean()
   #mixCount = 0
@@ -188,7 +191,7 @@ export class RunRecord {
     return news === null ? '' : this.#text({ kind: 'search', ...news })
   }
 
-  /** Records the peer's current status, with only the peers that have the most mixes. Returns the line to append. */
+  /** Records the peer's current status, listing only the peers that it has averaged with most often. Returns the line to append. */
   takeStatus({ search: _, ...status }: PeerStatus, seconds: number): string {
     const peers = [...status.peers].sort((a, b) => b.mixes - a.mixes || b.refused - a.refused).slice(0, MAX_RECORDED_PEERS)
     return this.#add({ kind: 'standing', seconds, peersKnown: status.peers.length, status: { ...status, peers }, mixes: this.#mixes })
@@ -251,10 +254,10 @@ export class RunRecord {
     else if (line.kind === 'standing') this.lastStatus = withoutKind(line) as unknown as RecordedStatus
     else if (line.kind === 'peer') this.peers.add(line)
     else if (line.kind === 'search') this.search.add(line)
-    else this.#file(line as unknown as Recorded)
+    else this.#storeEvent(line as unknown as Recorded)
   }
 
-  #file(recorded: Recorded): void {
+  #storeEvent(recorded: Recorded): void {
     const { event } = recorded
     if (event.event === 'evaluation') {
       const evaluation = { ...recorded, event }

@@ -28,10 +28,10 @@ export interface ReplicaFacts {
   readonly returnMean: number | null
 }
 
-/** One episode of the policy at one stage of training. */
+/** An animation of one episode that the policy played at one stage of training. */
 export interface Film {
   readonly stage: 'Beginning' | 'Middle' | 'End'
-  /** The number of training steps that the policy had. */
+  /** The number of steps for which the policy had been trained. */
   readonly trainedSteps: number
   readonly episode: { readonly episodeReturn: number; readonly steps: number; readonly isOver: boolean }
   readonly gif: Uint8Array

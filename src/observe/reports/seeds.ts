@@ -13,10 +13,10 @@ export interface Setting {
   readonly runs: readonly LabelledReport[]
 }
 
-/** Digits of a run's id in a label: enough for `--run`. */
+/** The number of digits of a run's id in a label, which are enough to select the run with `--run`. */
 const LABEL_DIGITS = 6
 
-/** Characters of a setting with its value that still fit the legend of a small chart. */
+/** The length limit for a setting's name and value in a label, so that they fit the legend of a small chart. */
 const MAX_SETTING_LABEL = 28
 
 /** Matches the settings that may differ between seeds of one setting: where the runs ran, when they ended, and what they saved. */
@@ -36,7 +36,7 @@ export function labelled(reports: readonly RunReport[]): LabelledReport[] {
     const varied = setting === undefined ? null : `${setting[0]}=${setting[1][i]}`
     return [name || null, path.split(/[/\\]/).at(-1)!, varied, name ? `${name} ${id}` : id, path]
   })
-  return reports.map((report, i) => ({ ...report, label: ownChoice(choices, i) ?? `run ${i + 1}` }))
+  return reports.map((report, i) => ({ ...report, label: uniqueLabel(choices, i) ?? `run ${i + 1}` }))
 }
 
 /** Groups runs that have the same settings, the same number of peers and different seeds. Every other run forms its own group. */
@@ -53,10 +53,10 @@ export function bySetting(reports: readonly LabelledReport[]): Setting[] {
       text ? `${text} (${runs.length} seeds)` : null,
     )
   })
-  return groups.map((runs, i) => ({ runs, label: ownChoice(choices, i) ?? runs.map(({ label }) => label).join(', ') }))
+  return groups.map((runs, i) => ({ runs, label: uniqueLabel(choices, i) ?? runs.map(({ label }) => label).join(', ') }))
 }
 
-function ownChoice(choices: readonly (readonly (string | null)[])[], own: number): string | null {
+function uniqueLabel(choices: readonly (readonly (string | null)[])[], own: number): string | null {
   return choices[own]!.find((label) => label !== null && choices.every((other, i) => i === own || !other.includes(label))) ?? null
 }
 

@@ -38,7 +38,7 @@ ${parts.scripts.map((script) => `<script>${script}</script>`).join('\n')}
 `
 }
 
-/** Big figures at the top: name and value. */
+/** Renders the headline figures at the top of a page from pairs of name and value. */
 export function tileList(tiles: readonly (readonly [string, string])[]): string {
   return `<dl class="tiles">${tiles.map(([name, value]) => `<div><dt>${escaped(name)}</dt><dd>${escaped(value)}</dd></div>`).join('')}</dl>`
 }

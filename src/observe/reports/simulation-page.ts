@@ -32,12 +32,12 @@ export interface SimulationReport {
   readonly version: string
 }
 
-/** Points of one curve; a screen shows no more. */
+/** The most points of one curve. A screen cannot show more. */
 const MAX_POINTS = 2_000
 
 const DISTANCE = 'Consensus distance'
 
-/** `history` is null unless a hyperparameter search was simulated. */
+/** Renders the page. `history` is null unless a hyperparameter search was simulated. */
 export function simulationPage(report: SimulationReport, history: SearchNews | null, parts: PageParts): string {
   if (history === null) return page(report, `${tileList(tiles(report))}\n<div id="results"></div>`, averagingData(report), parts)
   const search = searchView(history)

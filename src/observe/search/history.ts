@@ -51,7 +51,7 @@ interface Kept extends Omit<CandidateCurve, 'points'> {
   readonly last: CandidatePoint | undefined
 }
 
-type Standing = SearchStatus['members'][number]
+type ReportedCandidate = SearchStatus['members'][number]
 
 /** Whether the search's status may have changed with this event. */
 export function movesSearch({ event }: PeerEvent): boolean {
@@ -101,7 +101,9 @@ export class SearchHistory {
     return news
   }
 
-  /** Merges a piece of history. At the limit of candidates, a new one replaces an inactive one. */
+  /**
+   * Merges a piece of history. Once MAX_MEMBERS_KEPT candidates are stored, a new candidate is kept only if an inactive one can be dropped.
+   */
   add({ space, members, copies }: SearchNews): void {
     this.#space = space
     for (const { points, ...member } of members) {
@@ -119,7 +121,7 @@ export class SearchHistory {
    * Finds the stored entry for a candidate. If that entry is inactive and the candidate has none of its earlier scores, the number was
    * reused for a new candidate.
    */
-  #keptOf(one: Standing): Kept | undefined {
+  #keptOf(one: ReportedCandidate): Kept | undefined {
     const kept = this.#members.findLast((member) => memberKey(member) === memberKey(one))
     return kept?.active || one.scores.some(({ steps }) => steps <= (kept?.last?.steps ?? 0)) ? kept : undefined
   }
@@ -140,11 +142,11 @@ function sameValues(a: SearchValues, b: SearchValues): boolean {
   return Object.entries(a).every(([name, value]) => b[name] === value)
 }
 
-function newPoints({ steps, values, scores }: Standing, last: CandidatePoint | undefined, seconds: number): CandidatePoint[] {
+function newPoints({ steps, values, scores }: ReportedCandidate, last: CandidatePoint | undefined, seconds: number): CandidatePoint[] {
   const scored = scores
     .filter((score) => last === undefined || score.steps > last.steps)
     .map((score) => ({ seconds, steps: score.steps, score: score.mean, values: last?.values ?? {} }))
-  // Steps go back at a copy, and where a peer resumes from a checkpoint.
+  // A candidate's step count can go back when it copies another candidate, or when its peer resumes from a checkpoint.
   const hasChanged = last === undefined || steps < last.steps || !sameValues(values, last.values)
   return hasChanged ? [...scored, { seconds, steps, score: null, values }] : scored
 }

@@ -17,7 +17,7 @@ const NAME_PIXELS = 8
 const ARROW_HEAD =
   '<marker id="arrow" viewBox="0 0 8 8" refX="9" refY="4" markerWidth="6" markerHeight="6" orient="auto"><path d="M0 0L8 4L0 8z" fill="var(--text)"/></marker>'
 
-/** Returns HTML. `labels` has the candidates' labels, in their order. */
+/** Renders the diagram and its caption as HTML. `labels` has the candidates' labels, in their order. */
 export function lineage({ members, copies }: SearchNews, labels: readonly string[]): string {
   const laneOf = (key: string, seconds: number) => members.findLastIndex((member) => memberKey(member) === key && member.since <= seconds)
   const arrows = copies.flatMap((copy) => {

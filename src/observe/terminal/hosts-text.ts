@@ -13,7 +13,7 @@ import { candidateTable, moreText, table } from './status-text.ts'
  */
 export function hostsText(status: PeerStatus, launched: readonly HostRow[], most = Number.POSITIVE_INFINITY): string[] {
   type Heard = PeerStatus['peers'][number]
-  const stateOf = (heard?: Heard) => (heard === undefined || heard.state === 'connecting' ? 'joining' : HEARD[heard.state])
+  const stateOf = (heard?: Heard) => (heard === undefined || heard.state === 'connecting' ? 'joining' : STATE_LABELS[heard.state])
   const row = (name: string, state: string, figures?: Pick<Heard, 'steps' | 'returnMean'>) => [
     terminalSafe(name),
     state,
@@ -43,4 +43,4 @@ export function hostsText(status: PeerStatus, launched: readonly HostRow[], most
 /** The lines of the candidates' table besides its rows: the headings, and the note on how many more there are. */
 const CANDIDATE_TABLE_FRAME = 2
 
-const HEARD = { alive: 'running', silent: 'silent', left: 'left', banned: 'banned' } as const
+const STATE_LABELS = { alive: 'running', silent: 'silent', left: 'left', banned: 'banned' } as const

@@ -53,13 +53,13 @@ export interface AttackersNoticed {
   readonly count: number
   /** Snapshots that honest peers refused. */
   readonly refused: number
-  /** The attackers' changes that honest peers left out. */
+  /** The number of the attackers' parameter deltas that honest peers left out of their averages. */
   readonly leftOut?: number
   /** The number of honest peers that muted at least one peer, that is, ignored it because too many of its messages were refused. */
   readonly mutedBy: number
 }
 
-/** `attackers` is null if there were none. */
+/** The lines of the table at the end of a simulation. `attackers` is null if there were none. */
 export function simulationTable(
   summary: SimulationOutcome,
   curves: SimulationCurves,

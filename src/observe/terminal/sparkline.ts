@@ -6,7 +6,7 @@ import { Curves } from '../dashboard/history.ts'
 
 const LEVELS = '▁▂▃▄▅▆▇█'
 
-/** The limit on points is the largest number of characters. */
+/** The constructor's limit on the number of points is also the line's largest width in characters. */
 export class Sparkline extends Curves<number> {
   /**
    * Draws the curve, scaled from its lowest to its highest value. A flat curve is drawn at middle height, and no values give an empty

@@ -111,7 +111,7 @@ function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
 /** A peer's progress: the fields that a `stats` event and a status have in common. */
 export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers' | 'consensusDistance'> &
   Pick<PeerStatus, 'observing' | 'returnBound' | 'swarm' | 'successRate' | 'info' | 'search'> & {
-    /** The names of the other peers that have one. */
+    /** The names of the other peers, for those that have a name. */
     readonly names?: readonly string[]
   }
 
@@ -184,7 +184,7 @@ function namesText({ names = [] }: LiveStatus): string[] {
   return names.length === 0 ? [] : [`with ${terminalSafe(names.slice(0, MAX_NAMES_IN_LINE).join(', '))}${more}`]
 }
 
-/** `afterwards` says what happens next, such as "going on, Ctrl-C stops". It is empty if the daemon exits. */
+/** The line that announces that the threshold was reached. `afterwards` says what happens next, and is empty if the daemon exits. */
 export function solvedLine(solved: EventNamed<'solved'>, environment: string, afterwards: string): string {
   const whose = solved.pooled ? ' of the swarm, when this peer had made' : ' after'
   const facts = `mean return ${bounded(solved.returnMean, solved.returnBound)} over 100 episodes${whose} ${plural(solved.steps, 'step')} in ${duration(solved.seconds)}`
@@ -194,7 +194,8 @@ export function solvedLine(solved: EventNamed<'solved'>, environment: string, af
 /** The text for an event that the user should see. Returns null for events that other functions show, or that only programs read. */
 export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | undefined = () => undefined): string | null {
   switch (event.event) {
-    // The next two events come before peers know each other's names, and an id would be a second name for the same peer.
+    // `joined` and `served` come before peers know each other's names. Their lines show no id, which would look like a different peer
+    // later.
     case 'joined':
       return `took over the run's weights at version ${count(event.version)}`
     case 'caught_up':

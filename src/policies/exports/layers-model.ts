@@ -28,7 +28,7 @@ export interface LayersModelFiles {
   readonly 'weights.bin': Uint8Array
 }
 
-/** `tf` may use any backend. */
+/** Builds the model and returns its two files. `tf` may use any backend. */
 export async function encodeLayersModel(policy: PolicyFile, tf: Tfjs): Promise<LayersModelFiles> {
   const { facts, parameters } = policy
   if (facts.network.own !== undefined) return encodeOwnModel(policy, tf)

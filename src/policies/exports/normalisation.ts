@@ -13,8 +13,8 @@ export interface InputNormalisation {
 }
 
 /**
- * The normalisations in the order in which they are applied. Those that precede frame stacking are repeated for each frame. Those of
- * Sequences are left out (`rowNormalisations`).
+ * The normalisations in the order in which they are applied. Those that precede frame stacking are repeated for each frame. The
+ * normalisations of Sequence spaces are left out; `rowNormalisations` returns them.
  */
 export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
   let width = observedWidth(facts)
@@ -44,7 +44,10 @@ export function inputSequences({ sequences = [], observe }: PolicyFacts): readon
   return afterStacking(sequences, observe)
 }
 
-/** The runs of the network's input whose copies end it. The caller does not supply those copies. */
+/**
+ * The index ranges of the network's input that are copied to its end (the wrapper `copyPart`). The exported graph makes those copies, so
+ * its caller does not supply them.
+ */
 export function inputCopies({ observe }: PolicyFacts): readonly StageOf<'append'>[] {
   return afterStacking(
     observe.filter((stage) => stage.kind === 'append'),
@@ -89,7 +92,7 @@ function stackedPlanes({ from, size, channels }: Planes, runs: readonly StackedR
 type StageOf<K extends ObservationStage['kind']> = Extract<ObservationStage, { kind: K }>
 
 /** The identity normalisation for `width` values. */
-function nothing(width: number) {
+function identity(width: number) {
   const all = (value: number) => new Array<number>(width).fill(value)
   return { mean: all(0), scale: all(1), clip: all(Number.POSITIVE_INFINITY) }
 }
@@ -97,7 +100,7 @@ function nothing(width: number) {
 function normalisation(stage: StageOf<'normalise'>, width: number): InputNormalisation {
   const { mean, clip, runs } = stage
   const scales = scalesOf(stage)
-  const made = nothing(runs === undefined ? mean.length : width)
+  const made = identity(runs === undefined ? mean.length : width)
   let k = 0
   for (const { from, size } of runs ?? [{ from: 0, size: mean.length }]) {
     for (let i = from; i < from + size; i++, k++) {
@@ -110,7 +113,7 @@ function normalisation(stage: StageOf<'normalise'>, width: number): InputNormali
 }
 
 function scaling({ pictures }: StageOf<'scale'>, width: number): InputNormalisation {
-  const made = nothing(width)
+  const made = identity(width)
   for (const { from, size, low, high } of pictures) {
     made.mean.fill(low, from, from + size)
     made.scale.fill(1 / (high - low), from, from + size)

@@ -1,13 +1,19 @@
-/** The output `action` of an ONNX model: the greedy action, as `predict` gives it. The parts of a Dict or Tuple lie side by side in one row. */
+/**
+ * Builds the output `action` of an ONNX model: the greedy action, as `predict` returns it. The parts of a Dict or Tuple action are
+ * concatenated into one row.
+ */
 import type { ActionStage, PolicyFacts, StoredSpace } from '../../ports/policy.ts'
 import { numberCount, restoredActions, shapeOf } from '../forms/restored-spaces.ts'
 import { boundsOfPolicy } from '../policy-facts.ts'
 import { FLOAT, type Graph, INT64, int } from './onnx-graph.ts'
 
-/** The largest distance between two neighbouring float32 values, as a share of their size. */
+/** The largest distance between two neighbouring float32 values, as a fraction of their magnitude. */
 const FLOAT32_STEP = 1.2e-7
 
-/** `scores` are the masked outputs for discrete actions. A custom algorithm's network may lack them or `mean`, and then gets no action. */
+/**
+ * Adds the output `action`. `scores` names the masked outputs for discrete actions, and `mean` the means of continuous actions. If a custom
+ * algorithm's network lacks an output that its action space needs, nothing is added.
+ */
 export function addAction(graph: Graph, facts: PolicyFacts, scores: string | undefined, mean: string | undefined): void {
   const { action, spaces, declaredSpaces, forms, roles } = facts
   const { choices, size, stages } = action.kind === 'discrete' ? { choices: [action.n], size: 0, stages: [] } : { choices: [], ...action }
@@ -20,7 +26,7 @@ export function addAction(graph: Graph, facts: PolicyFacts, scores: string | und
   // In float32, a rescaled action can lie just outside its bounds.
   const bounds = boundsOfPolicy(action)
   const inside: ActionStage = { kind: 'clip', low: bounds.map((pair) => pair?.[0] ?? null), high: bounds.map((pair) => pair?.[1] ?? null) }
-  const numbers = size === 0 ? '' : [...stages, inside].reduce((x: string, stage) => staged(graph, x, stage), mean!)
+  const numbers = size === 0 ? '' : [...stages, inside].reduce((x: string, stage) => withActionStage(graph, x, stage), mean!)
   const joined = (parts: readonly string[]) => graph.node('Concat', parts, [int('axis', 1)])
   let taken = 0
   const rowOf = (space: StoredSpace): string => {
@@ -32,10 +38,10 @@ export function addAction(graph: Graph, facts: PolicyFacts, scores: string | und
     const own = graph.cut(numbers, taken - count, taken)
     if (isInteger[0]) return graph.node('Round', [own])
     if (space.kind !== 'Box' || space.dtype !== 'float64' || !space.low || !space.high) return own
-    return staged(graph, own, {
+    return withActionStage(graph, own, {
       kind: 'clip',
-      low: space.low.map((bound) => inwards(bound, 1)),
-      high: space.high.map((bound) => inwards(bound, -1)),
+      low: space.low.map((bound) => float32Within(bound, 1)),
+      high: space.high.map((bound) => float32Within(bound, -1)),
     })
   }
   const space = roles ? undefined : (spaces ?? (forms === 'own' ? declaredSpaces : undefined))?.[0]?.action
@@ -46,14 +52,17 @@ export function addAction(graph: Graph, facts: PolicyFacts, scores: string | und
   graph.output('action', graph.node('Cast', [graph.reshaped(row, shape)], [int('to', type)]), ['batch', ...shape], type)
 }
 
-/** A float32 at a float64 bound, or just beside it in `direction`. Null if the bound is infinite. */
-function inwards(text: string, direction: 1 | -1): number | null {
+/**
+ * Returns a number whose float32 lies within a float64 bound: the bound itself, or a value just beside it in `direction`. Null if the bound
+ * is infinite.
+ */
+function float32Within(text: string, direction: 1 | -1): number | null {
   const bound = Number(text)
   if (!Number.isFinite(Math.fround(bound))) return null
   return direction * Math.fround(bound) >= direction * bound ? bound : bound + direction * FLOAT32_STEP * Math.abs(bound)
 }
 
-function staged(graph: Graph, x: string, stage: ActionStage): string {
+function withActionStage(graph: Graph, x: string, stage: ActionStage): string {
   if (stage.kind === 'squash') return graph.node('Tanh', [x])
   if (stage.kind === 'clip') {
     const [low, high] = [stage.low.map((bound) => bound ?? -Infinity), stage.high.map((bound) => bound ?? Infinity)]

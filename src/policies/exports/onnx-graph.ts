@@ -85,11 +85,11 @@ export class Graph {
         const { kernel, bias } = layer
         const weights = [this.#channelsFirst(kernel), ...(bias === null ? [] : [this.slice(bias)])]
         const window = this.#window(layer, from[0]!, kernel.shape)
-        return this.#asPictures(x, (first) => this.#activate(layer.activation, this.node('Conv', [first, ...weights], window)))
+        return this.#inChannelsFirst(x, (first) => this.#activate(layer.activation, this.node('Conv', [first, ...weights], window)))
       }
       case 'pool': {
         const window = [ints('kernel_shape', layer.size), ...this.#window(layer, from[0]!, layer.size)]
-        return this.#asPictures(x, (first) => this.node(layer.of === 'max' ? 'MaxPool' : 'AveragePool', [first], window))
+        return this.#inChannelsFirst(x, (first) => this.node(layer.of === 'max' ? 'MaxPool' : 'AveragePool', [first], window))
       }
       case 'layerNorm': {
         const width = shape.at(-1)!
@@ -98,7 +98,7 @@ export class Graph {
         return this.node('LayerNormalization', [x, gain, ...bias], [int('axis', -1), float('epsilon', layer.epsilon)])
       }
       case 'memory':
-        return this.#remember(layer, x, shape[0]!)
+        return this.#gruStep(layer, x, shape[0]!)
       case 'activation':
         return this.#activate(layer.activation, x)
       case 'reshape':
@@ -132,16 +132,16 @@ export class Graph {
   }
 
   /** One GRU step, with the same equations as engines/gru.ts. */
-  #remember({ kernel, bias, stateKernel, stateBias }: Extract<GraphLayer<Slice>, { kind: 'memory' }>, x: string, units: number): string {
+  #gruStep({ kernel, bias, stateKernel, stateBias }: Extract<GraphLayer<Slice>, { kind: 'memory' }>, x: string, units: number): string {
     this.input('memory', FLOAT, [units])
-    const seen = this.node('Add', [this.node('MatMul', [x, this.slice(kernel)]), this.slice(bias)])
-    const recalled = this.node('Add', [this.node('MatMul', ['memory', this.slice(stateKernel)]), this.slice(stateBias)])
+    const inputGates = this.node('Add', [this.node('MatMul', [x, this.slice(kernel)]), this.slice(bias)])
+    const stateGates = this.node('Add', [this.node('MatMul', ['memory', this.slice(stateKernel)]), this.slice(stateBias)])
     const gate = (value: string, i: number) => this.cut(value, i * units, (i + 1) * units)
-    const [reset, keep] = [0, 1].map((i) => this.node('Sigmoid', [this.node('Add', [gate(seen, i), gate(recalled, i)])])) as [
+    const [reset, keep] = [0, 1].map((i) => this.node('Sigmoid', [this.node('Add', [gate(inputGates, i), gate(stateGates, i)])])) as [
       string,
       string,
     ]
-    const fresh = this.node('Tanh', [this.node('Add', [gate(seen, 2), this.node('Mul', [reset, gate(recalled, 2)])])])
+    const fresh = this.node('Tanh', [this.node('Add', [gate(inputGates, 2), this.node('Mul', [reset, gate(stateGates, 2)])])])
     const kept = this.node('Mul', [keep, this.node('Sub', ['memory', fresh])])
     const next = this.node('Add', [fresh, kept])
     this.output('next_memory', next, ['batch', units])
@@ -149,7 +149,7 @@ export class Graph {
   }
 
   /** Applies `work` to `x` transposed to channels-first, which ONNX's image operators need, and transposes the result back. */
-  #asPictures(x: string, work: (first: string) => string): string {
+  #inChannelsFirst(x: string, work: (first: string) => string): string {
     const first = this.node('Transpose', [x], [ints('perm', [0, 3, 1, 2])])
     return this.node('Transpose', [work(first)], [ints('perm', [0, 2, 3, 1])])
   }

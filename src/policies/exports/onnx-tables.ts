@@ -1,6 +1,6 @@
 /**
- * Tables in an ONNX model (onnx.ts), by the formulas of engines/layout/tables.ts. Each Sequence is an input of its own, [batch, rows,
- * columns] with any number of rows, and the flat input `observation` holds the other parts.
+ * Adds tables (observation parts whose rows share their weights) to an ONNX model (onnx.ts), by the formulas of engines/layout/tables.ts.
+ * Each Sequence is a separate input [batch, rows, columns] with any number of rows, and the flat input `observation` holds the other parts.
  */
 import type { DenseLayer } from '../../engines/layout/layers.ts'
 import { bad } from '../../engines/layout/slices.ts'
@@ -8,17 +8,20 @@ import type { RowHead, Table } from '../../engines/layout/tables.ts'
 import type { SequenceFacts } from '../../ports/policy.ts'
 import { FLOAT, type Graph, int, ints } from './onnx-graph.ts'
 
-/** The values that a Sequence takes in a padded observation. */
+/** The number of values that a Sequence takes up in a padded observation, including each row's flag. */
 export function paddedSize({ rows, columns }: SequenceFacts): number {
   return rows * (columns + 1)
 }
 
-/** Where the value at `offset` of a padded observation is, once `sequences` are taken out. */
+/** Converts an index into a padded observation to the index of the same value once `sequences` are removed. */
 export function withoutSequences(offset: number, sequences: readonly SequenceFacts[]): number {
   return sequences.reduce((left, sequence) => left - (sequence.from < offset ? paddedSize(sequence) : 0), offset)
 }
 
-/** The padded observation [batch, width] that dense layers read. `rest` has the other parts, and `values` the rows of each Sequence. */
+/**
+ * Builds the padded observation [batch, width] that dense layers read. `values` names the rows of each Sequence, and `rest` the other parts
+ * of the observation.
+ */
 export function padded(graph: Graph, width: number, rest: string, sequences: readonly SequenceFacts[], values: readonly string[]): string {
   const pieces: string[] = []
   let end = 0
@@ -30,7 +33,7 @@ export function padded(graph: Graph, width: number, rest: string, sequences: rea
     const flagged = graph.node('Pad', [values[i]!, graph.integers(0, 0, 0, 0, 0, 1), graph.scalar(1)])
     const missing = graph.node('Max', [graph.node('Sub', [graph.integers(sequence.rows), rowCount(graph, flagged)]), graph.integers(0)])
     const pads = graph.node('Concat', [graph.integers(0, 0, 0, 0), missing, graph.integers(0)], [int('axis', 0)])
-    // Too many rows fail here, and a runtime's error shows the name of the node.
+    // An input with too many rows makes this node fail. ONNX runtimes show the name of a failed node, so its name is the error message.
     const name = `the dense layers of this policy read at most ${sequence.rows} rows of ${sequence.name}`
     pieces.push(graph.node('Reshape', [graph.node('Pad', [flagged, pads]), graph.integers(0, paddedSize(sequence))], [], name))
     end = sequence.from + paddedSize(sequence)
@@ -48,7 +51,7 @@ export class OnnxTables {
     this.#graph = graph
   }
 
-  /** `x` is a Sequence's rows, or the flat values of a Box. */
+  /** Adds a table's layers and pooling, and returns the name of the result. `x` names a Sequence's rows, or the flat values of a Box. */
   pooled(table: Table, x: string): string {
     const graph = this.#graph
     if (table.actions !== null) throw bad('the rows of a table read actions, which only those of a critic do')
@@ -71,13 +74,15 @@ export class OnnxTables {
     return graph.node('Pad', [pooled, graph.integers(0, 0, 0, 1), graph.node('Squeeze', [size])])
   }
 
-  /** The outputs `before` [batch, length] plus those of the rows. */
+  /**
+   * Adds a table's per-row outputs to a head's outputs `before` [batch, length]. `from` names the layer output that is the rows' context.
+   */
   added({ table, context, output, start, count, stride, size }: RowHead, from: string, before: string, length: number): string {
     const graph = this.#graph
     const shared = graph.reshaped(this.#dense(context, from), [1, table.units])
     const rows = graph.node('Add', [graph.cut(this.#hidden.get(table)!, 0, count), shared])
     const own = this.#shifted(this.#dense(output, graph.node('Relu', [rows])), 3, 1, 0, count)
-    // The outputs of neighbouring rows may overlap, so they are added in pieces of `stride`, which do not.
+    // The output ranges of neighbouring rows may overlap. So they are added in pieces of `stride` values, which cannot overlap.
     const pieces = Array.from({ length: Math.ceil(size / stride) }, (_, i) => {
       const piece = this.#shifted(graph.cut(own, i * stride, (i + 1) * stride, 2), 3, 2, 0, stride)
       return this.#shifted(graph.reshaped(piece, [count * stride]), 2, 1, start + i * stride, length)
@@ -89,14 +94,14 @@ export class OnnxTables {
     return this.#graph.node('Add', [this.#graph.node('MatMul', [x, this.#graph.slice(kernel)]), this.#graph.slice(bias)])
   }
 
-  /** `x`, which has `rank` axes, after `by` zeros along `axis`, and cut or filled with zeros to `length`. */
+  /** Prepends `by` zeros to `x` along `axis`, and then cuts or zero-pads that axis to `length`. `x` has `rank` axes. */
   #shifted(x: string, rank: number, axis: number, by: number, length: number): string {
     const pads = [by, length].flatMap((zeros) => Array.from({ length: rank }, (_, i) => (i === axis ? zeros : 0)))
     return this.#graph.cut(this.#graph.node('Pad', [x, this.#graph.integers(...pads)]), 0, length, axis)
   }
 }
 
-/** The length of axis 1, as [1] of int64. */
+/** Adds a node that gives the length of axis 1 of `x`, as an int64 tensor of shape [1]. */
 function rowCount(graph: Graph, x: string): string {
   return graph.node('Shape', [x], [int('start', 1), int('end', 2)])
 }

@@ -49,9 +49,9 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
   const allowed = (value: string) => (isMasked ? graph.node('Where', ['action_mask', value, forbidden]) : value)
   for (const { name, value } of described.outputs) {
     const { shape } = layers[value - 1]!
-    const isOfChoices = OF_CHOICES.includes(name)
-    if (isOfChoices && isMasked) graph.input('action_mask', BOOL, shape)
-    graph.output(name, isOfChoices ? allowed(values[value]!) : values[value]!, ['batch', ...shape])
+    const isDiscrete = DISCRETE_OUTPUTS.includes(name)
+    if (isDiscrete && isMasked) graph.input('action_mask', BOOL, shape)
+    graph.output(name, isDiscrete ? allowed(values[value]!) : values[value]!, ['batch', ...shape])
     ends.set(name, values[value]!)
     sizes.set(name, shape[0]!)
   }
@@ -67,7 +67,7 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
     const centred = graph.node('Sub', [advantage, mean])
     graph.output('q', allowed(graph.node('Add', [value, centred])), ['batch', sizes.get('advantage')!])
   }
-  const scores = OF_CHOICES.find((name) => ends.has(name))
+  const scores = DISCRETE_OUTPUTS.find((name) => ends.has(name))
   addAction(graph, facts, scores, ends.get('mean'))
   return new Message()
     .varint(1, IR_VERSION)
@@ -78,9 +78,9 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
 }
 
 /** The outputs that have one value per discrete action. A network has at most one of them. */
-const OF_CHOICES: readonly string[] = ['logits', 'advantage', 'q']
+const DISCRETE_OUTPUTS: readonly string[] = ['logits', 'advantage', 'q']
 
-/** Adds the inputs and `layers`. Returns the name of each value of the network's graph. */
+/** Adds the model's inputs and the nodes of `layers`. Returns the ONNX name of each value of the network's graph, by value index. */
 function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLayer[]): readonly string[] {
   const { network } = facts
   const sequences = inputSequences(facts)
@@ -121,7 +121,7 @@ function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLay
   return values
 }
 
-/** `shape` is that of the last axes of `x`, which the normalisations cover. */
+/** Adds the nodes that apply `normalisations` to `x`. `shape` is that of the last axes of `x`, which the normalisations cover. */
 function normalised(graph: Graph, x: string, shape: Shape, normalisations: readonly InputNormalisation[]): string {
   // A scalar replaces a constant whose values are all equal, as they are for images.
   const isSame = (values: readonly number[]) => values.every((value) => value === values[0])

@@ -1,4 +1,7 @@
-/** Converts between the environment's own forms and the flat ones of a policy, with the code that did so in training. */
+/**
+ * Converts between an environment's structured observations, masks and actions (its "own forms") and the flat arrays that a policy's
+ * network uses. It reuses the code that did the conversion in training.
+ */
 import { OBSERVATION_NUMBERS_MAX } from '../../envs/limits.ts'
 import { actionForm } from '../../envs/module/acting.ts'
 import type { DeclaredSpace } from '../../envs/module/declared.ts'
@@ -13,7 +16,7 @@ import { numberCount, restoredActions, restoredObservations, withoutFlatMask } f
 
 /** The flat spaces of a policy, or of one of its agents. */
 export interface FlatSizes {
-  /** The numbers in an observation. */
+  /** The number of values in a flat observation. */
   readonly width: number
   /** The number of options in each discrete component of an action. */
   readonly choices: readonly number[]
@@ -24,18 +27,18 @@ export interface FlatSizes {
 export interface Conversions {
   /** Whether flattening can change an observation that the environment gives as an array of `width` numbers. */
   readonly changesArrays: boolean
-  /** Whether the environment's actions differ from the flat ones. */
+  /** Whether the actions that the environment takes differ from the policy's flat actions. */
   readonly changesActions: boolean
-  /** `beyond` has the rows of each Sequence that `flat` has no room for. Throws `shape` and `observation`. */
+  /** Flattens an observation. `beyond` has the rows of each Sequence that `flat` has no room for. Throws `shape` or `observation`. */
   flatten(observation: unknown): { readonly flat: Float32Array; readonly beyond: number[][] }
-  /** The mask that an observation holds, or undefined. */
+  /** The action mask that an observation contains, or undefined if it has none. */
   maskIn(observation: unknown): unknown
-  /** One flag for each discrete action. Throws `action_mask`. */
+  /** Flattens a mask to one flag for each discrete action. Throws `action_mask` if the mask is invalid. */
   flags(mask: unknown): Uint8Array
   action(flat: number | Float32Array): unknown
 }
 
-/** Throws `bad_policy` if the spaces are malformed or do not have these sizes. */
+/** Builds the conversions for `spaces`. Throws `bad_policy` if the spaces are malformed or do not match `sizes`. */
 export function conversionsOf(facts: PolicyFacts, spaces: StoredSpaces | DeclaredSpaces, sizes: FlatSizes): Conversions {
   try {
     return conversions(facts, spaces, sizes)
@@ -90,7 +93,7 @@ function row(seen: ObservationForm, space: StoredSpace, observation: unknown, be
   }
 }
 
-/** Throws `shape` if dense layers would have to read more rows than in training. */
+/** Throws `shape` if a Sequence has more rows than in training and the network reads it with dense layers, whose input size is fixed. */
 function requireRoom({ sequences = [], network }: PolicyFacts, beyond: readonly number[][]): void {
   const index = beyond.findIndex(({ length }) => length > 0)
   if (index < 0 || network.parts?.some(({ table }) => table?.isSequence)) return

@@ -1,15 +1,18 @@
-/** Tells from the nesting of a value whether it is flat, an observation in the environment's own form, or neither. No number is checked. */
+/**
+ * Decides from a value's nesting whether it is a flat array, an observation structured like the environment's space, or neither. The
+ * numbers in the value are not checked.
+ */
 import { isList, isScalar } from '../../envs/module/values.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
 import { product } from '../../util/shapes.ts'
 import { shapeOf } from './restored-spaces.ts'
 
-/** Whether `value` is an array, or is like one, of `width` elements that are not nested. */
+/** Whether `value` is an array or array-like object with `width` elements that are not nested. */
 export function isFlat(value: unknown, width: number): value is ArrayLike<number> {
   return isObject(value) && Reflect.get(value, 'length') === width && 0 in value && !isObject(value[0])
 }
 
-/** Whether `value` is nested like one observation of `space`. A box may also be flat, from any of its axes on. */
+/** Whether `value` is nested like one observation of `space`. A Box may also be flattened from any of its axes on. */
 export function isNestedLike(space: StoredSpace, value: unknown): boolean {
   switch (space.kind) {
     case 'Dict':

@@ -1,11 +1,12 @@
 /**
- * The policies that users get. They take observations and masks as the environment gives them, and return actions as its `step` takes
- * them. `facts.forms` decides what an array with the length of a flat observation means:
+ * The policies that users get. They take observations and masks as the environment gives them, and return actions as its `step` takes them
+ * (the environment's "own forms"). `facts.forms` decides what an array with the length of a flat observation means:
  *
- * - `own`: the environment's own observation if it can be one, else a flat one. Every action has the environment's form.
+ * - `own`: the array is read as an observation of the environment's space if it fits that space, and otherwise as a flat observation. Every
+ *   action has the environment's form.
  * - `flat`: only flat observations are taken, and every action is flat.
- * - absent: a flat observation, which gets a flat action, as programs written for version 0.4 and earlier expect. If `own` would have given
- *   another result, the policy warns once. Any other observation gets an action in the environment's form.
+ * - absent: the array is a flat observation and gets a flat action, as programs written for version 0.4 and earlier expect. If `own` would
+ *   have given another result, the policy warns once. Any other observation gets an action in the environment's form.
  */
 import { isList } from '../../envs/module/values.ts'
 import type { DeclaredSpaces, PolicyFacts, PolicyFile, StoredSpaces } from '../../ports/policy.ts'
@@ -29,7 +30,10 @@ export function ownPolicy<Env = unknown>(file: PolicyFile): PolicyOf<Env> {
   return usersPolicy<Env>(file, { forms: 'own' })
 }
 
-/** Throws `usage` for an unknown choice, and `bad_policy` if its spaces are needed and unusable. */
+/**
+ * Creates the policy that a user gets from a policy file. Throws `usage` for an unknown value of `forms`, and `bad_policy` if the file's
+ * spaces are needed and cannot be used.
+ */
 export function usersPolicy<Env = unknown>(file: PolicyFile, { forms = file.facts.forms }: FormsChoice = {}): PolicyOf<Env> {
   if (forms !== undefined && forms !== 'own' && forms !== 'flat')
     throw usageError(`forms is 'own' or 'flat', not ${JSON.stringify(forms)}.`)
@@ -46,7 +50,7 @@ export function flatSizes({ observationShape, action }: PolicyFacts): FlatSizes 
   return { width: product(observationShape), choices: choicesIn(action), continuous: action.kind === 'discrete' ? 0 : action.size }
 }
 
-/** Returns `flat` itself if there are no `spaces` to convert to. */
+/** Wraps a flat policy so that it takes and returns values structured like `spaces`. Returns `flat` itself if there are no `spaces`. */
 export function inOwnForms(
   flat: FlatPolicy,
   spaces: StoredSpaces | DeclaredSpaces | undefined,
@@ -57,7 +61,7 @@ export function inOwnForms(
     try {
       return converting(flat, spaces, conversionsOf(flat.facts, spaces, sizes), sizes.width)
     } catch (error) {
-      // Earlier versions did not read the spaces, so flat observations must work whatever they are.
+      // Earlier versions did not read the spaces, so a policy must still accept flat observations if its spaces cannot be used.
       if (forms === 'own') throw error
     }
   }
@@ -73,7 +77,10 @@ function converting(
   const prefersOwn = policy.facts.forms === 'own'
   const isOwn = (value: unknown) => isNestedLike(spaces.observation, value)
 
-  /** Whether `observation` is read as a flat one. `differs` says whether reading it as the environment's own would change the result. */
+  /**
+   * Whether `observation` is read as a flat array. `differs` says whether reading it as a value of the environment's space would change the
+   * result.
+   */
   const readsFlat = (observation: unknown, differs: boolean): boolean => {
     if (!isFlat(observation, width)) return false
     if (prefersOwn) return !(convert.changesArrays && isOwn(observation))
@@ -97,7 +104,7 @@ function converting(
     return isFlatBatch
   }
 
-  const looking = <Result>(one: (observation: ArrayLike<number>, options: FlatOptions) => Result) =>
+  const converted = <Result>(one: (observation: ArrayLike<number>, options: FlatOptions) => Result) =>
     batched<unknown, Result>(
       (observation, options) => one(...flatArguments(observation, options, readsFlat(observation, convert.changesArrays))),
       isBatch,
@@ -111,9 +118,9 @@ function converting(
       const action = policy.act(...flatArguments(observation, options, isGivenFlat))
       return isGivenFlat && !prefersOwn ? action : convert.action(action)
     },
-    probabilities: looking<Float32Array>(policy.probabilities),
-    meanAndStd: looking<MeanAndStd>(policy.meanAndStd),
-    value: looking<number>(policy.value),
-    qValues: looking<Float32Array>(policy.qValues),
+    probabilities: converted<Float32Array>(policy.probabilities),
+    meanAndStd: converted<MeanAndStd>(policy.meanAndStd),
+    value: converted<number>(policy.value),
+    qValues: converted<Float32Array>(policy.qValues),
   }
 }

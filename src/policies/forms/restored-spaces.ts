@@ -12,14 +12,17 @@ type StoredBox = Extract<StoredSpace, { kind: 'Box' }>
 const PYTHON_MASK_KEY = 'action_mask'
 
 /**
- * `inputShape` is the policy's `observationShape`. An image of just that shape is not transposed, because version 0.1.0 trained on
- * channels-first images as they were.
+ * Rebuilds the declared observation space. `inputShape` is the policy's `observationShape`. An image of exactly that shape is not
+ * transposed, because version 0.1.0 trained on channels-first images as they were.
  */
 export function restoredObservations(space: StoredSpace, inputShape: readonly number[]): DeclaredSpace {
   return restored(space, ({ shape, image }) => box(shape, image === true && String(shape) !== String(inputShape)))
 }
 
-/** `isInteger` has a flag for each continuous action, which is true if the environment takes it rounded. */
+/**
+ * Rebuilds the declared action space. `isInteger` has a flag for each continuous action, which is true if the environment takes that action
+ * rounded.
+ */
 export function restoredActions(space: StoredSpace): { readonly declared: DeclaredSpace; readonly isInteger: readonly boolean[] } {
   const flags: boolean[][] = []
   const declared = restored(space, ({ shape, dtype = 'float32', low = [], high = [], rounded }) => {
@@ -34,7 +37,10 @@ export function restoredActions(space: StoredSpace): { readonly declared: Declar
   return { declared, isInteger: flags.flat() }
 }
 
-/** What the network of a Python environment sees: a part `action_mask` with one flag for each of `flagCount` actions is left out. */
+/**
+ * The observation space as the network of a Python environment sees it: without the Dict part `action_mask`, if that part has one flag for
+ * each of `flagCount` actions.
+ */
 export function withoutFlatMask(space: StoredSpace, flagCount: number): StoredSpace {
   if (space.kind !== 'Dict') return space
   const mask = space.parts[space.keys.indexOf(PYTHON_MASK_KEY)]
@@ -71,7 +77,7 @@ function restored(space: StoredSpace, ofBox: (space: StoredBox) => DeclaredSpace
     case 'Sequence':
       return { kind: 'sequence', space: restored(space.parts[0]!, ofBox) }
     case 'Tuple': {
-      // A part without numbers, which only Python allows, leaves a hole.
+      // A part without any values, which only Python allows, is left as a hole in the array, so that the other parts keep their indices.
       const spaces: DeclaredSpace[] = []
       for (const [i, part] of space.parts.entries()) if (numberCount(part) > 0) spaces[i] = restored(part, ofBox)
       return { kind: 'tuple', spaces }
@@ -86,7 +92,7 @@ function restored(space: StoredSpace, ofBox: (space: StoredBox) => DeclaredSpace
   }
 }
 
-/** The bounds take no part in converting values. */
+/** A Box with dummy bounds, because converting values never reads the bounds. */
 function box(shape: readonly number[], picture: boolean): DeclaredSpace {
   return { kind: 'box', shape, low: 0, high: 0, picture }
 }

@@ -2,19 +2,19 @@
 import type { PolicyFacts } from '../../ports/policy.ts'
 import type { ActionOf, ObservationOf } from './value-types.ts'
 
-/** The policy of an environment. `Env` is the type of an instance, of its class, or of a function that makes one. */
+/** The policy type for an environment. `Env` is the type of an instance, of its class, or of a function that creates an instance. */
 export type PolicyOf<Env> = unknown extends Env ? Policy : Policy<ObservationOf<Env>, ActionOf<Env>>
 
 export interface FormsChoice {
   /**
-   * With `own`, every action has the form that the environment's `step` takes. With `flat`, observations and actions are flat, as those of
-   * `makeEnv`. A file that the policy of `train` saved defaults to `own`. With any other file, an array that has the length of a flat
-   * observation gets a flat action, and every other observation gets an action in the environment's form.
+   * With `own`, every action has the form that the environment's `step` takes. With `flat`, observations and actions are flat arrays, like
+   * those of `makeEnv`. A file that was saved by the policy that `train` returns defaults to `own`. With any other file, an array that has
+   * the length of a flat observation gets a flat action, and every other observation gets an action in the environment's form.
    */
   readonly forms?: 'own' | 'flat' | undefined
 }
 
-/** Flags, or masks in the lists and objects of the action space. */
+/** An action mask: a flat list of flags, or masks nested in lists and objects like the action space. Null allows all actions. */
 export type ActionMask = null | ArrayLike<number | boolean> | readonly ActionMask[] | { readonly [key: string]: ActionMask | undefined }
 
 /** A diagonal Gaussian, with one element for each continuous action. */
@@ -50,7 +50,7 @@ export interface ActOptions {
 /** The options of `probabilities`, `meanAndStd`, `value` and `qValues`. */
 export type LookOptions = Pick<ActOptions, 'actionMask' | 'episodeStart' | 'reward'>
 
-/** A function of one observation, or of an array of them with an array of masks. */
+/** A function that takes one observation, or an array of observations with an array of masks. */
 export interface Batched<Observation, Result, Options = LookOptions> {
   (observation: unknown extends Observation ? NoBatch : Observation, options?: Options): Result
   (
@@ -59,7 +59,7 @@ export interface Batched<Observation, Result, Options = LookOptions> {
   ): Result[]
 }
 
-/** The values that are taken for one observation if the type of observations is unknown. */
+/** The values that count as a single observation, and not as a batch, if the type of observations is unknown. */
 type NoBatch = number | ArrayLike<number> | (object & { readonly length?: never })
 
 /** A trained policy that plays one episode at a time. `PolicyOf` gives the types for an environment. */

@@ -3,13 +3,13 @@
  * what its `reset` returns and its `step` takes. With several agents they are those of one agent.
  */
 
-/** The observation of a space, or of an environment: an instance, its class, or a function that makes one. */
+/** The observation type of a space or of an environment. An environment is given as an instance, its class, or a factory function. */
 export type ObservationOf<Of> = [Of] extends [SpaceLike] ? ObservationIn<Of> : ObservationOfInstance<InstanceOf<Of>>
 
-/** The action of a space, or of an environment: an instance, its class, or a function that makes one. */
+/** The action type of a space or of an environment. An environment is given as an instance, its class, or a factory function. */
 export type ActionOf<Of> = [Of] extends [SpaceLike] ? ActionIn<Of> : ActionOfInstance<InstanceOf<Of>>
 
-/** An environment may have a field `kind` of its own. */
+/** Matches a space. `actionSpace` is ruled out because an environment may also have a field `kind`. */
 type SpaceLike = { readonly kind: string; readonly actionSpace?: never }
 
 type InstanceOf<Env> = Env extends abstract new (
@@ -31,7 +31,10 @@ type ActionOfInstance<Env> = Env extends { readonly actionSpace: infer Space }
   ? OrElse<ActionIn<OfOneAgent<Space>>, Env extends { step(action: infer Action): unknown } ? PerAgent<Env, Action> : unknown>
   : unknown
 
-/** `OwnEnvironment` gives the action the type `never`, which says nothing about it. */
+/**
+ * The type from the space if it is known, and otherwise the type from the method. The latter counts as unknown if it is `never`, which
+ * `OwnEnvironment` uses for actions.
+ */
 type OrElse<FromSpace, FromMethod> = unknown extends FromSpace ? ([FromMethod] extends [never] ? unknown : FromMethod) : FromSpace
 
 /** `reset` returns `{ observation, info }`, `[observation, info]` or a bare observation. */
@@ -72,7 +75,7 @@ type LiteralObservation<Space> = Space extends { readonly kind: 'discrete' }
             ? ArrayLike<ObservationIn<Row>>
             : unknown
 
-/** The values of a box are flat, or nested up to its number of axes. A single value may be a plain number. */
+/** The values of a Box are flat, or nested up to its number of axes. A single value may be a plain number. */
 type Numbers<Shape> = Shape extends readonly [] | readonly [1]
   ? number | ArrayLike<number>
   : Shape extends readonly [number, ...infer Rest extends readonly [number, ...number[]]]
