@@ -24,7 +24,7 @@ export function coreMaker({ learning, fastKernels = false }: SimulateSettings): 
   }
 }
 
-/** The run that the peers create, whose network is a plain vector if `dimension` is given. */
+/** The run that the peers create. If `dimension` is given, its network is replaced by a plain vector with that many parameters. */
 export function simulatedRun({ peer, dimension }: SimulateSettings): NewRun {
   const { newRun } = peer.run
   return dimension === null ? newRun : { ...newRun, network: plainNetwork(dimension, newRun) }

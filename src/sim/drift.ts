@@ -6,7 +6,7 @@
 import { driftOf } from '../peer/averaging/snapshots/exchange/ledger.ts'
 import type { SimulatedNode } from './node.ts'
 
-/** `mean` [n] is the current mean of the honest replicas. `ledger` is the part of its drift that is accounted for. */
+/** `mean` [n] is the current mean of the honest replicas. `ledger` [n] is the part of that mean's drift that has a known cause. */
 export interface Account {
   readonly mean: Float64Array
   readonly ledger: Float64Array

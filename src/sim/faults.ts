@@ -13,8 +13,8 @@ export interface FaultRecord {
   /** Virtual seconds since the start of training. */
   readonly seconds: number
   /**
-   * When the fault is undone, in virtual seconds, or null if it has no set duration. For a duration that is a share of the run, this is null
-   * until the fault is undone.
+   * When the fault is undone, in virtual seconds, or null if it has no set duration. If the duration is a percentage of the run, this is
+   * null until the fault is undone.
    */
   readonly untilSeconds: number | null
   readonly do:
@@ -47,8 +47,8 @@ export interface MissedFault extends Pick<FaultRecord, 'do' | 'peers'> {
   readonly werePeersDown?: true
 }
 
-/** The steps that do nothing to a peer that is down. */
-const OF_RUNNING_PEERS: readonly ScenarioStep['do'][] = ['pause', 'freeze', 'checkpoint']
+/** The kinds of scenario step that do nothing to a peer that is down. */
+const NEEDS_RUNNING_PEER: readonly ScenarioStep['do'][] = ['pause', 'freeze', 'checkpoint']
 
 /** Ends a fault. If that takes virtual time, the function returns a promise. */
 type Undo = () => unknown
@@ -57,7 +57,7 @@ export interface FaultSurroundings {
   readonly clock: VirtualClock
   readonly wires: FaultyWires
   readonly nodes: readonly SimulatedNode[]
-  /** Call after a cut. Connections across the cut are closed after the keep-alive timeout. */
+  /** Call after cutting links. Connections across the cut are then closed after the keep-alive timeout. */
   readonly watchSevered: () => void
   readonly onFault: (record: FaultRecord) => void
 }
@@ -67,20 +67,20 @@ export class Faults {
   failure: { readonly error: unknown } | null = null
   readonly timeline: Timeline
   readonly records: FaultRecord[] = []
-  readonly #around: FaultSurroundings
+  readonly #surroundings: FaultSurroundings
   readonly #everybody: readonly number[]
   readonly #steps: readonly ScenarioStep[]
-  /** What each step has not done yet, or null once the step is over. */
+  /** For each step, whether it has yet to begin or yet to end. Null once the step is over. */
   readonly #pending: (Pick<MissedFault, 'never' | 'werePeersDown'> | null)[]
 
   /** Schedules all steps, with their times counted from now. */
   constructor(steps: readonly ScenarioStep[], around: FaultSurroundings) {
     this.timeline = new Timeline(around.clock)
-    this.#around = around
+    this.#surroundings = around
     this.#everybody = around.nodes.map(({ index }) => index)
     this.#steps = steps
     this.#pending = steps.map(() => ({ never: 'began' }))
-    for (const [index, step] of steps.entries()) this.timeline.after(step.at, () => this.#happen(index, step))
+    for (const [index, step] of steps.entries()) this.timeline.after(step.at, () => this.#beginStep(index, step))
   }
 
   /** The steps that have not begun or not ended so far. */
@@ -91,7 +91,7 @@ export class Faults {
     })
   }
 
-  /** Whether crashed peers will resume at a time that is still to come. */
+  /** Whether the scenario has a `resume` step at a fixed virtual time that is still to come. */
   get willResume(): boolean {
     return this.#steps.some((step, index) => step.do === 'resume' && typeof step.at === 'number' && this.#pending[index]?.never === 'began')
   }
@@ -100,16 +100,16 @@ export class Faults {
     return ('peers' in step ? step.peers : undefined) ?? this.#everybody
   }
 
-  #happen(index: number, step: ScenarioStep): void {
+  #beginStep(index: number, step: ScenarioStep): void {
     const { timeline, records } = this
     const [peers, lasting, seconds] = [this.#peersOf(step), 'for' in step ? step.for : undefined, timeline.seconds]
-    if (OF_RUNNING_PEERS.includes(step.do) && peers.every((peer) => this.#around.nodes[peer]!.peer === null)) {
+    if (NEEDS_RUNNING_PEER.includes(step.do) && peers.every((peer) => this.#surroundings.nodes[peer]!.peer === null)) {
       this.#pending[index] = { never: 'began', werePeersDown: true }
       return
     }
     const record = { seconds, untilSeconds: typeof lasting === 'number' ? seconds + lasting / 1_000 : null, do: step.do, peers }
     const place = records.push(record) - 1
-    this.#around.onFault(record)
+    this.#surroundings.onFault(record)
     this.#pending[index] = { never: 'ended' }
     const end = async (work: unknown): Promise<void> => {
       await work
@@ -117,19 +117,19 @@ export class Faults {
     }
     const applied = this.#apply(step, peers)
     if (typeof applied !== 'function' || lasting === undefined) {
-      this.#go(end(applied))
+      this.#inBackground(end(applied))
       return
     }
     const undo = (): void => {
       records[place] = { ...record, untilSeconds: record.untilSeconds ?? timeline.seconds }
-      this.#go(end(applied()))
+      this.#inBackground(end(applied()))
     }
     timeline.after(lasting, undo, step.at)
   }
 
   /** Injects one fault. Returns a function that undoes it, the promise of a step that takes time, or null. */
   #apply(step: ScenarioStep, peers: readonly number[]): Undo | Promise<unknown> | null {
-    const { wires, nodes } = this.#around
+    const { wires, nodes } = this.#surroundings
     switch (step.do) {
       case 'partition':
         return this.#cut(peers, step.direction ?? 'both', false)
@@ -142,7 +142,7 @@ export class Faults {
         return null
       case 'crash':
         return this.#each(peers, (node) => {
-          this.#go(node.crash())
+          this.#inBackground(node.crash())
           return () => node.restart()
         })
       case 'restart':
@@ -160,11 +160,11 @@ export class Faults {
       case 'freeze':
         return this.#each(peers, ({ clock, index }) => {
           const heal = this.#cut([index], 'both', false)
-          const sinceMs = this.#around.clock.now()
+          const sinceMs = this.#surroundings.clock.now()
           clock.hold()
           return () => {
             heal()
-            clock.release(this.#around.clock.now() - sinceMs)
+            clock.release(this.#surroundings.clock.now() - sinceMs)
           }
         })
       case 'slow':
@@ -192,7 +192,7 @@ export class Faults {
   }
 
   #cut(peers: readonly number[], direction: 'both' | 'in' | 'out', silent: boolean): () => void {
-    const { wires, watchSevered } = this.#around
+    const { wires, watchSevered } = this.#surroundings
     const inside = new Set(peers)
     const outside = new Set(this.#everybody.filter((peer) => !inside.has(peer)))
     const cuts: Cut[] = []
@@ -207,7 +207,7 @@ export class Faults {
 
   /** Alternately cuts and restores the links, for `everyMs` each. */
   #flap(peers: readonly number[], everyMs: number): () => void {
-    const { clock } = this.#around
+    const { clock } = this.#surroundings
     let heal: (() => void) | null = null
     let cancel = () => {}
     const turn = () => {
@@ -227,7 +227,7 @@ export class Faults {
 
   #wires(peers: readonly number[], change: Partial<WireState>): () => void {
     return this.#each(peers, (node) => {
-      const wire = this.#around.wires.peers[node.index]!
+      const wire = this.#surroundings.wires.peers[node.index]!
       const before = { ...wire }
       Object.assign(wire, change)
       return () => {
@@ -237,12 +237,12 @@ export class Faults {
   }
 
   #each(peers: readonly number[], act: (node: SimulatedNode) => Undo): Undo {
-    const undos = peers.map((peer) => act(this.#around.nodes[peer]!))
+    const undos = peers.map((peer) => act(this.#surroundings.nodes[peer]!))
     return () => Promise.all(undos.map((undo) => undo()))
   }
 
   /** Runs a crash or restart in the background, since both take virtual time, and records its failure. */
-  #go(work: Promise<void>): void {
+  #inBackground(work: Promise<void>): void {
     work.catch((error: unknown) => {
       this.failure ??= { error }
     })

@@ -38,7 +38,7 @@ export async function freeSwarm(context: SwarmContext): Promise<Swarm> {
   await clock.during(Promise.allSettled(dialled), 2 * FIRST_DIALS_MS)
   overdue()
   if (slow !== null) for (const node of nodes.slice(1, 1 + slow.count)) node.slowness = slow.times
-  // Paced peers start one after another. With the same step rate they would otherwise stay in step forever, which real machines do not.
+  // Peers with a limited step rate start one after another. They would otherwise stay synchronised forever, which real machines do not.
   const [together, later] = settings.peer.maxStepsPerSecond === null ? [nodes, []] : [nodes.slice(0, 1), nodes.slice(1)]
   for (const { peer } of together) await peer!.start()
   const started = startInTurn(later, clock, seed)
@@ -73,7 +73,10 @@ class FreeSwarm implements Swarm {
     faults.timeline.percent = () => this.#percent
   }
 
-  /** A paused peer may be released, but a crashed one can only `resume`, because a restarted peer needs another to join. */
+  /**
+   * Whether no peer can ever step again. A paused peer may still be released. If all peers have crashed, only a `resume` step helps,
+   * because a restarted peer needs a running peer to join.
+   */
   get isStuck(): boolean {
     if (this.nodes.some(isRunning)) return false
     return this.nodes.every(({ peer }) => peer === null) ? !this.faults.willResume : this.faults.timeline.timers === 0
@@ -83,14 +86,16 @@ class FreeSwarm implements Swarm {
     const { untilSteps } = this.#settings
     if (number === 1 && this.#isPaced) await this.#until(this.#started)
     for (let left = this.averaging.period; left > 0; ) {
-      // A scenario's shares are of the whole run, so such a run ends with its steps, and not with the round in which it makes them.
+      // A scenario's percentages refer to the whole run, so such a run ends as soon as it has made its steps, even in the middle of a
+      // round.
       if (this.#hasShares && untilSteps !== undefined && left < this.averaging.period && honestSteps(this.nodes) >= untilSteps) return
       const updates = this.#hasShares ? 1 : Math.min(left, Math.max(1, this.#between?.updates() ?? left))
       await this.#pass(updates)
       this.#updates += updates
       if (this.#hasShares) await this.#run(0)
       if (this.faults.failure !== null) throw this.faults.failure.error
-      // A swarm outlives a failed learner, but a broken environment is the user's to mend, and a budget of steps might never be spent.
+      // The swarm normally continues if one learner fails. The simulation ends if the environment is broken, because the user must fix
+      // that, or if it has a step budget, which might then never be reached.
       for (const { failure } of this.nodes) if (isEnvironmentGivenUp(failure) || (failure && untilSteps)) throw failure
       this.#between?.look(this.nodes)
       left -= updates
@@ -101,25 +106,25 @@ class FreeSwarm implements Swarm {
     return this.#settings.peer.maxStepsPerSecond !== null
   }
 
-  /** Lets the time of `updates` updates pass. */
+  /** Advances virtual time by as long as `updates` updates take. */
   async #pass(updates: number): Promise<void> {
-    // An outage of all peers uses up no rounds, as long as the scenario may still end it.
+    // While all peers are down or paused and the scenario may still bring them back, time passes without counting towards the rounds.
     while (this.#isPaced && !this.nodes.some(isRunning) && this.faults.timeline.timers > 0) await this.#run(START_GAP_MS)
     const first = this.#isPaced ? this.nodes.find(isRunning) : undefined
     if (first === undefined) await this.#run(updates * this.#settings.updateMs)
     else await this.#until(first.learner!.reach(first.core!.updates + updates), () => first.clock.isHeld)
   }
 
-  /** Lets time pass until `work` settles, or until it `isInVain`. Rejects if `work` does. */
-  async #until(work: Promise<unknown>, isInVain = (): boolean => false): Promise<void> {
+  /** Advances virtual time until `work` settles, or until `shouldGiveUp` returns true. Rejects if `work` does. */
+  async #until(work: Promise<unknown>, shouldGiveUp = (): boolean => false): Promise<void> {
     let isSettled = false
     const settle = (): void => {
       isSettled = true
     }
     work.then(settle, settle)
-    await this.#run(Number.MAX_VALUE, () => isSettled || isInVain())
+    await this.#run(Number.MAX_VALUE, () => isSettled || shouldGiveUp())
     if (isSettled) await work
-    else if (!isInVain()) throw new Error('The simulated peers wait for something that never happens.')
+    else if (!shouldGiveUp()) throw new Error('The simulated peers wait for something that never happens.')
   }
 
   #run(ms: number, isDone = (): boolean => false): Promise<void> {
@@ -129,7 +134,7 @@ class FreeSwarm implements Swarm {
     })
   }
 
-  /** How much of the run is over, by whichever of its limits is nearer. */
+  /** The percentage of the run that is over, measured in rounds or in steps, whichever is further along. */
   get #percent(): number {
     const { rounds, updateMs, plannedSteps = Number.POSITIVE_INFINITY } = this.#settings
     const updates = Math.max(this.#updates, this.#isPaced ? 0 : (this.#clock.now() - this.#startMs) / updateMs || 0)

@@ -1,12 +1,13 @@
 /** Limits of the simulator. */
 
-/** The most peers in one simulation. A peer remembers no more others than this (MAX_AUTHORS in peer/membership/limits.ts). */
+/** The most peers in one simulation. A peer cannot track more other peers than this (MAX_AUTHORS in peer/membership/limits.ts). */
 export const MAX_NODES = 4_096
 
 /**
- * What a simulated peer takes beside its learner's arrays (learn/footprint.ts); `npm run bench -- crowd` measures it. Every peer has
- * `peerBytes` on JavaScript's heap, and a learner adds objects there and small buffers elsewhere. By the rule of averaging, a peer keeps
- * `pairBytes` on the heap for each peer that it hears, and `copies` of the parameters, including those that await the garbage collector.
+ * The memory that a simulated peer needs besides its learner's arrays (learn/footprint.ts); `npm run bench -- crowd` measures it. Every
+ * peer takes `peerBytes` of JavaScript's heap, and a `learner` adds heap objects and small buffers. The rest depends on whether peers
+ * average deltas (`changes`) or whole `snapshots`: a peer keeps `pairBytes` on the heap for each peer that it hears from, and `copies`
+ * copies of the parameters, including those that await the garbage collector.
  */
 export const SWARM_MEMORY = {
   peerBytes: 100_000,
@@ -60,20 +61,24 @@ export const STEP_LIMIT_MS = 600_000
  */
 export const KEEP_ALIVE_MS = 20_000
 
-/** The number of connections that a peer keeps, as with libp2p (swarm/links/limits.ts). Beyond it, the longest-idle one is closed. */
+/**
+ * The number of connections that a peer keeps, as with libp2p (swarm/links/limits.ts). Beyond it, the longest-idle connection is closed.
+ */
 export const KEPT_CONNECTIONS = 20
 
 /**
  * Forwarding imitates gossipsub (swarm/limits.ts). A peer waits FORWARD_HOLD_MS, and then forwards to the neighbours that lack the message:
- * to all if it has up to FLOOD_NEIGHBOURS, and otherwise to at most MESH_DEGREE. With few neighbours, only changes wait.
+ * to all if it has up to FLOOD_NEIGHBOURS, and otherwise to at most MESH_DEGREE. A peer with up to FLOOD_NEIGHBOURS delays only parameter
+ * deltas, and forwards other messages at once.
  */
 export const FLOOD_NEIGHBOURS = 12
 export const FORWARD_HOLD_MS = 400
 export const MESH_DEGREE = 6
 
 /**
- * The milliseconds of queued sending above which a link counts as `congested`, above which nothing is `forwarded` to a neighbour that depends
- * on this peer, and above which all parameters are dropped. A peer with such neighbours counts as congested only at `most`.
+ * Limits on a peer's send queue, in milliseconds of sending time. Above `congested`, its link counts as congested. Above `forwarded`,
+ * nothing is forwarded to the neighbours that hear some authors only through this peer. Above `most`, all messages with parameters are
+ * dropped. A peer that has such neighbours counts as congested only above `most`.
  */
 export const QUEUE_MS = { congested: 50, forwarded: 400, most: 1_000 }
 

@@ -55,8 +55,8 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
       else await clock.run(passMs)
       for (const { failure } of nodes) if (failure !== undefined) throw failure
       hub.step()
-      if (averaging.strategy !== 'pairwise' || ruleOf({ averaging }).kind === 'changes') await together(clock, hub, nodes)
-      else if (averaging.partner === 'random') await ticks(clock, hub, nodes, random)
+      if (averaging.strategy !== 'pairwise' || ruleOf({ averaging }).kind === 'changes') await simultaneousRound(clock, hub, nodes)
+      else if (averaging.partner === 'random') await randomExchanges(clock, hub, nodes, random)
       else await pairs(clock, byId, pairsOf(averaging.partner, view, nodes[0]!.run!.id, number, random))
       context.between?.look(nodes)
     },
@@ -84,7 +84,7 @@ async function learn(
   }
 }
 
-/** Every peer offers its experience, and then every peer fetches that of some others. */
+/** Every peer offers its experience, and then every peer fetches the experience of some other peers. */
 async function experience(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[]): Promise<void> {
   hub.step()
   for (const { peer } of nodes) await clock.during(peer!.way(SampledSharing)!.offer(), STEP_LIMIT_MS)
@@ -113,8 +113,13 @@ async function update({ learner }: SimulatedNode, number: number): Promise<void>
   await learner!.hold()
 }
 
-/** n/2 exchanges, each of one uniformly random pair, one after the other. */
-async function ticks(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[], random: SeededRandom): Promise<void> {
+/** Runs n/2 exchanges one after the other for n peers, each between a uniformly random pair. */
+async function randomExchanges(
+  clock: VirtualClock,
+  hub: LockstepHub,
+  nodes: readonly SimulatedNode[],
+  random: SeededRandom,
+): Promise<void> {
   for (let tick = 0; tick < Math.floor(nodes.length / 2); tick++) {
     hub.step()
     const one = random.below(nodes.length)
@@ -155,7 +160,7 @@ function pairsOf(
 }
 
 /** Every peer makes a round. All peers publish before any message arrives, and all messages arrive before any peer averages. */
-async function together(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[]): Promise<void> {
+async function simultaneousRound(clock: VirtualClock, hub: LockstepHub, nodes: readonly SimulatedNode[]): Promise<void> {
   const published = Promise.withResolvers<void>()
   const all = Promise.all(nodes.map(({ peer }) => peer!.round({ delivered: () => published.promise })))
   all.catch(() => undefined)

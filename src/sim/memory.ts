@@ -1,4 +1,4 @@
-/** Estimates the memory of a simulated swarm, so that one that cannot fit is refused before it trains. */
+/** Estimates the memory of a simulated swarm, so that a swarm that cannot fit is refused before it trains. */
 import { layout } from '../engines/layout/layout.ts'
 import { footprint } from '../learn/footprint.ts'
 import { planRun } from '../peer/joining/create.ts'
@@ -11,13 +11,13 @@ import { simulatedRun } from './cores.ts'
 import { SWARM_MEMORY } from './limits.ts'
 import type { SimulateSettings } from './options.ts'
 
-/** The bytes that a simulation may still take: in all, and on JavaScript's heap. */
+/** The memory that a simulation may still use: `bytes` in total, and `heapBytes` on JavaScript's heap. */
 export interface Room {
   readonly bytes: number
   readonly heapBytes: number
 }
 
-/** Throws `too_much_memory` with the number of peers that would fit, which is also in `data.nodes`. */
+/** Throws `too_much_memory` if the swarm does not fit. The error's message and `data.nodes` give the number of peers that would fit. */
 export function requireSwarmFits(settings: SimulateSettings, room: Room): void {
   const { nodes } = settings
   const needOf = needsOf(settings)
@@ -34,7 +34,7 @@ export function requireSwarmFits(settings: SimulateSettings, room: Room): void {
   throw new GrapevineError('too_much_memory', 'local', message, { nodes: most })
 }
 
-/** Returns the function from a number of peers to what they need. */
+/** Returns a function that estimates the memory that a given number of peers needs. */
 function needsOf(settings: SimulateSettings): (count: number) => Room {
   const { peer, learning, mode, nodes, plannedSteps, rounds } = settings
   const plan = planRun(simulatedRun(settings), seededRandom('memory'), '')

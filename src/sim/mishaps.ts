@@ -1,6 +1,6 @@
 /**
- * Finds what went otherwise than a simulation was asked to: steps of its scenario that did not happen, and environments or learners that
- * failed. Each is a warning, or with `strict` an error.
+ * Finds where a simulation did not go as requested: steps of its scenario that did not happen, and environments or learners that failed.
+ * Each finding is a warning, or with `strict` an error.
  */
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import type { MissedFault } from './faults.ts'
@@ -16,14 +16,14 @@ export interface SimulationWarning {
 /** The code of the GrapevineError that each warning becomes in a strict simulation. */
 const ERRORS = { fault_missed: 'scenario', actor_restarted: 'environment_failed', learner_failed: 'learner_failed' } as const
 
-/** The most steps that a warning names. The result lists them all. */
+/** The most scenario steps that a warning names. The simulation's result lists them all. */
 const MOST_NAMED = 5
 
 export function errorOf({ code, message }: SimulationWarning, missedFaults: readonly MissedFault[] = []): GrapevineError {
   return new GrapevineError(ERRORS[code], 'local', `${message} That is an error, because the simulation is strict.`, { missedFaults })
 }
 
-/** One warning for each kind of failure that an honest peer has had. An attack may ruin the attacker's own replica. */
+/** One warning for each kind of failure that an honest peer has had. Attackers are ignored, as an attack may ruin their own replicas. */
 export function failuresOf(nodes: readonly SimulatedNode[]): SimulationWarning[] {
   const honest = nodes.filter((node) => node.honest)
   const thrown = honest.map((node) => node.environmentFault).find(Boolean)
@@ -51,7 +51,7 @@ export function missedWarning(missed: readonly MissedFault[], scenario: readonly
   return { code: 'fault_missed', message: `The scenario did not happen in full: ${named.join('; ')}${more}. ${advice}` }
 }
 
-/** `hasTimes` says whether a step that never began was given a time, and not a share. */
+/** Says why the run ended, and what to change. `hasTimes` is true if a step that never began has a fixed time instead of a percentage. */
 function endText({ seconds, outage }: End, hasTimes: boolean): string {
   const ended = `The run ended after ${spanText(1_000 * seconds)} of virtual time`
   if (outage !== null) {

@@ -56,7 +56,7 @@ export class NodeClock implements Clock {
     this.#held = true
   }
 
-  /** `frozenMs` of the pause do not show on this clock. */
+  /** Ends the pause. `frozenMs` is the part of the pause during which no time passed on this clock. */
   release(frozenMs = 0): void {
     if (this.#held) this.#frozenMs += frozenMs
     this.#held = false

@@ -61,15 +61,15 @@ export class SimulatedNode {
   /** The node's current or most recent learner core. */
   #core: PacedCore | null = null
   /** While the node is down, the parameters that it had when it crashed. */
-  #lost: Float32Array | null = null
+  #parametersAtCrash: Float32Array | null = null
   /** The learner core that was created for the node's next start. */
   #nextCore: PacedCore | null = null
   /** The sum, over all restarts, of the parameters after rejoining minus those lost in the crash. */
-  #taken: Float64Array | null = null
+  #rejoinShift: Float64Array | null = null
   /** The pairwise exchanges that were unsettled when the node crashed: it did not know whether both sides had applied them. */
   #ledgerBefore: LedgerEntry[] = []
   /** Counts starts and crashes, so that a restart which keeps failing to join is cancelled by the next crash. */
-  #turns = 0
+  #startsAndCrashes = 0
   #bytesBefore = 0
   #faultBefore: string | null = null
   #madeBefore = { steps: 0, updates: 0 }
@@ -131,14 +131,14 @@ export class SimulatedNode {
     return { steps: steps + this.#core!.steps, updates: updates + this.pacedUpdates }
   }
 
-  /** What an environment of this node last threw, even before a crash. Null if none has thrown. */
+  /** A description of the last error that an environment of this node threw, even before a crash. Null if none has thrown. */
   get environmentFault(): string | null {
     return this.#core!.progress(false, null).actors?.lastFault ?? this.#faultBefore
   }
 
   /** Copies the node's parameters into `into` [n], even if the node is down. */
   replica(into: Float32Array): Float32Array {
-    if (this.#lost !== null) into.set(this.#lost)
+    if (this.#parametersAtCrash !== null) into.set(this.#parametersAtCrash)
     else this.#core!.snapshot({ parameters: into, target: null })
     return into
   }
@@ -149,8 +149,8 @@ export class SimulatedNode {
   }
 
   /**
-   * Settles the exchanges that a crash left open here, if they are in `applied`. Their response was still in flight, and the initiator did
-   * apply its half.
+   * Settles the exchanges that this node's crash left open, if they are in `applied`. The response of such an exchange was still in flight,
+   * and the initiator did apply its half.
    */
   settle(applied: ReadonlySet<string>): void {
     this.#ledgerBefore = this.#ledgerBefore.filter(({ role, exchange }) => role === 'initiator' || !applied.has(exchange))
@@ -162,7 +162,7 @@ export class SimulatedNode {
 
   /** The total change in this replica that was caused by rejoining after crashes. Null if the node has never rejoined. */
   get taken(): Float64Array | null {
-    return this.#taken
+    return this.#rejoinShift
   }
 
   /** The bytes that the node has sent, including those before any crash. */
@@ -200,7 +200,7 @@ export class SimulatedNode {
       this.#nextCore = await makeCore(settings)
       return this.#nextCore
     })
-    const random = seededRandom(seed, 'node', this.index, this.#turns++)
+    const random = seededRandom(seed, 'node', this.index, this.#startsAndCrashes++)
     return { network, clock, random, log: NO_LOG, storage: new MemoryStorage(), workers }
   }
 
@@ -225,12 +225,12 @@ export class SimulatedNode {
       knownAddresses,
       waitForPeers: 0,
       countsGuests: true,
-      // A group is only for trusted peers, so an attacker stays out.
+      // Only trusted peers join a gradient-averaging group, so an attacker is marked as untrusted in such a run.
       trust: !this.#context.isGuest(this.id) && (this.honest || run.cooperation.way !== 'gradients'),
-      ...(this.#lost !== null && { knownSteps: {} }),
+      ...(this.#parametersAtCrash !== null && { knownSteps: {} }),
       emit: (event) => emit(this.index, event),
     })
-    this.#takeUp(this.#nextCore!)
+    this.#useCore(this.#nextCore!)
     this.#life = { ports, run, peer }
     run.learner.failed.catch((error: unknown) => {
       this.failure = error
@@ -238,21 +238,21 @@ export class SimulatedNode {
     })
   }
 
-  #takeUp(core: PacedCore): void {
-    const before = this.#lost
+  #useCore(core: PacedCore): void {
+    const before = this.#parametersAtCrash
     if (before !== null) {
       this.#madeBefore = this.made
       this.#faultBefore = this.environmentFault
     }
     this.#core = core
-    this.#lost = null
+    this.#parametersAtCrash = null
     if (before === null) return
     const after = this.replica(new Float32Array(before.length))
-    this.#taken ??= new Float64Array(before.length)
-    for (let i = 0; i < before.length; i++) this.#taken[i]! += after[i]! - before[i]!
+    this.#rejoinShift ??= new Float64Array(before.length)
+    for (let i = 0; i < before.length; i++) this.#rejoinShift[i]! += after[i]! - before[i]!
   }
 
-  /** On an attacker, wraps the learner so that its snapshots are false. Changes are forged by the attacker's network instead. */
+  /** On an attacker, wraps the learner so that its snapshots are false. Parameter deltas are forged by the attacker's network instead. */
   #disguised(run: Run): Run {
     if (this.#hostility === null || run.rule.kind === 'changes') return run
     return { ...run, learner: hostileLearner(run.learner, this.#hostility.attack, this.#hostility.knowledge) }
@@ -261,14 +261,14 @@ export class SimulatedNode {
   /** The node crashes: connections break, nothing is saved. */
   async crash(): Promise<void> {
     const life = this.#life
-    this.#turns++
+    this.#startsAndCrashes++
     this.#life = null
     const joining = this.#joining
     this.#joining = null
     if (life === null) return joining?.stop()
     const { network, workers } = life.ports
     // Copy the parameters now, because stopping the workers below frees their memory.
-    this.#lost = this.replica(new Float32Array(life.run.parameterCount))
+    this.#parametersAtCrash = this.replica(new Float32Array(life.run.parameterCount))
     this.#bytesBefore += network.counters().bytesOut
     this.#ledgerBefore.push(...life.peer.averaging.ledger())
     await network.stop()
@@ -287,7 +287,7 @@ export class SimulatedNode {
     }
   }
 
-  /** Restarts the node from its last checkpoint, or without one, as a joiner. */
+  /** Restarts the node from its last checkpoint. If it has no checkpoint, it joins the swarm again like a new peer. */
   async resume(): Promise<void> {
     if (this.#saved === null) return this.restart()
     if (this.#life !== null || this.#joining !== null) return
@@ -309,8 +309,8 @@ export class SimulatedNode {
     const settings = { ...this.#context.settings, allowPython: true }
     const ports = await this.open()
     this.#joining = ports.network
-    const turn = this.#turns
-    while (turn === this.#turns) {
+    const turn = this.#startsAndCrashes
+    while (turn === this.#startsAndCrashes) {
       const all = addresses()
       const known =
         all.length <= REJOIN_ADDRESSES
@@ -320,7 +320,7 @@ export class SimulatedNode {
         const warn = (code: string, message: string) => emit(this.index, { event: 'warning', code, message })
         const { run, joined } = await joinRun(known, settings, ports, NEVER, warn)
         const { from, version, digest } = joined
-        if (turn !== this.#turns) break
+        if (turn !== this.#startsAndCrashes) break
         this.begin(this.#disguised(run), ports, known)
         emit(this.index, { event: 'joined', run: run.id, from, version, digest })
         await this.#life!.peer.start()

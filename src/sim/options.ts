@@ -50,7 +50,10 @@ export interface SimulateSettings {
   readonly untilReturn: number | null
   /** The simulation ends once the honest peers have made this many environment steps together. */
   readonly untilSteps?: number
-  /** The honest peers' steps at which the run ends, by `untilSteps` or by a caller that stops it. A scenario's shares are of these. */
+  /**
+   * The honest peers' total steps at which the run ends, either through `untilSteps` or because the caller stops it. A scenario's
+   * percentages refer to this number.
+   */
   readonly plannedSteps?: number
   /** Whether a fault that did not happen, an environment that throws or a learner that fails is an error. */
   readonly strict: boolean
@@ -70,9 +73,9 @@ export interface SimulateSettings {
   readonly bytesPerMs: number | null
   /** The first `count` peers after the creator are slower by the factor `times`. */
   readonly slow: { readonly count: number; readonly times: number } | null
-  /** So many of the last peers accept no connection. */
+  /** The number of peers, counted from the last, that accept no inbound connections. */
   readonly unreachable: number
-  /** So many of the last peers are guests, which trust nobody and which nobody trusts. */
+  /** The number of peers, counted from the last, that are guests: they trust no other peer, and no other peer trusts them. */
   readonly guests: number
   /** The last `count` peers are attackers of this `kind`. */
   readonly hostile: { readonly count: number; readonly kind: string } | null
@@ -87,7 +90,7 @@ export interface SimulateSettings {
   readonly peer: Omit<PeerSettings, 'run'> & { readonly run: { readonly newRun: NewRun } }
 }
 
-/** What the options of `train` add to the flags. The flag `set` overrides these values of `set`. */
+/** The options that `train` adds to the flags. Assignments in the flag `set` override those in this `set`. */
 interface Training {
   readonly set?: readonly string[]
   readonly steps?: number | null
@@ -102,7 +105,7 @@ export type SimulateFlags = Readonly<Record<string, unknown>>
 const DEFAULT_NODES = 8
 const DEFAULT_ROUNDS = 100
 /** The default limit on rounds if `--until-return` is given. */
-const PATIENT_ROUNDS = 10_000
+const UNTIL_RETURN_ROUNDS = 10_000
 /** The default seed is fixed, so that the same command gives the same simulation. */
 const DEFAULT_SEED = 1
 /** The default number of parameters of replicas that do not learn. It is large enough for the law of large numbers to apply. */
@@ -136,13 +139,13 @@ export const simulationSchema = z.strictObject(shape)
 type Given = z.output<typeof simulationSchema>
 
 /** The flags of `start` that a simulation accepts: those that define a run and how it learns. */
-const OF_START: readonly string[] = [
+const START_FLAGS: readonly string[] = [
   ...NEW_RUN_NAMES.filter((name) => !['demonstrations', 'init-from', 'usual-period'].includes(name)),
   'set',
   'threshold',
 ]
 
-export const SIMULATION_FLAGS: readonly string[] = [...Object.keys(shape), ...OF_START]
+export const SIMULATION_FLAGS: readonly string[] = [...Object.keys(shape), ...START_FLAGS]
 
 /** Throws one GrapevineError for all errors, as `resolveSettings` does. `found` holds the errors that the caller has already found. */
 export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] = [], training: Training = {}): SimulateSettings {
@@ -151,15 +154,15 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
   const ofStart: Record<string, unknown> = {}
   for (const [name, value] of Object.entries(flagsOf(flags))) {
     if (name in shape) own[name] = value
-    else if (OF_START.includes(name)) ofStart[name] = value
+    else if (START_FLAGS.includes(name)) ofStart[name] = value
     else faults.push({ code: 'usage', message: `--${name} is no setting of a simulation; see grapevine simulate --help.` })
   }
   const given = readOwn(own, faults)
   checkTogether(given, ofStart, faults)
   const { nodes = DEFAULT_NODES } = given
   const scenario = given.scenario === undefined ? [] : steps(given.scenario, nodes, faults)
-  // Without a least time between averaging rounds, simulated rounds come as often as `period` says.
-  const set = over(['minPeriodMs=0', ...(training.set ?? [])], ofStart.set)
+  // `minPeriodMs=0` removes the minimum time between averaging rounds, so that simulated rounds come as often as `period` says.
+  const set = withDefaultAssignments(['minPeriodMs=0', ...(training.set ?? [])], ofStart.set)
   const asked = resolveSettings({
     command: 'start',
     addresses: [],
@@ -170,7 +173,7 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
       ...ofStart,
       set,
     },
-    // A simulated peer suggests no commands.
+    // `typed` is used only to suggest commands, which a simulated peer never does.
     typed: {},
     file: null,
     faults,
@@ -193,7 +196,7 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
   const { newRun } = asked.run as SimulateSettings['peer']['run']
   const searches = newRun.search !== undefined
   const isFree = given.mode === 'free' || TIMED.some((name) => name in own) || searches
-  const rounds = given.rounds ?? (untilSteps ? MAX_ROUNDS : given['until-return'] === undefined ? DEFAULT_ROUNDS : PATIENT_ROUNDS)
+  const rounds = given.rounds ?? (untilSteps ? MAX_ROUNDS : given['until-return'] === undefined ? DEFAULT_ROUNDS : UNTIL_RETURN_ROUNDS)
   const hasHorizon = 'horizonSteps' in earlyAssignments([set]) || given['until-return'] !== undefined
   const times = isFree && learning ? timesAt(asked.maxStepsPerSecond) : null
   const run = { newRun: { ...(searches && !hasHorizon ? endingAfter(rounds, newRun) : newRun), times } }
@@ -235,7 +238,7 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     hostile: given.hostile ?? null,
     scenario,
     graph: graph !== null,
-    // A learner that stopped at its own limit would never finish the last round.
+    // With a step budget, the simulation decides when to end. A learner that stopped at its own limit would never finish the last round.
     peer: { ...asked, run, ...(untilSteps && { until: { kind: 'forever' } }) },
   }
 }
@@ -292,8 +295,11 @@ function checkTogether(given: Given, ofStart: Readonly<Record<string, unknown>>,
   }
 }
 
-/** The flag `set`, in any of its forms, after the assignments `first`. Invalid ones are kept for the settings to report. */
-function over(first: readonly string[], set: unknown): unknown {
+/**
+ * Puts the assignments `first` before those of the flag `set`, which may be text, a list or an object. Invalid assignments are kept, so
+ * that `resolveSettings` reports them.
+ */
+function withDefaultAssignments(first: readonly string[], set: unknown): unknown {
   if (typeof set !== 'object' || Array.isArray(set)) return [first, set ?? []].flat()
   return { ...Object.fromEntries(first.map((text) => text.split(/=(.*)/s))), ...set }
 }

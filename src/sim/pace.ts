@@ -1,6 +1,6 @@
 /**
- * The pace of simulations whose peers need time to hear each other, which the default update time would not give them: a hyperparameter
- * search, whose schedules also end when the simulation does, and a scenario whose times are shares of the run.
+ * Slows down the simulations whose peers need time to exchange messages, for which the default update time is too short. These are a
+ * hyperparameter search, whose schedules also end when the simulation does, and a scenario whose times are percentages of the run.
  */
 import { planTask } from '../learn/task-plan.ts'
 import type { NewRun } from '../settings/new-run.ts'
@@ -9,12 +9,14 @@ import type { NewRun } from '../settings/new-run.ts'
 export const SEARCH_STEPS_PER_SECOND = 200
 
 /**
- * The virtual milliseconds that a run takes by default if its scenario has shares. A quarter of it is long enough for the others to miss a
- * peer, and for a peer to join again over a lossy link.
+ * The default duration in virtual milliseconds of a run whose scenario uses percentages. A quarter of that time is long enough for peers to
+ * notice that another peer is gone, and for a peer to join again over a lossy link.
  */
 const RUN_WITH_SHARES_MS = 120_000
 
-/** The update time at which a run takes about RUN_WITH_SHARES_MS. It ends after `rounds`, or after `steps` of each peer if that is not 0. */
+/**
+ * The update time at which a run takes about RUN_WITH_SHARES_MS. The run ends after `rounds`, or after `steps` per peer unless that is 0.
+ */
 export function updateMsForShares(newRun: NewRun, rounds: number, steps: number): number {
   const { environments, rolloutLength } = hyperparametersOf(newRun)
   const ofSteps = Math.ceil(steps / (Number(environments) * Number(rolloutLength)))

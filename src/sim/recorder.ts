@@ -11,7 +11,7 @@ import { honestSteps } from './swarm.ts'
 
 /** Each curve has one point for the start, and one after each round. */
 export interface Curves {
-  /** Since the start of training. */
+  /** The virtual seconds since the start of training. */
   readonly virtualSeconds: readonly number[]
   /** Root mean square over parameters and replicas of (x_i - mean). */
   readonly consensusDistance: readonly number[]

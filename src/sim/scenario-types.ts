@@ -1,4 +1,7 @@
-/** The steps of a scenario as a program writes them (docs/simulator.md). scenario.ts checks them, and a test compares the two. */
+/**
+ * The types of a scenario's steps, for scenarios written in code (docs/simulator.md). scenario.ts validates the steps, and a test checks
+ * that these types match its schema.
+ */
 
 /** Virtual time, such as '20ms', '1.5s' or '2min'. */
 type Duration = 0 | `${number}${'ms' | 's' | 'min' | 'h'}`
@@ -25,7 +28,7 @@ interface Lasting {
 }
 
 interface OfLinks extends At, Lasting {
-  /** The peers whose links the fault hits (all). */
+  /** The peers whose links the fault affects. The default is all peers. */
   readonly peers?: Peers
 }
 

@@ -5,7 +5,7 @@
  *   - { at: 20s, do: crash, peers: [1, 4-5], for: 3s }
  *   - { at: 75%, do: loss, probability: 0.2 }           # affects all peers, for the last quarter of the run
  *
- * All errors are reported at once, each with its line, or in a program's list with its step (code `scenario`, fault local).
+ * All errors are reported at once (code `scenario`, fault local). Each names its line in the file or, for a list given in code, its step.
  */
 import { isAlias, isMap, isSeq, LineCounter, type Node, parseDocument } from 'yaml'
 import * as z from 'zod'
@@ -18,7 +18,7 @@ import { readBandwidth, readDuration, readLatency, readProbability, readSignedDu
 /** `at` counts from the start of training. Without `for`, a fault lasts until the end, or until another step undoes it. */
 export type ScenarioStep = z.output<ReturnType<typeof stepSchema>>
 
-/** Whether any of the steps' times is a share of the run. */
+/** Whether any of the steps' times is a percentage of the run. */
 export function hasShares(steps: readonly ScenarioStep[]): boolean {
   return steps.some((step) => typeof step.at === 'object' || ('for' in step && typeof step.for === 'object'))
 }
@@ -27,27 +27,31 @@ export function stepSchema(nodes: number) {
   const at = required(readSpan)
   const lasting = field(readSpan)
   const peers = required((value) => readPeers(value, nodes))
-  const anybody = field((value) => readPeers(value, nodes))
+  const optionalPeers = field((value) => readPeers(value, nodes))
   const probability = required(readProbability)
-  const who = { at, peers, for: lasting }
-  const whose = { at, peers: anybody, for: lasting }
+  const ofPeers = { at, peers, for: lasting }
+  const ofLinks = { at, peers: optionalPeers, for: lasting }
   return z.discriminatedUnion('do', [
-    z.strictObject({ do: z.literal('partition'), ...who, direction: field((value) => oneOf('direction', value, ['both', 'in', 'out'])) }),
-    z.strictObject({ do: z.literal('flap'), ...who, every: required((value) => readDuration(value)) }),
-    z.strictObject({ do: z.literal('half-open'), ...who }),
+    z.strictObject({
+      do: z.literal('partition'),
+      ...ofPeers,
+      direction: field((value) => oneOf('direction', value, ['both', 'in', 'out'])),
+    }),
+    z.strictObject({ do: z.literal('flap'), ...ofPeers, every: required((value) => readDuration(value)) }),
+    z.strictObject({ do: z.literal('half-open'), ...ofPeers }),
     z.strictObject({ do: z.literal('heal'), at }),
-    z.strictObject({ do: z.literal('crash'), ...who }),
+    z.strictObject({ do: z.literal('crash'), ...ofPeers }),
     z.strictObject({ do: z.literal('restart'), at, peers }),
     z.strictObject({ do: z.literal('checkpoint'), at, peers }),
     z.strictObject({ do: z.literal('resume'), at, peers }),
-    z.strictObject({ do: z.literal('pause'), ...who, for: required(readSpan) }),
-    z.strictObject({ do: z.literal('freeze'), ...who, for: required(readSpan) }),
-    z.strictObject({ do: z.literal('slow'), ...who, times: required(readTimes) }),
-    z.strictObject({ do: z.literal('latency'), ...whose, latency: required(readLatency) }),
-    z.strictObject({ do: z.literal('bandwidth'), ...whose, rate: required(readBandwidth) }),
-    z.strictObject({ do: z.literal('loss'), ...whose, probability }),
-    z.strictObject({ do: z.literal('duplicate'), ...whose, probability }),
-    z.strictObject({ do: z.literal('reorder'), ...whose, probability, late: required((value) => readDuration(value)) }),
+    z.strictObject({ do: z.literal('pause'), ...ofPeers, for: required(readSpan) }),
+    z.strictObject({ do: z.literal('freeze'), ...ofPeers, for: required(readSpan) }),
+    z.strictObject({ do: z.literal('slow'), ...ofPeers, times: required(readTimes) }),
+    z.strictObject({ do: z.literal('latency'), ...ofLinks, latency: required(readLatency) }),
+    z.strictObject({ do: z.literal('bandwidth'), ...ofLinks, rate: required(readBandwidth) }),
+    z.strictObject({ do: z.literal('loss'), ...ofLinks, probability }),
+    z.strictObject({ do: z.literal('duplicate'), ...ofLinks, probability }),
+    z.strictObject({ do: z.literal('reorder'), ...ofLinks, probability, late: required((value) => readDuration(value)) }),
     z.strictObject({ do: z.literal('skew'), at, peers, by: required(readSignedDuration) }),
   ])
 }
@@ -55,8 +59,8 @@ export function stepSchema(nodes: number) {
 type StepSchema = ReturnType<typeof stepSchema>
 
 /**
- * `name` is the file's name for messages, or null if the text was made from a program's list. Throws one GrapevineError `scenario` for all
- * errors, which `data.faults` lists.
+ * Parses a scenario. `name` is the file's name for messages, or null if the text was generated from a list given in code. Throws one
+ * GrapevineError `scenario` for all errors, which `data.faults` lists.
  */
 export function readScenario(text: string, name: string | null, nodes: number): readonly ScenarioStep[] {
   const lines = new LineCounter()
@@ -74,7 +78,7 @@ export function readScenario(text: string, name: string | null, nodes: number): 
   if (faults.length === 0 && isSeq<Node>(list)) {
     if (list.items.length > MAX_SCENARIO_STEPS) add(0, `It has ${list.items.length} steps; at most ${MAX_SCENARIO_STEPS} are run.`)
     const schema = stepSchema(nodes)
-    // A time cannot be compared with a share, so each kind has an order of its own.
+    // A time cannot be compared with a percentage of the run, so the order is checked separately for each kind.
     const latest = { ms: 0, percent: 0 }
     for (const item of list.items.slice(0, MAX_SCENARIO_STEPS)) {
       // The document is needed to resolve YAML anchors.

@@ -22,7 +22,7 @@ import { type Between, honestSteps, type Swarm, type SwarmContext } from './swar
 export interface SimulationSummary {
   readonly event: 'summary'
   readonly nodes: number
-  /** Rounds made. */
+  /** The number of rounds that were simulated. */
   readonly rounds: number
   readonly seed: number
   /** The consensus distance (the replicas' root mean square distance from their mean) at the start, and after each round. */
@@ -53,7 +53,7 @@ export interface SimulationResult {
   readonly faults: readonly FaultRecord[]
   /** The scenario's steps that never began, or never ended. */
   readonly missedFaults: readonly MissedFault[]
-  /** What `strict` would have made an error. */
+  /** The problems that would have been errors with `strict`. */
   readonly warnings: readonly SimulationWarning[]
 }
 
@@ -78,12 +78,12 @@ export interface SimulationHooks {
 }
 
 /**
- * Rejects with a GrapevineError when the run cannot be created or a strict one has a warning, and with the learner's error when learning
- * fails in lock step.
+ * Runs a simulation. Rejects with a GrapevineError if the run cannot be created or a strict simulation has a warning, and with the
+ * learner's error if learning fails in lock step.
  */
 export async function runSimulation(settings: SimulateSettings, ...watchers: readonly SimulationHooks[]): Promise<SimulationResult> {
   const clock = new VirtualClock()
-  /** Null while the peers connect, which takes virtual time that is no part of the run. */
+  /** The virtual time at which training started. Null while the peers connect, which does not count as part of the run. */
   let startMs: number | null = null
   const elapsedMs = (): number => (startMs === null ? 0 : clock.now() - startMs)
   /** Set during teardown, whose events are not reported. */

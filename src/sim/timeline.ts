@@ -1,18 +1,18 @@
-/** Runs actions at virtual times, or once the run has made a share of its steps or rounds. */
+/** Runs actions at virtual times, or once the run has made a given percentage of its steps or rounds. */
 import type { VirtualClock } from './clock.ts'
 import type { Span } from './units.ts'
 
 export class Timeline {
-  /** The actions that wait for a virtual time. */
+  /** The number of actions that wait for a virtual time. */
   timers = 0
   readonly #clock: VirtualClock
   readonly #startMs: number
-  /** The actions that wait for a share of the run, the earliest first. */
+  /** The actions that wait for a percentage of the run, the earliest first. */
   readonly #waiting: { readonly percent: number; readonly act: () => void }[] = []
-  /** How much of the run is over. The swarm replaces this function. */
+  /** The percentage of the run that is over. The simulated swarm replaces this function with its own. */
   percent = (): number => 0
 
-  /** Time counts from now. */
+  /** All times are counted from the moment of construction. */
   constructor(clock: VirtualClock) {
     this.#clock = clock
     this.#startMs = clock.now()
@@ -22,7 +22,10 @@ export class Timeline {
     return (this.#clock.now() - this.#startMs) / 1_000
   }
 
-  /** Runs `act` after `span`. A share counts from `from`, if that is a share too, and otherwise from the run's present share. */
+  /**
+   * Runs `act` after `span`. A percentage is counted from `from` if that is a percentage too, and otherwise from the run's current
+   * percentage.
+   */
   after(span: Span, act: () => void, from: Span = 0): void {
     if (typeof span === 'number') {
       this.timers++

@@ -24,7 +24,7 @@ export function readDuration(value: unknown, maxMs = MAX_DURATION_MS): Read<numb
   return { fault: `must be a time such as 20ms, 1.5s or 2min, not ${shown(value)}` }
 }
 
-/** Virtual milliseconds, or a share of the run. */
+/** Virtual milliseconds, or a percentage of the run. */
 export type Span = number | { readonly percent: number }
 
 /** Parses a duration, or a share of the run such as `25%`. */

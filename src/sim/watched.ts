@@ -26,7 +26,7 @@ export interface Onlooker {
   readonly now: () => number
   /** The simulation's settings, for the page to list. */
   readonly settings: unknown
-  /** Lets the creator's policy play in real time; the returned function ends it. */
+  /** Plays the creator's policy in real time, until the returned function is called. */
   readonly play: (
     settings: LearnerSettings,
     replica: () => Promise<Replica>,
@@ -49,7 +49,7 @@ export class WatchedSwarm implements Observed {
   #mixed = new Map<string, Link>()
   #shown = 0
   #links: readonly Link[] = []
-  #told: { readonly atMs: number; readonly steps: number } | null = null
+  #lastStats: { readonly atMs: number; readonly steps: number } | null = null
   #stepsPerSecond: number | null = null
   #distance: number | null = null
   /** The creator's last known status, which is shown while it is down. */
@@ -136,28 +136,28 @@ export class WatchedSwarm implements Observed {
       this.#mixed.set(a < b ? `${a} ${b}` : `${b} ${a}`, { a, b })
       if (node !== 0 || this.#shown++ >= MAX_WATCHED_MIXES) return
     } else if (node !== 0 || event.event === 'stats') return
-    this.#tell(event as PeerEvent)
+    this.#emit(event as PeerEvent)
   }
 
   fault(record: FaultRecord): void {
     const peers = record.peers.length === 0 ? '' : ` peers ${record.peers.join(', ')}`
-    this.#tell({ event: 'warning', code: 'fault', message: `At ${record.seconds.toFixed(1)} s of the simulation: ${record.do}${peers}.` })
+    this.#emit({ event: 'warning', code: 'fault', message: `At ${record.seconds.toFixed(1)} s of the simulation: ${record.do}${peers}.` })
   }
 
   /** Emits the creator's `stats` after a round, with the exact consensus distance, at most once per `periodMs` of real time. */
   round(curves: Curves, periodMs: number): void {
     const nowMs = this.#onlooker.now()
-    if (this.#told !== null && nowMs - this.#told.atMs < periodMs) return
+    if (this.#lastStats !== null && nowMs - this.#lastStats.atMs < periodMs) return
     if (this.#last?.search === undefined) this.#distance = curves.consensusDistance.at(-1) ?? null
     const { learner, network } = this.#nodes[0]!
     if (learner === null || network === null) return
     const { steps, updates, returnMean, episodes } = learner.progress()
-    this.#stepsPerSecond = this.#told === null ? null : ((steps - this.#told.steps) * 1_000) / (nowMs - this.#told.atMs)
-    this.#told = { atMs: nowMs, steps }
+    this.#stepsPerSecond = this.#lastStats === null ? null : ((steps - this.#lastStats.steps) * 1_000) / (nowMs - this.#lastStats.atMs)
+    this.#lastStats = { atMs: nowMs, steps }
     this.#links = [...this.#mixed.values()]
     this.#mixed = new Map()
     this.#shown = 0
-    this.#tell({
+    this.#emit({
       event: 'stats',
       steps,
       updates,
@@ -175,7 +175,7 @@ export class WatchedSwarm implements Observed {
     if (this.#over) return
     const { steps } = this.status()
     this.#over = true
-    this.#tell({ event: 'stopped', reason: `the simulation is over after ${rounds} rounds`, steps })
+    this.#emit({ event: 'stopped', reason: `the simulation is over after ${rounds} rounds`, steps })
   }
 
   async #replica(): Promise<Replica> {
@@ -184,7 +184,7 @@ export class WatchedSwarm implements Observed {
     return learner.snapshot()
   }
 
-  #tell(event: PeerEvent): void {
+  #emit(event: PeerEvent): void {
     for (const listener of this.#listeners) listener(event)
   }
 }

@@ -4,7 +4,8 @@
  * stopped only once.
  *
  * The work is delegated: `Admission` checks and lists the connected peers, `Traversal` gets through NATs, `Introductions` passes addresses
- * to neighbours, `Meetings` connects browser tabs by WebRTC, and `Room` closes surplus connections, sparing peers that recently `spoke`.
+ * to neighbours, `Meetings` connects browser tabs by WebRTC, and `Room` closes surplus connections, except to peers that recently exchanged
+ * requests or channel messages with this peer.
  */
 
 import { setMaxListeners } from 'node:events'

@@ -146,7 +146,8 @@ export const ENCRYPTION_GARBAGE_BYTES = 16_777_216
 
 /**
  * Bytes written to a stream before checking for backpressure. With the multiplexer's 12-byte header they exactly fill two Noise messages;
- * one more byte would need a third. This is half of the initial window, so the next piece can be in flight while the receiver reads one.
+ * one more byte would need a third. This is half of the initial window, so the next piece can be in flight while the receiver reads the
+ * previous piece.
  */
 export const REQUEST_PIECE_BYTES = 2 * 65_519 - 12
 

@@ -23,12 +23,12 @@ import { skipKnownProtocols } from './streams/known-protocols.ts'
 
 export type Node = Libp2p<{ identify: Identify; ping: Ping; gossip: GossipSub; leftovers: Leftovers; relay?: CircuitRelayService }>
 
-/** We dialled a peer that we do not admit. */
+/** Thrown if this peer dialled a peer that is banned here or is not on the allow-list. */
 export class UnwelcomeError extends Error {
   override readonly name = 'UnwelcomeError'
 }
 
-/** We dialled a peer whose key type is not Ed25519, so it cannot be a Grapevine peer. */
+/** Thrown if this peer dialled a peer whose key type is not Ed25519, and which therefore cannot be a Grapevine peer. */
 export class ForeignIdentityError extends Error {
   override readonly name = 'ForeignIdentityError'
 }
@@ -57,7 +57,8 @@ export type Components = MulticastDNSComponents & Pick<CircuitRelayTransportComp
 const SILENT: Logger = Object.assign(() => {}, { enabled: false, error() {}, trace() {}, newScope: () => SILENT })
 
 export async function createNode(parts: NodeParts): Promise<Node> {
-  // Only Ed25519 keys are accepted. No version of Grapevine uses others, and RSA and other types cost more to verify and have enabled attacks.
+  // Only Ed25519 keys are accepted. No version of Grapevine uses others, and RSA and other types cost more to verify and have enabled
+  // attacks.
   const isOther = (peer: PeerId) => peer.type !== 'Ed25519'
   const isUnwelcome = (peer: PeerId) => isOther(peer) || !parts.admits(peer.toString())
   const denyInbound = (peer: PeerId) => {

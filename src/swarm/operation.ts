@@ -83,7 +83,7 @@ export async function inTime<T>(
   }
 }
 
-/** Waits for `ms`; false when `signal` aborted instead. */
+/** Waits for `ms`, and returns true. Returns false as soon as `signal` aborts. */
 export async function slept(clock: Clock, ms: number, signal: AbortSignal): Promise<boolean> {
   try {
     await clock.sleep(ms, signal)

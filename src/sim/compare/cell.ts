@@ -57,7 +57,10 @@ export interface CellResult {
   readonly bytes: number
   /** Mean of the last eight evaluations. */
   readonly finalReturn: number
-  /** The final policy's mean on episodes that all runs with this seed play. Absent in older result files, and unless it was asked for. */
+  /**
+   * The final policy's mean return on episodes that all runs with this seed share. Absent in older result files, and if `runCell` was given
+   * no `finalEpisodes`.
+   */
   readonly finalPolicy?: number
   /** [environment steps per peer, mean return] of every evaluation. Steps are rounded to integers, and returns to two decimals. */
   readonly curve: readonly (readonly [number, number])[]
@@ -66,7 +69,7 @@ export interface CellResult {
   readonly seconds?: number
   /** The virtual seconds until the threshold was reached and sustained. Absent if it never was. */
   readonly sustainedSeconds?: number
-  /** The simulation's warnings, such as of a fault that never happened. Absent if it had none. */
+  /** The simulation's warnings, for example about a scenario's fault that never happened. Absent if there were none. */
   readonly warnings?: readonly string[]
 }
 
@@ -163,7 +166,7 @@ export function measured({ mean, successRate, returns }: Evaluation, { ofSuccess
 
 /**
  * Runs a cell in this process. `environment` is as for `planCell`. In a search, the candidate with the best score is evaluated. The final
- * policy plays at least `finalEpisodes`.
+ * policy is evaluated on at least `finalEpisodes` episodes.
  */
 export async function runCell(cell: Cell, environment: string, finalEpisodes = 0): Promise<CellResult> {
   const { nodes, steps, evalEvery } = cell

@@ -61,7 +61,7 @@ export function curveOf({ results }: { readonly results: readonly Pick<CellResul
   })
 }
 
-/** The mean of the evaluations within `width` of `steps`. If there are none, it interpolates between the two neighbouring ones. */
+/** The mean of the evaluations within `width` of `steps`. If there are none, interpolates between the two neighbouring evaluations. */
 function valueAt(curve: CellResult['curve'], steps: number, width: number): number {
   const near = curve.filter(([at]) => Math.abs(at - steps) < width)
   if (near.length > 0) return near.reduce((sum, [, value]) => sum + value, 0) / near.length

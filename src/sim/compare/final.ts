@@ -1,6 +1,6 @@
 /**
  * Compares the final policies of swarms with those of one peer. Runs with the same seed play the same episodes, so each seed gives one
- * paired difference. Each seed has its own episodes, so the spread over seeds holds the noise of both training and evaluation.
+ * paired difference. Each seed has its own episodes, so the spread over seeds includes the noise of both training and evaluation.
  */
 import { meanOf } from '../../util/numbers.ts'
 import type { Group } from './groups.ts'
@@ -14,7 +14,7 @@ export interface Estimate {
 /** The 97.5 % quantiles of Student's t for 1 to 5 degrees of freedom. */
 const STUDENT = [12.706, 4.303, 3.182, 2.776, 2.571]
 
-/** Beyond the table, this is the start of the quantile's series. [Abramowitz and Stegun 1964, 26.7.5] */
+/** The 97.5 % quantile of Student's t. Beyond the table, it uses the first terms of a series. [Abramowitz and Stegun 1964, 26.7.5] */
 function studentQuantile(freedom: number): number {
   return STUDENT[freedom - 1] ?? 1.96 + 2.372 / freedom + 2.823 / (freedom * freedom)
 }
@@ -24,7 +24,10 @@ export function estimateOf(values: readonly number[]): Estimate {
   return { mean, error: Math.sqrt(meanOf(values.map((value) => (value - mean) * (value - mean))) / (values.length - 1)) }
 }
 
-/** How far `swarm` ends above `alone`, and whether the 95 % interval of that lead excludes 0. Null if no seed has both final policies. */
+/**
+ * How much higher the final policies of `swarm` score than those of `alone`, and whether the 95 % confidence interval of that lead excludes
+ * 0. Null if no seed has both final policies.
+ */
 export function leadOf(swarm: Group, alone: Group): (Estimate & { readonly seeds: number; readonly isClear: boolean }) | null {
   const differences = swarm.results.flatMap(({ cell, finalPolicy }) => {
     const other = alone.results.find((result) => result.cell.seed === cell.seed)?.finalPolicy

@@ -1,4 +1,4 @@
-/** Chooses the return to which the runs of a comparison race, and says how it relates to the baselines. */
+/** Chooses the target return by which the runs of a comparison are timed, and describes how it relates to the baselines. */
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { mean } from '../../observe/format.ts'
 import type { Baselines } from './baselines.ts'
@@ -8,16 +8,20 @@ import { mostHeld } from './sustained.ts'
 export interface Goal {
   readonly value: number
   /**
-   * `solved` is the given threshold, or the environment's. `fewest` is what all runs with the fewest peers sustained, and `some` what only
-   * some runs did. With `none`, no run was clearly above the baselines.
+   * How the goal was chosen:
+   * - `solved`: it is the user's threshold, or the environment's.
+   * - `fewest`: it is the highest return that all runs with the fewest peers sustained.
+   * - `some`: it is a return that only some runs sustained, because others never beat the baselines.
+   * - `none`: no run was clearly above the baselines.
    */
   readonly kind: 'solved' | 'fewest' | 'some' | 'none'
 }
 
 /**
- * The goal is `solved`, unless that is null or some run with the fewest peers never sustains it. Then it is the highest return that all
- * those runs sustained at some point. Runs that stayed at or below `bar` do not count for this, and if all runs with the fewest peers did,
- * the other runs take their place. A `solved` that is not above `bar` holds only if it `isGiven` by the user.
+ * Chooses the goal. It is the threshold `solved`, unless that is null or some run with the fewest peers never sustains it. Then it is the
+ * highest return that all those runs sustained at some point. Runs that stayed at or below `bar`, the level of the baselines, are ignored.
+ * If all runs with the fewest peers stayed there, the other runs take their place. A threshold that is not above `bar` is used only if the
+ * user gave it (`isGiven`).
  */
 export function goalOf(results: readonly CellResult[], solved: number | null, bar = Number.NEGATIVE_INFINITY, isGiven = false): Goal {
   if (solved !== null && isGiven && solved <= bar) return { value: solved, kind: 'solved' }

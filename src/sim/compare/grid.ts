@@ -18,9 +18,9 @@ import type { Cell } from './cell.ts'
 import { DEFAULT_STEPS, EVALUATIONS_OF_A_RUN, MAX_CELLS, MAX_EPISODES, MAX_SEEDS } from './limits.ts'
 
 /** The flags that affect how a peer learns. They apply to a single peer and to swarms alike. */
-const OF_LEARNING = ['preset']
-/** The flags for how peers average, and (in CONDITIONS) for the faults that they face. Neither applies to a single peer. */
-const OF_SWARMS = ['cooperation', 'strategy', 'partner', 'codec', 'period', 'robust', 'moments', 'outer', 'share-experience']
+const LEARNING_FLAGS = ['preset']
+/** The flags for how peers average. CONDITIONS lists those for the faults that peers face. Neither kind applies to a single peer. */
+const SWARM_FLAGS = ['cooperation', 'strategy', 'partner', 'codec', 'period', 'robust', 'moments', 'outer', 'share-experience']
 const CONDITIONS = ['mode', 'loss', 'latency', 'bandwidth', 'slow', 'unreachable', 'guests', 'hostile', 'scenario', 'update-time']
 
 /** The given flags by name, as text. `set` and `vary` are lists of KEY=VALUE. */
@@ -29,7 +29,8 @@ export type Given = Readonly<Record<string, unknown>>
 type Flags = Readonly<Record<string, string>>
 
 /**
- * `task` is the value of `--env`, with the digest of a custom environment. Throws `usage` if one of the comparison's own flags is invalid.
+ * Lists the runs ("cells") of a comparison. `task` is the value of `--env`, with the digest of a custom environment. Throws `usage` if one
+ * of the comparison's own flags is invalid.
  */
 export function gridOf(given: Given, task: { readonly env: string; readonly digest?: string }): readonly Cell[] {
   const peers = list(given.peers ?? '1,2,4').map((text) => read('peers', wholeNumber(text, 1, MAX_NODES)))
@@ -57,7 +58,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
   const cells: Cell[] = []
   for (let seed = first; seed < first + seeds; seed++) {
     for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given, [...sets, ...varied])] : list(given.algo)) {
-      for (const study of combinations([...listed(given, OF_LEARNING), ...searches, ...sets, ...varied])) {
+      for (const study of combinations([...listed(given, LEARNING_FLAGS), ...searches, ...sets, ...varied])) {
         // The horizon is the step count at which schedules end. Set it to the run's length if the environment has no preset, or in a
         // hyperparameter search, which spreads its selections (where worse candidates copy better ones) over the horizon.
         const isSearch = asksForSearch(study.search)
@@ -73,7 +74,7 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
           ...common,
         })
         if (peers.includes(1)) cells.push(cell(1, {}))
-        for (const swarm of combinations([...listed(given, OF_SWARMS), ...conditions(given)])) {
+        for (const swarm of combinations([...listed(given, SWARM_FLAGS), ...conditions(given)])) {
           for (const nodes of new Set(peers)) if (nodes > 1) cells.push(cell(nodes, swarm))
         }
         if (cells.length > MAX_CELLS) throw usageError(`These are more than ${MAX_CELLS} runs; leave some values out.`)

@@ -9,12 +9,13 @@ export const DEFAULT_STEPS = 100_000
  */
 export const EVALUATIONS_OF_A_RUN = 48
 
-/** The least episodes of a final policy. They give its mean to a tenth of the returns' standard deviation. */
+/** The fewest episodes on which a final policy is evaluated. The standard error of their mean is a tenth of the returns' deviation. */
 export const FINAL_EPISODES = 100
 
 /**
- * A sustained return is clearly above a baseline from `errors` standard errors on. Up to `mostConstants` constant actions are all tried,
- * which covers three continuous actions at three levels each. Their episodes are cut at `lengthTimes` the longest episode of random actions.
+ * A sustained return counts as clearly above a baseline if it exceeds the baseline by `errors` standard errors. If there are at most
+ * `mostConstants` constant actions, all are tried; that covers three continuous actions at three levels each. The episodes of constant
+ * actions are cut at `lengthTimes` times the length of the longest episode with random actions.
  */
 export const BASELINES = { errors: 2, mostConstants: 27, lengthTimes: 10 }
 

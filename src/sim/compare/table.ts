@@ -33,7 +33,7 @@ const columnsOf = (measure: string, hasFinalPolicies: boolean): readonly Column[
       if (alone === undefined) return '-'
       const { best, ratios } = timesFewer(alone.steps, steps)
       if (Number.isNaN(best)) return '-'
-      // Most single peers never got there, so they need more than the steps that they made.
+      // Most single-peer runs never reached the goal. They need more steps than they made, which gives a lower bound on the ratio.
       if (best === Number.POSITIVE_INFINITY)
         return `over ${short(median(alone.results.map((result) => result.steps)) / quantile(steps, 0.5))}`
       if (Math.min(alone.steps.length, steps.length) < MIN_INTERVAL_SEEDS) return short(best)
@@ -82,7 +82,7 @@ export function conclusions(results: readonly CellResult[]): string[] {
   return [method, ...verdicts]
 }
 
-/** One line for each group in whose runs the simulator warned, with the first warning. */
+/** One line for each group of runs in which the simulator gave a warning. The line quotes the first such run's warnings. */
 export function warningLines(results: readonly CellResult[]): string[] {
   return groupsOf(results).flatMap(({ nodes, label, results: runs }) => {
     const warned = runs.filter(({ warnings }) => warnings !== undefined)

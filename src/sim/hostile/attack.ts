@@ -1,8 +1,9 @@
 /**
- * Attackers for simulations: real peers that send false data. A `lie` replaces the parameters that the peer shows to others, whatever the
- * averaging strategy; in the gossip of changes, it becomes the piece, and the way from the honest mean to it becomes the change.
- * A `forge` replaces the parameter frames (messages with encoded parameters) that the peer publishes. Attackers know
- * all honest peers' replicas, and know about each other.
+ * Attackers for simulations: real peers that send false data. Attackers know all honest peers' replicas, and know about each other.
+ *
+ * A `lie` replaces the parameters that the peer shows to others, whatever the averaging strategy. If peers gossip parameter deltas
+ * ("changes", wire/change.ts), the message's slice of parameters (`piece`) is taken from the lie, and its delta is the lie minus the honest
+ * mean. A `forge` replaces the parameter frames (messages with encoded parameters) that the peer publishes.
  */
 import type { Blocks } from '../../peer/averaging/changes/blocks.ts'
 import type { Random } from '../../ports/random.ts'
@@ -12,10 +13,10 @@ export interface Knowledge {
   /** This attacker's index, starting at 0. `attackers` is their total number. */
   readonly index: number
   readonly attackers: number
-  /** The honest peers' current replicas, each [n]. There is at least one. Do not keep the arrays. */
+  /** The honest peers' current replicas, each [n]. There is at least one replica. Do not keep the arrays. */
   honest(): readonly Float32Array[]
   readonly random: Random
-  /** The blocks of the run's changes. */
+  /** The quantiser that encodes the run's parameter deltas in blocks. */
   blocks(): Blocks
 }
 
@@ -26,7 +27,10 @@ export interface Attack {
   readonly forge?: (frame: Uint8Array, knowledge: Knowledge) => readonly Uint8Array[]
   /** Messages to publish instead of `change`. */
   readonly forgeChange?: (change: Change) => readonly Uint8Array[]
-  /** The change to send, given the way to the lie and the attacker's honest change, both [n]. By default, it is that way. */
+  /**
+   * Returns the parameter delta to send. `pull` [n] is the lie minus the honest mean, and `own` [n] is the attacker's honest delta. If this
+   * function is absent, `pull` is sent.
+   */
   readonly disguise?: (pull: Float32Array, own: Float32Array) => Float32Array
 }
 

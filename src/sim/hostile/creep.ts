@@ -1,13 +1,17 @@
 /**
- * An attack that pulls back towards the first weights, as hard as it can without being left out. It knows the guard's measure of drift, and
- * sends its honest change instead whenever its drift nears the limit. Its pieces always lie.
+ * An attack that pulls the swarm back towards the initial weights, as hard as it can without being excluded from the average. Receivers
+ * exclude a peer whose deltas keep pointing in one direction (its "drift"). The attacker tracks that measure itself, and sends its honest
+ * delta whenever it nears the limit. The slices of parameters in its messages are always false.
  */
 import { Drift } from '../../peer/averaging/changes/guard.ts'
 import { LEFT_OUT } from '../../peer/averaging/changes/limits.ts'
 import type { Attack } from './attack.ts'
 import { staleReplay } from './stale-replay.ts'
 
-/** The share of the limit up to which the attacker pushes. It leaves room for that push, and for the receivers' other estimates. */
+/**
+ * The fraction of the drift limit up to which the attacker pushes. The rest allows for the next push, and for receivers' estimates that
+ * differ from the attacker's.
+ */
 const MARGIN = 0.85
 
 export function creep(): Attack {

@@ -58,7 +58,7 @@ export function hostileLearner(learner: Learner, attack: Attack, knowledge: Know
   })
 }
 
-/** Wraps an attacker's network, so that the parameter frames and the changes that it publishes are forged. */
+/** Wraps an attacker's network, so that the parameter frames and the parameter deltas ("changes") that it publishes are forged. */
 export function hostileNetwork(network: Network, attack: Attack, knowledge: Knowledge): Network {
   const forged = (topic: string, bytes: Uint8Array): readonly Uint8Array[] => {
     if (!topic.endsWith('/changes')) return (topic.endsWith('/params') && attack.forge?.(bytes, knowledge)) || [bytes]

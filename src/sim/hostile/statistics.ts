@@ -1,4 +1,4 @@
-/** An attack whose parameters and changes are honest, and whose normaliser statistics have a huge count, mean and variance. */
+/** An attack whose parameters and deltas are honest, but whose normaliser statistics have a huge count, mean and variance. */
 
 import type { Normaliser } from '../../ports/replica.ts'
 import { encodeChange } from '../../wire/change.ts'

@@ -61,8 +61,8 @@ export class LockstepHub {
   }
 
   /**
-   * Delivers what is published during `work` only after it. The peers' code runs in the order of their indices, so the last peer would
-   * otherwise hear all the others before it has ended its own round, and the first would hear none.
+   * Runs `work`, and delivers the messages that are published meanwhile only when it has finished. The peers' code runs in the order of
+   * their indices, so the last peer would otherwise hear all the others before it has ended its own round, and the first would hear none.
    */
   async atOnce(work: () => Promise<void>): Promise<void> {
     const held: (() => void)[] = []
@@ -195,11 +195,11 @@ class LockstepNetwork implements Network {
     if (this.#hub.options.loss > 0 || this.#hub.options.delaySteps !== null) return undefined
     return (protocol, options) => {
       this.#channels.set(protocol, options)
-      return { send: (peer, bytes) => queueMicrotask(() => this.#hand(this.#hub.byId.get(peer)!, protocol, bytes)) }
+      return { send: (peer, bytes) => queueMicrotask(() => this.#deliverOnChannel(this.#hub.byId.get(peer)!, protocol, bytes)) }
     }
   }
 
-  #hand(other: LockstepNetwork, protocol: string, bytes: Uint8Array): void {
+  #deliverOnChannel(other: LockstepNetwork, protocol: string, bytes: Uint8Array): void {
     const channel = other.#channels.get(protocol)
     this.#bytesOut += bytes.length
     if (!this.#reaches(other) || !channel?.admits(this.id) || bytes.length > channel.maxBytes) return

@@ -1,9 +1,9 @@
 /**
  * One peer of the in-memory network. The hub's simulated links (`Wires`) decide whether and when a message arrives; nothing else takes
- * time. Gossip travels hop by hop between connected subscribers, from its author to all of them, and after a delay to
- * those that lack it. Each hop validates a message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond
- * KEPT_CONNECTIONS, each new connection closes the longest-idle one that no channel (a long-lived stream of one-way messages) depends on.
- * The byte counters cover messages, requests and responses, without framing.
+ * time. A gossip message goes from its author to all connected subscribers, which forward it after a delay to those that lack it. Each hop
+ * validates a message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond KEPT_CONNECTIONS, each new
+ * connection closes the longest-idle connection that no channel (a long-lived stream of one-way messages) depends on. The byte counters
+ * cover messages, requests and responses, without framing.
  */
 
 import type { Clock } from '../../ports/clock.ts'
@@ -56,7 +56,7 @@ interface Message {
   readonly author: PeerId
   readonly topic: string
   readonly bytes: Uint8Array
-  /** The time that the author's link took for all its copies. */
+  /** The time that the author's link needs to send all copies of the message. */
   sendingMs: number
 }
 
@@ -141,7 +141,7 @@ export class MemoryPeer implements Network {
     const message: Message = { seenAtMs: new Map(), underWay: new Set(), author: this.id, topic, bytes: bytes.slice(), sendingMs: 0 }
     this.#isFirst(message, this.#hub.clock.now())
     const subscribers = this.neighbours().filter((peer) => this.#mayGet(peer, message))
-    for (const peer of isOfParameters(message) ? this.#rotated(subscribers) : subscribers) this.#hand(message, peer)
+    for (const peer of hasParameters(message) ? this.#rotated(subscribers) : subscribers) this.#sendGossip(message, peer)
     message.sendingMs = Math.max(0, this.#queuedMs)
     return subscribers.length
   }
@@ -200,7 +200,7 @@ export class MemoryPeer implements Network {
       this.#send(
         link.peer,
         bytes.length,
-        () => link.peer.#hear(this.id, protocol, bytes),
+        () => link.peer.#receiveOnChannel(this.id, protocol, bytes),
         () => undefined,
         true,
       )
@@ -208,7 +208,7 @@ export class MemoryPeer implements Network {
     return { send }
   }
 
-  #hear(from: PeerId, protocol: string, bytes: Uint8Array): void {
+  #receiveOnChannel(from: PeerId, protocol: string, bytes: Uint8Array): void {
     const channel = this.#channels.get(protocol)
     if (!this.#links.has(from) || !channel?.admits(from) || bytes.length > channel.maxBytes) return
     this.#bytesIn += bytes.length
@@ -329,26 +329,30 @@ export class MemoryPeer implements Network {
     return true
   }
 
-  /** Forwards a gossip message to the neighbours that lack it. Real neighbours say that they have it during a delay. */
+  /**
+   * Forwards a gossip message to the neighbours that lack it. The delay stands for the time in which real neighbours report that they
+   * already have the message.
+   */
   #forward(message: Message): void {
     const served = this.#forwardAtOnce(message)
     const lacks = (peer: MemoryPeer): boolean => !message.seenAtMs.has(peer) && this.#mayGet(peer, message) && !served.includes(peer)
     if (!this.neighbours().some(lacks)) return
     if (this.#links.size <= FLOOD_NEIGHBOURS && !message.topic.endsWith('/changes')) {
-      for (const peer of this.neighbours()) if (lacks(peer) && !message.underWay.has(peer)) this.#hand(message, peer)
+      for (const peer of this.neighbours()) if (lacks(peer) && !message.underWay.has(peer)) this.#sendGossip(message, peer)
       return
     }
     this.#hub.clock.after(this.#holdMs(message), () => {
       if (this.#state !== 'running') return
       const degree = this.#links.size <= FLOOD_NEIGHBOURS ? FLOOD_NEIGHBOURS : MESH_DEGREE
-      // Parameters go to a mesh that is chosen blindly. For other messages, choosing those that lack it stands in for gossipsub's announcements.
-      const mesh = this.#rotated(this.neighbours().filter((peer) => isOfParameters(message) || lacks(peer))).slice(0, degree)
-      if (isOfParameters(message) && this.#urgent?.neighbours.size && this.#queuedMs > QUEUE_MS.congested) return
-      for (const peer of mesh.filter(lacks)) this.#hand(message, peer)
+      // Messages with parameters go to a subset of neighbours (the mesh) that is chosen without regard to who has them. Other messages go
+      // to neighbours that lack them, which stands in for gossipsub's announcements.
+      const mesh = this.#rotated(this.neighbours().filter((peer) => hasParameters(message) || lacks(peer))).slice(0, degree)
+      if (hasParameters(message) && this.#urgent?.neighbours.size && this.#queuedMs > QUEUE_MS.congested) return
+      for (const peer of mesh.filter(lacks)) this.#sendGossip(message, peer)
     })
   }
 
-  /** Returns the neighbours that have asked for the message's author. */
+  /** Sends the message without delay to the neighbours that asked for its author's messages, and returns those neighbours. */
   #forwardAtOnce(message: Message): MemoryPeer[] {
     if (this.#urgent?.topic !== message.topic || this.#urgent.neighbours.size === 0) return []
     const { neighbours } = this.#urgent
@@ -358,32 +362,32 @@ export class MemoryPeer implements Network {
       counts.wantedBytes += message.bytes.length
       if (this.#queuedMs > QUEUE_MS.forwarded) continue
       counts.sentBytes += message.bytes.length
-      this.#hand(message, peer)
+      this.#sendGossip(message, peer)
     }
     return due
   }
 
-  /** Begins at another peer each time, so that none is always last or left out. */
+  /** Rotates the list by one more position on each call, so that no peer is always last or left out. */
   #rotated(peers: readonly MemoryPeer[]): MemoryPeer[] {
     const first = this.#turn++
     return peers.map((_, i) => peers[(first + i) % peers.length]!)
   }
 
   #holdMs(message: Message): number {
-    if (isOfParameters(message)) return FORWARD_HOLD_MS + Math.min(QUEUE_MS.most, message.sendingMs)
+    if (hasParameters(message)) return FORWARD_HOLD_MS + Math.min(QUEUE_MS.most, message.sendingMs)
     if (message.bytes.length > MAX_BEACON_BYTES) return FORWARD_HOLD_MS
     // 617 is coprime with the period, so the peers' timers are spread evenly over it.
     return 2 * BEACON_BEAT_MS - ((this.#hub.clock.now() + 617 * this.slot) % BEACON_BEAT_MS)
   }
 
-  #hand(message: Message, peer: MemoryPeer): void {
-    if (isOfParameters(message) && this.#queuedMs > QUEUE_MS.most) return
+  #sendGossip(message: Message, peer: MemoryPeer): void {
+    if (hasParameters(message) && this.#queuedMs > QUEUE_MS.most) return
     const { clock, wires } = this.#hub
     this.#count(message.bytes)
     const arrivals = wires.gossip(this.slot, peer.slot, message.bytes.length)
     if (arrivals.length > 0) message.underWay.add(peer)
-    // Lost parameters stay lost. Forwarded copies would otherwise hide the loss that a simulation asks for.
-    if (arrivals.length === 0 && isOfParameters(message) && !wires.isCut?.(this.slot, peer.slot)) message.seenAtMs.set(peer, clock.now())
+    // A lost message with parameters is marked as seen, so that no forwarded copy replaces it. That would hide the simulated loss.
+    if (arrivals.length === 0 && hasParameters(message) && !wires.isCut?.(this.slot, peer.slot)) message.seenAtMs.set(peer, clock.now())
     for (const [copy, afterMs] of arrivals.entries())
       clock.after(afterMs, () => peer.#admit(() => peer.#receive(message, this.id, copy > 0)))
   }
@@ -429,7 +433,7 @@ export class MemoryPeer implements Network {
   }
 }
 
-function isOfParameters({ topic }: Message): boolean {
+function hasParameters({ topic }: Message): boolean {
   return topic.endsWith('/changes') || topic.endsWith('/params')
 }
 

@@ -104,7 +104,7 @@ export class Outboxes {
 
   /**
    * True if another peer's message should not be forwarded to `peer` now. This is stricter than `isBehind`: a slow link gets a forwarded
-   * snapshot only while idle, because several peers forward the same one.
+   * snapshot only while idle, because several peers forward the same snapshot.
    */
   isBusy(peer: PeerId, bytes = Number.POSITIVE_INFINITY): boolean {
     const link = this.#linkOf(peer)
@@ -119,7 +119,7 @@ export class Outboxes {
     return this.#overdue(peer, limits.DEPENDENT_QUEUE_MS.forwarded) === 0
   }
 
-  /** Whether most neighbours that respond have an overdue copy, or a backlog of small messages that is still moving. */
+  /** Whether most responsive neighbours have an overdue snapshot, or a backlog of small messages that they are still acknowledging. */
   get isCongested(): boolean {
     const peers = [...this.#outboxes.keys()].filter((peer) => this.#linkOf(peer) !== null && !this.#isStalled(peer))
     const isMoving = (peer: PeerId): boolean => this.#clock.now() - this.#outboxOf(peer).advancedAtMs < limits.OUTBOX_STILL_MS
@@ -185,9 +185,9 @@ export class Outboxes {
     const directions = this.#clock.now() < outbox.sendsUntilMs ? 2 : 1
     if (link === null || tookMs < directions * limits.OUTBOX_SHARED_MS || !isSlow(outbox, link)) return
     // Use the second-fastest delivery as the baseline, because many links allow a brief burst after being idle.
-    const quickMs = outbox.aloneMs.toSorted((a, b) => a - b)[Math.min(1, outbox.aloneMs.length - 1)]!
+    const baselineMs = outbox.aloneMs.toSorted((a, b) => a - b)[Math.min(1, outbox.aloneMs.length - 1)]!
     // A delivery that takes n times the baseline suggests that n senders share the link. The pause grows with their number.
-    const sharers = Math.min(limits.OUTBOX_MOST_SHARERS, tookMs / quickMs)
+    const sharers = Math.min(limits.OUTBOX_MOST_SHARERS, tookMs / baselineMs)
     const pauseMs = (limits.OUTBOX_PROBE + limits.OUTBOX_REST * Math.max(0, sharers - 1)) * tookMs
     // The pause is randomised, or all senders would resume at the same moment.
     outbox.pausedUntilMs = this.#clock.now() + 2 * this.#random.uniform() * pauseMs

@@ -30,7 +30,7 @@ export interface Dialer {
   readonly hasKey: boolean
   /** False for a peer that is banned here, or is not on the allow-list. */
   readonly admits: (peer: PeerId) => boolean
-  /** The peer that was found at each target, so that dialling a connected peer by an address without its id costs nothing. */
+  /** The peer that was found at each address, so that dialling a connected peer by an address without its id costs nothing. */
   readonly found: Map<string, PeerId>
 }
 

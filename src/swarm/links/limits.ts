@@ -9,9 +9,9 @@ export const LOOK_MS = 1_000
 export const CHECKS_PER_PING = 5
 
 /**
- * A connection without new data is pinged after (open connections / CONNECTIONS_PER_CHECK) checks, so that the total ping rate does not grow
- * with the number of connections. The wait is at most MOST_PATIENT_CHECKS checks, so that a connection still recovers within 5 s after a 5 s
- * outage.
+ * A connection without new data is pinged after (open connections / CONNECTIONS_PER_CHECK) checks, so that the total ping rate does not
+ * grow with the number of connections. The wait is at most MOST_PATIENT_CHECKS checks, so that a connection still recovers within 5 s after
+ * a 5 s outage.
  */
 export const CONNECTIONS_PER_CHECK = 4
 export const MOST_PATIENT_CHECKS = 5
@@ -29,8 +29,8 @@ export const SILENT_CHECKS = 3
 export const GONE_CHECKS = 20
 
 /**
- * A connection is closed after this many checks without data, instead of GONE_CHECKS, if the peer's machine accepts connections but the peer
- * does not respond. A process can stall for up to a minute and then resume.
+ * A connection is closed after this many checks without data, instead of GONE_CHECKS, if the peer's machine accepts connections but the
+ * peer does not respond. A process can stall for up to a minute and then resume.
  */
 export const STILL_CHECKS = 90
 
@@ -41,8 +41,8 @@ export const STILL_CHECKS = 90
 export const KNOCK_MS = 2_000
 
 /**
- * Milliseconds that a silent connection gets to recover after its peer has responded on a new one. If the peer was stalled, both
- * connections wake at the same moment.
+ * Milliseconds that a silent connection gets to recover after its peer has responded on a new connection. If the peer was only stalled,
+ * both connections wake at the same moment.
  */
 export const LAST_WORD_MS = 300
 
@@ -143,7 +143,7 @@ export const REPAIR_JITTER_MS = 2_000
 /** Milliseconds between two multicast DNS queries. */
 export const DISCOVERY_INTERVAL_MS = 10_000
 
-/** The longest random delay before dialling a discovered peer, in milliseconds. All other peers discover a new one at the same moment. */
+/** The longest random delay in milliseconds before dialling a discovered peer, because all other peers discover it at the same moment. */
 export const DISCOVERY_JITTER_MS = 1_000
 
 /** Milliseconds before a found peer that could not be reached is tried again. */

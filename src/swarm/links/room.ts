@@ -58,7 +58,7 @@ export interface RoomContext {
 export class Room {
   readonly #sinceMs = new Map<PeerId, number>()
   readonly #spokeAtMs = new Map<PeerId, number>()
-  /** When we disconnected each peer of an older version. One that reconnects soon is assumed to need us, and is kept. */
+  /** When we disconnected each peer of an older version. Such a peer that reconnects soon is assumed to need us, and is kept. */
   readonly #hungUpAtMs = new Map<PeerId, number>()
   readonly #protections: ((peer: PeerId) => boolean)[] = []
   #wake = () => {}
