@@ -1,6 +1,6 @@
 /**
- * `start --attached`: the session (session/train) of one call of Python's `train`, whose side is python/grapevine/_training/train.py. The first
- * line of stdin is the request. The end of stdin counts as Ctrl-C, which also covers Python being killed.
+ * Implements `start --attached`, the process that trains for one call of Python's `train` (python/grapevine/_training/train.py). The first
+ * line of stdin is the request, which session/train carries out. The end of stdin counts as Ctrl-C, which also covers Python being killed.
  */
 import { createInterface } from 'node:readline'
 import { DONE } from '../session/exit.ts'

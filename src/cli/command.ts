@@ -5,10 +5,10 @@
 import type { Command } from 'commander'
 import type { Context } from '../session/io.ts'
 
-/** Adds a command to `program`; its exit code is 0 unless it throws, or calls `finish` with another. */
+/** Adds a command to `program`. The command exits with code 0 unless it throws, or calls `finish` with another code. */
 export type AddCommand = (program: Command, context: Context, finish: (code: number) => void) => void
 
-/** Formats the examples that follow a command's help. Write each one with the installed command, `grapevine`. */
+/** Formats the examples that follow a command's help. Each example must begin with the installed command, `grapevine`. */
 export function examples(...lines: readonly string[]): string {
   return ['', 'Examples:', ...lines.map((line) => `  ${line}`)].join('\n')
 }

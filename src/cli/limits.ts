@@ -68,5 +68,5 @@ export const FILM_STEP_MS = 20
  */
 export const FILM_MS = [2_500, 12_000] as const
 
-/** The most runs or settings in one report: six colours times three line styles. */
+/** The most runs or settings in one report. Six colours times three line styles give this many distinct curves. */
 export const MAX_REPORTED_RUNS = 18

@@ -31,7 +31,7 @@ const COMMON = [
 
 type FlagName = keyof typeof RUN_FLAGS | keyof typeof LOCAL_FLAGS | 'config' | 'detach'
 
-/** The sections of `--help-all`. Any other flag stands under OTHER_SECTION. */
+/** The sections of `--help-all`. A flag that is not listed here appears under OTHER_SECTION. */
 const SECTIONS: Readonly<Record<string, readonly FlagName[]>> = {
   'What is trained': [
     'env',

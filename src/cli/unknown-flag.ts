@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { settingMeant } from '../settings/elsewhere.ts'
 import { nearest } from '../util/nearest.ts'
 
-/** `flag` is the flag as typed, without its value. */
+/** Returns the message for an unknown `flag`, which is given as the user typed it, without its value. */
 export function unknownFlag(command: Command, flag: string): string {
   return `There is no flag ${flag}${command.parent === null ? '' : ` of ${command.name()}`}; ${advice(command, flag)}`
 }

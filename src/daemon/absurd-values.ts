@@ -1,9 +1,9 @@
-/** Warns of rewards and observations that lay so far outside all earlier values that the wrapper screenOutliers replaced them. */
+/** Warns about rewards and observations that were so far outside all earlier values that the wrapper `screenOutliers` replaced them. */
 import { peerLabel } from '../observe/format.ts'
 import type { Learner } from '../ports/learner.ts'
 import type { Running } from './running.ts'
 
-/** Warns of the first value, and again whenever their number is ten times as large. The returned function ends the watch. */
+/** Warns about the first outlier, and again whenever the count of outliers has grown tenfold. The returned function stops the watch. */
 export function watchAbsurdValues(learner: Pick<Learner, 'onProgress'>, { status, warn }: Pick<Running, 'status' | 'warn'>): () => void {
   let nextCount = 1
   return learner.onProgress(({ absurd }) => {

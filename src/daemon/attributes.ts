@@ -1,4 +1,4 @@
-/** Follows the file in a data folder that holds what a callback has set on the environments with `set_attr`. */
+/** Watches the file in a data folder that holds the values that a callback has set on the environments with `set_attr`. */
 import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 
@@ -6,8 +6,9 @@ import { readFile } from 'node:fs/promises'
 const LOOK_EVERY_MS = 100
 
 /**
- * Calls `send` with the file's text, or with null if there is no file. It does so once before resolving, and after each change until
- * `signal` aborts. A slow `send` gets only the newest text, not a queue of old ones. `onFailure` is called for the first failure only.
+ * Calls `send` with the file's text, or with null if there is no file. The first call is made before the promise resolves, and another
+ * after each change until `signal` aborts. A slow `send` gets only the newest text, not a queue of old texts. `onFailure` is called for the
+ * first failure only.
  */
 export function followAttributes(
   path: string,

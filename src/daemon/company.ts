@@ -13,25 +13,25 @@ interface CompanyOptions extends Pick<Running, 'dataDir' | 'on' | 'emit'> {
   readonly clock: Pick<Clock, 'after'>
 }
 
-const WAY_OUT =
+const RECONNECT_ADVICE =
   'It keeps trying to reach them. Are they running, and connected to the network? If their addresses have changed, give it one that grapevine status shows there'
 
 /** Warns once whenever this peer has had no other peer for ALONE_MS. The returned function stops watching. */
 export function watchCompany({ alive, known, dataDir, clock, on, emit }: CompanyOptions): () => void {
   const meet = commandLine(['meet', 'ADDRESS'], { 'data-dir': dataDir })
   let cancel: (() => void) | null = null
-  const expect = (what: string) => {
+  const warnIfStillAlone = (what: string) => {
     cancel = clock.after(ALONE_MS, () =>
-      emit({ event: 'warning', code: 'alone', message: `${what}, so this one learns alone. ${WAY_OUT}: ${meet}` }),
+      emit({ event: 'warning', code: 'alone', message: `${what}, so this one learns alone. ${RECONNECT_ADVICE}: ${meet}` }),
     )
   }
-  if (known > 0 && alive() === 0) expect('None of the peers that were in this run before answers')
+  if (known > 0 && alive() === 0) warnIfStillAlone('None of the peers that were in this run before answers')
   let hadCompany = alive() > 0
   const release = on(({ event }) => {
     if (event !== 'peer') return
     const hasCompany = alive() > 0
     if (hasCompany) cancel?.()
-    else if (hadCompany) expect('All other peers of this run have left or are out of reach')
+    else if (hadCompany) warnIfStillAlone('All other peers of this run have left or are out of reach')
     hadCompany = hasCompany
   })
   return () => {

@@ -1,6 +1,6 @@
 /**
- * What the command line, the launcher and the library see of a daemon. The launcher is the part of `start --hosts` that starts peers on
- * other machines. Whichever of the three creates the daemon is its "owner".
+ * The interface through which the command line, the launcher and the library use a daemon. The launcher is the part of `start --hosts` that
+ * starts peers on other machines. Whichever of the three creates the daemon is its "owner".
  */
 
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -25,7 +25,7 @@ export interface PeerDaemon {
   status(): PeerStatus
   /** Settles once the peer has shut down. Resolves if `until` was reached or `stop` was called, and rejects if the peer failed. */
   readonly finished: Promise<{ readonly reason: string }>
-  /** The folder in use; null before it is open. */
+  /** The data folder in use, or null until it has been opened. */
   readonly dataDir: string | null
   /**
    * The name of the file in the data folder through which a callback's `set_attr` calls reach the environments. Available once there
@@ -39,29 +39,32 @@ export interface PeerDaemon {
   /** The link that lets a browser join, including a private swarm's key. Absent or null if browsers cannot join. */
   readonly tabLink?: string | null
   /**
-   * The invite token. It includes the run's secret if this peer has it, so that whoever joins with it is trusted, and the swarm key if that
-   * came from a token. Absent or null if the peer is not running or not listening.
+   * The invite token. It includes the run's secret if this peer has the secret, so that peers that join with the token are trusted. It also
+   * includes the swarm key if this peer got the key from a token. Absent or null if the peer is not running or not listening.
    */
   readonly invitation?: string | null
 }
 
 export interface DaemonOverrides {
   readonly log?: Log
-  /** The data folder, if the owner has opened it; the daemon releases it. */
+  /** The data folder, if the owner has already opened and locked it. The daemon releases the lock when it stops. */
   readonly folder?: DataFolder | undefined
-  /** The peers that the owner launches. */
+  /** Returns the current state of the peers that the owner has launched with `--hosts`. */
   readonly launched?: () => readonly HostRow[]
-  /** Updates the data folder that `--init-from` names, if its run has hosts. */
+  /** Fetches the latest results into the data folder that `--init-from` names, if that folder's run has peers on other machines. */
   readonly fetchHosts?: FetchHosts
-  /** The connection to the user's training loop, if the owner has opened it. The owner must then also watch for its end, and close it. */
+  /**
+   * The connection to the user's training loop, if the owner has opened it. The owner must then also notice when the loop ends, and close
+   * the connection.
+   */
   readonly link?: ProgramLink | undefined
   /** Called instead of `stop` when a goal is reached or a command asks to stop. `all` is true if launched peers should stop too. */
   readonly end?: (reason: string, all: boolean) => void
   /** For a launcher: each launched peer makes this many steps beyond its own checkpoint, in place of the launcher's limit of steps. */
   readonly moreSteps?: number | undefined
-  /** Gets a sentence for the user when the daemon begins something other than training that may take seconds. */
+  /** Called with a sentence for the user when the daemon begins slow work other than training, such as the final evaluation. */
   readonly doing?: (sentence: string) => void
-  /** True if the owner will take the best policy, so that evaluations begin early. */
+  /** True if the owner will load or export the run's best policy. Evaluations then begin early. */
   readonly keepsBest?: boolean
   /** Called with a function through which the owner can add its own events to the run's record. */
   readonly shown?: (record: (event: PeerEvent) => void) => void

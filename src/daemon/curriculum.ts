@@ -1,6 +1,7 @@
 /**
  * A callback of `train` can change the environment during training with `set_attr` and `env_method`, as in a curriculum. Those calls are
- * written to a file. This watches the file and reports each change, so that the daemon can drop earlier episodes from its mean return.
+ * written to a file. This class watches the file and reports each change, so that the daemon can drop earlier episodes from its mean
+ * return.
  */
 
 import { type Attributes, METHOD } from '../platform/node/modules/attributes.ts'
@@ -9,7 +10,8 @@ import { followAttributes } from './attributes.ts'
 
 export class CurriculumWatch {
   /**
-   * The number of calls in the file. It rises only after `changed` has finished, so the training statistics already reflect these calls.
+   * The number of calls in the file. The count rises only after `changed` has finished, so the training statistics already reflect these
+   * calls.
    */
   calls = 0
   #content: string | null = null

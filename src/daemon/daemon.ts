@@ -151,7 +151,9 @@ class Daemon implements PeerDaemon {
     return this.#life.stop(reason, stopped, peer === null ? undefined : () => this.#conclude(peer, reason))
   }
 
-  /** Ends training first, so that the last figures, the summary and the checkpoint have the same steps. */
+  /**
+   * Emits the final statistics and the summary. Training is ended first, so that both report the same step count as the last checkpoint.
+   */
   async #conclude({ run, stats }: Peer, reason: string): Promise<void> {
     await run.learner.settle?.(keepsReplay(run, this.#settings) ? SETTLE_MS.withReplay : SETTLE_MS.usual)
     stats.tell()
@@ -223,7 +225,8 @@ class Daemon implements PeerDaemon {
     run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())
     const stored = await loadAddresses(storage, run.id)
-    // These rows are never updated, and a peer that was frozen may recover, so only its heartbeats speak for it.
+    // These rows are never updated, and a frozen (unresponsive) peer may recover. So frozen peers are left out here, and their state comes
+    // from their heartbeats alone.
     this.#launched = (await launchedRows(storage, run.id)).filter(({ state }) => state !== 'frozen')
     const knownSteps = await loadSteps(storage, run.id)
     const chosen = await evaluationOf(run, settings, network.id, await evalEnv.of(run, ports, this.#warn), this.#overrides.keepsBest)
@@ -256,9 +259,9 @@ class Daemon implements PeerDaemon {
       emit: this.#emit,
     })
     this.#peer = peer
-    const taking = takingAdvice(settings, settings.dataDir ?? folder, run.environment?.id ?? '')
-    const judging = evaluation?.playsBaselines ? verdictAdvice(settings, settings.dataDir ?? folder, run.manifest) : undefined
-    this.#summariser = new Summariser(peer, unevaluated, taking, judging, this.#warn)
+    const exportAdvice = takingAdvice(settings, settings.dataDir ?? folder, run.environment?.id ?? '')
+    const evaluationAdvice = evaluation?.playsBaselines ? verdictAdvice(settings, settings.dataDir ?? folder, run.manifest) : undefined
+    this.#summariser = new Summariser(peer, unevaluated, exportAdvice, evaluationAdvice, this.#warn)
     const { machine, kernels } = run.learner.describe()
     if (kernels !== undefined) this.#kernels = { kernels: kernelsInUse(kernels as KernelBuild, nativeObstacle(), settings.deterministic) }
     this.#life.closers.push(storeOnceConfirmed(settings.run, run.id, peer.trusted, storage, this.#warn))
@@ -300,7 +303,7 @@ class Daemon implements PeerDaemon {
     const http = this.dashboard?.url ?? null
     tabs?.open(run.id)
     this.tabLink = tabs && tabLink(running, swarmKey)
-    // The event's link lacks a private swarm's key.
+    // Leave a private swarm's key out of the link in the event.
     const browsers = tabs && tabLink(running, null)
     this.#emit({
       event: 'listening',

@@ -1,7 +1,7 @@
 /**
- * `--demonstrations` in a daemon. The creator of a run validates the demonstrations before its learner is built, and trains the initial
- * policy by behaviour cloning before anyone can join. It keeps a copy in its data folder, which an off-policy learner reloads after a
- * resume. Fails with `demonstrations`.
+ * Implements `--demonstrations` in a daemon. The peer that creates a run validates the demonstrations before its learner is built, and
+ * trains the initial policy by behaviour cloning before anyone can join. That peer keeps a copy of the demonstrations in its data folder,
+ * which an off-policy learner reloads after a resume. Fails with `demonstrations`.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
@@ -85,7 +85,7 @@ export class Demonstrations {
     } catch (error) {
       this.#context.signal.throwIfAborted()
       if (error instanceof GrapevineError) throw error
-      // Name no file for `grapevine.train`, which passes its demonstrations through a temporary one.
+      // Name no file for `grapevine.train`, which passes its demonstrations through a temporary file.
       const where = source === undefined ? ` in ${copyName(run!)} of the data folder` : byCaller({ shell: ` in ${source}`, train: '' })
       throw new GrapevineError('demonstrations', 'local', `Cannot learn from the demonstrations${where}: ${messageOf(error)}.`)
     }

@@ -13,7 +13,10 @@ import type { PeerSettings } from '../settings/settings.ts'
 import { flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
 
-/** `repeater` names what promises that a deterministic run repeats. */
+/**
+ * Emits the warnings for a run. `repeater` is how the warning about unseeded randomness names what should have made the run reproducible:
+ * the flag `--deterministic`, or "a simulation".
+ */
 export function warnOfEnvironment(
   { manifest, environment, joined }: Run,
   settings: PeerSettings,

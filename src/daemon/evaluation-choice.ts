@@ -15,8 +15,8 @@ import type { LoadedEnvironment } from './eval-env/load.ts'
 import { areInstancesScarce, mayBeRealSystem, REAL_SYSTEM } from './real-system.ts'
 
 /**
- * The evaluations of this peer, or why it has none. Throws `usage` if `--until plateau` needs evaluations of an environment that may be a
- * real system, and the user has not allowed them with `--eval-every` or by giving `evalEnv`.
+ * Returns how this peer evaluates its policy, or a text that says why it does not. Throws `usage` if `--until plateau` needs evaluations of
+ * an environment that may be a real system, such as a robot, and the user has not allowed them with `--eval-every` or by giving `evalEnv`.
  */
 export async function evaluationOf(
   run: Run,

@@ -1,4 +1,7 @@
-/** Gathers what a summary says beside the return: a hidden state, an action at its bound, and episodes that end at once. */
+/**
+ * Gathers the findings that a run's summary reports beside the return: that the environment has a hidden state (is partially observable),
+ * that an action is stuck at its bound, or that episodes end almost immediately.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { createEngine } from '../engines/create.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
@@ -6,10 +9,13 @@ import { hasHiddenState } from '../learn/hidden-state.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Findings } from '../ports/summary.ts'
 
-/** A run is examined for a hidden state at its end, or after this many steps, because a long run may end by a signal. */
+/** The test for a hidden state runs at the end of a run, or after this many steps, because a long run may be ended by a signal. */
 const EXAMINED_AT_STEPS = 100_000
 
-/** Episodes end at once if their mean length is at most this. A policy that has learned may have good reasons for short ones. */
+/**
+ * Episodes count as ending immediately if their mean length is at most this many steps. The limit is lower for a policy that has learned,
+ * because it may have good reasons for short episodes.
+ */
 const QUITTING_STEPS = { learned: 1.1, otherwise: 3 }
 
 export class Examiner {
@@ -29,7 +35,10 @@ export class Examiner {
     learner.onProgress(({ steps }) => steps >= due && void this.examine())
   }
 
-  /** Takes under a second, once. It never rejects. */
+  /**
+   * Tests the learner's transitions for a hidden state, which takes under a second. Later calls return the same promise, which never
+   * rejects.
+   */
   examine(): Promise<void> {
     this.#examined ??= this.#test().catch(this.#failed)
     return this.#examined
@@ -42,7 +51,7 @@ export class Examiner {
   }
 
   async #test(): Promise<void> {
-    // A learner that fails reports that itself.
+    // Ignore an error here, because the daemon reports a failed learner elsewhere.
     const transitions = this.#hiddenState === undefined ? null : await this.#run.learner.transitions().catch(() => null)
     if (transitions === null) return
     const test = hasHiddenState(await createEngine('wasm', { deterministic: true }), transitions)

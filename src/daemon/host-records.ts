@@ -27,7 +27,7 @@ export async function loadHostRecords(storage: Storage, run: string): Promise<Pe
 
 /**
  * Adds the return curves of `others` to the record `into`, on that record's time axis. That axis counts only the time in which the record's
- * daemon was running. After the daemon's last stop, it continues for as long as the others kept training.
+ * daemon was running (its `lives`). After the daemon's last stop, the axis continues for as long as the others kept training.
  */
 export function addCurves(into: Pick<PeerRecord, 'record' | 'clockAheadSeconds'>, others: readonly PeerRecord[]): void {
   const { lives, peers } = into.record

@@ -15,7 +15,10 @@ import { sortedJson } from '../util/sorted-json.ts'
 import type { RunRequest } from './results/run-policy.ts'
 import { withinBudget, withSurvey } from './surveyed.ts'
 
-/** Of a data folder, these are the weights of the whole run's best policy. Fails with `init_from`. */
+/**
+ * Reads the weights that `--init-from` names. For a data folder, these are the weights of the whole run's best policy. Fails with
+ * `init_from`.
+ */
 export async function bestInitialWeights(settings: PeerSettings, request: RunRequest): Promise<InitialWeights> {
   const [{ readInitialWeights }, { chosenCheckpoint }] = await Promise.all([
     import('../saved/initial-weights.ts'),
@@ -49,9 +52,12 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
   return { ...settings, run: { newRun: { ...newRun, source, ...recurrent } } }
 }
 
-/** The run with its parts in the order of `trained`. A survey lists its findings by part, so it is repeated if the order changes. */
+/**
+ * Returns the new run with the keys of its Dict spaces in the same order, and its integer actions in the same form, as in the spaces
+ * `trained`. The survey of the environment (surveyed.ts) lists its findings by key, so it is repeated if anything changes.
+ */
 async function inOrder(newRun: NewRun, trained: StatedSpaces | undefined, settings: PeerSettings): Promise<NewRun> {
-  // Integers with an output for each value get the environment's own bounds, and the weights are moved instead.
+  // An integer action with one network output per value keeps the new environment's bounds, and the initial weights are moved to match.
   const integers = trained?.integers?.filter(({ firstOutput }) => firstOutput === undefined) ?? []
   const environmentOptions = inOrderOf(trained && { ...trained, integers }, newRun.environment, newRun.environmentOptions)
   const isSame = sortedJson(environmentOptions[INTEGER_FORMS]) === sortedJson(newRun.environmentOptions[INTEGER_FORMS])

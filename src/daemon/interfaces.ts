@@ -18,7 +18,10 @@ interface Keys {
   readonly secret: Uint8Array | null
 }
 
-/** Requests arrive unvalidated. `dashboard` returns null until the dashboard is served. */
+/**
+ * Opens the control socket and serves its commands, whose requests arrive unvalidated. `dashboard` returns null until the dashboard is
+ * served.
+ */
 export async function openControl(running: Running, keys: Keys, policies: PolicyKeeping, dashboard: () => Dashboard | null): Promise<void> {
   const { peer, ports, keeper, settings, status, end } = running
   const control = await serveControl(running.dataDir, {

@@ -1,4 +1,4 @@
-/** The texts with which `start` and `status` say which kernels compute a peer's networks, and how to enable the native ones. */
+/** The texts with which `start` and `status` say which kernels compute a peer's networks, and how to enable the native kernels. */
 import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import type { NativeObstacle } from '../engines/wasm/kernels/native.ts'
 import type { KernelsInUse } from '../observe/events.ts'

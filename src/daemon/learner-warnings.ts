@@ -14,7 +14,10 @@ import { algorithmOf } from '../wire/manifest.ts'
 import { COMPARABLE_EPSILONS } from './limits.ts'
 import { oddReturns, type ReturnHistory, withReadings } from './odd-returns.ts'
 
-/** The number of distinct causes that are reported. If an environment's messages all differ, they most likely have one cause. */
+/**
+ * The most distinct causes of actor restarts that are reported. If an environment's error messages all differ, they most likely have one
+ * cause.
+ */
 const MAX_CAUSES = 20
 
 /**
@@ -99,7 +102,7 @@ export function watchReturns({ learner, manifest }: Pick<Run, 'learner' | 'manif
     )
     history = withReadings(history, new Map(readings), episodes * lengthMean)
     for (const { peer, theirs, others } of oddReturns(history)) {
-      // With two peers, each differs from the other, so warn only about the other one.
+      // With only two peers, each differs from the other, so warn about the remote peer and not about this peer as well.
       if (warned.has(peer) || (peer === own.peer && history.size === 2)) continue
       warned.add(peer)
       const [who, rest] =
@@ -124,7 +127,7 @@ export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent
   emit({ event: 'warning', code: 'replay_empty', message })
 }
 
-/** Warns if another backend or the deterministic kernels replace the fast ones. Results are still correct, but updates are slower. */
+/** Warns if another backend or the deterministic kernels replace the fast kernels. Results are still correct, but updates are slower. */
 export function warnOfEngine({ learner }: { readonly learner: Learner }, deterministic: boolean, emit: (event: PeerEvent) => void): void {
   const { engine, engineFallback } = learner.describe()
   if (engineFallback !== undefined) emit({ event: 'warning', code: 'backend_broken', message: engineFallback })

@@ -7,13 +7,14 @@
 export const STOP_TIMEOUT_MS = 1_500
 
 /**
- * The extra time after STOP_TIMEOUT_MS, in milliseconds. A step that hangs is no longer waited for, and all remaining steps run at once.
+ * The extra time after STOP_TIMEOUT_MS, in milliseconds. A clean-up step that hangs is no longer waited for, and all remaining steps run at
+ * once.
  */
 export const STOP_GRACE_MS = 250
 
 /**
- * A peer that knows of others warns after this many milliseconds without hearing any of them. After a power cut, machines take about a
- * minute to come back.
+ * A peer that knows of other peers warns after this many milliseconds without a message from any of them. After a power cut, machines take
+ * about a minute to come back.
  */
 export const ALONE_MS = 60_000
 
@@ -35,7 +36,7 @@ export const MIN_PEER_SUFFIX = 6
  */
 export const MAX_EARLY_EVENTS = 256
 
-/** The number of events that may wait for a program to read them: hours of a swarm that averages once a second. */
+/** The number of events that may wait for a program to read them. That is enough for hours in a swarm that averages once a second. */
 export const MAX_UNREAD_EVENTS = 10_000
 
 /**
@@ -46,11 +47,11 @@ export const ENDLESS_STEPS = 10_000
 
 /** The thresholds for the warning that a run is not learning, and the values that the warning suggests. */
 export const NOT_LEARNING = {
-  /** With fewer episodes, equal returns may be chance. */
+  /** The fewest episodes for the warning that the reward never varies. With fewer episodes, equal returns may be chance. */
   leastEpisodes: 8,
   /**
-   * Few tasks are learned in fewer steps, so a shorter run is compared with random and constant actions only in its final summary, without
-   * a warning.
+   * The fewest steps for the warning that the policy is no better than random and constant actions. Few tasks are learned in fewer steps,
+   * so a shorter run gets that comparison only in its final summary.
    */
   leastSteps: 4_000,
   /** A run is judged once it has used this share of its step budget, or `mostSteps` steps if that comes first. */
@@ -100,7 +101,10 @@ export const ODD_RETURN_WINDOWS = 4
 export const ODD_RETURN_DEVIATIONS = 5
 export const ODD_RETURN_SHARE = 0.1
 
-/** The number of windows kept per peer: enough to compare it with a peer that is fifty times slower. */
+/**
+ * The number of 100-episode windows whose mean return is kept per peer. That is enough to compare a peer with another that is fifty times
+ * slower.
+ */
 export const RETURN_HISTORY_WINDOWS = 256
 
 /** With one epsilon per environment, peers with fewer environments than this explore too differently for their returns to be compared. */
@@ -136,5 +140,8 @@ export const RENDEZVOUS_SILENCE_MS = 4_000
  */
 export const SNAPSHOT_REST_MS = 100
 
-/** An event loop that lags this many milliseconds uses most of the time in which gossip expects an acknowledgement. */
+/**
+ * A peer whose event loop lags this many milliseconds counts as short of CPU time, because the lag uses up most of the time in which gossip
+ * expects an acknowledgement.
+ */
 export const BUSY_LAG_MS = 100

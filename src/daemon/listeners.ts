@@ -1,6 +1,6 @@
 /**
- * The listeners to a peer's events. If one throws, the error is logged and the others are still called. After `tellLast`, no listener is
- * called again.
+ * The listeners to a peer's events. If a listener throws, the error is logged and the others are still called. After `tellLast`, no
+ * listener is called again.
  */
 
 import type { PeerEvent } from '../observe/events.ts'

@@ -22,22 +22,25 @@ export interface Situation {
   readonly elapsedMs: number
   /** The returns of the policy and of the baselines as text, if the policy does not beat the baselines. Otherwise null. */
   readonly unlearned: string | null
-  /** True if the run trains one policy from scratch, and not in a game. Otherwise equal returns may be those of a good policy. */
+  /**
+   * True if the run trains one policy from scratch, and not in a game. In other runs, a return that never varies may mean that the policy
+   * is already good.
+   */
   readonly fromScratch: boolean
   readonly hasTimeLimit: boolean
-  /** The environments among which this peer divides its steps. */
+  /** The number of environments among which this peer divides its steps. */
   readonly environments?: number
   readonly hyperparameters: Readonly<Record<string, HyperValue>>
 }
 
 interface LearningWarning {
   readonly code: 'no_episodes' | 'no_reward' | 'actions_at_bounds' | 'entropy_collapsed' | 'not_learning'
-  /** The message. If `set` is present, the command that applies it is appended. */
+  /** The message. If `set` is present, a command that starts again with those `--set` values is appended. */
   readonly text: string
   readonly set?: Readonly<Record<string, number>>
 }
 
-/** Returns null if the run is healthy, or if it is too early to say. */
+/** Returns the warning that applies to the run. Returns null if the run is healthy, or if it is too early to say. */
 export function diagnose(progress: Progress, situation: Situation): LearningWarning | null {
   const { steps, episodes, signs, statistics } = progress
   if (steps < LEAST_JUDGED_STEPS || progress.solved !== null) return null
@@ -45,7 +48,8 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   if (episodes === 0) return withoutEpisodes(steps, spent, situation)
   if (signs === undefined || progress.updates === 0 || (spent < NOT_LEARNING.budgetShare && steps < NOT_LEARNING.mostSteps)) return null
   const { hyperparameters, unlearned } = situation
-  // `signs` covers only the episodes since the last start, so a resumed run, in which the counts differ, is not judged by it.
+  // `signs` covers only the episodes since the last start. In a resumed run its episode count is lower than the run's, and this check is
+  // skipped.
   if (signs.onlyReturn !== null && situation.fromScratch && signs.episodes === episodes && episodes >= NOT_LEARNING.leastEpisodes) {
     const what = signs.onlyReturn === 0 ? 'No reward has been seen' : 'The reward never varies'
     const text = `${what}: all ${count(episodes)} episodes in ${count(steps)} steps had a return of ${mean(signs.onlyReturn)}, so there is nothing to learn from. Check that the reward depends on the actions. If the goal is hard to reach, reward progress towards it, or explore more`
@@ -90,7 +94,7 @@ function moreExploration({ entropyCoefficient, epsilonExponent, targetEntropy }:
   return targetEntropy === undefined ? {} : { targetEntropy: 0 }
 }
 
-/** The returned function ends the watch. */
+/** Passes each progress report to `diagnose`, until that gives a warning. The returned function stops the watch. */
 export function watchLearning(
   { run: { learner, manifest, environment, joined }, evaluations }: Peer,
   { settings, dataDir, warn, on, clock }: Pick<Running, 'settings' | 'dataDir' | 'warn' | 'on'> & { readonly clock: Pick<Clock, 'now'> },
@@ -113,7 +117,7 @@ export function watchLearning(
     // A poor return in a separate evaluation environment is no sign that training has failed.
     if (evaluations?.latest?.learned !== false || evaluations.inEvalEnv || evaluations.earlierBest?.learned) return null
     const { greedy, baselines } = evaluations.latest
-    // On a few noisy episodes, a good policy often trails by chance.
+    // Over a few noisy episodes, a good policy often scores below a baseline by chance, so wait for clearer evidence.
     const isBeaten = beats(baselines!.random, greedy) || beats(baselines!.constant, greedy)
     if (greedy.count < SURE_EPISODES && greedy.std > 0 && !isBeaten && greedy.mean !== baselines!.constant.mean) return null
     const own = greedy.count <= greedy.cut ? 'its episodes do not end' : `it returns ${mean(greedy.mean)}`
@@ -126,8 +130,8 @@ export function watchLearning(
     const { code, text, set } = found
     warn(code, set === undefined ? text : `${text}: ${startOverWith(settings, manifest, dataDir, set)}`)
   }
-  // The final comparison with the baselines comes after the learner's last progress report, so look again at each `stats` event, the last
-  // of which follows that comparison.
+  // The final comparison with the baselines comes after the learner's last progress report. So check at each `stats` event too, because the
+  // last such event follows that comparison.
   const releases = [learner.onProgress(look), on(({ event }) => event === 'stats' && look(learner.progress()))]
   const stop = () => {
     for (const release of releases) release()

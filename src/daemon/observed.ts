@@ -20,7 +20,7 @@ import type { Running } from './running.ts'
 const SECRET = /key|secret|token/i
 
 /** The reason recorded for a ban from the dashboard. */
-const BANNED_HERE = 'banned from the dashboard'
+const DASHBOARD_BAN_REASON = 'banned from the dashboard'
 
 export function observedPeer(running: Running): Observed {
   const { peer, ports, keeper, settings, status, on, end } = running
@@ -39,7 +39,7 @@ export function observedPeer(running: Running): Observed {
       // Never include the run's secret or a private swarm's key, because everyone who sees the page would get them.
       const word = addresses.length === 0 ? null : invitation(running, false, null)
       if (word === null) return null
-      // A training loop joins through its own code, so show the Python keyword.
+      // A custom training loop joins from its own code, so show the Python keyword argument instead of a command.
       const line = manifest.program ? `join="${word}"` : ['grapevine join', word, ...joinFlags(settings, manifest.environment.id)].join(' ')
       return { line, word, beyondThisMachine: !addresses.every(isLoopback) }
     },
@@ -51,7 +51,7 @@ export function observedPeer(running: Running): Observed {
       resume: () => peer.training.resume(),
       stop: () => end('asked to stop', false),
       checkpoint: () => keeper.checkpoint(),
-      ban: async (id) => void (await banPeer(running, { peer: id, why: BANNED_HERE, seconds: null })),
+      ban: async (id) => void (await banPeer(running, { peer: id, why: DASHBOARD_BAN_REASON, seconds: null })),
     },
     ...playing(played, () => peer.recentSnapshot(PLAY_REPLICA_MS)),
   }

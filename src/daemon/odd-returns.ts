@@ -67,7 +67,7 @@ function meanwhile(readings: readonly ReturnReading[], sinceMs: number, untilMs:
   return readings.slice(Math.max(1, Math.min(first, readings.length - ODD_RETURN_WINDOWS))).map(({ returnMean }) => returnMean)
 }
 
-/** Standard deviation of one window's mean, from the differences between successive ones. */
+/** Estimates the standard deviation of one window's mean return from the differences between successive windows. */
 function variation(series: readonly (readonly number[])[]): number {
   return Math.sqrt(meanOf(series.flatMap((values) => values.slice(1).map((value, i) => (value - values[i]!) ** 2))) / 2)
 }

@@ -50,7 +50,7 @@ function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers:
  * growing.
  */
 function successor({ manifest, dataDir, settings }: SizeOptions, expect: number): string {
-  // With `--cooperation gossip`, `--expect` alone would keep `broadcast`.
+  // With `--cooperation gossip`, `--expect` alone would keep the strategy `broadcast`, so the advice names a strategy too.
   const strategy = settings.typed?.cooperation === 'gossip' ? { strategy: 'pairwise' } : null
   if (manifest.program)
     return `A run that your training loop creates with ${flag('expect', expect)}${strategy ? ` and ${flag('strategy', 'pairwise')}` : ''} is for as many.`

@@ -1,4 +1,7 @@
-/** What stands for a daemon that exists only after `start`. It takes listeners before that, and then shows the daemon's state. */
+/**
+ * A proxy for a daemon that is created only by `start`. The proxy accepts listeners before the start, and afterwards forwards the daemon's
+ * state.
+ */
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { GrapevineError } from '../util/errors.ts'

@@ -1,4 +1,7 @@
-/** Recognises environments of which no further instance may be stepped unless the user allows it. */
+/**
+ * Recognises environments that may be a real system, such as a robot. No extra instance of them is stepped unless the user allows it. The
+ * placeholder `{index}` in an option stands for the instance's number, and often selects a device or a port.
+ */
 
 import { hasIndex } from '../envs/indexed.ts'
 import { sourceOf } from '../envs/source.ts'

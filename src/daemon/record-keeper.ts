@@ -47,13 +47,13 @@ export class RecordKeeper {
   #record = new RunRecord()
   #name = ''
   /** The seconds of uptime from earlier starts. */
-  #before = 0
+  #earlierUptimeSeconds = 0
   #pending = ''
-  #grown = 0
+  #appendedBytes = 0
   #stats = 0
   /** True if the file is missing lines, so the next write must rewrite it completely. */
-  #behind = false
-  #told = false
+  #needsRewrite = false
+  #hasWarned = false
   #writing: Promise<void> | null = null
   #unsubscribe: () => void = () => undefined
 
@@ -77,16 +77,16 @@ export class RecordKeeper {
     } catch (error) {
       this.#failed(error)
     }
-    this.#before = this.#record.seconds
+    this.#earlierUptimeSeconds = this.#record.seconds
     this.#source = source
     const life: Life = {
-      seconds: this.#before,
+      seconds: this.#earlierUptimeSeconds,
       unixSeconds: clock.unixSeconds(),
       incarnation: source.incarnation,
       steps: source.steps,
     }
     this.#record.begin(source.run, life)
-    this.#behind = true
+    this.#needsRewrite = true
     const early = this.#early ?? []
     this.#early = null
     for (const { event, atMs } of early) this.#take(event, this.#secondsAt(atMs))
@@ -96,9 +96,12 @@ export class RecordKeeper {
     this.#write()
   }
 
-  /** The time for which the run had trained before this start. Earlier releases recorded only their uptime, so that stands in for it. */
+  /**
+   * The seconds for which the run had trained before this start. Records of earlier releases have no training time, so the run's creator
+   * uses its recorded uptime instead.
+   */
   earlierSeconds(isCreator: boolean): number | undefined {
-    return this.#record.lastStatus?.status.trainingSeconds ?? (isCreator ? this.#before : undefined)
+    return this.#record.lastStatus?.status.trainingSeconds ?? (isCreator ? this.#earlierUptimeSeconds : undefined)
   }
 
   take(event: PeerEvent): void {
@@ -142,7 +145,7 @@ export class RecordKeeper {
   }
 
   #secondsAt(nowMs: number): number {
-    return Math.round(this.#before * 1_000 + Math.max(0, nowMs - this.#startedAtMs)) / 1_000
+    return Math.round(this.#earlierUptimeSeconds * 1_000 + Math.max(0, nowMs - this.#startedAtMs)) / 1_000
   }
 
   #take(event: PeerEvent, seconds: number): void {
@@ -154,16 +157,16 @@ export class RecordKeeper {
     this.#pending += this.#record.takeSearch(status, seconds)
     if (event.event !== 'stats') return
     this.#pending += this.#record.takePeers(status.peers, seconds)
-    const stands = this.#stats++ % STATUS_EVERY_STATS === 0
-    if (stands) this.#pending += this.#record.takeStatus(status, seconds)
+    const isStatusDue = this.#stats++ % STATUS_EVERY_STATS === 0
+    if (isStatusDue) this.#pending += this.#record.takeStatus(status, seconds)
     // After a failed write, retry only when a status is recorded.
-    if (!this.#behind || stands) this.#write()
+    if (!this.#needsRewrite || isStatusDue) this.#write()
   }
 
   /** Starts a write unless one is in progress. Lines that arrive meanwhile go out with the next write. */
   #write(): void {
     if (this.#writing !== null) return
-    const whole = this.#behind || this.#grown > MAX_RECORD_GROWTH_BYTES
+    const whole = this.#needsRewrite || this.#appendedBytes > MAX_RECORD_GROWTH_BYTES
     const text = whole ? this.#record.lines() : this.#pending
     this.#pending = ''
     if (text === '') return
@@ -177,18 +180,18 @@ export class RecordKeeper {
     try {
       if (whole) await storage.write(this.#name, bytes)
       else await storage.append(this.#name, bytes)
-      this.#grown = whole ? 0 : this.#grown + bytes.length
-      this.#behind = false
-      this.#told = false
+      this.#appendedBytes = whole ? 0 : this.#appendedBytes + bytes.length
+      this.#needsRewrite = false
+      this.#hasWarned = false
     } catch (error) {
-      this.#behind = true
+      this.#needsRewrite = true
       this.#failed(error)
     }
   }
 
   #failed(error: unknown): void {
-    if (this.#told) return
-    this.#told = true
+    if (this.#hasWarned) return
+    this.#hasWarned = true
     const reason = messageOf(error)
     const next = this.#source === null ? '' : '; training continues, and it is tried again'
     this.#options.warn('record_failed', `What grapevine report shows of this run could not be written${next}. ${reason}`)

@@ -1,6 +1,6 @@
 /**
- * Checks whether a daemon could start with given settings, without locking the data folder. `start --hosts` replaces an earlier such
- * process that still runs in the folder. It checks this first, so that a mistaken command does not stop a working run.
+ * Checks whether a daemon could start with given settings, without locking the data folder. `start --hosts` replaces an earlier `start
+ * --hosts` that still runs in the same folder. This check comes first, so that a mistaken command does not stop a working run.
  */
 import { layout } from '../engines/layout/layout.ts'
 import { inheritedWeights } from '../learn/defaults/inherited.ts'
@@ -22,8 +22,8 @@ import { withInitialPolicy } from './initial-policy.ts'
 import { listenError, tcpOf } from './process/free-port.ts'
 
 /**
- * `folder` must hold a run. Checks the swarm key, the ports, and the run to resume or the weights of `--init-from`, and throws the error
- * that the daemon would throw for them.
+ * Checks the swarm key, the ports, and the run to resume or the weights of `--init-from`, and throws the error that the daemon would throw
+ * for them. `folder` must hold a run.
  */
 export async function requireStartable(settings: PeerSettings, folder: string): Promise<void> {
   const { run, continues, initFrom } = await withInitialPolicy(settings)
@@ -42,7 +42,10 @@ export async function requireStartable(settings: PeerSettings, folder: string): 
   takenWeights(slices, new Float32Array(parameterCount), inheritedWeights(weights, plan, run.newRun.logStdInit).tensors, initFrom)
 }
 
-/** A port that the daemon in `folder` holds counts as free, since that daemon is stopped first. */
+/**
+ * Throws if the swarm's or the dashboard's port is unavailable. A port that the daemon in `folder` holds counts as free, because that
+ * daemon is stopped first.
+ */
 async function requirePorts({ listen, http }: PeerSettings, folder: string): Promise<void> {
   // Daemons up to version 0.3.0 do not know this command, so any port in use may be theirs.
   const held = (await askDaemon(folder, 'ports').catch(() => null)) as readonly number[] | null

@@ -13,7 +13,10 @@ import { digitsOf } from '../store/numbered-files.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import type { Manifest } from '../wire/manifest.ts'
 
-/** The bounds on the episodes that each candidate plays. Ten separate good from bad, and a hundred is the default of `eval`. */
+/**
+ * The bounds on the episodes that each candidate plays. Ten episodes separate good candidates from bad, and a hundred is the default of
+ * `eval`.
+ */
 const LEAST_EPISODES = 10
 const MOST_EPISODES = 100
 
@@ -26,7 +29,7 @@ const CHOOSING_SHARE = 0.5
 /** The seed for choosing the winner. It gives episodes on which no candidate trained or was scored. */
 const CHOOSING_SEED = 1
 
-/** The evaluation options for comparing all candidates that a folder knows. */
+/** The evaluation options for comparing all search candidates whose policies are in a data folder. */
 export function choosingPlay({ members, peers }: SwarmPolicies): EvaluationOptions {
   const players = peers.reduce((sum, { policies }) => sum + policies.length, members.length)
   const affordable = Math.floor((CHOOSING_SHARE * (members[0]?.checkpoint?.episodes ?? 0)) / Math.max(1, players))

@@ -1,4 +1,4 @@
-/** Learns from the Python workers of a peer's evaluations that they write a file which training writes, and warns once. */
+/** Warns once if the Python workers of a peer's evaluations write to a file that the training environments also write. */
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { COPIES_FOLDER } from '../envs/role.ts'
@@ -7,7 +7,10 @@ import { assignment, flag } from '../util/advice.ts'
 
 type Warn = (code: string, message: string) => void
 
-/** Such a file ends the evaluations of `choice`, unless the user asked for them. */
+/**
+ * Returns `choice` with a check for files that evaluations and training both write. A worker reports such a file by writing its path to
+ * `shared-file` in the data folder. Evaluations then stop, unless the user asked for them.
+ */
 export function mindingFiles(choice: EvaluationChoice, endsAtPlateau: boolean, folder: string, warn: Warn): EvaluationChoice {
   const yields = choice.everySteps === null && !choice.settings.inEvalEnv && !endsAtPlateau
   const [note, copies] = [resolve(folder, 'shared-file'), resolve(folder, COPIES_FOLDER)]

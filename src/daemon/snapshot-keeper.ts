@@ -12,7 +12,10 @@ import { actingState } from '../store/swarm-policies.ts'
 import { messageOf } from '../util/errors.ts'
 import { SNAPSHOT_REST_MS } from './limits.ts'
 
-/** Call this before the peer starts training. The returned function stops it, and resolves when no write is in progress. */
+/**
+ * Starts saving snapshots. Call this before the peer starts training. The returned function stops the saving, and resolves when no write is
+ * in progress.
+ */
 export async function keepSnapshots(
   peer: Pick<Peer, 'run' | 'recentSnapshot'>,
   keeper: Pick<Keeper, 'ofReplica'>,

@@ -18,12 +18,12 @@ import { Examiner } from './findings.ts'
 const TRAINING_POINTS = 32
 
 /**
- * While the run continues, an evaluation is reported if it was made after at least this share of the steps so far. The summary of a run that
- * has ended describes only the last policy, which is the one that the user gets.
+ * While the run continues, an evaluation is reported if it was made after at least this share of the steps so far. The summary of a run
+ * that has ended describes only the last policy, which is the one that the user gets.
  */
 const RECENT = 0.5
 
-/** The mean of the last `count` training episodes, when `episodes` had ended. */
+/** The mean return of the last `count` training episodes, measured when `episodes` episodes had ended in total. */
 interface TrainingPoint extends Measured {
   readonly episodes: number
 }
@@ -32,19 +32,31 @@ export class Summariser {
   readonly examiner: Examiner
   readonly #peer: Peer
   readonly #unevaluated: string | null
-  readonly #taking: string
-  /** Tells the user how a stopped run gets its verdict. Undefined if baselines may not be played. */
-  readonly #judging: string | undefined
+  readonly #exportAdvice: string
+  /**
+   * The advice on how to compare a stopped run's policy with the baselines (random and constant actions). Undefined if the baselines may
+   * not be played.
+   */
+  readonly #evaluationAdvice: string | undefined
   readonly #training = new Curves<TrainingPoint>(TRAINING_POINTS)
-  /** The steps until which the learning rate was high. */
+  /** The last step count at which the learning rate was still at least `FLAT.rate` times its initial value. */
   #highSteps = 0
 
-  /** `unevaluated` says why the peer has no evaluations, and is null if it has them. `taking` tells the user how to get the best policy. */
-  constructor(peer: Peer, unevaluated: string | null, taking: string, judging?: string, warn?: (code: string, message: string) => void) {
-    this.#judging = judging
+  /**
+   * `unevaluated` says why the peer has no evaluations, and is null if it has them. `exportAdvice` tells the user how to get the best
+   * policy.
+   */
+  constructor(
+    peer: Peer,
+    unevaluated: string | null,
+    exportAdvice: string,
+    judging?: string,
+    warn?: (code: string, message: string) => void,
+  ) {
+    this.#evaluationAdvice = judging
     this.#peer = peer
     this.#unevaluated = unevaluated
-    this.#taking = taking
+    this.#exportAdvice = exportAdvice
     this.examiner = new Examiner(peer.run, (error) =>
       warn?.('evaluation_failed', `The test for a hidden state failed, so the summary cannot report one: ${messageOf(error)}`),
     )
@@ -57,13 +69,16 @@ export class Summariser {
     })
   }
 
-  /** `reason` is that of the `stopped` event, or null while the peer runs. Undefined if nobody has trained. */
+  /**
+   * Builds the summary from `status`. `reason` is the reason of the `stopped` event, or null while the peer runs. Returns undefined if no
+   * peer has trained.
+   */
   of(status: PeerStatus, reason: string | null): RunSummary | undefined {
     const { evaluations, run } = this.#peer
     const progress = run.learner.progress()
     const { launched = [], observing } = status
     const steps = stepsOfRun(status)
-    if (observing) return summaryOfHosts(launched, steps, launched.every(hasEnded), this.#taking)
+    if (observing) return summaryOfHosts(launched, steps, launched.every(hasEnded), this.#exportAdvice)
     if (progress.steps === 0 || run.manifest.program) return undefined
     const { history = [], latest = null, earlierBest = null } = evaluations ?? {}
     const judged = latest !== null && latest.steps >= (reason === null ? RECENT : 1) * progress.steps ? latest : null
@@ -76,12 +91,12 @@ export class Summariser {
       ...(evaluations?.inEvalEnv && { inEvalEnv: true }),
     }
     const isStopped = ofRun.reason === 'stopped'
-    const judging = isStopped && evaluations?.obstacle === null ? this.#judging : undefined
+    const judging = isStopped && evaluations?.obstacle === null ? this.#evaluationAdvice : undefined
     const summary = (figures: SummaryFigures, notes: ResultNotes): RunSummary =>
       withLines(
         figures,
         resultLine(figures, { ...notes, judging, ignoresSeed: evaluations?.ignoresSeed }),
-        this.#taking,
+        this.#exportAdvice,
         this.#peer.solved.isReached,
       )
     if (judged === null) {
@@ -126,21 +141,27 @@ export class Summariser {
     return `No episode has ended, so the return is unknown.${unfinishedText(steps, environments)}`
   }
 
-  /** Null for a policy from before this peer's start, unless the peer has made no step since. */
+  /**
+   * The mean training return when this peer had made `steps` steps. Null for a policy from before this peer's start, unless the peer has
+   * made no step since.
+   */
   #trainingMeanAt(steps: number, progress: Progress): number | null {
     return steps >= progress.steps ? progress.returnMean : (this.#peer.evaluations?.trainingMeans.get(steps) ?? null)
   }
 
-  /** The training returns decide where there are few evaluations. Asking both would give chance two tries. */
+  /**
+   * Whether the return is still rising, or null if that is unclear. The trend is taken from the evaluations, or from the training returns
+   * if there are too few evaluations. Testing both would give two chances of a false positive.
+   */
   #isImproving(judged: Judged | null, history: readonly Measured[], reason: string | null): boolean | null {
     const { baselines } = judged ?? {}
     const floor = baselines ? Math.max(baselines.random.mean, baselines.constant.mean) : undefined
     const evaluated = judged === null || judged.needsSampling ? [] : history
     if (reason === 'plateau' && judged !== null) return this.#highSteps >= TREND.early * judged.steps ? false : null
     const isEvaluated = this.#peer.evaluations?.inEvalEnv || evaluated.length >= RISING.spans
-    const curve = isEvaluated ? evaluated : apart(this.#training.points)
+    const curve = isEvaluated ? evaluated : withoutOverlap(this.#training.points)
     if (isImproving(curve, floor)) return true
-    // A policy that has learned nothing may still take off.
+    // Never report a flat curve for a policy that has learned nothing, because it may still begin to learn.
     return judged?.learned !== false && wasFlat(curve, this.#highSteps, floor) ? false : null
   }
 }
@@ -177,7 +198,7 @@ function trainingPoint({ steps, returnMean, signs, episodes }: Progress): Traini
 }
 
 /** The windows of training episodes overlap, so each point counts only the episodes that have ended since the point before it. */
-function apart(points: readonly TrainingPoint[]): Measured[] {
+function withoutOverlap(points: readonly TrainingPoint[]): Measured[] {
   const fresh = points.map((point, i) => ({ ...point, count: Math.min(point.count, point.episodes - (points[i - 1]?.episodes ?? 0)) }))
   return fresh.filter(({ count }) => count > 0)
 }

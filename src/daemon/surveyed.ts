@@ -39,10 +39,16 @@ interface Settings {
  */
 const COSTLY_STEP_MS = 5
 
-/** A budget of so many episodes limits no plan, because no peer gets that many environments for so short a run. */
+/**
+ * If the step budget allows this many episodes per peer, it does not limit the number of environments, because no peer gets that many
+ * environments for so short a run.
+ */
 const MANY_EPISODES = 128
 
-/** Instances that wait side by side are doubled while each one's share of the wait is above this many milliseconds. */
+/**
+ * For an environment that mostly waits, as for a server, the number of concurrent instances is doubled while the waiting time of a step,
+ * divided by that number, is above this many milliseconds.
+ */
 const WAIT_MS_EACH = 0.25
 
 /**
@@ -82,7 +88,10 @@ export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
   return { ...settings, run: { newRun: withinBudget(surveyed, settings.plannedPeers) } }
 }
 
-/** The run with no more environments than can finish an episode on each of the expected `peers`, unless the user has chosen their number. */
+/**
+ * Limits the run's number of environments, so that each can finish an episode within the step budget on each of the expected `peers`. A
+ * number that the user has chosen is kept.
+ */
 export function withinBudget(newRun: NewRun, peers = newRun.expect ?? 1): NewRun {
   const { environment: id, environmentOptions: options, hyperparameters, survey, given, asked } = newRun
   const { horizonSteps: budget, horizonCounts } = horizonAtEnd(asked.given.until, {}) ?? {}
@@ -90,21 +99,27 @@ export function withinBudget(newRun: NewRun, peers = newRun.expect ?? 1): NewRun
   const { maxEpisodeSteps, wrapperLimit, vector } = findEnvironment(id, options)
   const episodeSteps = Number(options.maxEpisodeSteps ?? maxEpisodeSteps ?? wrapperLimit)
   const episodes = Math.floor(budget / episodeSteps / (horizonCounts === 'total' ? peers : 1))
-  // A limit beyond the whole budget is more likely a safety net than the length of an episode.
+  // A time limit above the whole step budget is more likely a safety net than the length of an episode, so it is ignored.
   if (vector !== undefined || budget < episodeSteps || !(episodes < MANY_EPISODES)) return newRun
   const environments = Math.min(Math.max(1, episodes), survey.environments ?? Number(hyperparameters.environments))
   const fewer = { ...hyperparameters, environments: Math.min(environments, Number(hyperparameters.environments)) }
   return { ...newRun, hyperparameters: fewer, survey: { ...survey, environments, episodeSteps } }
 }
 
-/** Only PPO's general defaults change the form of an action. A preset or a given network was made for the form that the bridge gives. */
+/**
+ * Makes the policy output a continuous value, which is then rounded, for each integer Box action with many possible values. This applies
+ * only with PPO's general defaults. A preset or a given network was made for the form of the action that the Python bridge reports.
+ */
 function withRoundedIntegers(newRun: NewRun): NewRun {
   const { environment: id, environmentOptions: options, adapts, network } = newRun
   if (!adapts || network !== undefined || !sourceOf(id).inPython || takesTurns(id, options)) return newRun
   return { ...newRun, environmentOptions: { ...options, ...usualForms(probeSpaces(id, options).spaces) } }
 }
 
-/** The number of instances if they wait side by side. It grows only where the rollout's sizes follow it, and the user gave none of them. */
+/**
+ * The number of instances for an environment that mostly waits, so that they wait concurrently. The number grows only if the preset adapts
+ * the rollout's sizes to it, and the user gave none of those sizes.
+ */
 function instancesFor({ algorithm, hyperparameters, given = [], asked, adapts }: NewRun, { stepMs, cpuMs }: StepCost): number {
   let count = Number(hyperparameters.environments)
   const isGiven = changedByMoreEnvironments(algorithm).some((name) => given.includes(name))
@@ -121,12 +136,15 @@ function unsurveyedMaxRows({ environment, environmentOptions }: NewRun, error: u
     one.close()
     return hasSequence(one.observationSpace) ? defaultMaxRows(isTooManyRows(error) ? Number(error.data.rows) : 0, one) : undefined
   } catch {
-    // Planning the run creates the environment again, and reports this.
+    // Ignore the error, because planning the run creates the environment again and reports it then.
     return undefined
   }
 }
 
-/** The value also joins the user's input, from which other runs may be proposed. */
+/**
+ * Sets `maxRows` in the environment's options. The value is also added to the user's `--set` values (`asked`), because alternative runs may
+ * be derived from those.
+ */
 function withMaxRows(newRun: NewRun, maxRows: number | undefined): NewRun {
   if (maxRows === undefined) return newRun
   const { asked, environmentOptions } = newRun

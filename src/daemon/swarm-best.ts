@@ -1,6 +1,6 @@
 /**
- * Finds the best policy that a data folder knows. Its own policy and those stored from trusted peers play the same episodes, and the
- * highest mean return wins. In a hyperparameter search, every candidate of each peer plays. Equal policies play once.
+ * Finds the best policy in a data folder. The folder's own policy and the policies stored from trusted peers play the same episodes, and
+ * the highest mean return wins. In a hyperparameter search, every candidate of each peer plays. Identical policies play only once.
  */
 
 import { infoMetrics } from '../envs/infos/metrics.ts'
@@ -39,7 +39,7 @@ export interface PeerResult extends InfoMetrics {
 }
 
 export interface SwarmBest {
-  /** `policy` has the environment that it was trained in, and `played` the one that it played in here. */
+  /** The winner, twice: `policy` has the environment in which it was trained, and `played` has the environment of this comparison. */
   readonly policy: SavedPolicy
   readonly played: SavedPolicy
   readonly evaluation: PolicyEvaluation
@@ -47,7 +47,7 @@ export interface SwarmBest {
   readonly peers: readonly PeerResult[]
 }
 
-/** The best policy of each peer that the data folder knows. Peers with the same policies share one comparison. */
+/** Loads the best policy of each peer whose results are in the data folder. Peers with the same saved policies share one comparison. */
 export function swarmPolicies(request: RunRequest): Promise<SwarmPolicies> {
   const decided: { readonly among: readonly RunCheckpoint[]; readonly winner: number }[] = []
   return loadSwarmPolicies(request.path, request.choice ?? {}, request.run ?? '', async (contenders) => {
@@ -72,7 +72,10 @@ async function choosingEnvironment(own: SavedPolicy, { path, choice = {}, warn }
   return playedHere(own, chosen, true).played.facts.environment
 }
 
-/** In a search, the folder's candidates play in place of its own policy. `named` replaces the usual environment. Passes on errors from playing. */
+/**
+ * Evaluates all policies in `kept` and returns the best. In a search, the folder's candidates play in place of its own policy. `named`
+ * replaces the environment in which they would otherwise play. Passes on errors from playing.
+ */
 export async function playSwarm(
   kept: SwarmPolicies,
   fetched: Fetched,
@@ -108,7 +111,7 @@ export async function playSwarm(
     const row: PeerResult = { ...entry, ...numbers, ...policy?.searchCandidate, ...infoMetrics(evaluation ?? {}) }
     return { policy, evaluation, row }
   })
-  // A tie goes to the policy that has learned more.
+  // A tie goes to the policy with more training steps or updates.
   const learned = ({ steps, version }: PeerResult) => steps ?? version ?? -1
   results.sort(({ row: a }, { row: b }) => rank(b) - rank(a) || learned(b) - learned(a))
   const { policy, evaluation, row } = results[0]!
@@ -117,7 +120,10 @@ export async function playSwarm(
   return { policy: best, played: { ...here(policy!), from }, evaluation: evaluation!, peers: results.map((result) => result.row) }
 }
 
-/** Of equal policies the first is played. It also wins their tie, because they have learned equally much. */
+/**
+ * Whether two policies have the same parameters and the same amount of training. Only the first of such policies is played, and it also
+ * wins their tie.
+ */
 function areEqual(a: SavedPolicy, b: SavedPolicy): boolean {
   const learned = ({ searchCandidate, facts }: SavedPolicy): number => searchCandidate?.steps ?? facts.version
   return learned(a) === learned(b) && a.parameters.every((value, i) => Object.is(value, b.parameters[i]))

@@ -1,7 +1,7 @@
 /**
- * Updates the trusted peers' best policies in a data folder (see peer/policies). If the folder's daemon is running, it does the work.
- * Otherwise this process briefly locks the folder, and dials the listed peers with the folder's identity, secret and swarm key. It listens
- * on no port.
+ * Updates the trusted peers' best policies in a data folder (see peer/policies). If the folder's daemon is running, that daemon fetches
+ * them. Otherwise this process briefly locks the folder, and dials the listed peers with the folder's identity, secret and swarm key,
+ * without listening on any port.
  */
 import { resolve } from 'node:path'
 import type { PeerStatus } from '../observe/events.ts'

@@ -33,15 +33,15 @@ export interface Tabs {
 }
 
 /**
- * The link that turns a browser tab into a peer. `swarmKey` is included in it; without the key, a link to a private swarm opens the page
- * but cannot join.
+ * The link that turns a browser tab into a peer, including `swarmKey` if that is not null. Without the key, a link to a private swarm opens
+ * the page but cannot join.
  */
-export function tabLink(door: AccessControl, swarmKey: Uint8Array | null): string | null {
-  const addresses = door.network.addresses().filter((address) => address.startsWith('/ip4/'))
+export function tabLink(access: AccessControl, swarmKey: Uint8Array | null): string | null {
+  const addresses = access.network.addresses().filter((address) => address.startsWith('/ip4/'))
   const [best] = [...addresses].sort((a, b) => Number(isLoopback(a)) - Number(isLoopback(b)))
   const [, , host, , port] = best?.split('/') ?? []
   if (port === undefined) return null
-  const word = invitation(door, swarmKey !== null, swarmKey)
+  const word = invitation(access, swarmKey !== null, swarmKey)
   return `http://${host}:${port}/join#${word.slice(word.indexOf(':') + 1)}`
 }
 

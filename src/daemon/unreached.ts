@@ -9,7 +9,7 @@ export const BLOCKED_BY_SYSTEM =
   'If the other peer runs on Windows and its firewall prompt was cancelled, Node.js stays blocked there: allow it under "Allow an app through Windows Firewall". On macOS, the terminal or editor that starts a peer needs the permission "Local Network" (System Settings, Privacy & Security).'
 
 /**
- * Adds BLOCKED_BY_SYSTEM to the error of a join that got no answer. Other errors are unchanged, as are those for a closed port on this
+ * Adds BLOCKED_BY_SYSTEM to the error of a join that got no answer. Other errors are unchanged, as are the errors for a closed port on this
  * machine or an unknown host name.
  */
 export function withSystemAdvice(error: unknown): unknown {

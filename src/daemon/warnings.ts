@@ -19,7 +19,7 @@ export function watchLearner(run: Run, { settings, closers, emit, warn }: Pick<R
   warnOfEnvironment(run, settings, warn)
 }
 
-/** Starts the warnings that need a running peer. `known` is the number of other peers' addresses that it started with. */
+/** Starts the warnings that need a running peer. `known` is the number of other peers' addresses that the peer started with. */
 export function watchSwarm(running: Running, known: number): void {
   const { peer, ports, closers, emit } = running
   const watched = { ...running, known, manifest: peer.run.manifest, clock: ports.clock, alive: () => peer.alive }

@@ -58,8 +58,8 @@ function optionLines(known: readonly Pick<EnvironmentSpec, 'id' | 'options'>[]):
 }
 
 /**
- * Checks an environment and prints one line per problem. If there are none, prints the results of random actions, the environment's files,
- * advice, and the command to train on it.
+ * Checks an environment and prints one line per problem. If there are no problems, it prints the results of random actions, the
+ * environment's files, advice, and the training command. Returns the exit code.
  */
 async function checkTask(
   env: string,

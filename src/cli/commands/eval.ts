@@ -61,7 +61,8 @@ export const addEval: AddCommand = (program, { io }) => {
     const of = asked ?? (await usualReplica(at))
     if (env !== undefined && namedSource(env)?.inPython) {
       startTemplate(earlyOptions([set]).python, env)
-      // The kernels compile while the template imports.
+      // Compile the WebAssembly kernels now, while the Python process from which the workers are forked (the template) is still importing
+      // its packages.
       const { rankKernels } = await import('../../engines/wasm/builds.ts')
       rankKernels()
     }

@@ -38,7 +38,7 @@ export const addExport: AddCommand = (program, { io }) => {
     .option('--out <file>', 'output file; a folder for tfjs')
     .option('--episodes <n>', 'episodes for each policy of --of swarm or mean')
     .option('--json', 'print one JSON object')
-    // Python's `train` passes the daemon's summary as JSON, and gets that of the exported policy.
+    // With this hidden flag, Python's `train` passes the run's summary as JSON, and gets back a summary of the exported policy.
     .addOption(new Option('--summary <json>').hideHelp())
     .addHelpText(
       'after',
@@ -71,7 +71,7 @@ export const addExport: AddCommand = (program, { io }) => {
       swarm?.policy ??
       (await savedPolicy(replica, request).catch(async (error: unknown) => {
         if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
-        // A run that the user's own training loop trains has no policy that Grapevine can play, but its parameters can still be exported.
+        // If a custom training loop trains the run, Grapevine cannot play its policy, but can still export its parameters.
         const { exportParameters } = await import('../../saved/export-parameters.ts')
         const { task, ...rest } = await exportParameters(replica ?? at.path, out)
         const told = {

@@ -23,8 +23,8 @@ export const addJoin: AddCommand = (program, context, finish) => {
 /**
  * Whether the learner thread can start before the settings are resolved. With `nice`, the process must first lower its priority, because a
  * thread inherits the priority when it starts. With `env`, the environment may be in Python; its workers are forked from a helper process,
- * which only threads started after that process can use. With `program` the user's own training loop learns, so there is no such thread. A
- * settings file may set any of these.
+ * which only threads started after that process can use. With `program`, the user's training loop does the learning, so there is no learner
+ * thread. A settings file may set any of these.
  */
 function mayStartLearner({ dryRun, config, settings: { nice, env, program } }: PeerFlags): boolean {
   return !dryRun && config === null && (nice ?? env ?? program) === undefined && availableCores() > 1

@@ -58,7 +58,9 @@ export const addReport: AddCommand = (program, { io, version }) => {
     const missingHosts = missingHostsNote(hosts)
     const hostNotes = missingHosts.text === '' ? [] : [missingHosts.text.trimEnd()]
     const made =
-      others.length === 0 ? await ofOne(first, flags, version, hostNotes, io.err) : await ofSeveral([first, ...others], version, hostNotes)
+      others.length === 0
+        ? await singleRunPage(first, flags, version, hostNotes, io.err)
+        : await comparisonOfRuns([first, ...others], version, hostNotes)
     const page = Buffer.from(made.html)
     await writePage(out, '--out', page)
     const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes, ...hostNotes]
@@ -68,7 +70,7 @@ export const addReport: AddCommand = (program, { io, version }) => {
   })
 }
 
-async function ofOne(
+async function singleRunPage(
   at: RunAt,
   { env, set, network }: Flags,
   version: string,
@@ -92,7 +94,7 @@ async function ofOne(
   }
 }
 
-async function ofSeveral(runs: readonly RunAt[], version: string, hostNotes: readonly string[]): Promise<Made> {
+async function comparisonOfRuns(runs: readonly RunAt[], version: string, hostNotes: readonly string[]): Promise<Made> {
   const [{ gatherReport }, { comparisonPage }, { bySetting, labelled }] = await Promise.all([
     import('../pages/gather-report.ts'),
     import('../../observe/reports/comparison-page.ts'),

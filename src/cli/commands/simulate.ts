@@ -3,11 +3,11 @@ import { type Flag, LOCAL_FLAGS, RUN_FLAGS } from '../../settings/flag-table.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { addHelpAll, optionOf } from '../peer-options.ts'
 
-const { server: _, 'init-from': __, demonstrations: ___, 'usual-period': _period, ...OF_RUN } = RUN_FLAGS
+const { server: _, 'init-from': __, demonstrations: ___, 'usual-period': _period, ...SIMULATED_RUN_FLAGS } = RUN_FLAGS
 
 /** The flags that `simulate` shares with `start`. */
 const SHARED: Readonly<Record<string, Flag>> = {
-  ...OF_RUN,
+  ...SIMULATED_RUN_FLAGS,
   seed: { ...RUN_FLAGS.seed, help: 'seed of all random draws', default: 1 },
   'share-experience': { ...RUN_FLAGS['share-experience'], help: 'auto, all, none, or a share up to 0.2' },
   set: { ...LOCAL_FLAGS.set, help: 'a hyperparameter, or minPeriodMs; repeatable' },
@@ -55,7 +55,7 @@ const COMMON = [
 ]
 
 /** The flags that control this command's output, and are not settings of the simulation. */
-const OF_THE_LINE = ['json', 'verbose', 'report', 'http', 'help-all']
+const OUTPUT_FLAGS = ['json', 'verbose', 'report', 'http', 'help-all']
 
 export const addSimulate: AddCommand = (program, { io, version }, finish) => {
   const command = program.command('simulate').description('Simulate a swarm in one process, reproducibly from a seed.')
@@ -71,7 +71,7 @@ export const addSimulate: AddCommand = (program, { io, version }, finish) => {
     const given = givenFlags(command)
     finish(
       await simulateInForeground(
-        Object.fromEntries(Object.entries(given).filter(([name]) => !OF_THE_LINE.includes(name))),
+        Object.fromEntries(Object.entries(given).filter(([name]) => !OUTPUT_FLAGS.includes(name))),
         {
           json: given.json === true,
           verbose: given.verbose === true,

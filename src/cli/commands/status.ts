@@ -55,7 +55,9 @@ async function showLastSummary(folder: string, io: Io): Promise<void> {
 /** Moves the cursor to the top left and clears from there, so that the screen does not flicker. */
 const HOME = '\u001b[H\u001b[J'
 
-/** With `--watch`, a status fills the screen of a terminal, and is one line elsewhere. */
+/**
+ * Returns the function that prints a status. With `--watch`, a status fills the screen of a terminal, and is one line in a file or pipe.
+ */
 function printer(io: Io, json: boolean, isWatching: boolean): (status: PeerStatus) => void {
   const watch = new Watch()
   return (status) => {

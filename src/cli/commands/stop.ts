@@ -28,7 +28,7 @@ export const addStop: AddCommand = (program, { io }) => {
     .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine stop', 'grapevine stop --all --data-dir ./run'))
   command.action(async ({ all, host, dataDir = null, json = false }: Flags) => {
-    await (host !== undefined ? giveBack(host, dataDir, json, io) : (all ? stopEverywhere : stopHere)(dataDir, json, io))
+    await (host !== undefined ? stopNamedHosts(host, dataDir, json, io) : (all ? stopEverywhere : stopHere)(dataDir, json, io))
   })
 }
 
@@ -59,7 +59,7 @@ async function stopEverywhere(dataDir: string | null, json: boolean, io: Io): Pr
   io.out.write(json ? `${JSON.stringify({ stopped: folder, hosts, ...hostsNote.json })}\n` : `${terminalSafe(text)}\n${hostsNote.text}`)
 }
 
-async function giveBack(name: string, dataDir: string | null, json: boolean, io: Io): Promise<void> {
+async function stopNamedHosts(name: string, dataDir: string | null, json: boolean, io: Io): Promise<void> {
   const [{ stopHosts }, { missingHostsNote, runFolder, tellProblems }] = await Promise.all([
     import('../../launch/stop-all.ts'),
     import('../hosts/whole-run.ts'),

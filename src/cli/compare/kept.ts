@@ -45,7 +45,7 @@ function resultsIn<Result>(text: string): Result[] {
   return text.split('\n').flatMap((line) => {
     if (line === '') return []
     try {
-      // A line may also hold a list of results.
+      // A line holds either one result or a list of results.
       return JSON.parse(line) as Result | Result[]
     } catch {
       if (line.startsWith('{"')) return []

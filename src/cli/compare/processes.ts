@@ -20,7 +20,8 @@ export interface Told {
 }
 
 /**
- * Resolves when every run has been reported to `told`. If `signal` aborts, it kills the running ones and resolves when they have exited.
+ * Runs the simulations `cells`, at most `jobs` at a time, and resolves when each has been reported to `told`. If `signal` aborts, the
+ * running child processes are killed, and the promise resolves when they have exited.
  */
 export async function runInProcesses(cells: readonly Cell[], jobs: number, told: Told, signal: AbortSignal): Promise<void> {
   const waiting = [...cells]
@@ -46,7 +47,7 @@ function inProcess(cell: Cell, signal: AbortSignal): Promise<CellResult | Grapev
     out += bytes.toString()
   })
   child.stderr.on('data', (bytes: Buffer) => {
-    err = (err + bytes.toString()).slice(-MAX_TOLD)
+    err = (err + bytes.toString()).slice(-MAX_STDERR_CHARACTERS)
   })
   return new Promise((resolve) => {
     child.on('error', (error) => resolve(failure(cell, error.message)))
@@ -60,7 +61,7 @@ function inProcess(cell: Cell, signal: AbortSignal): Promise<CellResult | Grapev
 }
 
 /** The number of characters kept from the end of a failed run's stderr. */
-const MAX_TOLD = 4_000
+const MAX_STDERR_CHARACTERS = 4_000
 
 function failure({ nodes, seed }: Cell, why: string): GrapevineError {
   const told = why.replace(/^grapevine: /, '').replace(/[^.]$/, '$&.')

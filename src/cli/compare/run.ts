@@ -1,7 +1,7 @@
 /**
- * The work of `grapevine compare`. It simulates one run for each combination of settings and seed. It validates all runs before starting
- * any, runs those that have no stored result, and stores each result as it arrives. A signal kills the runs in progress, and repeating the
- * command starts them again.
+ * Implements `grapevine compare`, which simulates one run (a `Cell`) for each combination of settings and seed. It validates all runs
+ * before starting any, simulates those that have no stored result, and stores each result as it arrives. A signal kills the runs in
+ * progress, and repeating the command starts them again.
  */
 import { appendFile, writeFile } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
@@ -37,7 +37,7 @@ const DEFAULT_FILE = 'compare.jsonl'
 const DEFAULT_ENVIRONMENT = 'CartPole-v1'
 const MAX_JOBS = 1_024
 
-/** `command` is the command line as the user typed it. */
+/** Runs the comparison and returns the exit code. `command` is the command line as the user typed it. */
 export async function compare(given: Given, command: string, { io }: Pick<Context, 'io'>): Promise<number> {
   const jobs = wholeNumber(given.jobs ?? availableParallelism(), 1, MAX_JOBS)
   if ('fault' in jobs) throw usageError(`--jobs ${jobs.fault}.`)
@@ -67,7 +67,7 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
     made++
     const leftSeconds = ((systemClock.now() - startedAtMs) / made / 1_000) * (missing.length - made)
     if (given.json === true) io.out.write(`${JSON.stringify({ event: 'result', ...result })}\n`)
-    else say(`${made} of ${missing.length}: ${told(result)}${made < missing.length ? `, ${duration(leftSeconds)} left` : ''}`)
+    else say(`${made} of ${missing.length}: ${resultLine(result)}${made < missing.length ? `, ${duration(leftSeconds)} left` : ''}`)
   }
   const failed = ({ message }: GrapevineError) => {
     failures++
@@ -100,7 +100,7 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
     )
   const title = commonTitle(results)
   say(`\n${[title, ...goalLines(results, goal, baselines)].join('\n')}\n`)
-  // A run that merely equals the baselines has reached nothing.
+  // If no run beat the baselines (random and constant actions), use an unreachable threshold, so that no run counts as reaching the goal.
   say(comparisonTable(results.map((result) => heldAt(result, goal.kind === 'none' ? Number.POSITIVE_INFINITY : held))))
   say(`\n${conclusions(results).join('\n')}\n\n${command}`)
   if (given.csv !== undefined) await writeFile(String(given.csv), comparisonCsv(results))
@@ -152,7 +152,7 @@ function impossible(settings: SimulateSettings): GrapevineError | null {
   }
 }
 
-function told(result: CellResult): string {
+function resultLine(result: CellResult): string {
   const { cell, sustained, steps, finalReturn } = result
   const end =
     sustained === null ? `${measureOf([result])} ${mean(finalReturn)} after ${compact(steps)}` : `sustained after ${compact(sustained)}`

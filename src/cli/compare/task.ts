@@ -6,7 +6,7 @@ import { earlyOptions } from '../../settings/assignments.ts'
 import { type Baselines, playBaselines } from '../../sim/compare/baselines.ts'
 import { type Cell, type CellPlan, type CellResult, planCell, runCell } from '../../sim/compare/cell.ts'
 
-/** Throws a GrapevineError if the environment or the settings are invalid. */
+/** Plans a simulation without running it. Throws a GrapevineError if the environment or the settings are invalid. */
 export async function planHere(cell: Cell): Promise<CellPlan> {
   const id = await environmentOf(cell)
   return awaitingIfNeeded(() => planCell(cell, id))
@@ -17,7 +17,10 @@ export async function runHere(cell: Cell, finalEpisodes = 0): Promise<CellResult
   return awaitingIfNeeded(() => runCell(cell, id, finalEpisodes))
 }
 
-/** The highest baselines of the cells' environments, which differ if `--vary` names an option of the environment. */
+/**
+ * Plays the baselines (random and constant actions) in each environment of `cells`, and returns those with the highest return. The
+ * environments differ if `--vary` names an option of the environment.
+ */
 export async function baselinesHere(cells: readonly Cell[]): Promise<Baselines> {
   const optionsOf = ({ flags }: Cell): string => String(Object.entries(flags).filter(([name]) => name.startsWith('set.env.')))
   const all: Baselines[] = []

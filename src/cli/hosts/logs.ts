@@ -1,6 +1,6 @@
 /**
- * Prints the logs of the peers that `start --hosts` launched on other machines (hosts). If there are several, each line begins with its
- * peer's name. `--follow` ends when all the peers have ended.
+ * Prints the logs of the peers that `start --hosts` launched on other machines (hosts). If there are several peers, each line begins with
+ * its peer's name. `--follow` ends when all the peers have ended.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { AskedHost } from '../../launch/asking/asked-host.ts'
@@ -23,7 +23,7 @@ export interface LogsRequest {
   readonly json: boolean
 }
 
-/** Resolves with the exit code. Throws `usage` for a run without hosts, and for a peer that it does not have. */
+/** Prints the logs and resolves with the exit code. Throws `usage` if the run has no hosts, or no peer or host of the wanted name. */
 export async function showLogs(at: RunAt, request: LogsRequest, io: Io, signal: AbortSignal): Promise<number> {
   const { wanted, json } = request
   const run = await hostsOf(at, io, signal)

@@ -1,6 +1,6 @@
 /**
  * Completes a row of `grapevine runs` by asking the machines on which `start --hosts` launched the run's peers. The run counts as running
- * if any peer is, and gets the highest step count and return of any peer.
+ * if any peer is running, and gets the highest step count and return of any peer.
  */
 
 import { liveStatusOf } from '../../launch/asking/folder-hosts.ts'

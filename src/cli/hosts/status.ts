@@ -88,7 +88,7 @@ function stateText(state: RunState, hosts: readonly HostStatus[]): string {
   }[state]
 }
 
-/** `launcher` is the last status that the launcher recorded. */
+/** Derives the state of the whole run from the states of the hosts' peers. `launcher` is the last status that the launcher recorded. */
 export function stateOf(hosts: readonly HostStatus[], launcher?: PeerStatus): RunState {
   const peers = hosts.flatMap((host) => (host.problem === null ? host.peers : []))
   if (peers.some(({ state }) => state === 'starting' || state === 'running')) return 'running'
@@ -97,7 +97,10 @@ export function stateOf(hosts: readonly HostStatus[], launcher?: PeerStatus): Ru
   return hasRunFailed(peers, launcher) ? 'failed' : 'stopped'
 }
 
-/** The launcher's own summary is used once the run has stopped, unless a host went on to make far more steps. */
+/**
+ * Gathers the run's state, total steps and summary for `status`. The summary is the launcher's once the run has stopped, unless a launched
+ * peer made far more steps. `taking` is the advice on how to export the best policy.
+ */
 function factsOf(own: ListedRun | undefined, launcher: PeerStatus | undefined, hosts: readonly HostStatus[], taking: string) {
   const { run, name, environment, algorithm, steps = 0 } = own ?? {}
   const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts, launcher)]
@@ -109,7 +112,10 @@ function factsOf(own: ListedRun | undefined, launcher: PeerStatus | undefined, h
   return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
 }
 
-/** How to restart the peers that have failed. Empty if none has, apart from those on hosts that were given back. */
+/**
+ * Returns a line that says how to restart the failed peers. The list is empty if no peer has failed, not counting the peers on hosts that
+ * the user removed from the run with `stop --host`.
+ */
 async function restartLines({ hosts }: RunHosts, folder: string, run: string | undefined, io: Io): Promise<string[]> {
   const isGivenBack = await Promise.all(hosts.map((host) => host.isGivenBack()))
   if (run === undefined || !hosts.some(({ known }, i) => !isGivenBack[i] && known.peers.some(({ state }) => state === 'failed'))) return []
@@ -118,7 +124,7 @@ async function restartLines({ hosts }: RunHosts, folder: string, run: string | u
   return [withProgram(terminalSafe(`To restart the failed peers, ${advice}`), programOf(io))]
 }
 
-/** `answer` is either lines of text, or the fields of a JSON object. */
+/** Prints `answer` and reports the hosts that could not be reached. `answer` is either lines of text, or the fields of a JSON object. */
 function show(hosts: readonly HostStatus[], answer: string[] | object, io: Io): void {
   const hostsNote = missingHostsNote(hosts)
   tellProblems(hosts, io)

@@ -15,12 +15,12 @@ import { type Io, sshOptions } from '../../session/io.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
-/** `openHosts` with the command's ssh. */
+/** Calls `openHosts` with the ssh options of this command. Resolves with null if the run has no hosts. */
 export function hostsOf(at: RunAt, io: Io, signal?: AbortSignal, storage?: Storage): Promise<RunHosts | null> {
   return openHosts(at, sshOptions(io), signal, storage)
 }
 
-/** `fetchHosts` with the command's ssh. */
+/** Returns a function that calls `fetchHosts` with the ssh options of this command. */
 export function hostFetcher(io: Io): FetchHosts {
   return (at) => fetchHosts(at, sshOptions(io))
 }
@@ -29,15 +29,15 @@ export function tellProblems(hosts: readonly HostStatus[], io: Pick<Io, 'err'>):
   for (const { host, problem } of missingOf(hosts)) io.err.write(`grapevine: ${terminalSafe(`host ${host}: ${problem}`)}\n`)
 }
 
-/** What to add to a result if some hosts are missing: a field for its JSON, and a last line for its text. */
+/** What to add to a command's output if some hosts could not be reached: a field for its JSON, and a last line for its text. */
 export function missingHostsNote(hosts: readonly HostStatus[] = []): { readonly json: object; readonly text: string } {
   const missingHosts = missingOf(hosts).map(({ host, problem, ageSeconds }) => ({ host, problem, ageSeconds }))
   return missingHosts.length === 0 ? { json: {}, text: '' } : { json: { missingHosts }, text: `${missingLines(hosts)[0]}\n` }
 }
 
 /**
- * The folder that a command means: the named one, else the default folder with a running daemon, else the one whose hosts are training,
- * else the most recent one with hosts. Throws as `findDaemon` does.
+ * Finds the data folder that a command applies to. In order of preference, that is the folder `named`, the default folder with a running
+ * daemon, the default folder whose hosts are training, and the most recently saved default folder with hosts. Throws as `findDaemon` does.
  */
 export async function runFolder(named: string | null, io: Io): Promise<string> {
   try {

@@ -1,7 +1,7 @@
 /**
- * The animations of a report, which show the policy at the beginning, in the middle and at the end of its run. The policy is loaded and
- * played as by `eval --gif`, so a custom environment runs only if the user has named it. Never rejects: an animation that cannot be made is
- * replaced by a sentence.
+ * Makes the animations (films) of a report, which show the policy at the beginning, in the middle and at the end of its run. The policy is
+ * loaded and played as by `eval --gif`, so a custom environment runs only if the user has named it. Nothing here rejects: an animation that
+ * cannot be made is replaced by a note that says why.
  */
 
 import { stat } from 'node:fs/promises'
@@ -47,8 +47,8 @@ const EARLIER = [
 const FINAL_CODES = ['no_picture', 'program_learns', 'no_checkpoint', 'bad_checkpoint']
 
 /**
- * `network` is the value of `--network`. In the result, `advice` says why animations are missing if the user can fix that, and is otherwise
- * null.
+ * Plays the run's policies and returns their animations. `network` is the value of `--network`. In the result, `advice` says why animations
+ * are missing if the user can fix that, and is otherwise null.
  */
 export async function gatherPlaying(
   { path, run }: RunAt,
@@ -88,8 +88,8 @@ function reasonOf(error: unknown): string {
 }
 
 /**
- * The policies for the earlier stages, from the snapshots of the policy that the daemon saved during training. If the folder has none, as
- * with older versions of Grapevine, its checkpoints are used.
+ * The policies for the earlier stages, from the snapshots that the daemon saved during training. If the folder has no snapshots, as with
+ * older versions of Grapevine, its checkpoints are used.
  */
 async function earlierPolicies(path: string, last: SavedPolicy, choice: EnvironmentChoice) {
   const { run, steps } = last.facts

@@ -27,7 +27,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest } from '../../wire/manifest.ts'
 import { statusOfRun, withHostCurves } from './recorded-run.ts'
 
-/** Fails with `path`, `no_run`, `bad_checkpoint` or `bad_policy`. */
+/** Reads everything that the report of one run shows. Fails with `path`, `no_run`, `bad_checkpoint` or `bad_policy`. */
 export async function gatherReport({ path, run }: RunAt, version: string): Promise<RunReport> {
   const found = await stat(path).catch(() => null)
   if (found === null) {
@@ -59,7 +59,7 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   const files = [...saved.filter((one) => one.run === run).map(({ name }) => name), bestName(run)]
   const read = await Promise.all(files.map(async (name) => ({ name, ...(await readCheckpoint(storage, name, run)) })))
   const there = read.filter(({ missing }) => !missing)
-  const checkpoints = there.map((one) => told(one.name, one))
+  const checkpoints = there.map((one) => reportedCheckpoint(one.name, one))
   const newest = there.find(({ checkpoint }) => checkpoint !== null)?.checkpoint ?? null
   const manifest = newest === null ? record?.run?.manifest : decodeManifest(newest.manifestBytes)
   if (manifest === undefined) {
@@ -107,7 +107,7 @@ async function readRecord(storage: Storage, name: string | undefined): Promise<{
   }
 }
 
-function told(name: string, { problem, checkpoint, size }: ReadCheckpoint): ReportedCheckpoint {
+function reportedCheckpoint(name: string, { problem, checkpoint, size }: ReadCheckpoint): ReportedCheckpoint {
   return { name: basename(name), best: basename(name).startsWith('best-'), problem, facts: checkpoint?.facts ?? null, bytes: size }
 }
 

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { type GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 
-/** Throws `usage` where the file cannot be written. */
+/** Throws `usage` if the file cannot be written. */
 export async function writePage(path: string, flag: '--out' | '--report', page: string | Uint8Array): Promise<void> {
   try {
     await writeFile(path, page)

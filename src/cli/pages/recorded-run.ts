@@ -1,6 +1,7 @@
 /**
- * A run as its data folder has recorded it, with what was fetched from its hosts. Nothing here writes to the folder. "Hosts" are the
- * machines on which `start --hosts` launched peers over ssh, and the "launcher" is the process that did so.
+ * Reads a run's record (its curves, events and statuses) from the data folder, together with what was fetched from its hosts. Nothing here
+ * writes to the folder. "Hosts" are the machines on which `start --hosts` launched peers over ssh, and the "launcher" is the process that
+ * did so.
  */
 import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
 import type { PeerStatus } from '../../observe/events.ts'
@@ -14,7 +15,10 @@ import { listRecords } from '../../store/records.ts'
 import { loadSteps } from '../../store/steps.ts'
 import { commandLine } from '../../util/shell/command.ts'
 
-/** The record of the run `id`, by default the most recently saved one, and the first digits of that run's id. Null if there is none. */
+/**
+ * Loads the record of the run `id`, by default the most recently saved run, and returns it with the first digits of that run's id. Returns
+ * null if the folder has no such record.
+ */
 export async function recordedRun(storage: Storage, id?: string): Promise<{ readonly run: string; readonly record: RunRecord } | null> {
   const [records, [saved]] = [await listRecords(storage), await listCheckpoints(storage)]
   const found = records.find(({ run }) => (id ?? saved?.run ?? run).startsWith(run))
@@ -23,8 +27,8 @@ export async function recordedRun(storage: Storage, id?: string): Promise<{ read
 }
 
 /**
- * The record to show, with the return curves of all peers added. If the launcher made under half the steps of the furthest launched peer,
- * that peer's record is used, and the peer is returned as `host`.
+ * The record to show, with the return curves of all peers added. If the launcher made under half the steps of the launched peer with the
+ * most steps, that peer's record is used, and the peer is returned as `host`.
  */
 export function withHostCurves(own: RunRecord | null, hosts: readonly PeerRecord[]): { record: RunRecord | null; host: PeerRecord | null } {
   const stepsOf = (record: RunRecord | null) => record?.curves.points.at(-1)?.steps ?? 0
@@ -37,15 +41,15 @@ export function withHostCurves(own: RunRecord | null, hosts: readonly PeerRecord
   return { record: host.record, host }
 }
 
-/** The curves to show of a run, and the id of the peer whose record they are from. */
+/** The record whose curves are shown for a run, and the id of the peer that wrote that record. */
 export async function curvesOfRun(storage: Storage, run: string, own: RunRecord): Promise<{ record: RunRecord; peer: string }> {
   const { record, host } = withHostCurves(own, await loadHostRecords(storage, run))
   return { record: record ?? own, peer: host?.id ?? own.run?.peer ?? '' }
 }
 
 /**
- * The last recorded status of the folder's peer, widened to the whole run with what the hosts last said. Null if none was recorded.
- * `unreached` names the launched peers whose hosts did not answer.
+ * The last recorded status of the folder's peer, extended to the whole run with the hosts' last answers. Returns null if no status was
+ * recorded. `unreached` names the launched peers whose hosts did not answer.
  */
 export async function statusOfRun(
   storage: Storage,
@@ -75,7 +79,7 @@ export async function statusOfRun(
     : whole
 }
 
-/** How to get the best policy of a run. `folder` is the path as the user typed it. */
+/** A sentence with the command that exports a run's best policy. `folder` is the path as the user typed it. */
 export async function exportAdvice(storage: Storage, run: string | undefined, folder: string): Promise<string> {
   const flags = run === undefined ? null : await loadAdvice(storage, run, 'export')
   const command = commandLine(['export', folder], { out: 'policy.safetensors' })

@@ -24,7 +24,7 @@ import { curvesOfRun, recordedRun, statusOfRun } from './recorded-run.ts'
 /** The interval between status requests to a running daemon, in milliseconds. The daemon emits its own statistics at the same interval. */
 const LOOK_MS = 2_000
 
-/** Follows the run until `signal` aborts. Throws `no_run` if the folder has no record of one. */
+/** Keeps the view of the run up to date until `signal` aborts. Throws `no_run` if the folder has no record of a run. */
 export async function viewRun(folder: string, typed: string, io: Io, signal: AbortSignal): Promise<Observed> {
   let storage = readOnly(folderStorage(folder))
   const found = await recordedRun(storage)
@@ -44,7 +44,7 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
   /** The newest point of the hosts' curves, unless the folder's own daemon supplies the curves (`isLive`). */
   let point: Point | undefined
   const askHosts = async (seconds = ownSeconds): Promise<void> => {
-    // A launcher that has run meanwhile may have added or restarted hosts.
+    // If the folder's record has a newer status, a launcher (`start --hosts`) has run meanwhile, and may have added or restarted hosts.
     if (seconds !== ownSeconds) {
       storage = readOnly(folderStorage(folder))
       hosts = await hostsOf(at, io, signal, storage)

@@ -3,7 +3,7 @@ import type { GameResults, Outcomes } from '../../learn/evaluate/results.ts'
 import { count, mean, percent } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/status-text.ts'
 
-/** An evaluation with at most this many distinct games has only repeated itself: one game for each combination of seat and first mover. */
+/** With at most this many distinct games, an evaluation has only repeated the same game for each combination of seat and first mover. */
 const REPEATED_GAMES = 4
 
 /** A table with a row for each seat and one for both, whose mean return is `overall`. The exploitability follows if it is known. */
@@ -18,7 +18,7 @@ export function seatLines(games: GameResults, overall: number): string[] {
   return [...lines, ...exact].map((line) => `  ${line}`)
 }
 
-/** A warning if the games were repeats of only a few, or else null. */
+/** A warning if the evaluation repeated the same few games, or else null. */
 export function repeatedText({ distinctGames }: GameResults, episodes: number): string | null {
   if (distinctGames > REPEATED_GAMES || episodes <= 2 * distinctGames) return null
   return `Only ${distinctGames} of the ${count(episodes)} games differ, because both players always make the same moves; sample the policy's actions, or choose an opponent that varies its moves.`

@@ -1,4 +1,6 @@
-/** The arguments that the commands for saved policies share: the path, and the choice of a run and a replica within a data folder. */
+/**
+ * The arguments that the commands for saved policies share: the path, and the choice of a run and of its weights (`--of`) in a data folder.
+ */
 
 import { type Command, Option } from 'commander'
 import type { Chosen, RunRequest } from '../../daemon/results/run-policy.ts'
@@ -46,8 +48,8 @@ export async function namedRuns(
 }
 
 /**
- * The default of `--of`. It is `swarm` (compare the policies of all trusted peers) for a hyperparameter search, whose result is the best of
- * all candidates, and otherwise `best`.
+ * The default of `--of`. For a hyperparameter search, whose result is the best of all candidates, the default is `swarm` (compare the
+ * policies of all trusted peers). For any other run it is `best`.
  */
 export async function usualReplica({ path, run }: RunAt): Promise<string> {
   return (await isSearchFolder(path, run)) ? 'swarm' : 'best'
@@ -72,7 +74,9 @@ export async function environmentChoice(
   return { id: namedSource(env) !== null ? (await loadOwnModule(env, earlyOptions([set]))).id : env, options }
 }
 
-/** The checkpoint that `--of` chooses in a data folder, or null for a file. Throws `usage` if `of` is unknown, and the errors of loading. */
+/**
+ * The checkpoint that `--of` chooses in a data folder, or null for a file. Throws `usage` if `of` is unknown, and the errors of loading.
+ */
 export async function chosenReplica(of: string, request: RunRequest, err: Output): Promise<Chosen | null> {
   const which = REPLICAS.find((name) => name === of)
   if (which === undefined) throw usageError(`--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
@@ -80,7 +84,7 @@ export async function chosenReplica(of: string, request: RunRequest, err: Output
   return withProgress(err, (progress) => chosenIfFolder(which, { ...request, progress }))
 }
 
-/** The policy of what `chosenReplica` gave. */
+/** Loads the policy of the checkpoint that `chosenReplica` returned. If `chosen` is null, it loads the file at the request's path. */
 export async function savedPolicy(chosen: Chosen | null, request: RunRequest): Promise<SavedPolicy> {
   const { policyOfChosen } = await import('../../daemon/results/run-policy.ts')
   return hinted(() => policyOfChosen(chosen, request), request.path)

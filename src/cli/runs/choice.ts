@@ -12,8 +12,8 @@ import { defaultPlace, type ListedRun, type Listing, listRuns } from './listing.
 import { problemLine, runTable, shortRun } from './texts.ts'
 
 /**
- * Returns one run for each of `wanted`, found in `paths` or else in the default folders. Each of `paths` that holds none of them adds its
- * latest run.
+ * Returns one run for each name or id in `wanted`, found in `paths` or else in the default folders. A path that holds none of the wanted
+ * runs adds its latest run to the result.
  */
 export async function chosenRuns(paths: readonly string[], wanted: readonly string[], err: Pick<Output, 'write'>): Promise<RunAt[]> {
   if (wanted.length === 0) return paths.map((path) => ({ path, run: '' }))
@@ -28,8 +28,8 @@ export async function chosenRuns(paths: readonly string[], wanted: readonly stri
 }
 
 /**
- * Finds the run that `word` names. An exact name takes precedence over an id prefix. If several folders hold the run, the creator's is
- * chosen.
+ * Finds the run that `word` names. An exact name takes precedence over an id prefix. If several folders hold the run, the folder of the
+ * peer that created the run is chosen.
  */
 function oneRun(word: string, listing: Listing, paths: readonly string[], err: Pick<Output, 'write'>): ListedRun {
   if (word === '') throw usage("--run needs a run's name or the first digits of its id; grapevine runs lists them.")

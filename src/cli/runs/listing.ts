@@ -16,7 +16,7 @@ import { listRecords } from '../../store/records.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { algorithmOf, decodeManifest, type RunManifest, taskOf } from '../../wire/manifest.ts'
 
-/** One run in one folder; a run with several peers on this machine is listed for each. */
+/** One run in one data folder. A run with several peers on this machine is listed once for each peer. */
 export interface ListedRun {
   /** The run id in hex. */
   readonly run: string
@@ -27,7 +27,10 @@ export interface ListedRun {
   readonly date: string
   /** The steps of this folder's peer. */
   readonly steps: number
-  /** The steps of all peers, the number of peers that made any, and the time of training, if it is known. Only `runs` adds these. */
+  /**
+   * The steps of all peers together, the number of peers that made steps, and the training time if it is known. Only `grapevine runs` fills
+   * in these three fields.
+   */
   readonly totalSteps?: number
   readonly peers?: number
   readonly seconds?: number | null
@@ -63,8 +66,8 @@ export function defaultPlace(): string {
 }
 
 /**
- * `paths` are data folders, or folders that contain data folders. If there are none, the default place and the working folder are listed,
- * and finding nothing there is not a problem.
+ * Lists the runs in `paths`, which are data folders, or folders that contain data folders. If `paths` is empty, `defaultPlace()` and the
+ * working directory are searched, and finding nothing there is not reported as a problem.
  */
 export async function listRuns(paths: readonly string[]): Promise<Listing> {
   const places = paths.length === 0 ? [defaultPlace(), resolve()] : paths.map((path) => resolve(path))
@@ -97,8 +100,8 @@ async function dataFoldersAt(place: string): Promise<string[]> {
 }
 
 /**
- * Decides by the files' names, because other tools also have checkpoint folders. A folder that cannot be listed counts as a data folder, so
- * that its error is reported later.
+ * Whether `path` is a data folder, judged by the names of its files, because other tools also have checkpoint folders. A folder that cannot
+ * be listed counts as a data folder, so that its error is reported later.
  */
 async function isDataFolder(path: string): Promise<boolean> {
   const storage = folderStorage(path)
@@ -134,8 +137,8 @@ async function runsIn(folder: string): Promise<(ListedRun | Problem)[]> {
 }
 
 /**
- * Summarises a run from its newest readable checkpoint. The third argument lists the checkpoints, newest first. If none can be read, throws
- * the error of the oldest.
+ * Summarises a run from its newest readable checkpoint. The third argument lists the checkpoints, newest first. If no checkpoint can be
+ * read, throws the error of the oldest.
  */
 async function summary(folder: string, run: string, [name, ...older]: readonly string[]): Promise<ListedRun> {
   if (name === undefined) throw new Error('it has not been saved yet, or its checkpoints were removed')
@@ -171,8 +174,8 @@ async function headerAt(path: string, run: string): Promise<CheckpointHeader> {
 }
 
 /**
- * Updates a running run from its record (the file of curves and events), which is at most two seconds old. Its last checkpoint may be a
- * minute old.
+ * Updates the row of a running run from the run's record (the file of curves and events), which is at most two seconds old. The last
+ * checkpoint may be a minute old.
  */
 async function whileRunning(listed: ListedRun): Promise<ListedRun> {
   const { recordedRun } = await import('../pages/recorded-run.ts')

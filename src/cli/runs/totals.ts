@@ -1,4 +1,6 @@
-/** Completes a row of `grapevine runs` with what all its peers did together, from the run's record and from what its hosts have answered. */
+/**
+ * Completes a row of `grapevine runs` with what all its peers did together, from the run's record and from what its hosts have answered.
+ */
 import { stepsOfRun } from '../../observe/whole-run.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { recordedRun } from '../pages/recorded-run.ts'
@@ -11,7 +13,8 @@ export async function withTotals(listed: ListedRun): Promise<ListedRun> {
   const { steps = 0, peerSteps = [] } = status === undefined ? {} : stepsOfRun(status)
   const ofHosts = [status?.steps ?? 0, ...hosts.map((peer) => peer.steps)]
   const countOf = (made: readonly number[]): number => made.filter((each) => each > 0).length
-  // Points of the curve are recorded more often than the status. Earlier releases recorded no time of training, but their uptime.
+  // Curve points are recorded more often than the status, so add the time since the last status. Records of earlier releases have no
+  // training time, so the daemon's uptime is used instead.
   const since = listed.running && status?.paused === false && !status.observing ? record!.seconds - recordedAt : 0
   const own = status?.trainingSeconds === undefined ? record?.seconds : status.trainingSeconds + since
   const seconds = [own, ...hosts.map(({ summary }) => summary?.seconds)].filter((each) => each !== undefined)

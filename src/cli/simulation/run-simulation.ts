@@ -34,7 +34,7 @@ export interface PrintOptions {
   readonly verbose: boolean
   /** The path of the HTML report, or null for none. */
   readonly report: string | null
-  /** The address of a live dashboard, or null for none. */
+  /** The address at which to serve a live dashboard, or null for no dashboard. */
   readonly http: string | null
 }
 
@@ -64,7 +64,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   })
   const startedAtMs = systemClock.now()
   const noticed = attackersNoticed(settings)
-  const shown: SimulationHooks = json ? printed(io, options.verbose) : { onRound: progressShown(settings, io, startedAtMs) }
+  const shown: SimulationHooks = json ? jsonLineHooks(io, options.verbose) : { onRound: progressShown(settings, io, startedAtMs) }
   try {
     // Write an empty report now, so that an unwritable path fails before the simulation, which may take an hour.
     if (report !== null) await writePage(report, '--report', '')
@@ -83,7 +83,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
       for (const { message } of warnings) io.err.write(`warning: ${terminalSafe(message)}\n`)
     }
     if (report !== null)
-      await writePage(report, '--report', simulationPage(described(settings, result, version), search.all, await pageParts()))
+      await writePage(report, '--report', simulationPage(simulationReport(settings, result, version), search.all, await pageParts()))
     if (page !== null && !json && io.out.isTerminal && !leaving.signal.aborted) {
       io.out.write('The page stays until Ctrl-C.\n')
       await once(leaving.signal, 'abort')
@@ -115,12 +115,12 @@ function listeningLine({ url, peer, run }: PageOpened): string {
   return `${JSON.stringify({ event: 'listening', addresses: [], peer, run, http: url })}\n`
 }
 
-/** The token goes to terminals only, because a log would keep it. */
+/** The lines that announce the dashboard. Its access token is printed only to a terminal, because a log file would keep the token. */
 function pageLines({ url, token }: PageOpened, { out }: Io): string {
   return `  dashboard    ${url}\n${out.isTerminal ? `  its token    ${token}\n` : ''}`
 }
 
-function printed(io: Io, verbose: boolean): SimulationHooks {
+function jsonLineHooks(io: Io, verbose: boolean): SimulationHooks {
   return {
     onEvent: (event) => {
       if (event.event !== 'mix' || verbose) io.out.write(`${JSON.stringify(event)}\n`)
@@ -130,8 +130,8 @@ function printed(io: Io, verbose: boolean): SimulationHooks {
 }
 
 /**
- * Counts the messages that honest peers refuse or leave out, and the honest peers that mute (stop listening to) another peer. Attackers are the last
- * peers of the swarm.
+ * Counts the messages that honest peers refuse or leave out of their average, and the honest peers that mute (stop listening to) another
+ * peer. The attackers are the peers with the highest numbers.
  */
 function attackersNoticed({ hostile, nodes }: SimulateSettings) {
   let refused = 0
@@ -195,7 +195,7 @@ async function readScenarioFile(path: unknown, faults: Fault[]): Promise<{ reado
   }
 }
 
-function described(settings: SimulateSettings, result: SimulationResult, version: string): SimulationReport {
+function simulationReport(settings: SimulateSettings, result: SimulationResult, version: string): SimulationReport {
   const { nodes, mode, learning, peer } = settings
   const { strategy, codec } = result.averaging
   const { environment, algorithm, seed } = peer.run.newRun

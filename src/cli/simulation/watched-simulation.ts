@@ -19,8 +19,8 @@ export interface WatchedSimulation {
 }
 
 /**
- * `opened` is called with the dashboard's URL and token once the swarm is set up. If the server cannot listen, the hook `held` throws
- * GrapevineError `http_address`.
+ * Returns the hooks that feed a simulation's dashboard. `opened` is called with the dashboard's URL and token once the swarm is set up. If
+ * the server cannot listen, the hook `held`, which the simulation awaits, throws GrapevineError `http_address`.
  */
 export function watchSimulation(
   settings: SimulateSettings,

@@ -1,6 +1,6 @@
 /**
- * Recovers flags that npm consumed because no `--` preceded them. The user may have forgotten it, or PowerShell dropped it on the way to
- * npm.ps1. npm leaves such flags in environment variables. Without this, `npm start -- --resume` in PowerShell would create a new run.
+ * Recovers flags that npm consumed because no `--` preceded them. The user may have forgotten the `--`, or PowerShell dropped it on the way
+ * to npm.ps1. npm leaves such flags in environment variables. Without this, `npm start -- --resume` in PowerShell would create a new run.
  */
 import type { Command, Option } from 'commander'
 import { usageError } from '../../util/errors.ts'

@@ -9,7 +9,7 @@ const TAKES_ADDRESS = /[<[]addr(ess)?\b/
  */
 const CONVERTED_ADDRESS = /^[a-z]:(?:\/.*?)??(\/(?:ip[46]|dns[46]?)\/[^/]+(?:\/tcp\b.*)?)$/i
 
-/** Changes what commander has parsed for `command`, before its action reads it. */
+/** Undoes what the shell did to the paths and addresses that commander has parsed for `command`. Call this before the command's action. */
 export function restoreValues(command: Command, platform: string): void {
   const restored = (term: string, value: unknown): unknown => {
     if (Array.isArray(value)) return value.map((one) => restored(term, one))
@@ -21,7 +21,7 @@ export function restoreValues(command: Command, platform: string): void {
     if (command.getOptionValueSource(name) === 'cli')
       command.setOptionValueWithSource(name, restored(option.flags, command.getOptionValue(name)), 'cli')
   }
-  // No command has more than one kind of positional argument, so the first one's placeholder applies to all.
+  // No command has more than one kind of positional argument, so the first argument's placeholder applies to all of them.
   const term = `<${command.registeredArguments[0]?.name()}>`
   command.args = restored(term, command.args) as string[]
   command.processedArgs = restored(term, command.processedArgs) as unknown[]

@@ -11,7 +11,7 @@ import { peerIdBytes } from '../../util/addresses/peer-id.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 
-/** Returns the swarm key, which is given as hex or as a file. Returns null if the swarm has none. */
+/** Returns the swarm key, which is given as hex or as a file. Returns null if the swarm has no key. */
 export async function swarmKeyOf(given: { readonly file: string } | { readonly hex: string } | null): Promise<Uint8Array | null> {
   if (given === null) return null
   return 'file' in given ? readSwarmKey(given.file) : decodeText(given.hex, 'base16')

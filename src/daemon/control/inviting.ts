@@ -1,6 +1,6 @@
 /**
- * Builds the invite token of a running peer. It lists the peer's own addresses, then one address each of two other peers in case this one
- * is gone.
+ * Builds the invite token of a running peer. The token lists the peer's own addresses, and then one address each of two other peers, in
+ * case the inviting peer has left.
  */
 
 import { isLoopback, peerOf, readAddress } from '../../util/addresses/address.ts'
@@ -13,8 +13,8 @@ import type { AccessControl } from './keeping-out.ts'
 const OTHER_PEERS = 2
 
 /**
- * `swarmKey` is included only if `withKey` is set. Without the run's `secret`, peers that join with the token are untrusted. Throws
- * `no_swarm_key`.
+ * Returns the invite token, which includes `swarmKey` only if `withKey` is set. Without the run's `secret`, peers that join with the token
+ * are untrusted. Throws `no_swarm_key` if `withKey` is set and the swarm has no key.
  */
 export function invitation(
   { peer, network }: AccessControl,
@@ -25,12 +25,12 @@ export function invitation(
   if (withKey && swarmKey === null) throw new GrapevineError('no_swarm_key', 'local', 'This swarm has no key: leave out --with-key.')
   // List only trusted peers, because a joiner takes its first parameters from whichever peer answers first.
   const others = peer.membership.addressBook().filter((address) => peer.trusted.may(peerOf(address) ?? '', 'give', 'requested replica'))
-  const addresses = inviting(network.addresses(), others)
+  const addresses = tokenAddresses(network.addresses(), others)
   return encodeInvitation({ run: peer.run.id, addresses, swarmKey: withKey ? swarmKey : null, secret: secret ?? undefined })
 }
 
 /** The addresses for the token. Loopback addresses are left out if there are others, because they are useless on another machine. */
-function inviting(own: readonly string[], known: readonly string[]): readonly string[] {
+function tokenAddresses(own: readonly string[], known: readonly string[]): readonly string[] {
   const mine = reachable(own)
   const self = new Set(own.map(peerOf))
   const onlyHere = mine.every(isLoopback)

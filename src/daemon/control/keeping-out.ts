@@ -38,32 +38,32 @@ export function listPeers({ peer, network, bans }: AccessControl): readonly Peer
 }
 
 /** Bans a peer and disconnects it. The unvalidated `request` has `peer` (an id or a suffix of one), `why`, and `seconds` (or null). */
-export async function banPeer(door: AccessControl, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
+export async function banPeer(access: AccessControl, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
   const { why, seconds } = request
-  const id = meant(door, request.peer)
-  if (id === door.network.id) throw usageError('A peer cannot ban itself; give the id of another one.')
+  const id = namedPeer(access, request.peer)
+  if (id === access.network.id) throw usageError('A peer cannot ban itself; give the id of another one.')
   if (typeof why !== 'string' || why.length > MAX_BAN_WHY) throw usageError(`--why is a text of at most ${MAX_BAN_WHY} characters.`)
   if (seconds !== null && !(typeof seconds === 'number' && Number.isSafeInteger(seconds) && seconds > 0 && seconds <= MAX_BAN_SECONDS)) {
     throw usageError(`--for is a time of at most ${MAX_BAN_SECONDS / 86_400} days; leave it out for a ban without an end.`)
   }
-  await door.bans.ban(id, why, seconds)
-  door.peer.membership.shutOut(id)
-  await door.network.hangUp(id)
+  await access.bans.ban(id, why, seconds)
+  access.peer.membership.shutOut(id)
+  await access.network.hangUp(id)
   return { peer: id }
 }
 
-export async function unbanPeer(door: AccessControl, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
-  const id = meant(door, request.peer)
-  if (!(await door.bans.lift(id))) throw usageError(`Peer ${id} is not banned.`)
+export async function unbanPeer(access: AccessControl, request: Readonly<Record<string, unknown>>): Promise<{ readonly peer: PeerId }> {
+  const id = namedPeer(access, request.peer)
+  if (!(await access.bans.lift(id))) throw usageError(`Peer ${id} is not banned.`)
   return { peer: id }
 }
 
-/** The peer whose id is `text` or ends in it. */
-function meant(door: AccessControl, text: unknown): PeerId {
+/** The full id of the peer that `text` names, either by its id or by the last characters of its id. */
+function namedPeer(access: AccessControl, text: unknown): PeerId {
   if (typeof text !== 'string') throw usageError('No peer was named.')
   if (peerIdBytes(text) !== null) return text
   const ending = text.replace(/^\.+/, '')
-  const matches = ending.length < MIN_PEER_SUFFIX ? [] : listPeers(door).filter(({ id }) => id.endsWith(ending))
+  const matches = ending.length < MIN_PEER_SUFFIX ? [] : listPeers(access).filter(({ id }) => id.endsWith(ending))
   const [only, ...others] = matches
   if (only === undefined || others.length > 0) {
     const what = only === undefined ? 'No peer is' : `${matches.length} peers are`

@@ -6,7 +6,10 @@ import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { MEET_MS } from '../limits.ts'
 
-/** `address` is unvalidated. Fails with a dial error, or with `other_run` after disconnecting from a peer of another run. */
+/**
+ * Dials `address`, which is unvalidated input from the control socket. Fails with a dial error, or with `other_run` after disconnecting
+ * from a peer of another run.
+ */
 export function meet(run: Run, ports: PeerPorts, address: unknown): Promise<{ readonly peer: PeerId }> {
   const { network, clock } = ports
   if (typeof address !== 'string') throw usageError('No address was given.')

@@ -20,8 +20,8 @@ export interface PolicyKeeping {
 }
 
 /**
- * Starts serving and storing best policies. A run that the user's own training loop trains does neither, because Grapevine cannot play its
- * policy.
+ * Starts serving this peer's best policy to trusted peers, and storing theirs. Neither happens if a custom training loop trains the run,
+ * because Grapevine cannot play such a policy.
  */
 export async function keepPolicies(
   options: Omit<SwarmPoliciesOptions, 'roster'>,

@@ -1,4 +1,7 @@
-/** A daemon's evaluation environment from start to use: it is loaded first, checked once the run's environment is known, and then recorded. */
+/**
+ * Manages a daemon's evaluation environment (`--eval-env`). The environment is loaded first, checked once the training environment is
+ * known, and then recorded in the data folder.
+ */
 
 import { inOrderOf } from '../../envs/fit/spaces.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../peer/run/run.ts'
@@ -47,7 +50,7 @@ export class EvalEnv {
     }
   }
 
-  /** The environment that was given, or else the one that the data folder records for `run`. Null if there is neither. */
+  /** The evaluation environment that the user gave, or else the one that the data folder records for `run`. Null if there is neither. */
   async of(run: Run, { storage, network }: PeerPorts, warn: (code: string, message: string) => void): Promise<LoadedEnvironment | null> {
     const settings = await withRememberedEvalEnv(this.#settings, storage, run.id)
     if (!hasEvalEnv(settings)) return null

@@ -1,6 +1,7 @@
 /**
- * Decides how many instances and workers the evaluation environment gets. Like any custom environment it gets no more instances than
- * training, and only one if a second cannot be created. Its steps are timed, because they may be far slower than those of training.
+ * Decides how many instances and workers the evaluation environment gets. Like any custom environment, it gets no more instances than
+ * training, and only one instance if a second cannot be created. Its steps are timed, because they may be far slower than those of
+ * training.
  */
 import { hasIndex } from '../../envs/indexed.ts'
 import { findEnvironment } from '../../envs/registry.ts'
@@ -47,7 +48,7 @@ async function surveyed(
     const { differs, stepMs } = await surveyOf(id, module, options, { instances, depth: 'brief' })
     return { instances: differs === 'state' ? 1 : instances, stepMs }
   } catch (error) {
-    // Any other failure recurs in the first evaluation, which reports it.
+    // `besideOthers` means that a second instance could not be created. Any other failure recurs in the first evaluation, which reports it.
     return { instances: error instanceof GrapevineError && error.data.besideOthers === true ? 1 : instances, stepMs: 0 }
   }
 }

@@ -9,8 +9,9 @@ import { GrapevineError } from '../../util/errors.ts'
 import { type Environment, evalEnvBeside, loadEvalEnv, ofEvalEnv } from './load.ts'
 
 /**
- * Returns the spaces of training, and the differences that the user may not have meant. Throws `usage` if the spaces differ. Each
- * environment is created once, and closed before the next.
+ * Checks that one policy can act in both the training and the evaluation environment, and throws `usage` if their spaces differ. Returns
+ * the training spaces, and `remarks` on other differences that the user may not have intended. Each environment is created once, and closed
+ * before the next.
  */
 export async function requireFit(trained: Environment, evaluated: Environment): Promise<{ spaces: StatedSpaces; remarks: string[] }> {
   const there = await probe(trained, trained.options)
@@ -22,7 +23,9 @@ export async function requireFit(trained: Environment, evaluated: Environment): 
   throw new GrapevineError('usage', 'local', message)
 }
 
-/** The checks that are possible without a run's manifest, for `--dry-run` and before files are copied to hosts. */
+/**
+ * Checks the evaluation environment as far as that is possible before a run exists: for `--dry-run`, and before files are copied to hosts.
+ */
 export async function checkEvalEnv(settings: PeerSettings): Promise<void> {
   const named = await loadEvalEnv(settings)
   if (!hasEvalEnv(settings) || !('newRun' in settings.run) || settings.continues) return

@@ -14,12 +14,15 @@ import { GrapevineError } from '../../util/errors.ts'
 
 export type Environment = LearnerSettings['environment']
 
-/** An environment that is registered in this thread. Other threads register `module` first. */
+/** An environment that is registered in this thread. Another thread must load `module` before it can create the environment. */
 export interface LoadedEnvironment extends Environment {
   readonly module: OwnModule | undefined
 }
 
-/** Null without `--eval-env`. The environment inherits only the interpreter from training. Throws as `ownEnvironment` does. */
+/**
+ * Loads the environment that `--eval-env` names, or returns null without that flag. Of the training environment's options, it inherits only
+ * the Python interpreter. Throws as `ownEnvironment` does.
+ */
 export async function loadEvalEnv({ evalEnv, evalEnvOptions = {}, environmentOptions }: PeerSettings): Promise<LoadedEnvironment | null> {
   if (evalEnv === undefined) return null
   const inPython = namedSource(evalEnv)?.inPython === true
@@ -37,17 +40,18 @@ export function evalEnvBeside(trained: Environment, named: LoadedEnvironment | n
     const own = readArguments(withRanges(settings.evalEnvOptions ?? {}), sourceOf(id).inPython)
     return { ...trained, options: { ...options, ...own }, module: settings.modules[0] }
   }
-  // A network that was trained on trials needs their inputs in any environment, and one for a Sequence its padding.
+  // Two options shape the network's input, so they are carried over from training: the number of episodes in a trial (episodes that the
+  // policy sees as one), and the number of rows to which a Sequence observation is padded.
   const kept = Object.entries(options).filter(([name]) => name === TRIAL_EPISODES || name === MAX_ROWS_OPTION)
   return { ...trained, ...named, options: { ...Object.fromEntries(kept), ...named.options } }
 }
 
-/** The id that the environment would have as `--env`. */
+/** The id of an evaluation environment without its suffix, which is the id that the same environment has when `--env` names it. */
 export function plainId(id: string): string {
   return id.endsWith(EVAL_ID_SUFFIX) ? id.slice(0, -EVAL_ID_SUFFIX.length) : id
 }
 
-/** Rethrows an environment's error, saying which environment it is about. */
+/** Rethrows an error with a message that says that it came from the evaluation environment. */
 export function ofEvalEnv(error: unknown): never {
   if (!(error instanceof GrapevineError)) throw error
   const message = `The evaluation environment cannot be used. ${withEvalEnvAdvice(error.message)}`

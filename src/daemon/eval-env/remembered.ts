@@ -1,4 +1,4 @@
-/** Keeps a run's evaluation environment across restarts, so that its best policy is never chosen elsewhere by accident. */
+/** Keeps a run's evaluation environment across restarts, so that the best policy is never chosen in another environment by accident. */
 import { isDeepStrictEqual } from 'node:util'
 import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
 import type { Storage } from '../../ports/storage.ts'
@@ -10,7 +10,10 @@ import { GrapevineError } from '../../util/errors.ts'
 import { type LoadedEnvironment, plainId } from './load.ts'
 import { isRegistered } from './stored.ts'
 
-/** The settings with the run's recorded evaluation environment, unless they have one. Throws `usage` if that is code which was not named. */
+/**
+ * Adds the run's recorded evaluation environment to the settings, unless they already name an evaluation environment. Throws `usage` if the
+ * recorded environment is custom code that the user has not named again.
+ */
 export async function withRememberedEvalEnv(settings: PeerSettings, storage: Storage, run: string): Promise<PeerSettings> {
   const { evalEvery, observe, hosts, modules } = settings
   if (hasEvalEnv(settings) || evalEvery === 0 || (observe && hosts === undefined)) return settings
@@ -30,7 +33,10 @@ export async function withRememberedEvalEnv(settings: PeerSettings, storage: Sto
   return { ...settings, evalEnv: named?.file ?? id ?? undefined, evalEnvOptions }
 }
 
-/** `named` is the result of `loadEvalEnv`. Returns true if the run was evaluated in another environment before. */
+/**
+ * Records the evaluation environment in the data folder. `named` is the result of `loadEvalEnv`. Returns true if the run was evaluated in
+ * another environment before.
+ */
 export async function rememberEvalEnv(
   settings: PeerSettings,
   named: LoadedEnvironment | null,
@@ -42,7 +48,7 @@ export async function rememberEvalEnv(
     ...(named?.module && { module: { file: named.module.file, version: named.module.version } }),
     options: Object.fromEntries(Object.entries(settings.evalEnvOptions ?? {}).filter(([name]) => !LOCAL_OPTIONS.includes(name))),
   }
-  // Naming the environment again is the remedy for a damaged record.
+  // Ignore a damaged record, because the user repairs it by naming the environment again, which leads here.
   const before = await loadEvalEnvRecord(storage, run).catch(() => null)
   await saveEvalEnvRecord(storage, run, record)
   const identity = ({ id, module, options }: EvalEnvRecord): unknown[] => [id, module?.version, options]

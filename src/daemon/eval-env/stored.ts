@@ -1,6 +1,7 @@
 /**
- * Finds the environment in which a data folder's policies are compared. As for the training environment, the folder's options are trusted,
- * but the folder never names code to run: the user must have named a custom environment, so call this after `--env` has been loaded.
+ * Finds the environment in which a data folder's policies are compared. The options stored in the folder are trusted, as they are for the
+ * training environment, but code is never loaded just because the folder names it. The user must name a custom environment, so call this
+ * after `--env` has been loaded.
  */
 
 import { newRunOptions } from '../../envs/python/tasks/atari.ts'
@@ -14,8 +15,8 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 /**
- * Null if the run has no evaluation environment. A choice without `id` is the training environment with other options. Throws `usage` if
- * the evaluation environment is custom code that has not been named here.
+ * Returns the run's evaluation environment, or null if it has none. A result without `id` means the training environment with other
+ * options. Throws `usage` if the evaluation environment is custom code that this process has not loaded.
  */
 export async function storedEvalEnv(folder: string, runId: string, namedId?: string): Promise<EnvironmentChoice | null> {
   const record = await loadEvalEnvRecord(folderStorage(folder), runId)
@@ -23,7 +24,8 @@ export async function storedEvalEnv(folder: string, runId: string, namedId?: str
   const { id, module } = record
   const options = newRunOptions(id ?? '', withRanges(record.options))
   if (id === null) return { options }
-  // The process that trains has loaded it as `--eval-env`. The same code may also have been named under another id, as Python's pickles are.
+  // In the process that trains, `--eval-env` has registered the environment with EVAL_ID_SUFFIX. In another process the same code may be
+  // registered under its plain id or under another id, as happens with pickled Python environments.
   const here = [id + EVAL_ID_SUFFIX, id, ...(module && namedId ? [namedId] : [])].find((one) => isRegistered({ ...record, id: one }))
   if (here !== undefined) return { id: here, options, hasAllOptions: true }
   const message = `The run is evaluated in the custom environment ${module?.file ?? id}, and a data folder never names code to run; name it, unchanged, with ${flag('env')}.`
@@ -35,7 +37,7 @@ export function isRegistered({ id, module }: EvalEnvRecord): boolean {
   if (id === null) return true
   try {
     const { version } = findEnvironment(id)
-    // Python's `train` may have put `eval-` before the name of the pickle.
+    // Python's `train` may have put `eval-` before the file name of a pickled environment, so accept the version without that prefix too.
     return module === undefined || [module.version, module.version.replace(/^\.\/eval-/, './')].includes(version)
   } catch (error) {
     if (error instanceof GrapevineError) return false

@@ -1,6 +1,6 @@
 /**
  * The clean-up steps of a daemon. They run one at a time, newest first, and calls of `close` do not overlap. A step that fails is logged
- * and the next one runs. After STOP_TIMEOUT_MS in total, all remaining steps start without waiting for each other, and get STOP_GRACE_MS
+ * and the next step runs. After STOP_TIMEOUT_MS in total, all remaining steps start without waiting for each other, and get STOP_GRACE_MS
  * more to finish.
  */
 

@@ -1,12 +1,12 @@
-/** Which ports are free on this machine, and which ones a daemon holds. */
+/** Finds out which TCP ports are free on this machine, and which ports a daemon holds. */
 import { createServer } from 'node:net'
 
-/** The port of a URL that names none. */
+/** The port of an HTTP URL that does not state its port. */
 const DEFAULT_HTTP_PORT = 80
 
 /**
  * Replaces port 0 in `listen` with `port`, if that port is free on every listed host. The caller passes the port of the last start, because
- * other peers still know that one.
+ * other peers still know that port.
  */
 export async function withPort(listen: readonly string[], port: number | null): Promise<readonly string[]> {
   const hosts = listen.flatMap((address) => /^\/ip[46]\/([^/]+)\/tcp\/0$/.exec(address)?.[1] ?? [])
@@ -34,7 +34,7 @@ export function tcpOf(address: string): { readonly host: string; readonly port: 
   return host === undefined || address.includes('/p2p-circuit') ? null : { host, port: Number(port) }
 }
 
-/** The TCP ports of a daemon. `addresses` has those that the system chose for port 0 in `listen`. */
+/** The TCP ports on which a daemon listens. `addresses` supplies the ports that the system chose where `listen` has port 0. */
 export function heldPorts(listen: readonly string[], addresses: readonly string[], dashboardUrl: string | undefined): number[] {
   const ofDashboard = dashboardUrl === undefined ? [] : [Number(new URL(dashboardUrl).port || DEFAULT_HTTP_PORT)]
   return [...[...listen, ...addresses].flatMap((address) => tcpOf(address)?.port ?? []), ...ofDashboard]

@@ -63,7 +63,7 @@ export class Life {
       await this.closers.close()
       // After an interruption, report the interruption and not the error that it caused.
       const reason = this.#leaving.signal.aborted ? this.#leaving.signal.reason : error
-      // If a stop is in progress, it settles `finished` itself.
+      // If `stop` has been called, that call settles `finished`.
       if (this.#stopping === null) this.#finish.reject(reason)
       throw reason
     } finally {
@@ -71,7 +71,7 @@ export class Life {
     }
   }
 
-  /** Aborts a start that is in progress. Closing what it has opened also ends whatever it is waiting for. */
+  /** Aborts a start that is in progress. Closing the resources that the start has opened also ends whatever the start is waiting for. */
   async #interrupt(reason: unknown): Promise<void> {
     this.#leaving.abort(reason)
     await this.closers.close()

@@ -76,7 +76,8 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const allowed = allow === null ? null : await readAllowList(allow)
   const clock = patientClock({ ...systemClock, cpuMs: threadCpuMs })
   life.closers.push(() => clock.stop())
-  // Exit with a checkpoint before the system kills the process, which would lose more.
+  // When memory runs short, write a checkpoint and exit. If the system killed the process instead, all training since the last checkpoint
+  // would be lost.
   const limitBytes = settings.memoryLimitBytes ?? defaultMemoryLimit()
   life.closers.push(watchMemory(limitBytes, (usedBytes) => opener.fail(outOfMemory(usedBytes, limitBytes), 'out of memory')))
   const admits = (peer: PeerId) => (allowed === null || allowed.has(peer)) && !bans.has(peer)

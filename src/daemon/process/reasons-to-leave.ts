@@ -19,17 +19,23 @@ const GIB = 1_073_741_824
 
 /**
  * The interval between checks of the run's clock, in milliseconds. That clock holds the run's training time, which the peers share. A
- * single timer would not do, because the clock jumps forward when another peer's is ahead.
+ * single timer would not do, because the clock jumps forward when another peer's clock is ahead.
  */
 const CLOCK_LOOK_MS = 1_000
 
-/** The time that a peer has for its verdict when it is asked to stop, in milliseconds. With the shutdown, it fits in PEER_STOP_MS. */
+/**
+ * The time that a peer has for its final evaluation when it is asked to stop, in milliseconds. Together with the shutdown, this must fit in
+ * PEER_STOP_MS (launch/limits.ts), after which a launched peer is killed.
+ */
 const STOP_VERDICT_MS = 3_000
 
 /** The longest that a peer delays its end, in milliseconds, until its neighbours have heard that the run is over. */
 const INFORM_MS = 1_000
 
-/** Pauses training for the final evaluation, and waits a short time for it. A learner that fails reports that itself. */
+/**
+ * Pauses training for the final evaluation, and waits up to STOP_VERDICT_MS for that evaluation. An error from pausing is ignored, because
+ * the daemon reports a failed learner elsewhere.
+ */
 export async function concludeBriefly(peer: Peer, keeper: Keeper, clock: Clock): Promise<void> {
   const { evaluations, run } = peer
   if (evaluations?.obstacle !== null) return
@@ -38,7 +44,10 @@ export async function concludeBriefly(peer: Peer, keeper: Keeper, clock: Clock):
   await within(clock, STOP_VERDICT_MS, concluded)
 }
 
-/** Frees training's instances for the final evaluation. The run is saved first, because its replay buffer ends with them. */
+/**
+ * Closes the training environments, so that the final evaluation can create its own instances. The run is saved first, because the replay
+ * buffer is discarded with the environments.
+ */
 async function closeTraining({ run }: Peer, keeper: Keeper): Promise<void> {
   await keeper.saveFinished()
   await run.learner.closeEnvironments?.().catch(() => undefined)
@@ -50,13 +59,18 @@ export function outOfMemory(usedBytes: number, limitBytes: number): GrapevineErr
   return new GrapevineError('out_of_memory', 'local', message, { usedBytes, limitBytes })
 }
 
-/** The error for the older of two peers with the same identity. It must exit, because other peers listen only to the newer one. */
+/**
+ * The error for the older of two peers with the same identity. The older peer must exit, because other peers listen only to the newer peer.
+ */
 export function identityInUse(): GrapevineError {
   const message = `Another peer began later with the identity of this one, from a copy of its data folder: others hear only that one, and this one exits; give each a separate folder (${flag('data-dir')}).`
   return new GrapevineError('identity_in_use', 'local', message)
 }
 
-/** For too many rows, the error with the command that continues the run in `folder` with more. Any other error is returned as it is. */
+/**
+ * If a Sequence observation had more rows than `maxRows`, returns the error with a command that continues the run in `folder` with a larger
+ * `maxRows`. Any other error is returned unchanged.
+ */
 export function withContinuation(error: unknown, settings: CommandSettings, manifest: RunManifest | undefined, folder: string): unknown {
   if (!isTooManyRows(error) || manifest === undefined || manifest.program) return error
   const advice = continueWithRows(settings, manifest, folder, roomFor(Number(error.data.rows)))
@@ -98,7 +112,7 @@ export function watchUntil(
     isLeaving = true
     const informed = peer.overview?.end(reason)
     // Pause training and finish the final evaluation before leaving. At a step limit, the learner has already paused. An error is ignored
-    // here, because a learner that fails reports that itself.
+    // here, because the daemon reports a failed learner elsewhere.
     if (peer.evaluations !== null && !isAtLimit) await learner.hold().catch(() => undefined)
     others.concluding?.()
     await peer.evaluations?.conclude(reason === 'solved' || reason === 'success', () => closeTraining(peer, keeper))
@@ -120,7 +134,7 @@ export function watchUntil(
     ends.push(peer.succeeded.on(() => stopAtGoal('success')))
     ends.push(learner.onProgress(successWatch(until.rate, learner.progress(), { stop: stopAtGoal, ...others })))
   }
-  // This rejects if the peer stops for another reason.
+  // The promise of `plateau` rejects if the peer stops for another reason, which is not an error.
   if ('plateau' in until)
     peer.plateau().then(
       () => stop('plateau'),
@@ -141,7 +155,10 @@ export function watchUntil(
   }
 }
 
-/** Stops a peer that follows the run's budget at its limits, or when a neighbour reports the end. */
+/**
+ * Stops a peer that has no stop condition of its own when the run's step or time budget is used up, or when a neighbour reports that the
+ * run has ended. The returned function stops the watch.
+ */
 function followBudget(clock: Clock, peer: Peer, ends: Ends): () => void {
   let watches: (() => void)[] = []
   const release = () => {
@@ -166,8 +183,8 @@ function followBudget(clock: Clock, peer: Peer, ends: Ends): () => void {
 
 /**
  * Watches `--until minutes`. If the run's schedules, such as the learning rate's, depend on time instead of steps, the minutes count from
- * the run's start. Otherwise a launcher's `deadline` for the same minutes applies. In all other cases the minutes count from now, as they
- * also do if this peer only observes, or if they are fewer than the schedules' duration.
+ * the run's start. Otherwise the `deadline` that `start --hosts` stored applies, if it is for the same number of minutes. In all other
+ * cases the minutes count from now, as they also do if this peer only observes, or if the limit is shorter than the schedules.
  */
 function watchMinutes(
   minutes: number,

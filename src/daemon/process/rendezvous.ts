@@ -53,7 +53,7 @@ export async function meetAtRendezvous(settings: PeerSettings, { clock, closers,
     if (!(await answers(rendezvous, signal))) absentMs = clock.now()
     else if (clock.now() - absentMs >= RENDEZVOUS_SILENCE_MS) {
       if (claimed === 'occupied') throw foreignListener(rendezvous)
-      // From another machine a silent program looks like a creator that is busy loading its environment.
+      // Only warn, because from another machine a program that does not answer looks like a creator that is busy loading its environment.
       const found = `A program listens at the rendezvous ${host}:${port} and does not answer as a peer. This peer keeps trying`
       warn('rendezvous_waits', `${found}; if that is another program, ${otherPort(host)}.`)
       return joining
@@ -81,8 +81,9 @@ function otherPort(host: string): string {
 }
 
 /**
- * Tries to claim the address. `taken`: it belongs to another machine or another creator, or its name does not resolve yet, as for a pod
- * that is still starting. `occupied`: it belongs to this machine, but another program uses the TCP port.
+ * Tries to claim the address. Returns `taken` if the address belongs to another machine or another creator, or if its name does not resolve
+ * yet, as for a pod that is still starting. Returns `occupied` if the address belongs to this machine, but another program uses the TCP
+ * port.
  */
 async function claim({ host, port }: Rendezvous): Promise<{ readonly listen: string; release(): void } | 'taken' | 'occupied'> {
   const found = await lookup(host, { order: 'ipv4first' }).catch(() => null)

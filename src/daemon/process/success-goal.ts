@@ -10,7 +10,7 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export interface Ends {
-  /** Called when the final evaluation begins, which `stop` follows. */
+  /** Called when the final evaluation begins. `stop` is called after that evaluation. */
   concluding?(): void
   stop(reason: string): void
   fail(error: GrapevineError): void
@@ -31,8 +31,8 @@ const MAX_QUIETLY_UNREPORTED = 5
 const REMEDY = `let the last step of every episode return an info with ${SUCCESS} true or false`
 
 /**
- * Returns a progress listener that watches for the goal. It fails with `no_success` if none of a whole window of episodes after `start` had
- * the key.
+ * Returns a progress listener that calls `ends.stop` when the success rate is reached. It calls `ends.fail` with `no_success` if none of
+ * the first EPISODE_WINDOW episodes after `start` reported `is_success`.
  */
 export function successWatch(rate: number, start: Seen, ends: Ends): (progress: Seen) => void {
   let isReported = start.successes !== undefined

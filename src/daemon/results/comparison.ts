@@ -1,6 +1,7 @@
 /**
- * Chooses the best of a run's saved policies by letting them play the same episodes with greedy actions. The latest one stays unless another
- * beats it beyond noise. A comparison that cannot be played is no error: the user is told which policy is taken instead, and why.
+ * Chooses the best of a run's saved policies by letting them play the same episodes with greedy actions. The latest policy is kept unless
+ * another beats it by more than noise explains. If the comparison cannot be played, nothing is thrown: a warning says which policy is taken
+ * instead, and why.
  */
 
 import { join } from 'node:path'
@@ -39,21 +40,24 @@ export interface Comparing {
   readonly choice?: EnvironmentChoice
   /** The module of a custom network. */
   readonly network?: string | null | undefined
-  /** True if the user has asked for the policies to be played, so that even a real system may be stepped. */
+  /**
+   * True if the user has asked for the policies to be played. The environment is then stepped even if it may be a real system, such as a
+   * robot.
+   */
   readonly isAsked?: boolean
-  /** Gets what the user must know about the result, in whole sentences. */
+  /** Called with each warning about the result, in whole sentences. */
   readonly warn: (message: string) => void
   readonly progress?: EvaluationProgress | undefined
 }
 
 export interface Compared extends RunCheckpoint {
-  /** The returns in the comparison, if one was played. */
+  /** The policy's returns in the comparison. Absent if no comparison was played. */
   readonly score?: Score
 }
 
 type PlayedFacts = PolicyFacts & { readonly inEvalEnv: boolean }
 
-/** `contenders` are distinct, and the latest comes first. A single one is not played. */
+/** Returns the best of `contenders`, which must be distinct, with the latest first. A single contender is returned without playing. */
 export async function bestOf(contenders: readonly RunCheckpoint[], how: Comparing): Promise<Compared> {
   let holder: Compared = contenders[0]!
   if (contenders.length === 1) return holder
@@ -70,7 +74,7 @@ export async function bestOf(contenders: readonly RunCheckpoint[], how: Comparin
   return holder
 }
 
-/** Yields the leading policy after each challenger's turn. */
+/** Compares each further contender (a challenger) with the best so far (the holder), and yields the better policy after each comparison. */
 async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): AsyncGenerator<Compared> {
   const players = contenders.map((saved) => {
     const { state } = saved.checkpoint
@@ -82,7 +86,7 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
   const copies = instancesWithin(MAX_EVALUATION_ROWS, facts)
   const evaluator = new SavedEvaluator(facts, engine, copies)
   const trained = holder.saved.checkpoint.facts
-  // If no episode has ever ended, the returns of equally many steps are compared.
+  // If no training episode has ever ended, the policies are compared by their returns over a fixed number of steps.
   const isEndless = trained.episodes === 0
   const mostLength = Math.max(CUT.least, isEndless ? 0 : Math.ceil((CUT.times * trained.steps) / trained.episodes))
   const giveUpAtMs = systemClock.now() + GIVE_UP_MS
@@ -109,7 +113,8 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
     for (const challenger of players.slice(1)) {
       steps = 0
       const wins = await contest.wins(challenger, holder, ({ state, nextMs }) => {
-        // Most of the time is kept for a challenger that leads, since further episodes seldom change another standing.
+        // Only a challenger that is ahead may use the whole budget of steps and time, because more episodes seldom change any other
+        // outcome.
         const share = state === 'leads' ? 1 : FOLLOW_UP_SHARE
         return steps < share * MOST_PAIR_STEPS && nextMs < share * (endMs - systemClock.now())
       })
@@ -122,8 +127,9 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
 }
 
 /**
- * The policy's facts with the environment of the comparison: the run's evaluation environment, or else that of training. The environment
- * that the user names may hold a test set, on which no policy should be chosen, so it serves only where that of training cannot be created.
+ * The policy's facts with the environment of the comparison: the run's evaluation environment, or else the training environment. The
+ * environment that the user names may hold a test set, on which no policy should be chosen, so it is used only if the training environment
+ * cannot be created.
  */
 async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice = {}, isAsked, warn }: Comparing): Promise<PlayedFacts> {
   const manifest = decodeManifest(checkpoint.manifestBytes)
@@ -132,7 +138,8 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
   const playedIn = (chosen: EnvironmentChoice): { readonly facts: PlayedFacts; readonly differs: boolean } => {
     const { played, differences } = playedHere(fromCheckpoint(checkpoint, from, chosen), chosen, true)
     const { environment } = played.facts
-    // Giving an evaluation environment allows evaluations in it, but a running peer may be using the simulators of {index}.
+    // By giving an evaluation environment, the user has allowed playing in it. The exception is an environment with `{index}` in its
+    // options, whose numbered simulators a running peer may be using.
     if (!isAsked && (stored === null ? mayBeRealSystem(environment, manifest.algorithm) : hasIndex(environment.options)))
       throw new Error(REAL_SYSTEM)
     const yields = !isAsked && stored === null
@@ -152,7 +159,7 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
   }
 }
 
-/** `stored` with those options of `named` that only say how Python runs on this machine. */
+/** Returns `stored` with the options of `named` added that only say how Python runs on this machine, such as the interpreter. */
 export function withLocalOptions(stored: EnvironmentChoice, named: EnvironmentChoice): EnvironmentChoice {
   if (stored.id !== undefined && !sourceOf(stored.id).inPython) return stored
   const local = Object.entries(named.options ?? {}).filter(([name]) => LOCAL_OPTIONS.includes(name))

@@ -3,10 +3,13 @@
 /** The seed from which each round's seed is derived. It is fixed, so that loading twice gives the same policy. */
 export const COMPARISON_SEED = 1
 
-/** The fewest episodes of the first round. With fewer, not even a collapse is beyond noise. */
+/** The fewest episodes of the comparison's first round. With fewer, even a collapsed policy cannot be told apart from noise. */
 export const FIRST_EPISODES = 8
 
-/** Two policies begin no further round after this many steps. Where steps are cheap this limit comes first, so the clock decides nothing. */
+/**
+ * The comparison of two policies begins no further round after this many steps. In a fast environment this limit is reached before the time
+ * limit, so the result does not depend on the machine's speed.
+ */
 export const MOST_PAIR_STEPS = 50_000
 
 /** The time for the rounds after the first, of all policies together, in milliseconds. An export then takes about 20 s at most. */

@@ -1,9 +1,9 @@
 /**
- * The one way from a data folder to its policy, for all commands and both libraries. It covers the whole run:
+ * Loads the policy of a data folder. All commands and both libraries use this module, which covers the whole run:
  *
  * 1. A running peer saves a checkpoint, and the results of `--hosts` are fetched.
  * 2. The last policy is the one with the most updates, whichever peer has it.
- * 3. The best policy wins a comparison (comparison.ts), unless the run has settled that at its end.
+ * 3. The best policy is chosen by a comparison (comparison.ts), unless the run's final evaluation has already chosen it.
  *
  * Whatever is missing from the result is reported to `warn`.
  */
@@ -24,7 +24,7 @@ import { bestOf, type Compared, type Comparing } from './comparison.ts'
 export interface RunRequest extends Comparing {
   /** The first digits of the run's id. By default, the most recently saved run is used. */
   readonly run?: string
-  /** If undefined, the hosts' results are taken as the folder has them. */
+  /** Fetches the results of the peers launched with `--hosts`. If undefined, the results that are already in the folder are used. */
   readonly fetchHosts: FetchHosts | undefined
 }
 
@@ -38,14 +38,17 @@ export interface Chosen extends Compared {
   readonly hosts: FetchedHosts['hosts']
 }
 
-/** Asks the folder's daemon, if one runs, to write a checkpoint now. */
+/** If a daemon runs in the folder, asks it to write a checkpoint now. */
 export async function saveNow({ path, warn }: Pick<RunRequest, 'path' | 'warn'>): Promise<void> {
   await askDaemon(path, 'checkpoint').catch((error: unknown) => {
     if (error instanceof GrapevineError && error.code === 'timeout') warn(`${error.message} Its last checkpoint is taken.`)
   })
 }
 
-/** Brings the folder up to date. Throws `bad_checkpoint` and `no_checkpoint`, the latter also if only unreachable hosts have trained. */
+/**
+ * Fetches the hosts' results, has a running daemon save, and returns the run's checkpoints. Throws `bad_checkpoint` and `no_checkpoint`,
+ * the latter also if only unreachable hosts have trained.
+ */
 export async function updatedRun(request: RunRequest): Promise<UpdatedRun> {
   const { path, run = '', fetchHosts, warn } = request
   const fetched = (await fetchHosts?.({ path, run })) ?? { hosts: [], current: new Map() }
@@ -66,7 +69,10 @@ export async function updatedRun(request: RunRequest): Promise<UpdatedRun> {
   return { ...found, fetched }
 }
 
-/** Needs no environment, except to compare policies. Throws as `updatedRun` does. */
+/**
+ * Returns the checkpoint that `of` selects in a data folder. The environment is created only if policies must be compared. Throws as
+ * `updatedRun` does.
+ */
 export async function chosenCheckpoint(of: WhichReplica, request: RunRequest): Promise<Chosen> {
   keepCopiesIn(request.path)
   const storage = folderStorage(resolve(request.path))

@@ -4,7 +4,10 @@ import { choosingPlay } from '../search-result.ts'
 import { playSwarm, swarmPolicies } from '../swarm-best.ts'
 import { type RunRequest, runPolicy, updatedRun } from './run-policy.ts'
 
-/** The winner of a search comes with the run's `manifest`. Throws as `runPolicy` does, and in a search the errors of playing. */
+/**
+ * Loads the policy that a path stands for by default: the run's best policy, or the winner of a hyperparameter search. The winner comes
+ * with the run's `manifest`. Throws as `runPolicy` does, and for a search also passes on the errors of playing the candidates.
+ */
 export async function usualPolicy(request: RunRequest): Promise<SavedPolicy & { readonly manifest?: Manifest }> {
   const { path, run } = request
   if (!(await isSearchFolder(path, run))) return runPolicy('best', request)
