@@ -1,7 +1,7 @@
 /**
- * Remote calls between the launcher, which starts peers on other machines, and its agent, the helper program that it runs on each such
- * host, over ssh's stdin and stdout, as one JSON object per line. Other lines are skipped, because a login script may print at any time.
- * After `end`, all pending and future calls reject with its reason.
+ * Remote calls between the launcher and its agent. The launcher starts peers on other machines (hosts), and the agent is the helper program
+ * that it runs on each host. The calls travel over ssh's stdin and stdout, as one JSON object per line. Other lines are skipped, because a
+ * login script may print at any time. After `end`, all pending and future calls reject with the reason given to `end`.
  */
 import { once } from 'node:events'
 import type { Writable } from 'node:stream'
@@ -87,7 +87,7 @@ export class Channel {
   }
 }
 
-/** `cause` is printed after the host's name on one line, and should end with the fix. */
+/** Creates a `host_failed` error. `cause` is printed after the host's name on one line, and should end with the fix. */
 export function hostFailure(cause: string): GrapevineError {
   return new GrapevineError('host_failed', 'network', cause)
 }

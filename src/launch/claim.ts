@@ -27,7 +27,9 @@ export interface Claim {
   readonly held: DataFolder | null
 }
 
-/** Throws `data_dir_in_use` and `data_dir`. */
+/**
+ * Chooses the data folder and locks it, unless a launcher that this start replaces still holds it. Throws `data_dir_in_use` and `data_dir`.
+ */
 export async function claimFolder(
   settings: PeerSettings,
   ssh: Ssh,
@@ -55,8 +57,8 @@ export async function claimFolder(
 }
 
 /**
- * The default data folder whose launched peers are on one of the hosts in the settings, or null if there is none. If there are several, the
- * one that `--init-from` names is preferred.
+ * The default data folder that has launched peers on any of the hosts in the settings, or null if there is no such folder. If there are
+ * several, the folder that `--init-from` names is preferred.
  */
 async function earlierFolder({ hosts = [], initFrom }: PeerSettings): Promise<string | null> {
   const folders = (await launchingFolders()).filter(({ record }) =>

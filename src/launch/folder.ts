@@ -17,8 +17,8 @@ import { GrapevineError, messageOf } from '../util/errors.ts'
 import { SWARM_KEY_BYTES } from '../wire/limits.ts'
 
 /**
- * Adds a swarm key to the settings, so that a swarm across several machines is private. The user's key is used if there is one; otherwise
- * the data folder keeps one key for all its runs. No key is added if all hosts are local, or the peer listens only on loopback.
+ * Adds a swarm key to the settings, so that a swarm across several machines is private. A key that the user gave is kept; otherwise the
+ * data folder keeps one key for all its runs. No key is added if all hosts are local, or the peer listens only on loopback.
  */
 export async function withSwarmKey(settings: PeerSettings, folder: string): Promise<PeerSettings> {
   if (settings.swarmKey !== null || settings.listen.every(isLoopback) || !hasRemote(settings.hosts)) return settings

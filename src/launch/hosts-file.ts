@@ -26,7 +26,7 @@ export async function withHostsFiles<Values>(values: Values): Promise<Values> {
   return { ...values, hosts: (await Promise.all(entries)).flat() }
 }
 
-/** Whether a value of `hosts` names a file. A pipe counts, and so does a missing file whose name cannot be a host name. */
+/** Whether a value of `hosts` names a file. A pipe counts as a file, and so does a missing file whose name cannot be a host name. */
 async function isFile(text: string): Promise<boolean> {
   if (isLocal({ name: text })) return false
   const found = await stat(text).catch(() => null)
@@ -44,7 +44,7 @@ async function readHostsFile(path: string): Promise<Host[]> {
     const entries =
       line
         .replace(/(^|\s)#.*/, '')
-        // A path in a field may have a # of its own.
+        // Also remove a comment that has no space before its #, except after a field such as `python=`, whose path may contain a #.
         .replace(/^([^=#]*|[^#]*cores=\d+)#.*/, '$1')
         .replaceAll('\t', ' ')
         .match(ENTRY) ?? []

@@ -1,7 +1,7 @@
 /**
- * The launcher is the process that the user started with `--hosts`. This is its side of one host: it prepares the host (connect, copy,
- * check), starts its peers and stops them, all over one connection. No method throws. Every failure becomes one `host` event with the cause
- * and the fix.
+ * The launcher is the process that the user started with `--hosts`. This module is the launcher's side of one host: it prepares the host
+ * (connect, copy, check), and starts and stops the host's peers, all over one connection. No method throws. Every failure becomes one
+ * `host` event with the cause and the fix.
  */
 
 import { createReadStream } from 'node:fs'
@@ -42,11 +42,11 @@ export interface HostContext {
   readonly record: HostRecord
   readonly ssh: Ssh
   readonly emit: (event: HostEvent) => void
-  /** Absent if no peers will be started. */
+  /** Polls the hosts and stores their answers. Absent if no peers will be started. */
   readonly watch?: HostsWatch
   /** True if the launcher itself does not train. */
   readonly observes?: boolean
-  /** The names of the hosts that were given back with `stop --host` since the launcher started. */
+  /** The names of the hosts that the user has removed from the run with `stop --host` since the launcher started. */
   readonly givenBack?: () => readonly string[]
   /** Called if a peer was killed or the connection was lost. Returns whether the launcher will restart the host's peers. */
   readonly restart?: (host: LaunchedHost, why: 'killed' | 'disconnected') => boolean
@@ -67,13 +67,13 @@ export interface Joining {
 
 export class LaunchedHost {
   readonly host: Host
-  /** For each peer that was told to dial an earlier peer, whether it could reach that peer. */
+  /** For each peer that was told to dial an earlier peer, whether it could reach that earlier peer. */
   readonly introductions: Promise<boolean>[] = []
   /** The warnings from `prepare`. */
   warnings: readonly HostWarning[] = []
   /** Whether `stop` found a peer that was running. */
   wasRunning = false
-  /** Whether `start` found all peers running, so that it started none. */
+  /** Whether `start` found all peers already running, so that it did not start any. */
   wasAdopted = false
   readonly #context: HostContext
   /** Aborts the preparation or start that is in progress. */
@@ -86,7 +86,7 @@ export class LaunchedHost {
    * The launcher's address, to which the tunnel connects. The tunnel carries the peers' traffic over ssh if the host cannot dial the
    * launcher.
    */
-  #launcher = ''
+  #launcherAddress = ''
   #copied = 0
   /** The Python interpreter of this host's peers. */
   #python: string | undefined
@@ -106,7 +106,10 @@ export class LaunchedHost {
     return this.#peers
   }
 
-  /** Connects, copies and checks. Resolves with whether peers can be started. `files` lists the environment's files. */
+  /**
+   * Connects to the host, copies the files, and checks the environment there. Resolves with whether peers can be started. `files` lists the
+   * environment's files.
+   */
   prepare(task: Task, files: () => Promise<readonly SourceFile[]>): Promise<boolean> {
     return this.#attempt(async () => {
       const { host } = this
@@ -149,7 +152,7 @@ export class LaunchedHost {
     return inHome ? (isHere ? resolve : posix.resolve)(this.#facts!.home, path!.replace(/^~\//, '')) : path
   }
 
-  /** Starts the host's peers. Resolves with whether at least one joined the run or ended normally. */
+  /** Starts the host's peers. Resolves with whether at least one peer joined the run or ended normally. */
   start(task: Task, joining: Joining): Promise<boolean> {
     return this.#attempt(async () => {
       const { host } = this
@@ -159,7 +162,7 @@ export class LaunchedHost {
       const { address, tunnelled } = await this.#wayToLauncher(link, joining.addresses)
       this.#leaving.signal.throwIfAborted()
       await record.add(host)
-      // Later commands must query the host, even if this launcher is killed.
+      // Store the host as unfinished now, so that later commands query it even if this launcher is killed.
       await this.#context.watch?.update(host, { host, failure: null, isFinal: false })
       await this.#followAttributes(link, joining)
       const deadline = await loadDeadline(folderStorage(folder), joining.admission.run, systemClock)
@@ -173,7 +176,7 @@ export class LaunchedHost {
         this.#scripts(task),
       )
       this.#leaving.signal.throwIfAborted()
-      void link.ended.then((cause) => this.#lose(link, cause))
+      void link.ended.then((cause) => this.#onConnectionLost(link, cause))
       const ready = peers.flatMap((peer, number) => ('id' in peer ? [{ ...peer, number }] : []))
       const staysTunnelled = tunnelled && !(await this.#dialInstead(link, ready, joining))
       // Introduce each peer to an earlier one, so that they stay connected if the launcher exits. The peers then learn the remaining
@@ -197,7 +200,10 @@ export class LaunchedHost {
       resolve(folder, name),
       (text) => link.call('store', record.ownerOn(this.host), admission.run, this.#peers.length, name, text),
       (error) =>
-        this.#tell('disconnected', `set_attr does not reach its peers (${messageOf(error)}); ${this.#again} sends the values again`),
+        this.#tell(
+          'disconnected',
+          `set_attr does not reach its peers (${messageOf(error)}); ${this.#restartCommandText} sends the values again`,
+        ),
       this.#leaving.signal,
     )
   }
@@ -269,7 +275,7 @@ export class LaunchedHost {
   async #connect(signal = new AbortController().signal, setup?: Setup): Promise<Link> {
     const news: HostNews = {
       ended: (number, cause) => this.#ended(number, cause),
-      carry: (connection, base64) => this.#tunnel.take(connection, base64, () => connectTo(this.#launcher)),
+      carry: (connection, base64) => this.#tunnel.take(connection, base64, () => connectTo(this.#launcherAddress)),
     }
     const { folder, ssh } = this.#context
     void this.#link?.close()
@@ -325,13 +331,13 @@ export class LaunchedHost {
    * the launcher may have many.
    */
   async #wayToLauncher(link: Link, addresses: readonly string[]): Promise<{ readonly address: string; readonly tunnelled: boolean }> {
-    this.#launcher = addresses.find(isLoopback) ?? addresses[0]!
-    if (isLocal(this.host)) return { address: this.#launcher, tunnelled: false }
+    this.#launcherAddress = addresses.find(isLoopback) ?? addresses[0]!
+    if (isLocal(this.host)) return { address: this.#launcherAddress, tunnelled: false }
     const isSeen = (address: string) => Number(address.split('/')[2] === this.#facts!.client)
     const likeliestFirst = outward(addresses).toSorted((a, b) => isSeen(b) - isSeen(a))
     const address = await link.call('reach', likeliestFirst)
     if (address !== null) return { address, tunnelled: false }
-    return { address: `/ip4/127.0.0.1/tcp/${await link.call('openTunnel')}/p2p/${peerOf(this.#launcher)}`, tunnelled: true }
+    return { address: `/ip4/127.0.0.1/tcp/${await link.call('openTunnel')}/p2p/${peerOf(this.#launcherAddress)}`, tunnelled: true }
   }
 
   /** If the launcher can reach all of the host's peers, closes the tunnel and dials them directly. Resolves with whether it did. */
@@ -365,7 +371,7 @@ export class LaunchedHost {
     const causes = peers.flatMap((peer) => ('cause' in peer && peer.cause !== null ? [peer.cause] : []))
     if (causes.length === 0) return
     const what = adoptsOnly
-      ? `failed: ${causes[0]}; ${this.#again} restarts the host`
+      ? `failed: ${causes[0]}; ${this.#restartCommandText} restarts the host`
       : `failed to start: ${withPythonHint(causes[0]!, this.#requirements)}`
     this.#tell('failed', `${plural(causes.length, 'peer')} ${what}`)
   }
@@ -374,7 +380,8 @@ export class LaunchedHost {
     if (this.#leaving.signal.aborted) return
     const peer = this.#peers[number]!
     peer.state = cause === null ? 'stopped' : 'failed'
-    const who = cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this, 'killed') ? 'this launcher' : this.#again
+    const who =
+      cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this, 'killed') ? 'this launcher' : this.#restartCommandText
     const what =
       cause === null ? 'has stopped' : this.isGivenBack ? `failed: ${cause}` : `failed: ${cause.replace(/\.?$/m, `; ${who} restarts it`)}`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)
@@ -389,16 +396,16 @@ export class LaunchedHost {
     if (this.#peers.every(({ state }) => state === 'stopped' || state === 'failed')) await this.#context.record.remove(this.host)
   }
 
-  #lose(link: Link, cause: string): void {
+  #onConnectionLost(link: Link, cause: string): void {
     if (this.#link !== link || this.#leaving.signal.aborted) return
     this.#link = null
     this.#tunnel.close()
     if (this.isGivenBack) return
-    const who = !this.#peers.every(hasEnded) && this.#context.restart?.(this, 'disconnected') ? 'this launcher' : this.#again
+    const who = !this.#peers.every(hasEnded) && this.#context.restart?.(this, 'disconnected') ? 'this launcher' : this.#restartCommandText
     this.#tell('disconnected', `${cause}; its peers continue if it is up, and ${who} restarts them if not`)
   }
 
-  get #again(): string {
+  get #restartCommandText(): string {
     return sameAgain(this.#context.givenBack?.())
   }
 

@@ -54,7 +54,7 @@ import { apartWarning, reasonOfAll, untilEnded, untilTraining } from './waiting.
 export class Launcher extends DaemonProxy implements PeerDaemon {
   readonly #overrides: DaemonOverrides
   readonly #ssh: Ssh
-  /** An ssh that never prompts, for later logins when the user may be away. */
+  /** An ssh client that never prompts, for later logins when the user may be away. */
   readonly #silentSsh: Ssh
   readonly #watch = new HostsWatch((event) => this.#emit(event))
   readonly #leaving = new AbortController()
@@ -73,7 +73,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
    * the hosts are stopped.
    */
   #link: ProgramLink | undefined
-  /** Whether this launcher must stop the folder's peers when it ends. True once it has a usable host, until it detaches. */
+  /** Whether this launcher must stop the folder's peers when it ends. True from the first usable host until the launcher detaches. */
   #ownsPeers = false
   #steps = 0
   /** Adds an event to the run's record. */
@@ -89,7 +89,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     this.#silentSsh = new Ssh({ ...ssh, interactive: false })
   }
 
-  /** The settings, including the swarm key once one has been created. */
+  /** The settings, including the swarm key once the key has been created. */
   get settings(): PeerSettings {
     return this.#settings
   }
@@ -231,7 +231,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     await Promise.all(replacing)
     if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
     this.#link?.say({ launched: true })
-    // This rejects if the launcher stops first, which is not an error.
+    // The wait rejects if the launcher stops first, which is not an error.
     if (this.#settings.observe) this.#endWithPeers(folder).catch(() => undefined)
   }
 
@@ -292,9 +292,9 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
   }
 
   async #stop(reason: string): Promise<void> {
-    // Peers send their best policies as they stop, except large ones, so fetch those now. Ctrl-C skips this.
+    // A peer sends its best policy when it stops, unless the policy is large, so fetch the policies now. Ctrl-C skips this.
     if (this.#ownsPeers && this.dataDir !== null && reason !== 'interrupted') await fetchSwarmPolicies(this.dataDir)
-    // A run that is stopped everywhere gets all its minutes again when it is continued.
+    // Clear the deadline of `--until minutes`, so that a run whose peers are all stopped gets the full time again when it is resumed.
     if (this.#ownsPeers && this.#run !== null)
       await saveDeadline(folderStorage(this.#context!.folder), this.#run, systemClock, null).catch(() => undefined)
     await this.#leaveHosts()
@@ -339,7 +339,10 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     if (message !== null) this.#emit({ event: 'warning', code: 'hosts_running', message })
   }
 
-  /** Reads the data folder each time, because `stop --host` runs in another process. */
+  /**
+   * The names of the hosts that the user has removed from the run with `stop --host`. That command runs in another process, so the data
+   * folder is read at each call.
+   */
   #givenBack(): string[] {
     const [run, { folder, record }] = [this.#run, this.#context!]
     if (run === null) return []

@@ -1,6 +1,6 @@
 /** Limits of launching peers on hosts. */
 
-/** The seconds in which a host must accept the connection and send its banner: ssh's ConnectTimeout. */
+/** The seconds in which a host must accept the connection and send its banner. This is ssh's ConnectTimeout. */
 export const CONNECT_SECONDS = 10
 
 /**
@@ -12,7 +12,7 @@ export const LOGIN_MS = 13_000
 /** The number of logins that may start at once. Beyond 10, a jump host drops logins at random (sshd's MaxStartups). */
 export const LOGINS_AT_ONCE = 8
 
-/** A login stops counting towards LOGINS_AT_ONCE after this many milliseconds, because a jump host has accepted it by then. */
+/** A login stops counting towards LOGINS_AT_ONCE after this many milliseconds, because a jump host has accepted the login by then. */
 export const LOGIN_SLOT_MS = 1_000
 
 /** The delays before each retry of a login that the server dropped, in milliseconds. All attempts together must fit in LOGIN_MS. */
@@ -36,7 +36,7 @@ export const OLDEST_NODE = 22
 /** The number of characters kept from the end of the output of ssh, a build or a peer. The last lines give the cause of a failure. */
 export const KEPT_OUTPUT_CHARACTERS = 8_192
 
-/** The bytes of a file per message, so that a large file never has to be in memory at once. */
+/** The most bytes of a file that one message carries, so that a large file never has to be in memory at once. */
 export const CHUNK_BYTES = 262_144
 
 /**

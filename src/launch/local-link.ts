@@ -8,7 +8,7 @@ import { HostAgent, type HostNews } from './host/host.ts'
 import { PROGRAM } from './package.ts'
 import type { Link } from './ssh.ts'
 
-/** Nothing is copied, because local peers use the launcher's own Grapevine and environment files. */
+/** Creates the link to localhost. Nothing is copied, because local peers use the launcher's own Grapevine and environment files. */
 export function localLink(folder: string, news: HostNews): Link {
   const agent = new HostAgent(join(folder, 'hosts'), news, { program: PROGRAM, cwd: process.cwd(), env: process.env })
   const call = (async (name, ...args) => Reflect.apply(agent[name], agent, args)) as Calls<HostAgent>

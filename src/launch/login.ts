@@ -42,11 +42,14 @@ export interface Setup {
   /** The launcher's Python interpreter, which may not exist on the host. */
   readonly python: string | null
   readonly requirements: Requirements | null
-  /** Called when installing begins. It is not called if the host already has the requirements. */
+  /** Called when the installation of the requirements begins. It is not called if the host already has them. */
   onInstalling?(): void
 }
 
-/** The script is one compound command, so that sh has read all of it before Python or Node reads from the same stdin. */
+/**
+ * The shell script that a login sends to the host. The script is one compound command, so that sh has read all of it before Python or Node
+ * reads from the same stdin.
+ */
 export function loginScript({ python = 'python3', node }: Pick<Host, 'python' | 'node'>, setup?: Setup): string {
   const isNamed = python !== 'python3' && python !== setup?.python
   const requirements = setup?.requirements ?? null
@@ -67,10 +70,10 @@ export function loginScript({ python = 'python3', node }: Pick<Host, 'python' | 
   }
   packaged() { "$1" -c '${PACKAGED_NODE}' </dev/null 2>/dev/null; }
   exists() { found=$(command -v "$1") && [ -f "$found" ] && [ -x "$found" ]; }
-  python=${word(python)}
+  python=${shellQuote(python)}
   exists "$python" || ${isNamed ? `echo ${MARK}mistyped` : `{ python=python3; echo ${MARK}python python3; }`}
   ${requirements === null ? '' : installScript(requirements)}
-  ${node === undefined ? search : `try ${word(node)}`}
+  ${node === undefined ? search : `try ${shellQuote(node)}`}
   for python in .venv/bin/python venv/bin/python; do [ -z "$(packaged $python)" ] || echo ${MARK}unnamed $python; done
   echo ${MARK}none; exit 1
 }
@@ -81,12 +84,12 @@ function installScript({ installer, id }: Requirements): string {
   return `
   exists "$python" || { echo ${MARK}pythonless; echo ${MARK}none; exit 1; }
   echo ${MARK}requirements
-  { python=$("$python" -c ${word(installer)} ${MARK} ${VENVS} ${id}); } 3>&1 || { echo ${MARK}uninstalled; echo ${MARK}none; exit 1; }
+  { python=$("$python" -c ${shellQuote(installer)} ${MARK} ${VENVS} ${id}); } 3>&1 || { echo ${MARK}uninstalled; echo ${MARK}none; exit 1; }
   printf '%s\\n' "${MARK}python $python"`
 }
 
 /** Quotes a path for sh. `~/` becomes `./`, because the script runs in the home folder. */
-function word(path: string): string {
+function shellQuote(path: string): string {
   return `'${path.replace(/^~\//, './').replaceAll("'", "'\\''")}'`
 }
 
@@ -133,7 +136,7 @@ const UNREACHABLE = /^(channel \d+: open failed|ssh: (Could not resolve|connect 
 export function loginCause(failed: FailedLogin, name: string, host: Pick<Host, 'python' | 'node'> = {}): string {
   const { stages, stderr, code } = failed
   const said = lastLine(stderr)
-  if (stages.includes('none')) return lackOf(failed, host)
+  if (stages.includes('none')) return scriptFailureCause(failed, host)
   if (stages.at(-1) === 'installing') return `the connection was lost during the install (${said || 'no answer'}); start again`
   if (stages.length > 0) return `Node did not start (${said || 'no answer'}); check that \`ssh ${name} node --version\` works`
   if (CHANGED_KEY.test(stderr)) return `its host key has changed; see what \`ssh ${name}\` reports`
@@ -147,7 +150,7 @@ export function loginCause(failed: FailedLogin, name: string, host: Pick<Host, '
 }
 
 /** Explains why the login script gave up. */
-function lackOf({ stages, stderr }: FailedLogin, { python = '', node }: Pick<Host, 'python' | 'node'>): string {
+function scriptFailureCause({ stages, stderr }: FailedLogin, { python = '', node }: Pick<Host, 'python' | 'node'>): string {
   if (stages.includes('mistyped')) return noSuchPython(python)
   if (stages.includes('pythonless'))
     return `${flag('requirements')} needs Python, and it has no python3; install Python there, or name one with python= in a hosts file`

@@ -30,7 +30,7 @@ export const PROGRAM = fileURLToPath(ownFile('cli/grapevine.cjs'))
 /** Matches the files that a launched peer does not need, such as type declarations and the page for browsers. */
 const UNUSED = /\.d\.ts$|\/built-from\.json$|\/platform\/browser\/built\//
 
-/** Throws if this is a clone that cannot be built. */
+/** Lists the package's files, and reads the agent's code. Throws if Grapevine runs from a git clone that cannot be built. */
 export async function ownPackage(): Promise<Package> {
   const root = IS_SOURCE ? await builtFolder() : ROOT
   const paths = (await pathsBelow(root, 'lib')).filter(([name]) => !UNUSED.test(name))
@@ -48,7 +48,7 @@ export async function sourcesId(): Promise<string> {
   return treeId(await sourceFiles(new Map([...sources, ...inputs.map((name) => [name, join(ROOT, name)] as const)])))
 }
 
-/** The folder with a build of this clone's current sources, which is made if there is none. */
+/** The folder with a build of this clone's current sources. The build is made now if it does not exist. */
 export async function builtFolder(): Promise<string> {
   const id = await sourcesId()
   if ((await readFile(join(ROOT, 'dist', BUILT_FROM), 'utf8').catch(() => null)) === JSON.stringify(id)) return join(ROOT, 'dist')

@@ -31,7 +31,7 @@ export class HostRecord {
   readonly #storage: Storage
   /**
    * Distinguishes this folder's peers from others on a host. The id is first derived from this machine's name and the folder's path, so a
-   * folder that is deleted and recreated gets the same one. It is then stored in the file, so a folder that is moved keeps it.
+   * folder that is deleted and recreated gets the same id. The id is then stored in the file, so a folder that is moved keeps its id.
    */
   readonly #id: string
   readonly #hosts: Map<string, Host>
@@ -42,7 +42,7 @@ export class HostRecord {
     this.#hosts = new Map(stored?.hosts.map((host) => [host.name, host]))
   }
 
-  /** `folder` must be absolute. Throws `data_dir` if the file is damaged. */
+  /** Loads the list of hosts from `folder`, which must be an absolute path. Throws `data_dir` if the file is damaged. */
   static async load(folder: string): Promise<HostRecord> {
     const bytes = await folderStorage(folder).read(FILE)
     if (bytes === null) return new HostRecord(folder, null)

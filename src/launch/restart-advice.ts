@@ -1,6 +1,7 @@
 /**
- * Advice on how to restart a run's hosts. The launcher stores it in the data folder, because later commands do not have its settings. It
- * never includes a host that was given back with `stop --host`.
+ * Advice on how to restart a run's hosts. The launcher (the process started with `--hosts`) stores the advice in the data folder, because
+ * later commands do not have the launcher's settings. The advice leaves out hosts that the user has "given back", that is, removed from the
+ * run with `stop --host`.
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
@@ -15,7 +16,7 @@ const partsSchema = z.object({
   folder: z.string(),
   /** Where the command was typed, which matters for its relative paths. */
   cwd: z.string(),
-  /** Null for a call from Python. */
+  /** The flags of the command that restarts the hosts, or null if the run was started from a program and not from a shell. */
   flags: z.nullable(z.record(z.string(), z.optional(z.union([z.boolean(), z.string(), z.readonly(z.array(z.string()))])))),
   /** The file of the swarm key, which a launcher finds by itself only if it has a remote host. */
   keyFile: z.optional(z.string()),
@@ -39,17 +40,17 @@ export async function saveRestartAdvice(
   await saveAdvice(storage, run, 'restart-parts', JSON.stringify(parts))
 }
 
-/** Continues "To restart the failed peers, ...". */
+/** The stored advice, worded to complete the sentence "To restart the failed peers, ...". */
 export async function loadRestartAdvice(storage: Storage, run: string, givenBack: readonly string[]): Promise<string> {
   const general = 'repeat the command that started the run, with --continue'
   if (givenBack.length === 0) return (await loadAdvice(storage, run, 'restart')) ?? general
-  // Earlier releases stored only the finished text.
+  // Earlier releases stored only the finished text and not its parts. For their folders, fall back to general advice.
   return loadAdvice(storage, run, 'restart-parts')
     .then((text) => adviceOf(partsSchema.parse(JSON.parse(text ?? '')), givenBack))
     .catch(() => general + without(givenBack))
 }
 
-/** How a running launcher refers to the command that restarts hosts. */
+/** The words with which a running launcher's messages refer to the command or call that restarts hosts. */
 export function sameAgain(givenBack: readonly string[] = []): string {
   return (
     byCaller({ shell: 'the same command with --continue', python: `the same call with this run's ${keyword('data_dir')}` }) +
@@ -57,7 +58,7 @@ export function sameAgain(givenBack: readonly string[] = []): string {
   )
 }
 
-/** Takes the hosts that were given back out of a `message` that repeats the launcher's command line. */
+/** Removes the hosts in `givenBack` from a `message` that repeats the launcher's command line. */
 export function withKeptHosts(message: string, { typed, hosts = [] }: CommandSettings, givenBack: readonly string[]): string {
   if (typed?.hosts === undefined || givenBack.length === 0) return message
   const kept = hostsList(hosts.filter(({ name }) => !givenBack.includes(name)))

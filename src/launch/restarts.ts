@@ -10,7 +10,7 @@ import { sameAgain } from './restart-advice.ts'
 
 interface Steps {
   prepare(host: LaunchedHost): Promise<boolean>
-  /** With `adoptsOnly`, running peers are followed again, but none is started. */
+  /** Starts the host's peers. With `adoptsOnly`, peers that are still running are watched again, but no peer is started. */
   start(host: LaunchedHost, adoptsOnly: boolean): Promise<boolean>
 }
 
@@ -19,13 +19,13 @@ export class Restarts {
   readonly #context: HostContext
   readonly #signal: AbortSignal
   readonly #steps: Steps
-  /** For each replacement of a host, the restarts that were used before it. */
+  /** For each `LaunchedHost` that replaced another after a restart, the number of restarts that the host had used before. */
   readonly #usedBefore = new WeakMap<LaunchedHost, number>()
   /**
    * The restarts in progress. The key is the `LaunchedHost` that went down and not the host's name, because its replacement, which has the
    * same name, may die before the restart is complete and then needs a restart of its own.
    */
-  readonly #underWay = new Map<LaunchedHost, Promise<void>>()
+  readonly #inProgress = new Map<LaunchedHost, Promise<void>>()
 
   /** `hosts` is modified: when a host is reached again, a new `LaunchedHost` replaces its entry. */
   constructor(hosts: LaunchedHost[], context: HostContext, signal: AbortSignal, steps: Steps) {
@@ -35,15 +35,15 @@ export class Restarts {
     this.#steps = steps
   }
 
-  /** Returns whether the host's dead peers will be restarted. */
+  /** Begins to reconnect to a host that went down. Returns whether the host's dead peers will be restarted. */
   ask(down: LaunchedHost, why: 'killed' | 'disconnected'): boolean {
     const mayRestart = this.#used(down) < RESTARTS.most
-    if (this.#underWay.has(down) || (why === 'killed' && !mayRestart)) return mayRestart
+    if (this.#inProgress.has(down) || (why === 'killed' && !mayRestart)) return mayRestart
     // The wait rejects if the launcher stops, which is not an error.
     const restart = this.#restart(down).catch(() => undefined)
-    this.#underWay.set(
+    this.#inProgress.set(
       down,
-      restart.finally(() => this.#underWay.delete(down)),
+      restart.finally(() => this.#inProgress.delete(down)),
     )
     return mayRestart
   }
@@ -53,9 +53,9 @@ export class Restarts {
     return before === undefined ? 0 : before + (host.wasAdopted ? 0 : 1)
   }
 
-  /** Waits for the restarts that are under way, and resolves with whether there were any. */
+  /** Waits for the restarts that are in progress, and resolves with whether there were any. */
   async settled(): Promise<boolean> {
-    return (await Promise.all(this.#underWay.values())).length > 0
+    return (await Promise.all(this.#inProgress.values())).length > 0
   }
 
   async #restart(down: LaunchedHost): Promise<void> {
@@ -82,8 +82,8 @@ export class Restarts {
       await down.close()
       this.#usedBefore.set(host, this.#used(down))
       const hasStarted = await this.#steps.start(host, this.#used(down) >= RESTARTS.most)
-      // If the connection dropped again during the start, that was only a failed attempt.
-      if (hasStarted || host.isConnected || this.#underWay.has(host)) return
+      // If the connection dropped again during the start, this attempt has failed and the loop tries again.
+      if (hasStarted || host.isConnected || this.#inProgress.has(host)) return
     }
     const { message = '' } = failure ?? {}
     emit({

@@ -1,4 +1,7 @@
-/** One environment as hosts get it: its files with their places in the copy, and the name and options that find them there. */
+/**
+ * An environment that is prepared for copying to hosts: its files with their positions in the copy, and the name and options with which a
+ * peer finds those files on the host.
+ */
 import { isAbsolute, relative, resolve, sep } from 'node:path'
 import type { LoadedEnvironment } from '../daemon/eval-env/load.ts'
 import { type Listing, listFiles } from '../envs/files/listing.ts'

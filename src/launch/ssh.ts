@@ -34,9 +34,15 @@ import { LoginSlots } from './setup/login-slots.ts'
 /** A connection to a HostAgent. */
 export interface Link {
   readonly call: Calls<HostAgent>
-  /** The interpreter that the login chose instead of the host's `python`, if any. Null if the host's `python` does not exist there. */
+  /**
+   * The interpreter that the login script chose instead of the host's `python`. Undefined if it chose no other, and null if the interpreter
+   * that the user named does not exist on the host.
+   */
   readonly python?: string | null | undefined
-  /** A call without an answer. Resolves when the connection can take more data. */
+  /**
+   * Sends a call without waiting for an answer: `receive` for a chunk of a file, or `carry` for data of the tunnel. Resolves when the
+   * connection can take more data.
+   */
   tell(name: 'receive' | 'carry', ...args: readonly unknown[]): Promise<void>
   /** Resolves with the cause when the connection has ended. */
   readonly ended: Promise<string>
@@ -73,21 +79,21 @@ export class Ssh {
     return this.#package
   }
 
-  /** `signal` aborts the login, but does not close an established link. */
+  /** Logs in to `host` and starts the agent there. `signal` aborts the login, but does not close an established link. */
   async connect(host: Host, news: HostNews, signal: AbortSignal, setup?: Setup): Promise<Link> {
     const { command, interactive = false } = this.#options
     if (/(^|@)-/.test(host.name) || (!command && UNSAFE_FOR_SSH.test(host.name)))
       throw hostFailure('ssh takes no such host name; correct it, or give the host a plain name in ~/.ssh/config')
-    // The attempts and their pauses use this time up. Waiting behind other hosts for a slot does not.
+    // The time left for the login. Attempts and the pauses between them use it up, but waiting behind other hosts for a slot does not.
     let leftMs = LOGIN_MS
-    const attempt = async (asks: boolean) => {
+    const attempt = async (mayPrompt: boolean) => {
       const release = await this.#slots.take()
       if (signal.aborted) release()
       signal.throwIfAborted()
       const deadlineMs = systemClock.now() + leftMs
-      const child = spawnSsh(command || 'ssh', host.name, asks)
+      const child = spawnSsh(command || 'ssh', host.name, mayPrompt)
       child.stdout.once('data', release)
-      const login = new Session(child, news, !asks, setup).login(host, () => this.package(), asks ? null : leftMs, signal)
+      const login = new Session(child, news, !mayPrompt, setup).login(host, () => this.package(), mayPrompt ? null : leftMs, signal)
       const outcome = await login.finally(release)
       leftMs = deadlineMs - systemClock.now()
       return outcome
@@ -112,12 +118,12 @@ export class Ssh {
 }
 
 /**
- * `command` is a path, or shell words as in git's GIT_SSH_COMMAND. Unless `asks` is set, ssh is detached from the terminal, so that a jump
- * host's ssh cannot prompt either.
+ * Starts ssh. `command` is a path, or shell words as in git's GIT_SSH_COMMAND. Unless `mayPrompt` is set, ssh is detached from the
+ * terminal, so that a jump host's ssh cannot prompt either.
  */
-function spawnSsh(command: string, host: string, asks: boolean): ChildProcessWithoutNullStreams {
+function spawnSsh(command: string, host: string, mayPrompt: boolean): ChildProcessWithoutNullStreams {
   const options = [
-    ...(asks ? [] : ['BatchMode=yes']),
+    ...(mayPrompt ? [] : ['BatchMode=yes']),
     ...[`ConnectTimeout=${CONNECT_SECONDS}`, `ServerAliveInterval=${ALIVE_SECONDS}`, `ServerAliveCountMax=${ALIVE_QUESTIONS}`],
     // Override options that the user's config may set for interactive logins.
     ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes', 'Compression=yes'],
@@ -128,10 +134,10 @@ function spawnSsh(command: string, host: string, asks: boolean): ChildProcessWit
       ? []
       : (command.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replaceAll('"', ''))
     // A hidden process gets its own console, in which nobody would see a prompt.
-    return spawn(program, [...own, ...words], { windowsHide: !asks })
+    return spawn(program, [...own, ...words], { windowsHide: !mayPrompt })
   }
   const script = `trap '' INT; exec ${existsSync(command) && command.includes('/') ? quoted(command) : command} "$@"`
-  return spawn('/bin/sh', ['-c', script, 'grapevine-ssh', ...words], { detached: !asks })
+  return spawn('/bin/sh', ['-c', script, 'grapevine-ssh', ...words], { detached: !mayPrompt })
 }
 
 class Session implements Link {
@@ -175,8 +181,8 @@ class Session implements Link {
   }
 
   /**
-   * `limitMs` applies only until Node or the installer is running, because a launcher that runs from a git clone may then have to build the
-   * agent's code, which takes longer.
+   * Runs the login script and starts the agent. `limitMs` applies only until Node or the installer is running, because a launcher that runs
+   * from a git clone may then have to build the agent's code, which takes longer.
    */
   async login(host: Host, own: () => Promise<Package>, limitMs: number | null, signal: AbortSignal): Promise<Link | FailedLogin> {
     // Close gently during an installation, so that the installer can stop pip and remove its files.
@@ -215,7 +221,7 @@ class Session implements Link {
     if (stage === 'node') this.#hasNode.resolve(true)
     if (stage === 'requirements') this.#cancelDeadline()
     if (stage === 'installing') this.#sendRequirements()
-    // Close stdin, because a wrapper around ssh may not exit before that.
+    // The login script has given up. Close stdin, because a wrapper around ssh may not exit while stdin is open.
     if (stage === 'none') this.#child.stdin.end()
   }
 

@@ -31,8 +31,8 @@ export interface StoppedAll {
 }
 
 /**
- * `emit` gets the events of each host that needed a login. Throws `hosts_running` if a host's peers could not be stopped, and passes on the
- * errors of `stopDaemon`.
+ * Stops the folder's daemon and all peers that it launched. `emit` gets the events of each host that needed a login. Throws `hosts_running`
+ * if a host's peers could not be stopped, and passes on the errors of `stopDaemon`.
  */
 export async function stopAll(named: string | null, ssh: SshOptions, emit: (event: HostEvent) => void): Promise<StoppedAll> {
   const folder = named === null ? await defaultFolder() : await findDaemon(named)
@@ -56,8 +56,9 @@ export async function stopAll(named: string | null, ssh: SshOptions, emit: (even
 }
 
 /**
- * Gives back the hosts in `list`, which is written as for `--hosts`: stops their peers and fetches their results. The other hosts and a
- * launcher keep running. Throws `usage` for an unknown name before it stops any peer, and `hosts_running` if some could not be stopped.
+ * Removes the hosts in `list`, which is written as for `--hosts`, from the run: stops their peers and fetches their results. The other
+ * hosts and a launcher keep running. Throws `usage` for an unknown name before any peer is stopped, and `hosts_running` if some peers could
+ * not be stopped.
  */
 export async function stopHosts(folder: string, list: string, ssh: SshOptions): Promise<Omit<StoppedAll, 'daemon'>> {
   const failures: string[] = []
@@ -67,7 +68,7 @@ export async function stopHosts(folder: string, list: string, ssh: SshOptions): 
   const context = { folder, record: await HostRecord.load(folder), ssh: new Ssh(ssh), emit }
   const run = await RunHosts.open(folder, '', context.ssh)
   const asked = hostsNamed(list, run.hosts, folder)
-  // Mark the hosts first, so that a launcher which is logging in to them again starts nothing there.
+  // Mark the hosts as removed first, so that a launcher that is just reconnecting to them starts no peer there.
   for (const host of asked) await host.giveBack()
   const launched = asked.map(({ known }) => new LaunchedHost(known.host, context))
   await Promise.all(launched.map((host) => host.stop()))
@@ -78,7 +79,7 @@ export async function stopHosts(folder: string, list: string, ssh: SshOptions): 
   return { folder, results, hosts, running: hosts.filter((_, i) => launched[i]!.wasRunning) }
 }
 
-/** A host with a single peer is also found by that peer's name. */
+/** Finds the hosts that `list` names. A host with a single peer can also be named by that peer's name. */
 function hostsNamed(list: string, hosts: readonly AskedHost[], folder: string): AskedHost[] {
   const find = (name: string) =>
     hosts.find(({ known }) => known.host.name === name || (known.peers.length === 1 && known.peers[0]!.name === name))

@@ -1,6 +1,7 @@
 /**
- * Finds what a host needs for `import '#rules'`: the package.json whose `imports` define that name, and the files that it may stand for
- * under any condition. Like packages, these files are not part of an environment's version, which stored runs depend on.
+ * Finds the files that a host needs for a Node subpath import such as `import '#rules'`: the package.json whose `imports` define that name,
+ * and the files that the name maps to under any condition. Like installed packages, these files are left out of the environment's version,
+ * because stored runs depend on that version staying the same.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -8,7 +9,7 @@ import { modulesOf } from '../platform/node/modules/sources.ts'
 
 const SUBPATH_IMPORT = /\b(?:import\(?|require\(|from)\s*['"](#[^'"\n]+)['"]/g
 
-/** The further files that the modules among `paths` need, directly or indirectly. */
+/** The further files that the modules among `paths` need for their subpath imports, directly or indirectly. */
 export function subpathImportsOf(paths: readonly string[]): string[] {
   const files = new Set(paths)
   const known = files.size

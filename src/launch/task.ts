@@ -42,7 +42,7 @@ export interface Task {
   readonly layout: Layout
   /** Whether hosts must check the environment first, because they may lack something that it needs. */
   readonly needsCheck: boolean
-  /** The launcher's interpreter. A host without it uses its default. */
+  /** The launcher's Python interpreter. A host that lacks this interpreter uses its default Python. */
   readonly python: string | null
   /** True if the user did not name `python`. A host then also falls back to its default interpreter if the check fails. */
   readonly isPythonGuessed: boolean
@@ -58,7 +58,7 @@ export interface Task {
   flags(number: number, python: string | undefined, isCopy: boolean): Options
 }
 
-/** `folder` is the data folder, which may hold a run to resume. */
+/** Collects the files and settings for the launched peers. `folder` is the data folder, which may hold a run to resume. */
 export async function taskOf(asked: PeerSettings, folder: string): Promise<Task> {
   const { id, options, excluded, isOwn, run } = await environmentOf(asked, folder)
   const settings = run === undefined ? asked : await withRememberedEvalEnv(asked, folderStorage(folder), run)
@@ -86,8 +86,9 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   }
   const nameOf = (path: string) => slashed(relative(root, path))
   const local = localOf({ ...settings, environmentOptions: {}, evalEnvOptions: {} }, false)
-  // A peer may run more environments than the run's manifest says, unless the user fixed their number. Peers infer that from a number that
-  // differs from the preset's, which fails if the user chose the same number, so they are told explicitly.
+  // A peer may run more environments than the run's manifest says, unless the user fixed their number. A peer normally infers that the
+  // number is fixed if it differs from the preset's. That fails if the user chose the preset's number, so pass `addEnvironments: false`
+  // explicitly.
   const sizes = 'newRun' in settings.run ? changedByMoreEnvironments(settings.run.newRun.algorithm) : (['environments'] as const)
   const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
   const shared = {
@@ -131,7 +132,7 @@ async function shippedEvalEnv(settings: PeerSettings, trained: Environment, excl
   return shipped(evalEnv, { include: [], exclude: [] }, excluded)
 }
 
-/** The last three arguments are those of `Task.flags`. */
+/** The flags that give a launched peer the evaluation environment. The last three arguments are those of `Task.flags`. */
 function evalEnvFlags(
   { evalEnv, evalEnvOptions = {} }: PeerSettings,
   { options, inPython, name }: Shipped,

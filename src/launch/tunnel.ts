@@ -1,6 +1,6 @@
 /**
  * Tunnels TCP connections through the ssh connection, for a host that cannot dial the launcher. The host's peers join through a loopback
- * port there. Each end has one Tunnel. It needs no buffer limit, because libp2p's stream windows already limit the data in flight.
+ * port on the host. Each end has one Tunnel, which needs no buffer limit, because libp2p's stream windows already limit the data in flight.
  */
 import type { Socket } from 'node:net'
 
@@ -9,7 +9,9 @@ export type Carry = (connection: number, base64: string | null) => void
 
 export class Tunnel {
   readonly #send: Carry
-  /** A closed connection keeps its entry, so that late data for it does not open a new one. */
+  /**
+   * The sockets by connection number. A closed connection stays in the map as null, so that late data for it does not open a new socket.
+   */
   readonly #sockets = new Map<number, Socket | null>()
 
   constructor(send: Carry) {

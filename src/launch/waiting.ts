@@ -1,6 +1,6 @@
 /**
- * The waits of a launcher that does not train: until its peers are training, or until they have ended. They reject only with the reason of
- * `signal`.
+ * The functions with which a launcher that does not train waits until its peers are training, or until they have ended. They reject only
+ * with the reason of `signal`.
  */
 
 import { hasRunFailed } from '../observe/whole-run.ts'
@@ -14,8 +14,8 @@ import type { LaunchedHost } from './launched-host.ts'
 import { POLL_MS } from './limits.ts'
 
 /**
- * The time to wait and see whether a peer whose environment has raised an exception fails permanently, in milliseconds. Its step count
- * cannot show that, because steps that raise are counted too.
+ * The time to wait and see whether a peer whose environment has raised an exception fails permanently, in milliseconds. The peer's step
+ * count cannot show that, because steps that raise are counted too.
  */
 const RAISING_MS = 10_000
 
@@ -49,8 +49,8 @@ export async function untilEnded(
 }
 
 /**
- * Waits until the peers have been introduced to each other. Returns a warning if some may be connected only through the launcher, or else
- * null.
+ * Waits until the launched peers have tried to dial each other. Returns a warning if some peers may be connected only through the launcher,
+ * or else null.
  */
 export async function apartWarning(hosts: readonly Pick<LaunchedHost, 'host' | 'introductions'>[]): Promise<string | null> {
   const met = await Promise.all(hosts.map(({ introductions }) => Promise.all(introductions)))

@@ -29,7 +29,7 @@ const MAX_ALIASES = 1_000
 /** The most characters in a file with aliases expanded: four times the largest file that is read. */
 const MAX_EXPANDED_CHARACTERS = 4_194_304
 
-/** The entries on the parser's stack that are not nesting levels: the document, and the scalar being read. */
+/** The number of entries on the parser's stack that are not nesting levels: the document, and the scalar being read. */
 const STACK_BESIDE_NESTING = 2
 
 const counted = (limit: number) => limit.toLocaleString('en-US')
@@ -39,13 +39,13 @@ const TOO_MANY = `it has more keys and list items than the limit of ${counted(MA
 /** Parses `text` within the limits. Aliases are bounded here, so `toJS` needs no `maxAliasCount`. */
 export function parseBounded(text: string, options: { lineCounter: LineCounter; merge?: boolean; customTags?: Tags }): Document {
   requireSmallText(text)
-  // The parser's own check for repeated keys takes quadratic time.
+  // Turn off the parser's check for repeated keys, which takes quadratic time. `requireSmallValues` makes that check instead.
   const document = parseDocument(text, { ...options, uniqueKeys: false })
   if (document.errors.length === 0) requireSmallValues(document, options.lineCounter)
   return document
 }
 
-/** Stops at the first token past a limit, before the rest is held in memory. */
+/** Checks the limits token by token, and throws at the first token past a limit, before the rest of the document is built in memory. */
 function requireSmallText(text: string): void {
   const parser = new Parser()
   let [keys, aliases] = [0, 0]

@@ -18,7 +18,10 @@ import { meantPath, TAKES_PATH } from './typed-path.ts'
 /** Accepts `!!float 20000`, which rl-zoo3 uses and PyYAML accepts. */
 const WHOLE_FLOAT = { tag: 'tag:yaml.org,2002:float', default: true, test: /^[-+]?\d+$/, resolve: Number }
 
-/** PyYAML lets a quoted `dict(` continue at any indentation, and rl-zoo3 uses that. Indenting such lines does not change the text. */
+/**
+ * Indents the continuation lines of a quoted `dict(...)`, which does not change its value. PyYAML accepts such lines at any indentation,
+ * and rl-zoo3 relies on that, but the parser here does not accept them.
+ */
 function withIndentedDicts(text: string): string {
   return text.replace(/^( {0,16})\w+: "dict\([^"]*"/gm, (quoted, indent) => quoted.replaceAll('\n', `\n ${indent}`))
 }
@@ -33,8 +36,8 @@ export interface ConfigFile extends Origin {
 }
 
 /**
- * `assigned` holds the command line's `--set` values, and `beside` its flags. They affect derived values and the choice of an rl-zoo3
- * entry.
+ * Reads the settings file at `path`. `assigned` holds the command line's `--set` values, and `beside` its other flags. Both affect derived
+ * values and the choice of an rl-zoo3 entry.
  */
 export async function readConfigFile(
   path: string,
@@ -81,7 +84,10 @@ function withHome(values: unknown): unknown {
   )
 }
 
-/** YAML reads 100.000 as 100. A flag or a count gets the text instead, as on the command line, so that its reader can refuse it. */
+/**
+ * Keeps the text of numbers that YAML would change. YAML reads 100.000 as 100, so a flag or a count gets the text instead, as on the
+ * command line, and its reader can refuse it. An environment option keeps all digits of a very long integer in the same way.
+ */
 function keepAmbiguousText({ key, value }: Pair): void {
   if (isScalar(value) && /^(env|evalEnv)\./.test(String(key)) && isRoundedInteger(value.source))
     value.value = typeof value.value === 'string' ? `'${value.source}'` : value.source
@@ -89,7 +95,9 @@ function keepAmbiguousText({ key, value }: Pair): void {
   if (isCount(String(key)) || Object.hasOwn(FLAGS, snakeCase(String(key)).replaceAll('_', '-'))) value.value = value.source
 }
 
-/** The keys of a map with their lines. Those that it merges (`<<`) come first, since its own override them. */
+/**
+ * The keys of a map with their line numbers. Keys that the map merges in with `<<` come first, because the map's own keys override them.
+ */
 function linesOf(node: unknown, document: Document, lineCounter: LineCounter): (readonly [string, number])[] {
   if (isAlias(node)) return linesOf(node.resolve(document), document, lineCounter)
   if (isSeq(node)) return node.items.toReversed().flatMap((item) => linesOf(item, document, lineCounter))

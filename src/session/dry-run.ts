@@ -24,7 +24,7 @@ import { ruleOf } from '../wire/rule.ts'
 /** The placeholder for the creator's peer id, which is unknown until its data folder is open. */
 const NO_PEER_YET = 'this peer'
 
-/** The released name, in the JSON output, of a run whose peers may form a group. */
+/** The name that the JSON output has for peers that train as a synchronous group. It is kept because earlier releases printed this name. */
 const GROUP_IN_JSON = 'rounds'
 
 const CHANGES_NOTE = 'the gossip of changes; the values below serve only the snapshots of versions up to 0.5.0'
@@ -36,7 +36,8 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, 
   const local = rest.swarmKey !== null && 'hex' in rest.swarmKey ? { ...rest, swarmKey: 'from the invitation' } : rest
   const { manifest, cooperation, choice, rule } = 'newRun' in run || 'program' in run ? planned(run, settings) : {}
   const which = 'join' in run ? { join: run.join } : 'resume' in run ? run : { manifest }
-  // The manifest does not record this request, which a saved file needs in order to derive the same defaults.
+  // Print `--cooperation gossip` among the settings. The manifest does not record that flag, but a saved output needs it to derive the same
+  // defaults when it is used as a settings file.
   const asked = cooperation?.reason === 'gossip' && { cooperation: 'gossip' }
   const printed = { ...which, settings: { ...local, ...asked }, derived: derivedOf(settings, sources, manifest) }
   if (json) return `${JSON.stringify({ choice, rule, cooperation, machine, ...printed })}\n`
@@ -50,7 +51,7 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, 
   return noted + chosen + (machine ? machineComment(machine, manifest?.algorithm) : '') + comment
 }
 
-/** How a new run would use this machine. Undefined for a run that exists already, whose manifest is not read, and for a training loop. */
+/** How a new run would use this machine. Undefined for an existing run, whose manifest is not read here, and for a custom training loop. */
 export async function plannedMachine(settings: PeerSettings): Promise<MachineUse | undefined> {
   if (!('newRun' in settings.run)) return undefined
   const { plan } = explainRun(settings.run.newRun, systemRandom, NO_PEER_YET, settings)

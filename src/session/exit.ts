@@ -5,7 +5,7 @@ export const DONE = 0
 export const FAILURE = 1
 export const BAD_USAGE = 2
 const CANNOT_JOIN = 3
-/** A run with `--until solved` or `success=R` reached another limit first. */
+/** The exit code of a run with `--until solved` or `success=R` that reached a step or time limit before its goal. */
 export const UNSOLVED = 4
 const STOPPED_BY_WATCHDOG = 75
 

@@ -1,6 +1,6 @@
 import type { Fault } from '../settings/faults.ts'
 
-/** What a session is asked for, by a command line or by a call of `train`. */
+/** The request for a session, which runs one daemon from start to end. The request comes from a command line or from a call of `train`. */
 export interface PeerFlags {
   /** Positional arguments: the addresses of `join`. */
   readonly words: readonly string[]

@@ -1,6 +1,6 @@
 /**
- * The interface to the process, which the library and tests replace. Writing never blocks. Output that a slow reader has not consumed is buffered
- * up to a limit, and then dropped and counted. A closed pipe is reported once.
+ * The interface to the process's output and signals, which the library and tests replace. Writing never blocks. Output that a slow reader
+ * has not consumed is buffered up to a limit, and then dropped and counted. A closed pipe is reported once.
  */
 import type { SshOptions } from '../launch/ssh.ts'
 import { MAX_UNREAD_BYTES } from './limits.ts'
@@ -18,7 +18,7 @@ export interface Io {
   readonly out: Output
   readonly err: Output
   readonly env: Readonly<Record<string, string | undefined>>
-  /** Lines dropped because the reader of `out` did not take them. */
+  /** The number of writes that were dropped because the reader of `out` was too slow. */
   readonly droppedWrites: () => number
   /**
    * Calls `listener` when the process should exit, and returns a function that unsubscribes. The reasons are SIGINT, SIGTERM, `SIGHUP` (the
@@ -44,8 +44,8 @@ export function sshOptions({ env, err }: Io): SshOptions {
 }
 
 /**
- * The start script grapevine.cjs handles signals until a command does. `takeOver` is called when a signal listener is added, and makes that
- * script remove its handlers.
+ * Creates the `Io` of this process. The start script grapevine.cjs handles signals until a command adds its own listener. `takeOver` is
+ * then called, and makes that script remove its handlers.
  */
 export function processIo(takeOver: () => void): Io {
   let dropped = 0
@@ -57,7 +57,7 @@ export function processIo(takeOver: () => void): Io {
     },
     isTerminal: stream.isTTY === true && process.env.TERM !== 'dumb',
     get columns() {
-      // A terminal that does not know its size says 0.
+      // A terminal that does not know its size reports 0 columns.
       return stream.columns || 80
     },
   })

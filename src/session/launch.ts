@@ -87,7 +87,8 @@ async function resolveAndRun(
   if (typeof env === 'string' && namedSource(env)?.inPython) {
     startTemplate(options.python, (onLine['eval-env'] ?? inFile['eval-env']) === undefined ? env : undefined)
     if (creates) loadSurveyAhead(env)
-    // Describing the environment blocks this thread, so the daemon loads first, while the template imports.
+    // Reading the environment's spaces from Python blocks this thread. So load the daemon's modules first, while the Python process from
+    // which the workers are forked (the template) is still importing its packages.
     if (!flags.dryRun) await prepare(false)
   }
   const own = await ownEnvironment(env, options, creates, { surveys: creates }).catch(told(faults, ['env']))
@@ -114,8 +115,9 @@ async function resolveAndRun(
   })
   // Set the priority now, because threads inherit it when they start.
   if (resolved.nice !== null && !flags.dryRun) setPriority(resolved.nice)
-  // `withSurvey` tries the environment in another thread, so this one prepares the daemon meanwhile. That cannot distort the step time,
-  // which was measured when the environment was loaded. Kernels wait for a module, which may compile WebAssembly too (see MAY_COMPILE).
+  // `withSurvey` tries the environment in another thread, so this thread prepares the daemon meanwhile. That cannot distort the step time,
+  // which was measured when the environment was loaded. For a JavaScript module the kernels are not compiled yet, because the module may
+  // compile WebAssembly too, which must not overlap with compiling the kernels (see MAY_COMPILE).
   const load = (id: string) => (sourceOf(id).inPython ? prepare(creates && resolved.modules.length > 0) : loadDaemon())
   const [surveyed] = await Promise.all([withSurvey(resolved).finally(endPreflight), !flags.dryRun && own !== null && load(own.id)])
   if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed)
@@ -135,8 +137,9 @@ async function resolveAndRun(
 }
 
 /**
- * For a command without --hosts whose data folder or --init-from folder once launched peers on hosts. Locks the data folder, which counts
- * as in use while those peers still train, and fetches their results. Returns null if no such folder is involved, and with --rendezvous.
+ * Locks the data folder and fetches its hosts' results, for a command without --hosts whose data folder or --init-from folder once launched
+ * peers on hosts. The data folder counts as in use while those peers still train. Returns null if no such folder is involved, and with
+ * --rendezvous.
  */
 async function claimBesideHosts(settings: PeerSettings, io: Io): Promise<Pick<RunOptions, 'folder' | 'warnings'> | null> {
   const { dataDir, initFrom, rendezvous } = settings

@@ -1,7 +1,7 @@
 /**
- * Logging for a peer that `start --hosts` launched. Such a peer runs quietly, so this adds lines for its start, end, progress and
- * tracebacks. It also saves the peer's outcome (stop reason, summary and exceptions) in its data folder, for the machine that launched it
- * to ask for.
+ * Logging for a peer that `start --hosts` launched. Such a peer runs with `--quiet`, so this module adds lines for its start, end, progress
+ * and tracebacks. It also saves the peer's outcome (stop reason, summary and exceptions) in the peer's data folder, where the launching
+ * machine can fetch it.
  */
 import type { PeerEvent } from '../observe/events.ts'
 import { date, terminalSafeLines } from '../observe/format.ts'

@@ -1,17 +1,20 @@
-/** Limits of a session's output and of its end. */
+/** Limits on a daemon's printed output, and on the time that it may take to exit. */
 
 /**
- * The most bytes buffered for a reader of stdout that does not read: an hour of a small swarm's events. Further lines are dropped and
- * counted.
+ * The most bytes that are buffered for a slow reader of stdout, which is about an hour of a small swarm's events. Further lines are dropped
+ * and counted.
  */
 export const MAX_UNREAD_BYTES = 8_388_608
 
-/** The progress line on a terminal is redrawn once in this many milliseconds: four times a second look smooth and cost nothing. */
+/**
+ * The interval at which the progress line on a terminal is redrawn, in milliseconds. Four times a second looks smooth and costs almost
+ * nothing.
+ */
 export const LIVE_PERIOD_MS = 250
 
 /**
- * The most peers in the live table of `start --hosts`. With its heading and the progress line below it, the table then fits a terminal of
- * 24 lines, and only what fits can be redrawn.
+ * The most peers in the live table of `start --hosts`. With its heading and the progress line below, the table then fits a terminal of 24
+ * lines. Lines that scroll off the screen cannot be redrawn.
  */
 export const LIVE_ROWS = 20
 
@@ -25,9 +28,10 @@ export const SPARKLINE_WIDTH = 16
 export const LEAVE_MS = 5_000
 
 /**
- * A second signal within this many milliseconds counts as the same one, because npm forwards the Ctrl-C that the terminal has already sent.
+ * A second signal within this many milliseconds counts as a repeat of the first, because npm forwards the Ctrl-C that the terminal has
+ * already sent.
  */
 export const SAME_SIGNAL_MS = 300
 
-/** How long the line about a new peer waits for that peer's name, in milliseconds. The name can follow the first heartbeat. */
+/** How long the line about a new peer waits for that peer's name, in milliseconds. The name can arrive after the peer's first heartbeat. */
 export const NAME_WAIT_MS = 1_500

@@ -1,4 +1,6 @@
-/** Reads `--partner graph:FILE`. The file's edges replace its name, so that settings and manifests hold the graph itself. */
+/**
+ * Reads `--partner graph:FILE`. The graph's edges replace the file name, so that the settings and the run's manifest hold the graph itself.
+ */
 
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph, sizeOfGraph } from '../average/partners/graph-text.ts'

@@ -17,9 +17,9 @@ import { withProgram } from './program-words.ts'
 
 export interface Presenter {
   event(event: PeerEvent): void
-  /** One line of the log, newline included. */
+  /** Writes one line of the log. `line` must end with a newline. */
   log(line: string): void
-  /** Leaves the terminal clean; nothing is printed afterwards. */
+  /** Ends the live line. Nothing is printed afterwards. */
   close(): void
 }
 
@@ -38,7 +38,10 @@ export interface TextOptions {
   readonly afterwards: string
 }
 
-/** Each event as one line of JSON on stdout. Lines dropped because of a slow reader are reported once it reads again. */
+/**
+ * Prints each event as one line of JSON on stdout. If lines were dropped because of a slow reader, a warning says so once the reader
+ * catches up.
+ */
 export function jsonPresenter(io: Io): Presenter {
   let told = 0
   const print = (event: PeerEvent) => io.out.write(`${JSON.stringify(event)}\n`)
@@ -89,7 +92,10 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     if (line !== null && !options.quiet && !isInTable(event))
       print(`${event.event === 'summary' ? withProgram(line, options.program) : line}\n`)
   }
-  /** Arrivals of peers whose names may still be on their way. Each is shown after NAME_WAIT_MS, or before the next line about peers. */
+  /**
+   * The events of newly arrived peers whose names are not known yet. Each event is shown after NAME_WAIT_MS, or before the next line about
+   * peers.
+   */
   const arrivals = new Map<PeerEvent, () => void>()
   const showArrivals = () => {
     for (const [event, stopWaiting] of arrivals) {
@@ -137,7 +143,8 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     live = ''
   }
   /**
-   * Without a terminal, prints a last progress line. Lines are rare there, so a short run would otherwise end without showing its return.
+   * Without a terminal, prints a last progress line. Progress lines are seconds apart in a log, so a short run would otherwise end without
+   * showing its return.
    */
   const showEnd = () => {
     endProgress()

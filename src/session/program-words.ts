@@ -1,7 +1,7 @@
 /**
- * Works out the command that starts this program, for lines that the user pastes. It is the command that the Python package supplies if
- * that started us, or an npm command if npm did, or the bare name if the shell would find this same file. Otherwise it is the path of node
- * and of grapevine.cjs. The command works in any folder of this machine.
+ * Works out the command that starts this program, for lines that the user pastes. If the Python package started this process, the command
+ * is the one that the package supplies. If npm started it, the command goes through npm. Otherwise the command is `grapevine` if the shell
+ * would find this same file under that name, or else the paths of node and grapevine.cjs. The command works in any folder of this machine.
  */
 import { readFileSync, realpathSync } from 'node:fs'
 import { delimiter, dirname, join, relative } from 'node:path'
@@ -39,12 +39,12 @@ export function programWords({ env, shell, launcher, node, cwd, isRemote }: Star
   const onWindows = shell !== 'sh'
   // With forward slashes, most paths need no quotes in any Windows shell.
   const slashed = (file: string) => (onWindows ? file.replaceAll('\\', '/') : file)
-  // npm runs its scripts in the clone.
+  // npm runs scripts in the package's folder, so `cwd` is that folder. `--prefix` makes the command work from anywhere.
   const prefix = isRemote ? '' : ` --prefix ${quoted(slashed(cwd), shell)}`
   // PowerShell prefers npm's .ps1 files, which its version 5.1 refuses to run by default, and older versions of npm.ps1 also drop the `--`.
   // So name npm.cmd.
   if (isThroughNpm(env)) return `${onWindows && shell !== 'git-bash' ? 'npm.cmd' : 'npm'}${prefix} run grapevine --`
-  // What `npx` or `npm exec` put into PATH is gone when the line is pasted.
+  // Ignore PATH under `npx` or `npm exec`, because the entries that they add are gone when the user pastes the line.
   const path = env.npm_command === 'exec' ? [] : (env.PATH ?? env.Path ?? '').split(delimiter)
   const finds = (name: string, file: string) => firstOnPath(path, onWindows ? [`${name}.exe`, `${name}.cmd`] : [name]) === real(file)
   if (finds('grapevine', launcher)) return shell === 'legacy-powershell' ? 'grapevine.cmd' : 'grapevine'
@@ -63,8 +63,8 @@ function firstOnPath(path: readonly string[], names: readonly string[]): string 
 }
 
 /**
- * The script that an npm .cmd shim runs. On Windows, npm writes a batch file instead of a link, which names the script relative to its own
- * folder.
+ * The script that an npm .cmd shim runs. On Windows, npm writes a batch file instead of a link, and that file names the script relative to
+ * its own folder.
  */
 function shimTarget(shim: string): string | null {
   try {

@@ -1,7 +1,8 @@
 /**
- * Runs one daemon in the foreground from start to exit, and shows its events. A signal makes it exit within 2 s, and a second signal at
- * once. Ctrl-C first stops the peers that were launched with `--hosts`, and gets extra time for that; after any other signal they keep
- * running. `runDaemon` returns the exit code, and throws errors that occur before the daemon can report them itself.
+ * Runs one daemon in the foreground from start to exit, and shows its events. A signal makes the daemon exit within 2 s, and a second
+ * signal makes it exit at once. Ctrl-C first stops the peers that were launched with `--hosts`, and gets extra time for that; after any
+ * other signal those peers keep running. `runDaemon` returns the exit code, and throws errors that occur before the daemon can report them
+ * itself.
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
@@ -36,7 +37,7 @@ export interface RunOptions extends Pick<PeerFlags, 'json' | 'quiet' | 'verbose'
   readonly remoteProgram?: string
   /** True if the caller itself chooses and exports the winner of a hyperparameter search (`--search`). */
   readonly concludes?: boolean | undefined
-  /** The data folder, if the caller has already opened it. `warnings` are those from opening it. */
+  /** The data folder, if the caller has already opened it. `warnings` holds the warnings from opening that folder. */
   readonly folder?: DaemonOverrides['folder']
   readonly warnings?: readonly PeerEvent[]
 }
@@ -49,7 +50,7 @@ export type CreateDaemon = (
 /** Matches the stop reasons that come from `--until`. */
 const AT_GOAL = /^(solved|success|reached )/
 
-/** Whether a person waits at a terminal, who should be told what takes the time. */
+/** Whether a user is watching at a terminal, and should be told about slow steps such as loading the environment. */
 export function isWatched({ json, quiet }: Pick<RunOptions, 'json' | 'quiet'>, io: Io): boolean {
   return io.err.isTerminal && !json && !quiet
 }
@@ -74,7 +75,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
             joinFlags: joinFlags(daemon.settings ?? settings, status.environment),
             // The link for browsers contains a private swarm's key, so it is printed only on a terminal.
             tabLink: io.out.isTerminal ? (daemon.tabLink ?? null) : null,
-            // The token goes to terminals only, because a log would keep it.
+            // The dashboard's token is printed only to a terminal, because a log file would keep the token.
             dashboard: daemon.dashboard === null ? null : { ...daemon.dashboard, token: io.out.isTerminal ? daemon.dashboard.token : null },
           }),
         afterwards: afterwards(settings.until),
@@ -122,7 +123,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     }),
   ]
   try {
-    return await live(daemon, settings.until, leaving.signal, options.detach)
+    return await runUntilStopped(daemon, settings.until, leaving.signal, options.detach)
   } catch (error) {
     if (!errorShown) throw error
     return exitCodeOf(error)
@@ -139,7 +140,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
 
 /**
  * Writes the result of a search that reached its goal. Choosing the winner takes time, so a peer that was interrupted only prints the
- * command for it. So does a peer that joined, such as a launched one.
+ * command that chooses it. A peer that joined the run, such as a launched peer, also only prints that command.
  */
 async function endSearch(
   folder: string,
@@ -155,7 +156,7 @@ async function endSearch(
   else if (!options.json && !options.quiet) io.out.write(`${terminalSafe(withProgram(advice, options.program))}\n`)
 }
 
-async function live(daemon: ReturnType<CreateDaemon>, until: Until, leaving: AbortSignal, detach = false): Promise<number> {
+async function runUntilStopped(daemon: ReturnType<CreateDaemon>, until: Until, leaving: AbortSignal, detach = false): Promise<number> {
   try {
     await daemon.start(leaving)
   } catch (error) {
@@ -175,7 +176,7 @@ async function live(daemon: ReturnType<CreateDaemon>, until: Until, leaving: Abo
 
 /**
  * The invite token for the printed `join` command. Null if the token has neither the run's secret nor a swarm key, because an address then
- * serves as well. It is printed even if the output is piped, because peers are often run under nohup and tee.
+ * serves as well. The token is printed even if the output is piped, because peers are often run under nohup and tee.
  */
 function tokenToPaste({ invitation = null }: PeerDaemon): string | null {
   if (invitation === null) return null

@@ -1,4 +1,7 @@
-/** What the command `simulate` and the library's function share: a simulation is planned from the same checks as a run of `train`. */
+/**
+ * The part that the command `simulate` and the library's `simulate` share. It checks a simulation's environment in the same way as `train`
+ * does, and checks that the swarm fits in memory.
+ */
 import { getHeapStatistics } from 'node:v8'
 import { withSurvey } from '../daemon/surveyed.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
@@ -6,7 +9,7 @@ import type { OwnModule } from '../ports/learner-settings.ts'
 import { type Room, requireSwarmFits } from '../sim/memory.ts'
 import type { SimulateSettings } from '../sim/options.ts'
 
-/** The share of V8's heap limit that lasting objects can fill. The rest is for the young generation, and for garbage. */
+/** The share of V8's heap limit that long-lived objects can fill. The rest is for the young generation, and for garbage. */
 const USABLE_HEAP_SHARE = 0.6
 
 /** The memory that this process has left for a simulation. */
@@ -19,8 +22,8 @@ export function roomHere(): Room {
 }
 
 /**
- * Adds the survey of a custom environment, without its measured time. `module` is the environment's file, if it has one. Throws
- * `too_much_memory` if the swarm cannot fit.
+ * Adds the survey of a custom environment (daemon/surveyed.ts) to the settings. The measured step time is left out, so that the simulation
+ * is reproducible. `module` is the environment's file, if it has one. Throws `too_much_memory` if the swarm cannot fit in memory.
  */
 export async function surveyedSimulation(settings: SimulateSettings, module: OwnModule | undefined): Promise<SimulateSettings> {
   const { run } = await withSurvey({ ...settings.peer, modules: module === undefined ? [] : [module], deterministic: true })

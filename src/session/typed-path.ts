@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { homeFolder } from '../platform/node/data-folder.ts'
 import type { PathKind } from '../util/shell/command.ts'
 
-/** Matches the placeholders of paths, and the flags that also accept a path although their placeholder says otherwise. */
+/** Matches the help placeholders that stand for a path, and the flags that also accept a path although their placeholder says otherwise. */
 export const TAKES_PATH = /[<[|](file|folder|module|path)\b|^--(env|check|partner) /
 
 /** Expands a leading `~`, unless a path with that literal name exists. Earlier releases created such folders. */

@@ -1,6 +1,6 @@
 /**
- * One host (a machine on which `--hosts` started peers of a run): what the local data folder has stored about it, and methods that update
- * this over a link, which is the connection to that host. The methods pass on the errors of the link and the storage.
+ * One host (a machine on which `--hosts` started peers of a run). `known` is what the local data folder has stored about the host, and the
+ * methods update it over a `Link`, which is the connection to that host. The methods pass on the errors of the link and the storage.
  */
 import { systemClock } from '../../platform/node/clock.ts'
 import { type HostPeer, type HostStatus, hasEnded } from '../../ports/hosts.ts'
@@ -48,7 +48,10 @@ export class AskedHost {
     this.known = { ...this.known, peers, isFinal, failure, askedAtUnixSeconds: now, clockAheadSeconds: Number(answer.unixSeconds) - now }
   }
 
-  /** The files of a frozen or killed peer may be older than its last answer. */
+  /**
+   * Keeps the steps and return from the previous answer of a frozen (unresponsive) or failed peer, because its files may be older than that
+   * answer.
+   */
   #withLatestFigures(peer: HostPeer): HostPeer {
     const before = this.known.peers.find(({ id }) => id === peer.id)
     if ((peer.state !== 'frozen' && peer.state !== 'failed') || before === undefined || before.steps <= peer.steps) return peer
@@ -74,6 +77,7 @@ export class AskedHost {
     for (const { id, folder } of this.known.peers) if (id !== null) await fetchRecord(link, this.#storage, this.#run, { id, folder })
   }
 
+  /** Marks the host as given back, which means that the user removed it from the run with `stop --host`. */
   giveBack(): Promise<void> {
     return this.#storage.write(givenBackName(this.#run, this.#owner), new Uint8Array())
   }

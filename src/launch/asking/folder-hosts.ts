@@ -24,8 +24,8 @@ export async function liveStatusOf({ path, run }: RunAt): Promise<PeerStatus | n
 }
 
 /**
- * Fetches the hosts' results into the data folder. If the launcher is running and trains too, hosts whose peers are all connected to it are
- * skipped.
+ * Fetches the hosts' results into the data folder. If the launcher (the process started with `--hosts`) is running and also trains, hosts
+ * whose peers are all connected to the launcher are skipped.
  */
 export async function fetchHosts(at: RunAt, ssh: SshOptions = { command: process.env.GRAPEVINE_SSH }): Promise<FetchedHosts> {
   const run = await openHosts(at, ssh)

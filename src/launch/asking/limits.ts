@@ -9,7 +9,7 @@ export const ANSWER_MS = 7_000
 /** The time that a host has to read and verify a checkpoint, in milliseconds. A checkpoint can be 2 GiB. */
 export const PACK_MS = 120_000
 
-/** The timeout for one chunk of a file, in milliseconds: enough at 20 kB/s. */
+/** The timeout for one chunk of a file, in milliseconds. It is long enough for a connection of 20 kB/s. */
 export const CHUNK_MS = 18_000
 
 /**
@@ -22,12 +22,14 @@ export const LAST_FETCH_MS = 5_000
 export const ASK_PERIOD_MS = 1_000
 
 /**
- * The interval between logins when watching a host without an open connection, in milliseconds. Firewalls commonly allow six logins in 30
- * s.
+ * The interval between ssh logins when a host is watched without an open connection, in milliseconds. Firewalls commonly allow six logins
+ * in 30 seconds.
  */
 export const LOGIN_PERIOD_MS = 10_000
 
-/** A launcher stores a host's answer at least every this many seconds, even if no state has changed. It matches the checkpoint interval. */
+/**
+ * A launcher stores a host's answer at least once in this many seconds, even if no state has changed. This matches the checkpoint interval.
+ */
 export const STORE_SECONDS = 60
 
 /** The bytes shown from the end of each log when several logs are shown: about 200 lines. */

@@ -1,4 +1,4 @@
-/** Continues a dashboard's curves from a run's hosts, without copying their whole records again. */
+/** Fetches the newest point of a dashboard's curves from a run's hosts, without copying the hosts' whole records again. */
 import type { Point } from '../../observe/dashboard/history.ts'
 import { inTime } from './in-time.ts'
 import { ANSWER_MS } from './limits.ts'
@@ -10,8 +10,8 @@ export interface PeerPoint {
 }
 
 /**
- * Updates the state of all hosts, and returns the newest point of the peer `preferred`. If that peer is not running, the running peer with
- * the most steps takes its place. Null if there is none.
+ * Updates the state of all hosts, and returns the newest curve point of the peer `preferred`. If that peer is not running, the running peer
+ * with the most steps takes its place. Returns null if no running peer has a point.
  */
 export async function newestPoint(run: RunHosts, preferred: string): Promise<PeerPoint | null> {
   const found: PeerPoint[] = []

@@ -18,7 +18,7 @@ import { HostRecord } from '../record.ts'
 import type { Link, Ssh } from '../ssh.ts'
 import { AskedHost } from './asked-host.ts'
 
-const NO_NEWS = { ended: () => undefined, carry: () => undefined }
+const IGNORED_NOTIFICATIONS = { ended: () => undefined, carry: () => undefined }
 
 export class RunHosts {
   readonly hosts: readonly AskedHost[]
@@ -34,8 +34,8 @@ export class RunHosts {
   }
 
   /**
-   * `digits` is a prefix of the run id; if empty, the most recently saved run is used. Aborting `signal` closes the connections. Throws as
-   * `HostRecord.load` does.
+   * Loads a run's hosts from the data folder at `path`. `digits` is a prefix of the run id; if empty, the most recently saved run is used.
+   * Aborting `signal` closes the connections. Throws as `HostRecord.load` does.
    */
   static async open(
     path: string,
@@ -61,18 +61,18 @@ export class RunHosts {
   }
 
   /**
-   * Returns the state of every host. `live` is the status of the local peer that uses the folder, if one runs; hosts whose peers are all
-   * connected to it need no login.
+   * Returns the state of every host. `live` is the status of the local peer that uses the folder, or null if no such peer runs. A host
+   * whose peers are all connected to that local peer needs no login.
    */
   async ask(live: PeerStatus | null = null): Promise<HostStatus[]> {
-    await this.visit(this.#unheard(live))
+    await this.visit(this.#needingLogin(live))
     return this.hosts.map((host) => host.hostStatus())
   }
 
   /** Like `ask`, but also copies the results of `hosts` into the data folder. */
   async fetch(live: PeerStatus | null = null, hosts = this.hosts): Promise<HostStatus[]> {
     await this.visit(
-      this.#unheard(live).filter((host) => hosts.includes(host)),
+      this.#needingLogin(live).filter((host) => hosts.includes(host)),
       (host, link) => host.fetch(link),
     )
     return this.hosts.map((host) => host.hostStatus(true))
@@ -87,7 +87,7 @@ export class RunHosts {
       const hangUp = () => link?.close()
       signal.addEventListener('abort', hangUp)
       try {
-        link = isLocal(host) ? localLink(this.#folder, NO_NEWS) : await this.#ssh.connect(host, NO_NEWS, signal)
+        link = isLocal(host) ? localLink(this.#folder, IGNORED_NOTIFICATIONS) : await this.#ssh.connect(host, IGNORED_NOTIFICATIONS, signal)
         await asked.ask(link)
         await work?.(asked, link)
         asked.problem = null
@@ -101,7 +101,7 @@ export class RunHosts {
     await Promise.all(hosts.map(one))
   }
 
-  #unheard(live: PeerStatus | null): readonly AskedHost[] {
+  #needingLogin(live: PeerStatus | null): readonly AskedHost[] {
     const heard = new Map(live?.peers.filter(({ state, connected }) => state === 'alive' && connected).map((peer) => [peer.id, peer]))
     return this.hosts.filter((host) => {
       const { peers, isFinal } = host.known

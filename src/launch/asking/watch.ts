@@ -33,8 +33,8 @@ interface Watched {
 export class HostsWatch {
   readonly #emit: (event: PeerEvent) => void
   readonly #hosts = new Map<string, Watched>()
-  readonly #told = new Set<string>()
-  /** The data folders of the peers that were frozen at their last poll. */
+  readonly #reportedExceptions = new Set<string>()
+  /** The data folders of the peers that were frozen (running, but not answering) at their last poll. */
   readonly #frozen = new Set<string>()
   /** The data folder's path as the user typed it. */
   #folder = ''
@@ -67,15 +67,15 @@ export class HostsWatch {
     })
     const again = async () => {
       while ((await wait(ASK_PERIOD_MS, true, { ref: false })) && isOpen && !signal.aborted && this.of(host)?.isActive)
-        await this.#look(host, link)
+        await this.#poll(host, link)
     }
-    await this.#look(host, link)
+    await this.#poll(host, link)
     void again()
   }
 
   /** Polls the host a last time and fetches its results, after its peers were stopped. */
   finish(host: Host, link: Link): Promise<void> {
-    return within(systemClock, LAST_FETCH_MS, this.#look(host, link))
+    return within(systemClock, LAST_FETCH_MS, this.#poll(host, link))
   }
 
   /** Warns, at the end of the run, about hosts whose peers made no steps. */
@@ -85,7 +85,7 @@ export class HostsWatch {
     if (idle.length > 0) this.#emit({ event: 'warning', code: 'host_idle', message: idleText(idle.map(([name]) => name)) })
   }
 
-  /** Stores `news` of the host in the data folder. */
+  /** Merges `news` into what is known of the host, and stores the result in the data folder. */
   async update(host: Host, news: Partial<AskedHost['known']>): Promise<void> {
     const asked = this.of(host)
     if (asked === undefined) return
@@ -93,7 +93,7 @@ export class HostsWatch {
     await asked.save().catch(() => undefined)
   }
 
-  async #look(host: Host, link: Link): Promise<void> {
+  async #poll(host: Host, link: Link): Promise<void> {
     const watched = this.#hosts.get(host.name)
     if (watched === undefined) return
     const { asked } = watched
@@ -129,8 +129,8 @@ export class HostsWatch {
     for (const { message, traceback } of exceptions) {
       // Drop the directories, because hosts keep the same files in different folders.
       const kind = kindOf(traceback ?? message).replace(/\/.*\//g, '')
-      if (this.#told.has(kind)) continue
-      this.#told.add(kind)
+      if (this.#reportedExceptions.has(kind)) continue
+      this.#reportedExceptions.add(kind)
       const text = `Peer ${name}: ${message} Its log: ${commandLine(['logs', name], { 'data-dir': this.#folder })}`
       this.#emit({
         event: 'warning',

@@ -1,7 +1,7 @@
 /**
  * Entry point of the agent, the helper program that starts and stops peers on another machine (a host). The launcher, which the user
- * started with `--hosts`, sends it there over ssh as one module (../login.ts). The agent serves a HostAgent on its standard streams only,
- * and exits when the connection ends. The peers that it started keep running.
+ * started with `--hosts`, sends the agent to the host over ssh as one module (../login.ts). The agent serves a HostAgent on its standard
+ * streams only, and exits when the connection ends. The peers that the agent started keep running.
  */
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'

@@ -31,8 +31,9 @@ import { Trees } from './trees.ts'
 
 /** Notifications from a host to the launcher. */
 export interface HostNews {
-  /** A peer that had started has ended. `cause` is null for a normal exit. */
+  /** Called when a peer that had joined the run has ended. `peer` is its index on the host, and `cause` is null for a normal exit. */
   ended(peer: number, cause: string | null): void
+  /** Forwards data that a peer on the host sent into the ssh tunnel (../tunnel.ts) to the launcher's end of the tunnel. */
   carry: Carry
 }
 
@@ -53,7 +54,7 @@ export type Started =
   /** The peer ended before it was ready. `cause` is null for a normal exit. */
   | { readonly cause: string | null }
 
-const NO_SWARM = 'its script ended before it had joined; check that it reaches its Swarm there too'
+const SCRIPT_NEVER_JOINED = 'its script ended before it had joined; check that it reaches its Swarm there too'
 
 /** The number of hex digits of the run id in a folder's name. */
 const RUN_DIGITS = 12
@@ -71,7 +72,10 @@ export class HostAgent {
   /** Settles when no copy is being written, and every requested process has been started and recorded. */
   #settled: Promise<unknown> = Promise.resolve()
 
-  /** `command` says how to start Grapevine. It is null on a remote host, where `install` derives it from the copied files. */
+  /**
+   * `base` is the folder for the peers' data folders and the copied files. `command` says how to start Grapevine, and is null on a remote
+   * host, where `install` derives the command from the copied files.
+   */
   constructor(base: string, news: HostNews, command: Command | null = null) {
     this.#base = base
     this.#news = news
@@ -94,18 +98,19 @@ export class HostAgent {
     return remedy
   }
 
-  /** Announces the files of Grapevine and of the environment. Resolves with the digests of those that this host lacks. */
+  /** Announces the files of Grapevine and of the environment. Resolves with the digests of the files that this host lacks. */
   offer(grapevine: readonly TreeFile[], environment: readonly TreeFile[]): Promise<string[]> {
     return this.#track(this.#trees.offer([grapevine, environment]).catch(this.#cannotCopy))
   }
 
+  /** Appends a chunk to the missing file that `offer` reported with this digest. */
   receive(digest: string, base64: string): void {
     this.#trees.receive(digest, base64)
   }
 
   /**
    * Installs the copied files, after checking that a peer with the settings `flags` can create its environment from them. Throws that
-   * peer's error if it cannot. If `flags` is null, the check is skipped.
+   * peer's error if the check fails. If `flags` is null, the check is skipped.
    */
   install(layout: Layout, flags: object | null): Promise<void> {
     return this.#track(this.#install(layout, flags))
@@ -117,6 +122,7 @@ export class HostAgent {
     this.#command = commandIn(await this.#trees.commit().catch(this.#cannotCopy), layout)
   }
 
+  /** The first of `addresses` that accepts a TCP connection from this host, or null if none does. */
   reach(addresses: readonly string[]): Promise<string | null> {
     return firstReachable(addresses)
   }
@@ -129,6 +135,7 @@ export class HostAgent {
     return (server.address() as AddressInfo).port
   }
 
+  /** Writes data from the launcher to one TCP connection of the ssh tunnel. A null `base64` closes that connection. */
   carry(connection: number, base64: string | null): void {
     this.#tunnel.take(connection, base64)
   }
@@ -150,13 +157,13 @@ export class HostAgent {
   ): Promise<{ readonly replaced: number; readonly peers: Started[] }> {
     const folders = this.#foldersOf(owner, admission.run, peers.length)
     this.#folders = folders
-    const stopping = this.#stopBut(owner, folders)
+    const stopping = this.#stopAllExcept(owner, folders)
     const spawning = folders.map((folder, i) => stopping.then(() => ensurePeer(folder, this.#command!, admission, peers[i]!, scripts[i])))
     this.#track(Promise.allSettled(spawning))
     const started = spawning.map(async (spawned, i): Promise<Started> => {
       const peer = await spawned
       const status = await untilReady(folders[i]!, peer)
-      if (status === null) return { cause: (await peer.ended) ?? (scripts[i] === undefined ? null : NO_SWARM) }
+      if (status === null) return { cause: (await peer.ended) ?? (scripts[i] === undefined ? null : SCRIPT_NEVER_JOINED) }
       void peer.ended.then((cause) => this.#news.ended(i, cause))
       return { id: status.peer, addresses: status.addresses, adopted: peer.adopted }
     })
@@ -183,7 +190,8 @@ export class HostAgent {
   }
 
   /**
-   * Makes a peer of the last `start` dial another peer at the first reachable one of `addresses`. Resolves with whether any was reachable.
+   * Makes a peer dial another peer at the first reachable address in `addresses`. `peer` is its index in the last call of `start`. Resolves
+   * with whether any address was reachable.
    */
   async meet(peer: number, addresses: readonly string[]): Promise<boolean> {
     const address = await firstReachable(addresses)
@@ -191,7 +199,7 @@ export class HostAgent {
     return address !== null
   }
 
-  /** The owner's peers of a run, whether or not they are running, and this host's time. */
+  /** The state of the peers of `run` in the launcher's folder `owner`, whether or not they are running, and this host's current time. */
   async peers(owner: string, run: string) {
     const peers = await peersIn(join(this.#base, owner), `${run.slice(0, RUN_DIGITS)}-`)
     return { peers, unixSeconds: Math.floor(Date.now() / 1_000) }
@@ -218,11 +226,11 @@ export class HostAgent {
     return (await lastRecorded(folder)).point ?? null
   }
 
-  /** Stops all of the owner's peers, and resolves with how many were running. */
+  /** Stops all peers in the launcher's folder `owner`, and resolves with how many were running. */
   async stop(owner: string): Promise<number> {
     this.#closing.abort()
     await this.#settled
-    return this.#stopBut(owner, [])
+    return this.#stopAllExcept(owner, [])
   }
 
   /** Closes the tunnel and removes unfinished copies. The peers keep running. */
@@ -238,7 +246,7 @@ export class HostAgent {
     return work
   }
 
-  async #stopBut(owner: string, kept: readonly string[]): Promise<number> {
+  async #stopAllExcept(owner: string, kept: readonly string[]): Promise<number> {
     const names = await readdir(join(this.#base, owner)).catch(() => [])
     const folders = names.map((name) => join(this.#base, owner, name)).filter((folder) => !kept.includes(folder))
     return (await Promise.all(folders.map(stopPeer))).filter(Boolean).length
@@ -254,7 +262,8 @@ export class HostAgent {
 function commandIn([grapevine, environment]: readonly string[], { cwd, importRoots, caller }: Layout): Command {
   const { PYTHONPATH } = process.env
   const program = join(grapevine!, 'lib/cli/grapevine.cjs')
-  // A training loop imports the Python package that the launcher sent. That package starts the command in the variable GRAPEVINE.
+  // A custom training loop imports the Python package that the launcher sent. That package starts its daemon with the command in the
+  // environment variable GRAPEVINE.
   const own = [...(caller === 'loop' ? [join(grapevine!, 'lib/python')] : []), ...importRoots.map((root) => resolve(environment!, root))]
   const roots = [...own, ...(PYTHONPATH ? [PYTHONPATH] : [])]
   const GRAPEVINE = [process.execPath, program].map((word) => JSON.stringify(word)).join(' ')

@@ -47,7 +47,7 @@ export interface Admission {
   readonly secret: string | null
   readonly steps: RunSteps
   readonly deadline: Deadline | null
-  /** If true, running peers are followed again, but none is started. */
+  /** If true, the agent only resumes watching (adopts) the peers that are already running, and starts no peer. */
   readonly adoptsOnly?: boolean
 }
 
@@ -64,7 +64,7 @@ export const LOG_FILE = 'peer.log'
 /** The exit codes that are not failures: 0 (done) and 4 (ended without solving the environment). */
 const GOOD_EXIT_CODES = [0, 4]
 
-/** Matches the causes of `causeOfEnd` for a peer that was killed, as by a reboot, and did not fail by itself. */
+/** Matches the texts of `causeOfEnd` for a peer that was killed, as by a reboot, and did not fail by itself. */
 export const WAS_KILLED = /^its process (was killed by|ended without warning)/
 
 export interface PeerProcess {
@@ -74,7 +74,9 @@ export interface PeerProcess {
   readonly ended: Promise<string | null>
 }
 
-/** Returns the peer that is running in `folder`, or starts one. A new peer resumes from the folder's checkpoint if there is one. */
+/**
+ * Returns the peer that is running in `folder`, or starts a peer there. A new peer resumes from the folder's checkpoint if there is one.
+ */
 export async function ensurePeer(
   folder: string,
   { program, cwd, env, before = [] }: Command,
@@ -128,7 +130,10 @@ export function statusIn(folder: string): Promise<PeerStatus | 'frozen' | null> 
   return (askDaemon(folder, 'status') as Promise<PeerStatus>).catch(failed)
 }
 
-/** Resolves once the peer has joined the run, or with null if it ends first. An adopted peer that is frozen has no addresses. */
+/**
+ * Resolves with the peer's id and addresses once it has joined the run, or with null if it ends first. A peer that was already running
+ * (`adopted`) but does not answer is returned without addresses.
+ */
 export async function untilReady(folder: string, { adopted, ended }: PeerProcess): Promise<Pick<PeerStatus, 'peer' | 'addresses'> | null> {
   for (let isOver = false; !isOver; isOver = await Promise.race([ended.then(() => true), wait(POLL_MS, false)])) {
     const status = await statusIn(folder)
@@ -139,7 +144,7 @@ export async function untilReady(folder: string, { adopted, ended }: PeerProcess
   return null
 }
 
-/** Stops the peer in `folder` and waits for it to exit. Resolves with whether one was running. */
+/** Stops the peer in `folder` and waits for it to exit. Resolves with whether a peer was running. */
 export async function stopPeer(folder: string): Promise<boolean> {
   const running = await runningIn(folder)
   if (running === null) return false
@@ -149,13 +154,13 @@ export async function stopPeer(folder: string): Promise<boolean> {
   const deadline = setTimeout(() => signal(running, 'SIGKILL'), PEER_STOP_MS)
   await untilGone(running, POLL_MS)
   clearTimeout(deadline)
-  if (running.isScript) await endRest(folder, running)
+  if (running.isScript) await cleanUpAfterScript(folder, running)
   await remove(join(folder, PROCESS_FILE))
   return true
 }
 
 /** Cleans up after a script has exited: kills its workers, and waits for its daemon to write a checkpoint and exit. */
-async function endRest(folder: string, script: Launched): Promise<void> {
+async function cleanUpAfterScript(folder: string, script: Launched): Promise<void> {
   signal(script, 'SIGKILL')
   for (let waitedMs = 0; waitedMs < SCRIPT_DAEMON_STOP_MS && (await lockHolder(folder)) !== null; waitedMs += POLL_MS) await wait(POLL_MS)
 }
@@ -184,7 +189,7 @@ function launchedIn(folder: string): Promise<Launched | null> {
 
 async function runningIn(folder: string): Promise<Launched | null> {
   const launched = await launchedIn(folder)
-  // Without a start time, the process id may belong to another process by now.
+  // Without a recorded start time (`began`), the process id may belong to another process by now.
   const isKnown = launched !== null && (launched.began !== null || (process.platform === 'win32' && (await isPeerOf(folder, launched))))
   return isKnown && (await isRunning(launched)) ? launched : null
 }

@@ -21,7 +21,7 @@ export async function recordIn(folder: string): Promise<Uint8Array> {
   return (record && (await storage.read(record.name))) ?? new Uint8Array()
 }
 
-/** An unreadable record counts as empty. */
+/** The last curve point and the last status in the run record of `folder`. An unreadable record counts as empty. */
 export async function lastRecorded(folder: string): Promise<LastRecorded> {
   const lines = new TextDecoder()
     .decode(await recordIn(folder).catch(() => undefined))
@@ -31,7 +31,7 @@ export async function lastRecorded(folder: string): Promise<LastRecorded> {
 }
 
 function firstOf<Line>(kind: string, lines: readonly string[]): Line | undefined {
-  // A kill may have cut a line short.
+  // Skip a line that is not valid JSON, because the peer may have been killed while writing it.
   const whole = lines.find((line) => line.startsWith(`{"kind":"${kind}"`) && parsedJson(line) !== undefined)
   return whole && JSON.parse(whole)
 }

@@ -52,7 +52,7 @@ async function peerIn(folder: string): Promise<HostPeer> {
   }
 }
 
-/** The latest figures of a peer that can neither answer nor has written a final checkpoint. */
+/** The latest saved steps, return and summary of a peer that does not answer and has not written a final checkpoint. */
 async function lastKnown(
   folder: string,
 ): Promise<Partial<Pick<HostPeer, 'steps' | 'returnMean' | 'summary'>> & { peer: string | undefined }> {

@@ -27,7 +27,7 @@ export async function savedFacts(folder: string): Promise<CheckpointFacts | null
   return null
 }
 
-/** The settings of the peer in `folder`, with a limit of steps that counts from its own checkpoint. */
+/** The settings of the peer in `folder`, with its step limit set to `more` steps beyond its own checkpoint. Unchanged if `more` is null. */
 export async function withOwnLimit(folder: string, flags: { readonly until?: unknown }, { more }: RunSteps): Promise<object> {
   if (more === null || typeof flags.until !== 'string') return flags
   const { steps = 0 } = (await savedFacts(folder)) ?? {}

@@ -62,7 +62,7 @@ export class Trees {
     }
   }
 
-  /** Builds the trees in the draft, and resolves with the root of each. They can be used there, and `commit` will move them. */
+  /** Builds the trees in the draft folder, and resolves with the root of each. The trees can be used there until `commit` moves them. */
   async assemble(): Promise<readonly string[]> {
     if (this.#failure !== null) throw this.#failure
     for (const { folder, files } of this.#drafted()) {
@@ -123,7 +123,7 @@ export class Trees {
     return null
   }
 
-  /** For each digest, the paths at which the file lists of earlier trees say that content is. */
+  /** For each digest, the paths that should hold that content according to the file lists of earlier trees. */
   async #known(): Promise<ReadonlyMap<string, readonly string[]>> {
     const known = new Map<string, string[]>()
     for (const entry of await readdir(this.#copies)) {
@@ -136,7 +136,9 @@ export class Trees {
   }
 }
 
-/** Whether the file really has this digest. The lists cannot be trusted, because an environment may have modified its own files. */
+/**
+ * Whether the file really has this digest. The trees' file lists cannot be trusted, because an environment may have modified its own files.
+ */
 async function holds(path: string, digest: string): Promise<boolean> {
   return (await digestOf(path).catch(() => null)) === digest
 }

@@ -1,7 +1,7 @@
 /**
- * What hosts are sent in order to run the user's training loop. They run the same script with the same arguments, and the first `Swarm`
- * object that the script creates joins the launcher's run (python/grapevine/_loop/launched.py). Files keep their positions relative to the
- * working directory. Throws `usage`.
+ * Collects the files and settings that hosts need to run the user's training loop. The hosts run the same script with the same arguments,
+ * and the first `Swarm` object that the script creates joins the launcher's run (python/grapevine/_loop/launched.py). Files keep their
+ * positions relative to the working directory. Throws `usage`.
  */
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'

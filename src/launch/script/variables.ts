@@ -6,9 +6,9 @@ export interface ScriptPeer {
   readonly words: readonly string[]
   /** The rank among all peers. The launcher has rank 0. */
   readonly rank: number
-  /** The index among the peers on its machine, from 0. */
+  /** The peer's index among the peers on its machine, from 0. */
   readonly number: number
-  /** The cores for this peer. Absent if it has the machine to itself. */
+  /** The number of CPU cores for this peer. Absent if the peer has the machine to itself. */
   readonly cores?: number | undefined
 }
 

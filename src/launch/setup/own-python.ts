@@ -1,4 +1,4 @@
-/** Finds the launcher's Python interpreter, so that a host that shares the user's home folder can use the same one. */
+/** Finds the launcher's Python interpreter, so that a host that shares the user's home folder can use the same interpreter. */
 import { existsSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
 import { POSIX_PYTHON } from '../../envs/python/command.ts'

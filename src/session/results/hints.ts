@@ -1,4 +1,4 @@
-/** Tells the user how a saved policy's environment differs from training, or how to name it. */
+/** Tells the user how a saved policy's environment differs from training, or which flags load that environment. */
 import { existsSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import type { RunRequest } from '../../daemon/results/run-policy.ts'
@@ -52,7 +52,7 @@ export async function hinted<T>(work: () => T | Promise<T>, path?: string): Prom
   }
 }
 
-/** The flags with which to name the environment. A Python file's path is suggested only if that file exists. */
+/** The flags with which the user can name the environment. A Python file's path is suggested only if that file exists. */
 function naming(unnamed: GrapevineError, path: string | undefined): string {
   const flags = namingFlags(unnamed, path === undefined ? [] : [path, dirname(dirname(path))])
   const env = String(flags.env)

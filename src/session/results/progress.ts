@@ -7,7 +7,7 @@ import { count, duration, plural, terminalSafe } from '../../observe/format.ts'
 import type { Output } from '../io.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
 
-/** The delay before progress is shown on a terminal, in milliseconds. A shorter evaluation needs none. */
+/** The delay before progress is shown on a terminal, in milliseconds. A shorter evaluation shows no progress. */
 const TERMINAL_DELAY_MS = 1_000
 
 /** The interval between progress lines in a log or a notebook, where they are not erased, in milliseconds. */

@@ -36,15 +36,17 @@ export interface FoundSettings {
 /** Writes the winning candidate's settings beside the exported policy at `out`. */
 export async function settingsBeside(out: string, { manifest, policy }: ReportedBest, here: NamedHere): Promise<FoundSettings> {
   const { id, version } = manifest.environment
-  // Keep `--env` only if the run's own environment is custom. Otherwise it named an environment for evaluation, not the one that the
-  // candidates trained in.
+  // Keep `--env` only if the run's own environment is custom. Otherwise the flag named an environment for evaluation, and not the
+  // environment that the candidates trained in.
   const isCustom = sourceOf(id).joinFlag === '--env' || isOwnTask(id, version)
   const env = !isCustom || here.env === undefined ? undefined : namedSource(here.env)?.kind === 'python-id' ? here.env : resolve(here.env)
   const named = { env, network: here.network && resolve(here.network), options: readArguments(here.options) }
   return { settings: await writeSettings(out, manifest, policy, named), values: policy.searchCandidate!.values }
 }
 
-/** `program` is the shell command that starts this program. */
+/**
+ * The lines that report the winning settings and the command to train with them. `program` is the shell command that starts this program.
+ */
 export function settingsLines({ settings, values }: FoundSettings, program: string): string {
   const found = Object.entries(values).map(([name, value]) => `${name}=${value}`)
   const again = withProgram(`to train with them: ${commandLine(['start'], { config: settings })}`, program)
@@ -110,7 +112,7 @@ export async function showResult(folder: string, settings: PeerSettings, advice:
   }
 }
 
-/** Creates the folder `NAME-1` in `parent`, or the one with the next free number. */
+/** Creates the folder `NAME-1` in `parent`. If that exists, the next free number is used. */
 async function newFolder(parent: string, name: string): Promise<string> {
   try {
     for (let number = 1; ; number++) {

@@ -1,4 +1,6 @@
-/** `--of swarm`: fetches the trusted peers' policies, evaluates them (daemon/swarm-best.ts), and reports how each did. */
+/**
+ * Implements `--of swarm`: fetches the trusted peers' policies, evaluates them (daemon/swarm-best.ts), and reports each policy's result.
+ */
 
 import { stat } from 'node:fs/promises'
 import { type RunRequest, updatedRun } from '../../daemon/results/run-policy.ts'
@@ -42,7 +44,10 @@ interface SwarmRequest {
   readonly isQuiet?: boolean
 }
 
-/** Throws `usage` if the path is not a data folder, and passes on the errors of loading and playing the folder's own policy. */
+/**
+ * Compares the policies of all trusted peers and returns the best. Throws `usage` if the path is not a data folder, and passes on the
+ * errors of loading and playing the folder's own policy.
+ */
 export async function bestOfSwarm(
   request: RunRequest,
   { how, isFresh, playsNamed, episodes, isQuiet }: SwarmRequest,

@@ -1,4 +1,4 @@
-/** The settings file of `train`'s `config`. Keywords override it, as flags do. */
+/** The settings file that `train` takes as `config`. The call's keywords override the file, as flags do on the command line. */
 import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyAssignments } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
@@ -12,7 +12,7 @@ export interface TrainConfig {
   readonly set: Assigned
 }
 
-/** Throws `config`. */
+/** Reads the file, and splits it into flags and `--set` values. Throws `config` if the file cannot be read. */
 export async function readTrainConfig(path: string, env: string, beside: Omit<Beside, 'env'> = {}): Promise<TrainConfig> {
   const { values } = await (await import('../config-file.ts')).readConfigFile(path, {}, undefined, { env, ...beside })
   const { set, ...flags } = flagsOf(Object(values))

@@ -25,7 +25,7 @@ import { seededRandom } from '../../util/random.ts'
 import { decodeManifest, type Manifest, requireOwn } from '../../wire/manifest.ts'
 import type { Continued, TrainRequest } from './request.ts'
 
-/** The run to continue, or null if the call creates or joins a new one. Throws `bad_checkpoint`. */
+/** The run to continue, or null if the call creates a new run or joins another run. Throws `bad_checkpoint`. */
 export async function continuedRun({ dataDir, join, keywords }: TrainRequest): Promise<Continued | null> {
   if ((keywords.init_from ?? keywords.initFrom) != null) return null
   const stored = await loadCheckpoint(folderStorage(dataDir), dataDir).catch((error: unknown) => {
@@ -41,7 +41,7 @@ export async function continuedRun({ dataDir, join, keywords }: TrainRequest): P
   return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)), runMs: savedRunMs(stored.state), followsBudget }
 }
 
-/** A warning if the learning rate has reached its final value, and this call's budget does not move the horizon. Otherwise null. */
+/** A warning if the learning rate has reached its final value, and this call's budget does not extend the schedule. Otherwise null. */
 export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runMs = 0, followsBudget }: Continued): string | null {
   if (followsBudget) return null
   const { learningRate, finalLearningRate = learningRate } = algorithm.hyperparameters

@@ -1,4 +1,4 @@
-/** What a session of `train` (session.ts) reports beside the events of `--json`. */
+/** The events that a call of `train` (session.ts) reports in addition to the events of `--json`. */
 import type { PeerStatus } from '../../observe/events.ts'
 import type { RunSummary } from '../../ports/summary.ts'
 
@@ -22,9 +22,9 @@ export interface Progress extends Pick<PeerStatus, 'steps' | 'updates' | 'episod
   readonly swarm: PeerStatus['swarm']
   readonly successRate: number | undefined
   readonly info: Readonly<Record<string, number>> | undefined
-  /** The steps that all peers together have yet to make, if those end the run. */
+  /** The steps that all peers together have yet to make, or null if the run has no limit on its total steps. */
   readonly totalLeft: number | null
-  /** The calls of `set_attr` and `env_method` that the means reflect. */
+  /** The number of `set_attr` and `env_method` calls that had taken effect when these means were computed. */
   readonly attributeCalls: number
   readonly peers: number
 }
@@ -32,9 +32,9 @@ export interface Progress extends Pick<PeerStatus, 'steps' | 'updates' | 'episod
 export type SessionEvent =
   | Ready
   | Progress
-  /** The settings, and not the call, give the number of steps. */
+  /** Sent if the number of steps to train comes from the settings, such as `n_timesteps`, and not from the call's `steps`. */
   | { readonly event: 'steps'; readonly steps: number | null }
   /** Text that a terminal would print. */
   | { readonly event: 'line'; readonly text: string }
-  /** The summary of the last policy, which is now in `exports/`. */
+  /** Sent when the last policy has been exported to `exports/`, with that policy's summary. */
   | { readonly event: 'kept'; readonly summary: RunSummary }

@@ -1,6 +1,6 @@
 /**
- * The exports that `train` leaves in its data folder, so that the run's policies load without their environment
- * (`keptExport`, and _training/saved.py). They are named after the newest checkpoint, so they no longer count once the run is continued.
+ * The exports that `train` leaves in its data folder, so that the run's policies load without their environment (`keptExport`, and
+ * _training/saved.py). The files are named after the newest checkpoint, so they are ignored once the run has been continued.
  */
 import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
@@ -18,8 +18,8 @@ import { GrapevineError } from '../../util/errors.ts'
 const EXPORTS = 'exports'
 
 /**
- * Returns the last policy, or `winner` in a search, if it was exported. Earlier exports are removed. If this fails, the caller of `train`
- * loads the policy itself, which reports the error.
+ * Exports the run's last and best policies, and removes earlier exports. Returns the last policy (`winner` in a search), or null if it was
+ * not exported. Errors are ignored here: the caller of `train` then loads the policy itself, and gets the error there.
  */
 export async function keepExports(folder: string, choice: EnvironmentChoice, winner: SavedPolicy | null): Promise<SavedPolicy | null> {
   let last: SavedPolicy | null = null
@@ -34,7 +34,7 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
   try {
     const found = await runCheckpoints(storage, folder)
     const [name, { run }] = [basename(found.own.name), found.own.facts]
-    // A host whose final results are missing may have a later policy.
+    // Skip the last policy while a host's final results are missing, because that host may have a later policy.
     if (winner !== null || (await launchedPeers(storage, run)).every(({ on }) => on.isFinal)) {
       const policy = winner ?? fromCheckpoint(found.last.checkpoint, name, choice)
       await keep(name, policy)
@@ -54,7 +54,10 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
   return last
 }
 
-/** The path of the export of the folder's `last` policy, or else of its best. Null if `train` left none for the newest checkpoint. */
+/**
+ * The path of the export of the folder's last policy if `isLast`, and otherwise of its best policy. Null if `train` left no export for the
+ * newest checkpoint.
+ */
 export async function keptExport(folder: string, isLast: boolean): Promise<string | null> {
   const name = basename((await runCheckpoints(folderStorage(folder), folder)).own.name)
   const paths = [...(isLast ? [] : [`winner-${name}`]), name].map((one) => join(folder, EXPORTS, one))

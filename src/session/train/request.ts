@@ -45,7 +45,7 @@ export interface TrainRequest {
   readonly registeredId?: string | null
   /** True if the user chose `dataDir`. */
   readonly hasFolder?: boolean
-  /** True if no argument ends the run, so the settings file must. */
+  /** True if no argument of the call ends the run, so that the settings file must give a limit. */
   readonly needsEnd?: boolean
   readonly keep?: 'last' | 'best'
   readonly keywords: Readonly<Record<string, unknown>>
@@ -59,11 +59,11 @@ export interface Continued {
   readonly totalSteps: number
   /** The run's time so far in milliseconds. It is 0 or absent if the run's schedules do not follow the clock. */
   readonly runMs?: number
-  /** Whether this call's budget moves the horizon of the schedules. */
+  /** Whether this call's step or time budget extends the hyperparameter schedules. */
   readonly followsBudget?: boolean
 }
 
-/** The parameters of `train` itself, listed so that a misspelt one can be recognised. */
+/** The parameters of `train` itself, listed so that a misspelt parameter can be recognised. */
 export const PARAMETERS = [
   'steps',
   'total_steps',
@@ -80,7 +80,7 @@ export const PARAMETERS = [
   'verbose',
 ]
 
-/** The parameters that only one language has, with the reason. */
+/** The parameters of `train` that only Python or only TypeScript has, each with the explanation that a user of the other language gets. */
 export const ONLY_IN = {
   python: {
     vector: 'a module exports makeVector instead',
@@ -93,7 +93,7 @@ export const ONLY_IN = {
 const NO_KEYWORDS = ['env', 'data-dir', ...NOT_IN_TRAIN]
 
 /** Advice for arguments of Stable-Baselines3 and CleanRL that are not hyperparameters. */
-function instead(): Readonly<Record<string, string>> {
+function foreignArgumentAdvice(): Readonly<Record<string, string>> {
   return {
     total_timesteps: `write ${keyword('steps')}`,
     timesteps: `write ${keyword('steps')}`,
@@ -117,14 +117,15 @@ export interface Call {
 
 export function callOf(request: TrainRequest, continued: Continued | null, config: TrainConfig | null = null): Call {
   const { env, join, totalSteps = null, dataDir, threshold } = request
-  const { settings, assigned, faults, ignored } = sorted(request)
+  const { settings, assigned, faults, ignored } = classifyKeywords(request)
   const goal = settings.until ?? goalOfFile(config?.flags.until, (request.steps ?? totalSteps ?? request.minutes) != null)
   const { goals, minutes } = apartFromMinutes(goal, request.minutes ?? null)
   const set = { ...config?.set, ...earlyAssignments([assigned]) }
   const hasLimit = totalSteps !== null || minutes !== null || /steps=|total=|minutes=/.test(String(settings.until ?? config?.flags.until))
   const steps = request.steps ?? (hasLimit ? null : (timestepsIn(set) ?? null))
   if (config !== null) faults.push(...configFaults(config, request.set, request.hasFolder === true))
-  // A misspelt keyword may have been meant as the end.
+  // Report a missing stop condition. Without a settings file, skip this if there are other faults, because a misspelt keyword may have been
+  // meant as that condition.
   if (request.needsEnd && !('n_timesteps' in set) && config?.flags.until === undefined && (config !== null || faults.length === 0)) {
     const lack = config === null ? '' : `, and ${config.path} has neither n_timesteps nor until`
     const ends = inTypeScript() ? 'steps: 100_000, minutes, until, a signal, or a callback that returns false' : 'steps=100_000'
@@ -150,7 +151,7 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   const all = {
     ...Object.fromEntries(Object.entries(defaults).filter(([name]) => config?.flags[name] === undefined)),
     ...settings,
-    // A joiner learns from the run which built-in environment it is.
+    // A peer that joins gets the id of a built-in environment from the run, so only a custom environment is passed on.
     env: join === null || namedSource(env) !== null ? env : undefined,
     until: goals.length + limit.length === 0 ? undefined : [...goals, ...limit].join(','),
     continue: continued === null ? undefined : true,
@@ -161,7 +162,10 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
   return { flags: { ...line, registeredId: request.registeredId, settings: flagsOf(all) }, ignored, steps }
 }
 
-/** A goal in the settings file still applies together with the call's limit. Beside `plateau`, that limit replaces the file's. */
+/**
+ * The part of the settings file's `until` that applies to the call. A goal (`solved`, `success` or `plateau`) applies together with the
+ * call's step or time limit. With `plateau`, the call's limit replaces the file's limit.
+ */
 function goalOfFile(until: unknown, callHasLimit: boolean): unknown {
   if (/solved|success/.test(String(until))) return until
   return /plateau/.test(String(until)) ? (callHasLimit ? 'plateau' : until) : undefined
@@ -184,7 +188,9 @@ function minutesOfRun(more: number, continued: Continued | null): number {
   return secondsOf(inAll) >= (continued?.manifest.algorithm.horizonSeconds ?? 0) ? inAll : more
 }
 
-/** What `train` takes beside its PARAMETERS and EXTRA_ASSIGNMENTS: flags by their names, and hyperparameters in snake case. */
+/**
+ * The keywords that `train` takes in addition to PARAMETERS and EXTRA_ASSIGNMENTS: flags by their names, and hyperparameters in snake case.
+ */
 export function keywordsOfTrain(): { readonly flags: readonly string[]; readonly hyperparameters: readonly string[] } {
   return {
     flags: SETTING_NAMES.filter((name) => !NO_KEYWORDS.includes(name)),
@@ -192,7 +198,7 @@ export function keywordsOfTrain(): { readonly flags: readonly string[]; readonly
   }
 }
 
-function sorted({ keywords, join }: TrainRequest) {
+function classifyKeywords({ keywords, join }: TrainRequest) {
   const settings: Record<string, unknown> = {}
   const assigned: string[] = []
   const faults: Fault[] = []
@@ -212,7 +218,9 @@ function sorted({ keywords, join }: TrainRequest) {
   return { settings, assigned, faults, ignored }
 }
 
-/** All names of an algorithm's hyperparameters: ours and other libraries', including those that are refused with an explanation. */
+/**
+ * All names of an algorithm's hyperparameters, in Grapevine and in other libraries, including names that are refused with an explanation.
+ */
 function namesOf(algorithm: string): string[] {
   const { hyperparameters } = algorithmNamed(algorithm)
   const known = Object.entries(hyperparameters).flatMap(([name, { sb3, cleanRl }]) => [sb3 ?? [], cleanRl ?? [], snakeCase(name)].flat())
@@ -225,6 +233,6 @@ function unknown(typed: string, known: readonly string[]): Fault {
   const [close] = nearest(snakeCase(hyperparameterMeant(typed) ?? typed), [...new Set(names)], 1)
   const listing = inTypeScript() ? 'the type TrainOptions' : 'help(grapevine.train)'
   const nearby = close === undefined ? `${listing} lists what it takes` : `did you mean ${keywordName(close)}?`
-  const advice = Object.hasOwn(instead(), plain) ? instead()[plain] : nearby
+  const advice = Object.hasOwn(foreignArgumentAdvice(), plain) ? foreignArgumentAdvice()[plain] : nearby
   return { code: 'keyword', message: `train() has no ${inTypeScript() ? 'option' : 'keyword'} "${typed}"; ${advice}` }
 }

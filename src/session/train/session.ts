@@ -36,7 +36,7 @@ type Say = (event: SessionEvent | PeerEvent) => void
 /** The events that are also sent as text in a `line` event. */
 const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'cloned', 'copy']
 
-/** `onWinner` gets the best candidate of a hyperparameter search. Resolves with the exit code. */
+/** Trains, and resolves with the exit code. `onWinner` gets the best candidate of a hyperparameter search. */
 export async function trainSession(request: TrainRequest, context: Context, onWinner?: (policy: SavedPolicy) => void): Promise<number> {
   const say: Say = (message) => context.io.out.write(`${JSON.stringify(message)}\n`)
   const continued = await continuedRun(request)
@@ -81,15 +81,15 @@ async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: Say
   return result.best.policy
 }
 
-/** The id of the environment that a joiner named, or null for a TypeScript module, whose id the run decides. */
+/** The id of the environment that a joining peer named, or null for a TypeScript module, whose id the run decides. */
 function namedId({ env }: TrainRequest, { modules: [module] }: PeerSettings): string | null {
   if (module === undefined) return env
   return namedSource(env)?.inPython ? nameTask(module) : null
 }
 
-/** Sends the caller the events that it displays, until the daemon has stopped. */
+/** Sends the caller of `train` the events for its progress display, until the daemon has stopped. */
 class Reporter {
-  /** The data folder, or null until the daemon has its run. */
+  /** The data folder, or null until the daemon has created, resumed or joined a run. */
   folder: string | null = null
   searches = false
   summary: RunSummary | null = null

@@ -6,7 +6,7 @@ import type { RunSummary } from '../../ports/summary.ts'
 
 type Choice = Pick<Chosen, 'isLast' | 'host' | 'score'>
 
-/** `run` is the daemon's summary. `chosen` is null for the daemon's own last policy. */
+/** The summary of the policy with these `facts`. `run` is the daemon's summary. `chosen` is null for the daemon's own last policy. */
 export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps'>, chosen: Choice | null, run: RunSummary): RunSummary {
   const { isLast = true, host, score } = chosen ?? {}
   const peer = host ? host.summary : run
@@ -15,7 +15,8 @@ export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps'>, c
   const { steps, peerSteps, seconds, aloneStepsPerSecond, reason, improving } = run
   const ofRun = { steps, peerSteps, reason, improving, ...(seconds && { seconds }), ...(aloneStepsPerSecond && { aloneStepsPerSecond }) }
   if (found !== undefined) return host ? { ...found, ...ofRun, lines: [found.lines[0]!, ...run.lines.slice(1)] } : found
-  // The baselines did not play in the comparison, so nothing is known of them.
+  // No stored summary describes this policy, so use its score from the comparison of saved policies. The baselines (random and constant
+  // actions) did not play in that comparison, so their returns are unknown.
   const { count: episodes = 0, cut: cutEpisodes = 0 } = score ?? {}
   const [mean, std] = episodes > 0 ? [score!.mean, score!.std] : [null, null]
   const shown = mean?.toLocaleString('en-US', { minimumFractionDigits: 2, maximumFractionDigits: 2 })
