@@ -1,5 +1,6 @@
 /**
- * The library's agents, for a Node program that runs its own environment loop. Their calls block only if the learner has fallen far behind.
+ * An agent lets a Node program that runs its own environment loop get actions from the learner and report rewards. An agent's calls block
+ * only if the learner has fallen far behind.
  */
 import { type Ending, ExternalAgent } from '../platform/node/agents/agent.ts'
 import type { Episodes } from '../platform/node/agents/episodes.ts'

@@ -1,4 +1,4 @@
-/** Creates the daemon of `createPeer` in this thread. */
+/** Creates the daemon behind `createPeer`, in the thread that calls this module. */
 
 import { randomInt } from 'node:crypto'
 import type { PeerDaemon } from '../daemon/contract.ts'
@@ -14,10 +14,13 @@ import { earlyOptions } from '../settings/assignments.ts'
 import { resolveSettings } from '../settings/settings.ts'
 import { settingsOfAgent } from './agent.ts'
 
-/** The choices of `createPeer`, with each environment as its flag has it. */
+/** The options of `createPeer`, with each environment given as the text that `--env` or `--eval-env` would take. */
 export type Flags = Readonly<Record<string, unknown>> & { readonly join?: readonly string[] | undefined }
 
-/** `task` is that of an agent. `own` is the environment's module, if it has one. Throws a GrapevineError that lists every problem. */
+/**
+ * Resolves the settings and creates the daemon. `task` holds the spaces declared with `peer.agent`, or is null. `own` is the module of a
+ * custom environment, if there is one. Throws a GrapevineError that lists every problem.
+ */
 export function daemonOf({ join, ...flags }: Flags, task: AgentTask | null, own: OwnModule | undefined = task?.module): PeerDaemon {
   const settings = resolveSettings({
     command: join === undefined ? 'start' : 'join',
@@ -35,7 +38,7 @@ export function daemonOf({ join, ...flags }: Flags, task: AgentTask | null, own:
     : new Launcher(settings, { fetchHosts }, { command: process.env.GRAPEVINE_SSH })
 }
 
-/** Like `daemonOf`, but first loads the environment. A peer that joins or resumes names it only to make it available. */
+/** Like `daemonOf`, but first loads the environment. A peer that joins or resumes a run names the environment only to load its code. */
 export async function loadedDaemon(flags: Flags): Promise<PeerDaemon> {
   const creates = flags.join === undefined && !flags.resume
   const own = await ownEnvironment(flags.env, earlyOptions([flags.set]), creates)

@@ -1,4 +1,4 @@
-/** The forms in which the library takes an environment, and how each becomes a value of `--env` with its options. */
+/** The forms in which the library takes an environment, and how each form becomes a value of `--env` with its options. */
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -15,8 +15,8 @@ import { sha256Hex } from '../util/sha256.ts'
 import { writtenSource } from './written-source.ts'
 
 /**
- * A class, a function that creates an instance, or an object with such a `make`. Each may be asynchronous, and gets the environment's
- * options. A text is an id, or the path of a .ts, .js or .py file.
+ * An environment, given as a class, as a function that creates an instance, or as an object whose method `make` creates an instance. The
+ * function may be asynchronous, and gets the environment's options. A string is an id, or the path of a .ts, .js or .py file.
  */
 export type EnvironmentLike<Env = AnyEnvironment> =
   | (new (
@@ -29,15 +29,18 @@ export type EnvironmentLike<Env = AnyEnvironment> =
 
 export type Kwargs = Readonly<Record<string, unknown>>
 
-/** An environment for another thread. */
+/**
+ * An environment in a form that another thread can use. It has either `flag`, the value of `--env` from which that thread loads it, or
+ * `lent`, the code that stays in the program's thread and is called from the other thread.
+ */
 export type Named = {
-  /** Fit for the name of a folder. */
+  /** The environment's name, which is safe to use in the name of a folder. */
   readonly name: string
   /** The options as `NAME=VALUE`, for `--set env.`. */
   readonly options: readonly string[]
 } & ({ readonly flag: string } | { readonly lent: Source })
 
-/** Whether only this thread can create the environment. */
+/** Whether only the program's thread can create the environment, as for a class, a function or an id from `registerEnv`. */
 export function livesHere(env: unknown): boolean {
   return typeof env === 'string' ? registeredEntry(env) !== undefined : !(env instanceof URL)
 }
@@ -47,7 +50,10 @@ export function isId(env: unknown): env is string {
   return typeof env === 'string' && (registeredEntry(env) !== undefined || [undefined, 'python-id'].includes(namedSource(env)?.kind))
 }
 
-/** Options that a setting can hold stay visible in the run. A class or function gets the others directly. Throws `usage`. */
+/**
+ * Converts an environment and its options `kwargs` to a `Named`. Options that `--set` can express become settings of the run, and a class
+ * or function gets the other options directly. `keyword` names the options in error messages. Throws `usage`.
+ */
 export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'): Named {
   if (typeof kwargs !== 'object' || kwargs === null || Array.isArray(kwargs))
     throw usageError(`${keyword} must be an object with the environment's options, such as { size: 10 }.`)
@@ -57,28 +63,28 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
     const bound = Object.fromEntries(given.filter((option) => !travels(option)))
     const { make, ...parts } = moduleParts(name, exported)
     const lent = { name, ...versions, files: [], exported: { ...parts, make: (options: Exported) => make({ ...options, ...bound }) } }
-    return { name: name.replace(/[:/]/g, '-'), lent, options: given.filter(travels).map(written) }
+    return { name: name.replace(/[:/]/g, '-'), lent, options: given.filter(travels).map(optionText) }
   }
   const text = env instanceof URL || String(env).startsWith('file:') ? fileURLToPath(env as URL | string) : String(env)
   const flag = isId(text) ? text : resolve(text)
   if (!isId(text) && !existsSync(flag)) throw usageError(`There is no file ${flag}; give the environment's file, its class, or an id.`)
   const name = basename(flag, isId(text) ? '' : /\.\w+$/.exec(flag)?.[0]).replace(/[^\w.-]/g, '-')
-  // Python reads each value as a literal, so that a text stays one even where it looks like a number.
+  // Write each value as a literal for Python, so that a string stays a string even if it looks like a number.
   if (namedSource(flag)?.inPython) return { name, flag, options: given.map(([key, value]) => `${key}=${JSON.stringify(value)}`) }
   const [stuck] = given.find((option) => !travels(option)) ?? []
-  if (stuck === undefined) return { name, flag, options: given.map(written) }
+  if (stuck === undefined) return { name, flag, options: given.map(optionText) }
   throw usageError(
     `${keyword}.${stuck} cannot reach ${basename(flag)}, whose options are numbers, true, false, null, and text that looks like none of those; let the file load the value itself, or give the environment's class.`,
   )
 }
 
-function written([name, value]: readonly [string, unknown]): string {
+function optionText([name, value]: readonly [string, unknown]): string {
   return `${name}=${typeof value === 'object' && value !== null ? '' : isModuleLiteral(value) ? JSON.stringify(value) : String(value)}`
 }
 
-/** Whether the option comes back unchanged from the text of a setting. */
+/** Whether the option keeps its value when it is written as `--set env.NAME=VALUE` and parsed again. */
 export function travels(option: readonly [string, unknown]): boolean {
-  return isDeepStrictEqual(readArguments(earlyAssignments([[`env.${written(option)}`]]), false), { [`env.${option[0]}`]: option[1] })
+  return isDeepStrictEqual(readArguments(earlyAssignments([[`env.${optionText(option)}`]]), false), { [`env.${option[0]}`]: option[1] })
 }
 
 function sourceOf(env: unknown): Omit<Source, 'files'> {
@@ -93,7 +99,7 @@ function sourceOf(env: unknown): Omit<Source, 'files'> {
     throw usageError(`An environment is a class, a function that creates one, an id such as "CartPole-v1", or a file, not ${String(env)}.`)
   }
   const name = (typeof env === 'function' ? env.name : '').replace(/[^\w]/g, '').slice(0, 80) || 'custom'
-  // With the ending, a class that is named like a built-in environment does not get its preset.
+  // The id gets the suffix `-env-v0` below, so that a class with the name of a built-in environment does not get that environment's preset.
   const members = typeof env === 'function' ? Object.assign({}, ...ancestry(env).reverse(), { default: env }) : (env as Exported)
   const exported = { ...members, id: id ?? `${name}-env-v0` }
   const code = [env, make].flatMap(ancestry)
@@ -104,7 +110,7 @@ function versionOf(texts: readonly string[]): string {
   return sha256Hex(new TextEncoder().encode(texts.join('\n').replaceAll('\r\n', '\n'))).slice(0, 12)
 }
 
-/** A function, or a class and those that it extends. */
+/** Lists a function, or a class and all classes that it extends. The list is empty for any other value. */
 function ancestry(value: unknown): object[] {
   return typeof value === 'function' && value !== Function.prototype ? [value, ...ancestry(Object.getPrototypeOf(value))] : []
 }

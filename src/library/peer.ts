@@ -33,7 +33,7 @@ export interface Peer extends PeerDaemon {
   once<Name extends PeerEvent['event']>(name: Name): Promise<EventNamed<Name>>
   /** Calls the listener for the next event of that name only. */
   once<Name extends PeerEvent['event']>(name: Name, listener: (event: EventNamed<Name>) => void): () => void
-  /** Undoes `on` and `once`. */
+  /** Removes a listener that `on` or `once` added. */
   off(listener: (event: PeerEvent) => void): void
   off<Name extends PeerEvent['event']>(name: Name, listener: (event: EventNamed<Name>) => void): void
   /** Pauses training. Averaging continues. */
@@ -49,15 +49,15 @@ export interface Peer extends PeerDaemon {
     spaces: AgentSpaces<Observed, Acted>,
   ): Agent<ActionOf<Acted>>
   /**
-   * The policy trained so far, for use in this program. In a hyperparameter search, it is the best of all candidates, which are evaluated
-   * in this thread to find it.
+   * The policy trained so far, for use in this program. In a hyperparameter search, all candidates are evaluated in this thread, and the
+   * best is returned.
    */
   policy<Env = unknown>(choice?: ReplicaChoice & FormsChoice): Promise<PolicyOf<Env>>
   /** Evaluates the policy on whole episodes. If the environment is given by an id, this blocks the calling thread. */
   evaluate(choice?: EvaluationChoice): Promise<EvaluatedPolicy>
   /**
    * Exports the policy to `path`, which is a folder for the format tfjs. In a hyperparameter search, the winning settings are written
-   * beside it.
+   * beside the export.
    */
   export(path: string, choice?: ExportChoice): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
@@ -71,20 +71,20 @@ export class ProgramPeer implements Peer {
   readonly #listeners = new Listeners(systemLog({ level: 'warn', json: true }))
   /** The unsubscribe functions, by listener and then by event name ('' for all events). */
   readonly #subscribed = new WeakMap<Listener, Map<string, () => void>>()
-  /** The subscriptions that get warnings. Without any, warnings are printed. */
+  /** The subscriptions that receive warnings. While the set is empty, warnings are printed to stderr. */
   readonly #hearingWarnings = new Set<unknown>()
   readonly #finish: (finished: PeerDaemon['finished']) => void
   /**
-   * The daemon. It is null if the settings do not suit the default environment, because a later call of `agent` may supply one that they do
-   * suit.
+   * The daemon. It is null if the settings do not suit the default environment, because a later call of `agent` may supply an environment
+   * that they do suit.
    */
-  #made: PeerDaemon | null
+  #daemon: PeerDaemon | null
   #task: AgentTask | null = null
   #begun = false
 
   constructor(placement: Placement) {
     this.#placement = placement
-    this.#made = placement.firstDaemon()
+    this.#daemon = placement.firstDaemon()
     const { promise, resolve } = Promise.withResolvers<{ readonly reason: string }>()
     this.finished = promise
     this.finished.catch(() => undefined)
@@ -92,15 +92,15 @@ export class ProgramPeer implements Peer {
   }
 
   get dataDir(): PeerDaemon['dataDir'] {
-    return this.#made?.dataDir ?? null
+    return this.#daemon?.dataDir ?? null
   }
 
   get dashboard(): PeerDaemon['dashboard'] {
-    return this.#made?.dashboard ?? null
+    return this.#daemon?.dashboard ?? null
   }
 
   get invitation(): string | null {
-    return this.#made?.invitation ?? null
+    return this.#daemon?.invitation ?? null
   }
 
   get events(): AsyncIterable<PeerEvent> {
@@ -110,24 +110,24 @@ export class ProgramPeer implements Peer {
 
   async start(signal?: AbortSignal): Promise<void> {
     try {
-      // If no agent has made the settings valid, this throws the error that the constructor deferred.
-      this.#made ??= this.#placement.daemon(null)
+      // If no call of `agent` has supplied a suitable environment, this throws the settings error that the constructor held back.
+      this.#daemon ??= this.#placement.daemon(null)
     } catch (error) {
       this.#finish(Promise.reject(error))
       throw error
     }
-    this.#begin(this.#made)
-    await this.#made.start(signal)
+    this.#begin(this.#daemon)
+    await this.#daemon.start(signal)
   }
 
   async stop(reason?: string): Promise<void> {
-    if (this.#made === null) return
-    this.#begin(this.#made)
-    await this.#made.stop(reason)
+    if (this.#daemon === null) return
+    this.#begin(this.#daemon)
+    await this.#daemon.stop(reason)
   }
 
   status(): PeerStatus {
-    return (this.#made ?? this.#placement.daemon(null)).status()
+    return (this.#daemon ?? this.#placement.daemon(null)).status()
   }
 
   on(first: string | Listener, second?: unknown): () => void {
@@ -156,9 +156,9 @@ export class ProgramPeer implements Peer {
     if (this.#task === null) {
       if (this.#begun) throw usageError('This peer has begun with an environment; call agent() before start().')
       const task = declareAgent(spaces)
-      this.#made = this.#placement.daemon(task)
+      this.#daemon = this.#placement.daemon(task)
       this.#task = task
-      this.#begin(this.#made)
+      this.#begin(this.#daemon)
     } else if (!isTaskOf(this.#task, spaces))
       throw usageError('All agents of a peer see and do the same; give agent() the spaces, the name and the masks of the first one.')
     return new ProgramAgent(this.#task) as Agent<unknown> as Agent<ActionOf<Acted>>
@@ -232,7 +232,10 @@ export class ProgramPeer implements Peer {
     })
   }
 
-  /** The learner handles the command between steps. With an agent, the program makes those steps, so waiting here would deadlock. */
+  /**
+   * Pauses or resumes training. The learner handles the command between two environment steps. With an agent, the calling program makes
+   * those steps, so waiting for the answer would deadlock.
+   */
   async #switch(command: 'pause' | 'resume'): Promise<void> {
     const switched = this.#ask(command)
     if (this.#task === null) await switched

@@ -1,6 +1,7 @@
 /**
- * Decides where the peer of `createPeer` runs. With an id, it runs in the program's thread, and so can use what the program has registered.
- * A class, a function, a file, and a registered environment that returns promises need the library's thread.
+ * Decides in which thread the peer of `createPeer` runs. If the environment is given by an id, the peer runs in the program's thread, and
+ * so can use what the program has registered. For a class, a function, a file, or a registered environment that returns promises, the peer
+ * runs in a worker thread, "the library's thread" (thread/thread.ts).
  */
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { BACKEND_NAMES } from '../engines/capabilities.ts'
@@ -22,8 +23,8 @@ import { DeferredDaemon } from './thread/deferred.ts'
 import { LibraryThread, withNames } from './thread/thread.ts'
 import { customPartOf, requireUsableInThread } from './thread/usable.ts'
 
-/** The codes of errors that depend on the environment, which an agent could still replace. */
-const OF_TASK = ['action_space', 'unsupported_space', 'no_success']
+/** The codes of settings errors that depend on the environment. A later call of `agent` may still replace that environment. */
+const ENVIRONMENT_ERROR_CODES = ['action_space', 'unsupported_space', 'no_success']
 
 type Asked = { readonly kind: Job['kind']; readonly choice: object; readonly path?: string }
 
@@ -38,17 +39,23 @@ export class Placement {
     this.#isInThread = !isPlain(flags.env) || !(isPlain(evalEnv) || (typeof evalEnv === 'string' && livesHere(flags.env)))
   }
 
-  /** Null if the settings do not suit the default environment, because a later agent may supply one that they do suit. */
+  /**
+   * Creates the daemon before any call of `agent`. Returns null if the settings do not suit the default environment, because a later agent
+   * may supply an environment that they do suit.
+   */
   firstDaemon(): PeerDaemon | null {
     try {
       return this.daemon(null)
     } catch (error) {
-      if (this.#flags.env === undefined && error instanceof GrapevineError && OF_TASK.includes(error.code)) return null
+      if (this.#flags.env === undefined && error instanceof GrapevineError && ENVIRONMENT_ERROR_CODES.includes(error.code)) return null
       throw error
     }
   }
 
-  /** `task` is that of an agent. Throws a GrapevineError that lists every problem that shows before the environment is loaded. */
+  /**
+   * Creates the daemon. `task` holds the spaces declared with `agent`, or is null. Throws a GrapevineError that lists every problem that
+   * can be found before the environment is loaded.
+   */
   daemon(task: AgentTask | null): PeerDaemon {
     const flags = this.#flags
     if (this.#isInThread && task === null) return this.#inThread()
@@ -79,7 +86,7 @@ export class Placement {
     const { env, evalEnv } = this.#flags
     this.#isInThread = true
     requireUsableInThread(this.#flags)
-    // A wrong environment is refused at once.
+    // `named` throws for an invalid environment, so call it now instead of when the thread starts.
     for (const given of [env, evalEnv]) if (given !== undefined) named(given)
     return new ThreadDaemon((thread) => {
       const { set: _, ...environments } = this.#loading(thread)
@@ -94,13 +101,14 @@ export class Placement {
   }
 }
 
-/** Whether `env` needs no loading. A value that is no environment at all is left for the settings to refuse. */
+/** Whether `env` needs no loading. That is also true of a value that is not an environment at all, which the settings refuse later. */
 function isPlain(env: unknown): boolean {
   return typeof env === 'string' ? isId(env) : typeof env !== 'function' && (typeof env !== 'object' || env === null)
 }
 
 function unlessPromised(create: () => PeerDaemon): PeerDaemon | null {
-  // The settings merge all faults into one error, so the count shows whether a refused promise is among them.
+  // Return null if creating the daemon failed because the environment returned a promise. The settings merge all faults into one error, so
+  // only the counter of refused promises shows that cause.
   const before = refusedPromises()
   try {
     return create()
@@ -110,7 +118,10 @@ function unlessPromised(create: () => PeerDaemon): PeerDaemon | null {
   }
 }
 
-/** Tries one instance for a step. Its errors are left for training to report. */
+/**
+ * Whether a registered environment returns promises, which is tested by resetting and stepping one instance. Errors of the environment are
+ * ignored here, because training reports them.
+ */
 export async function isAsynchronous(id: string, options: Kwargs): Promise<boolean> {
   const outcome = await returnsPromises(() => {
     const environment = makeEnv(id, options)

@@ -1,4 +1,7 @@
-/** What the library does with a trained policy: loading, evaluating and exporting it. Each job runs in the program's thread or the library's. */
+/**
+ * Loads, evaluates and exports trained policies for the library. Each such `Job` runs in the program's thread or in the library's worker
+ * thread (thread/thread.ts).
+ */
 
 import { writeSettings } from '../daemon/search-result.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
@@ -44,7 +47,7 @@ export interface EvaluationChoice extends ReplicaChoice {
 /** The result of an evaluation. For a game, it also has the fields of GameResults. */
 export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
   readonly mean: number
-  /** The standard deviation of the returns. `deviation` is its earlier name. */
+  /** The standard deviation of the returns. `deviation` is an older name for the same value. */
   readonly std: number
   readonly deviation: number
   readonly returns: readonly number[]
@@ -52,18 +55,21 @@ export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
   readonly lengths: readonly number[]
   /** The number of updates that produced the policy. */
   readonly version: number
-  /** How the environment differed from the training environment. Absent if it did not. */
+  /** How the environment differed from the training environment. Absent if there was no difference. */
   readonly differences?: readonly string[]
   /** Warnings about episodes that were repeated or cut short, which are also emitted as process warnings. Absent if there are none. */
   readonly warnings?: readonly EvaluationWarning[]
 }
 
 export interface ExportChoice extends ReplicaChoice {
-  /** `safetensors` is what `loadPolicy` reads, and the default unless the path ends in `.onnx`. */
+  /** The file format. The default is `safetensors`, which `loadPolicy` reads, unless the path ends in `.onnx`. */
   readonly format?: ExportFormat
 }
 
-/** `network` is the module of a custom network. An evaluation plays `policy` if that is given, and otherwise the folder's. */
+/**
+ * A request to load, evaluate or export a policy of the data folder `folder`. `network` is the module of a custom network. An evaluation
+ * plays `policy` if that is given, and otherwise the folder's policy.
+ */
 export type Job = { readonly folder: string; readonly network: string | null; readonly backend?: BackendName | undefined } & (
   | { readonly kind: 'policy'; readonly choice: ReplicaChoice }
   | { readonly kind: 'evaluate'; readonly choice: EvaluationChoice & { readonly env?: string }; readonly policy?: PolicyFile }
@@ -72,7 +78,7 @@ export type Job = { readonly folder: string; readonly network: string | null; re
 
 export type JobResult<Asked extends Pick<Job, 'kind'>> = { policy: PolicyFile; evaluate: EvaluatedPolicy; export: undefined }[Asked['kind']]
 
-/** The values of `--env` and `--eval-env` with which a run trained, and its `set`. */
+/** The values of `--env`, `--eval-env` and `--set` with which a run trained, so that another thread can load the same environments. */
 export interface Loading {
   readonly env?: string | undefined
   readonly evalEnv?: string | undefined
@@ -96,7 +102,7 @@ export async function resultOf(job: Job, warn?: Warn): Promise<JobResult<Job>> {
   return undefined
 }
 
-/** Loads the run's environments and the one that the job names, and then runs the job. */
+/** Loads the run's environments and any environment that the job names, and then runs the job. */
 export async function loadedResult({ env, evalEnv, set = {} }: Loading, job: Job, warn: Warn): Promise<JobResult<Job>> {
   const load = async (flag: string | undefined, sets: readonly unknown[], suffix?: string): Promise<string | undefined> =>
     flag === undefined || namedSource(flag) === null ? flag : (await loadOwnModule(flag, earlyOptions(sets), {}, suffix)).id
@@ -109,7 +115,7 @@ export async function loadedResult({ env, evalEnv, set = {} }: Loading, job: Job
   return awaitingIfNeeded(() => resultOf(job.kind === 'evaluate' && other ? { ...job, choice: { ...job.choice, env: other } } : job, warn))
 }
 
-/** Leaves out what a saved policy knows of its source. */
+/** Copies only the policy itself, without the fields of a saved policy that say where it was loaded from. */
 export function policyFileOf({ facts, parameters, critics }: PolicyFile): PolicyFile {
   return { facts, parameters, ...(critics && { critics }) }
 }
@@ -141,7 +147,7 @@ async function evaluated(
   }
 }
 
-/** Emits the warnings of an evaluation as those of the process. */
+/** Emits the warnings of an evaluation with `process.emitWarning`, and returns the evaluation. */
 export function withWarningsEmitted(evaluation: EvaluatedPolicy): EvaluatedPolicy {
   for (const { code, message } of evaluation.warnings ?? []) process.emitWarning(message, { code })
   return evaluation

@@ -14,14 +14,14 @@ import { keptExport } from '../session/train/kept-exports.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
 import { GrapevineError } from '../util/errors.ts'
 
-/** Which weights to load from a data folder: `best` (the default), the run's last (`self`), or the `mean` of the kept checkpoints. */
+/** Which weights to load from a data folder: the run's `best` (the default), its last (`self`), or the `mean` of the kept checkpoints. */
 export interface ReplicaChoice {
   readonly of?: WhichReplica
 }
 
 /**
- * Like `loadPolicy` of `grapevine-rl/policy`, but `source` may also be a checkpoint or a data folder. For those, it throws `no_checkpoint`
- * or `bad_checkpoint`.
+ * Like `loadPolicy` of `grapevine-rl/policy`, but `source` may also be a checkpoint or a data folder. For these two sources, it can throw
+ * `no_checkpoint` or `bad_checkpoint`.
  */
 export async function loadPolicy<Env = unknown>(
   source: string | URL | Uint8Array | ArrayBuffer,
@@ -32,7 +32,8 @@ export async function loadPolicy<Env = unknown>(
   try {
     return usersPolicy<Env>(await savedPolicy({ path }, of), { forms })
   } catch (error) {
-    // A checkpoint lacks the spaces of its environment, which this program may not have loaded.
+    // A checkpoint does not store its environment's spaces, and this program may not have loaded that environment. In that case, use the
+    // export that `train` left in the data folder.
     const isUnknown = error instanceof GrapevineError && (error.code === 'unknown_environment' || error.code === 'unnamed')
     const kept = isUnknown && of !== 'mean' && (await stat(path)).isDirectory() ? await keptExport(resolve(path), of === 'self') : null
     if (kept !== null) return loadExport<Env>(kept, { forms })
@@ -43,7 +44,10 @@ export async function loadPolicy<Env = unknown>(
   }
 }
 
-/** The policy of a whole run. What the user must know about it becomes a warning of the process, unless `warn` is given. */
+/**
+ * Loads the policy of a whole run, including its peers on other machines. Warnings go to `request.warn` if that is given, and otherwise to
+ * `process.emitWarning`.
+ */
 export function savedPolicy(
   request: Omit<RunRequest, 'warn' | 'fetchHosts'> & Partial<RunRequest>,
   of?: WhichReplica,

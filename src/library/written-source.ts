@@ -1,6 +1,7 @@
 /**
- * The source text of a class or function as plain Node has it. A loader such as tsx rewrites a file before it runs, and so changes what
- * `toString` returns. Its source map leads back to the file.
+ * Finds the source text of a class or function as plain Node would report it, so that an environment's version (a hash of that text) does
+ * not depend on the loader. A loader such as tsx rewrites a file before it runs, and so changes what `toString` returns. The loader's
+ * source map leads back to the original file.
  */
 import { readFileSync } from 'node:fs'
 import type { Debugger, Runtime } from 'node:inspector'
@@ -9,16 +10,19 @@ import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { quietly } from '../platform/node/modules/sources.ts'
 
-/** The keywords of a declaration that are not part of its function's text. */
+/** Matches the keywords before a declaration, such as `export`, which `toString` does not include. */
 const MODIFIERS = /^(?:\s|(?:export|default|static)\s)*/
-/** The beginning of an arrow function whose parameter has no parentheses. */
+/** Matches the beginning of an arrow function whose parameter has no parentheses. */
 const BARE_PARAMETER = /^[\w$]+\s*=>/
 /** Matches each character with which a function may end. */
 const LAST_CHARACTER = /\}(?!\s*[.?])|\S(?=\s*(?:[,;)\]}]|$)|[ \t]*(?:\/[/*]|\r?\n(?!\s*[.?:])))/g
-/** How many of those are tried. A source map omits only the closing brackets after a function's last word. */
+/**
+ * The most matches of LAST_CHARACTER that are tried as a function's end. A few are enough, because a source map omits only the closing
+ * brackets after a function's last word.
+ */
 const MAX_ENDS = 20
 
-/** The running text is returned if no loader has rewritten it, or if the original cannot be read. */
+/** The original source text of `code`. Returns `String(code)` if no loader has rewritten the file, or if the original cannot be read. */
 export function writtenSource(code: object): string {
   const running = String(code)
   try {
@@ -30,7 +34,8 @@ export function writtenSource(code: object): string {
 
 function originalOf(code: object, running: string): string | undefined {
   const { url, text, offset } = scriptOf(code)
-  // A compiled file has the same text under plain Node, so only a map that leads to the script's own file is followed.
+  // Follow only a source map that leads to the script's own file, as a loader's map does. A file that was compiled in advance has the same
+  // text under plain Node.
   const map = nodeModule.findSourceMap(url)
   const start = text.lastIndexOf(running, offset)
   if (map === undefined || start < 0 || pathOf(map.payload.sources[0]!) !== pathOf(url)) return undefined
@@ -48,7 +53,10 @@ function originalOf(code: object, running: string): string | undefined {
   return ends.map(({ index }) => original.slice(first, last + index + 1).replace(MODIFIERS, '')).find(isWhole)
 }
 
-/** The running script that defines `code`, and a position within `code`. An inspector session with its own thread answers synchronously. */
+/**
+ * The running script that defines `code`, and a position within `code`. They come from Node's inspector, which answers synchronously when
+ * it inspects the calling thread.
+ */
 function scriptOf(code: object): { readonly url: string; readonly text: string; readonly offset: number } {
   const session = new (process.getBuiltinModule('node:inspector').Session)()
   const ask = <Answer>(method: string, parameters = {}): Answer => {
@@ -73,7 +81,9 @@ function scriptOf(code: object): { readonly url: string; readonly text: string; 
   }
 }
 
-/** The source maps of tsx call an .mts file .ts. */
+/**
+ * The path of a file URL, with .mts, .cts, .mjs and .cjs shortened to .ts or .js, because the source maps of tsx name an .mts file as .ts.
+ */
 function pathOf(url: string): string {
   return fileURLToPath(url).replace(/\.[cm]([jt]s)$/, '.$1')
 }
@@ -82,7 +92,7 @@ function offsetIn(text: string, line: number, column: number): number {
   return text.split('\n', line).reduce((sum, { length }) => sum + length + 1, column)
 }
 
-/** Whether `text` parses as an expression or a method. It is never run. */
+/** Whether `text` parses as an expression or a method. The text is only compiled, and never run. */
 function isWhole(text: string): boolean {
   return [`(${text})`, `({${text}})`].some((source) => {
     try {

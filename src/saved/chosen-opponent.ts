@@ -11,7 +11,10 @@ import { policyOf } from '../policies/trained-policy.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 
-/** `facts` describes the evaluated policy in the environment used here. With `deterministic`, a saved opponent also acts greedily. */
+/**
+ * Returns the opponent that `given` names. `facts` describes the evaluated policy in the environment used here. With `deterministic`, a
+ * saved opponent also acts greedily.
+ */
 export async function chosenOpponent(
   given: string,
   facts: PolicyFacts,

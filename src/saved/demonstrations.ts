@@ -15,7 +15,10 @@ import { temporaryFolder } from '../util/temporary-folder.ts'
 /** Matches a Minari dataset id, such as "D4RL/door/human-v2". */
 const MINARI_ID = /^[\w-]+(\/[\w-]+)*-v\d+$/
 
-/** `python` is the interpreter that the user chose, if any. Throws Errors whose messages continue "Cannot learn from ...: ". */
+/**
+ * Returns the demonstrations as the bytes of an .npz file. `python` is the interpreter that the user chose, if any. Throws Errors whose
+ * messages complete the sentence "Cannot learn from ...: ".
+ */
 export async function readDemonstrations(source: string, python: unknown, signal: AbortSignal): Promise<Uint8Array> {
   const found = await stat(source).catch(() => null)
   if (found !== null && /\.(pkl|pickle)$/.test(source))

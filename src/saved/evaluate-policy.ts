@@ -27,7 +27,7 @@ export interface PolicyPlay extends EvaluationOptions {
 export interface PlayedPolicy extends PolicyFile {
   /**
    * The episode time limit (in steps) that was used in training. Set if that limit is still applied although the environment differs from
-   * that of training.
+   * the training environment.
    */
   readonly keptLimit?: number
 }
@@ -47,7 +47,10 @@ function copiesFor({ facts }: PolicyFile, { episodes, nEnvs }: PolicyPlay): numb
   return withAllAgents(Math.min(episodes, nEnvs ?? instancesWithin(MAX_EVALUATION_ROWS, facts)), facts.environment)
 }
 
-/** Throws the environment registry's errors, and `network_mismatch` if the environment's spaces do not fit the policy. */
+/**
+ * Plays whole episodes and returns their statistics. Throws the environment registry's errors, and `network_mismatch` if the environment's
+ * spaces do not fit the policy.
+ */
 export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: PolicyPlay): PolicyEvaluation {
   const rows = copiesFor(policy, options)
   const evaluator = new SavedEvaluator(policy.facts, engine, rows, options.opponent)

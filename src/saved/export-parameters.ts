@@ -20,7 +20,10 @@ export interface ExportedParameters {
   readonly returnMean: number | null
 }
 
-/** `source` is a checkpoint of a training loop's run, or its path. Fails with `storage` if `out` cannot be written. */
+/**
+ * Writes the parameters to `out`. `source` is a checkpoint of a custom training loop's run, or the path of such a checkpoint. Fails with
+ * `storage` if `out` cannot be written.
+ */
 export async function exportParameters(source: RunCheckpoint | string, out: string): Promise<ExportedParameters> {
   const { checkpoint, from } =
     typeof source === 'string' ? { checkpoint: checkpointAt(source, await readTensorFile(source)), from: source } : source

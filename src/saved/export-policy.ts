@@ -41,7 +41,7 @@ export interface ExportOutcome {
   readonly lacking: string | null
 }
 
-/** Throws `storage` if `out` cannot be written, and `network_layer` if the format does not support a layer. */
+/** Writes `policy` to `out`. Throws `storage` if `out` cannot be written, and `network_layer` if the format does not support a layer. */
 export async function exportPolicy(
   policy: PolicyFile,
   format: ExportFormat,
@@ -66,7 +66,10 @@ export async function exportPolicy(
   return { evaluation, lacking: lacking ?? (format === 'onnx' ? changedOutput(facts) : null) }
 }
 
-/** Two meanings of SAC's output `action` have been released. Returns null where they agree. */
+/**
+ * A note that the ONNX output `action` of a SAC policy is in the environment's units, whereas it was in [-1, 1] before version 0.5.0.
+ * Returns null for a policy whose output is the same in both conventions.
+ */
 function changedOutput({ action }: PolicyFacts): string | null {
   if (action.kind === 'discrete' || action.stages[0]?.kind !== 'squash') return null
   if (boundsOfPolicy(action).every((pair) => pair?.[0] === -1 && pair[1] === 1)) return null

@@ -1,7 +1,7 @@
 /**
- * Reads the source given to `--init-from`: a safetensors file from any program, or one of our data folders or checkpoints. Tensors are
- * keyed by the names of the network's parameter slices. Normaliser statistics are read too, because the network would get differently
- * scaled inputs without them. The environment of training is not needed.
+ * Reads the source given to `--init-from`: a safetensors file from any program, or a Grapevine data folder or checkpoint. Tensors are keyed
+ * by the names of the network's parameter slices. Normaliser statistics are read too, because the network would get differently scaled
+ * inputs without them. The training environment is not needed.
  */
 
 import { stat } from 'node:fs/promises'
@@ -29,7 +29,10 @@ async function lastIn(folder: string): Promise<RunCheckpoint> {
   return (await runCheckpoints(folderStorage(resolve(folder)), folder)).last
 }
 
-/** `choose` picks a data folder's checkpoint. The default is enough to learn the network's shape. Fails with `init_from`. */
+/**
+ * Reads the weights at `path`. For a data folder, `choose` picks the checkpoint. By default it picks the last, which is enough for a caller
+ * that needs only the network's shape. Fails with `init_from`.
+ */
 export async function readInitialWeights(path: string, choose = lastIn): Promise<InitialWeights> {
   try {
     if ((await stat(path)).isDirectory()) return ofCheckpoint((await choose(path)).checkpoint)

@@ -28,17 +28,17 @@ import type { PlayedPolicy } from './evaluate-policy.ts'
 
 /** The environment and options that the user asked for. */
 export interface EnvironmentChoice {
-  /** The id of an environment that is already registered. Defaults to the environment of training. */
+  /** The id of an environment that is already registered. Defaults to the training environment. */
   readonly id?: string | undefined
-  /** The values of `--set env.NAME`, not yet parsed as Python literals. If the id is that of training, they override its options. */
+  /** The values of `--set env.NAME`, not yet parsed as Python literals. For the training environment, they override its stored options. */
   readonly options?: Options
-  /** If set, the options of training are not inherited. */
+  /** If set, `options` is complete, and the options that were used in training are not inherited. */
   readonly hasAllOptions?: true
 }
 
 /**
- * The options that shape the network's input, and so apply in any environment. In a meta-learning trial, which is a series of episodes,
- * the network also sees its last action and reward. A Sequence is padded.
+ * The options that shape the network's input, and so apply in any environment. In a meta-learning trial, which is a series of episodes, the
+ * network also sees its last action and reward. A Sequence observation is padded to a fixed number of rows.
  */
 const ALWAYS_KEPT = [TRIAL_EPISODES, MAX_ROWS_OPTION]
 
@@ -100,7 +100,10 @@ export function playedHere<Policy extends PolicyFile>(
   }
 }
 
-/** The wrappers with which a policy acts in the units of its training. Throws `network_mismatch` if those have changed and are not known. */
+/**
+ * The wrappers that make a policy's actions mean the same as in training, even if this environment has other action bounds. Throws
+ * `network_mismatch` if the bounds differ and the policy does not record the bounds of training.
+ */
 export function playedWrappers(
   { environment, wrappers, network, action }: Trained & Partial<Pick<PolicyFacts, 'action'>>,
   { id, options }: { id: string; options: Options },
@@ -115,7 +118,10 @@ export function playedWrappers(
   throw new GrapevineError('network_mismatch', 'local', message, { id })
 }
 
-/** Describes the local environment as a manifest would, as far as it can be compared with `trained`. */
+/**
+ * Describes the local environment as a run's manifest (the settings that all its peers share) would, as far as the description can be
+ * compared with `trained`.
+ */
 function statedHere(trained: StatedEnvironment, { id, options }: { id: string; options: Options }): StatedEnvironment {
   const spec = findEnvironment(id, options)
   const version = hasVersion(spec, trained.version) ? trained.version : spec.version

@@ -1,6 +1,6 @@
 /**
- * The checkpoints that a data folder holds of a whole run: those of its own peer, and those fetched from the peers of `--hosts`. This module
- * only reads files. daemon/results/run-policy.ts updates them first, and chooses the best.
+ * The checkpoints of a whole run that a data folder holds: those of the folder's own peer, and those fetched from the peers of `--hosts`.
+ * This module only reads files. daemon/results/run-policy.ts updates the files first, and chooses the best policy.
  */
 import type { Storage } from '../ports/storage.ts'
 import type { RunSummary } from '../ports/summary.ts'
@@ -8,16 +8,21 @@ import type { Checkpoint } from '../store/checkpoint-file.ts'
 import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint } from '../store/checkpoints.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
 
-/** A launcher is left behind once a host has made this many times its steps. It then only observed the run, or detached from it. */
-const LEFT_BEHIND = 2
+/**
+ * The peer that launched others with `--hosts` counts as left behind once a launched peer has made this many times its steps. That happens
+ * if the launching peer only observed the run, or detached from it.
+ */
+const LEFT_BEHIND_FACTOR = 2
 
 export interface RunCheckpoint {
   readonly checkpoint: Checkpoint
   /** Where the checkpoint was read from, as text for the user. */
   readonly from: string
-  /** Its file, relative to the data folder. */
+  /** The checkpoint's file, relative to the data folder. */
   readonly file: string
-  /** Set if it is a host's, with that peer's summary if the folder has it. */
+  /**
+   * Set if the checkpoint was fetched from a peer of `--hosts`. `summary` is that peer's summary, or null if the folder does not have it.
+   */
   readonly host?: { readonly summary: RunSummary | null }
 }
 
@@ -35,7 +40,10 @@ export interface RunCheckpoints {
   readonly last: RunCheckpoint
 }
 
-/** `path` names the folder in messages, and `digits` begin the run's id. Throws `no_checkpoint` and `bad_checkpoint`. */
+/**
+ * Reads the checkpoints of a run. `path` names the folder in messages, and `digits` is a prefix of the run's id. Throws `no_checkpoint` and
+ * `bad_checkpoint`.
+ */
 export async function runCheckpoints(storage: Storage, path: string, digits = ''): Promise<RunCheckpoints> {
   const own = await loadCheckpoint(storage, path, digits)
   const { run, steps, version } = own.facts
@@ -50,18 +58,21 @@ export async function runCheckpoints(storage: Storage, path: string, digits = ''
     if (last !== null) hosts.push({ last, best })
   }
   const lasts = hosts.map(({ last }) => last)
-  const isLeftBehind = lasts.some(({ checkpoint: { facts } }) => facts.steps > LEFT_BEHIND * steps && facts.version >= version)
+  const isLeftBehind = lasts.some(({ checkpoint: { facts } }) => facts.steps > LEFT_BEHIND_FACTOR * steps && facts.version >= version)
   return { own, hosts, isLeftBehind, last: latestFirst(isLeftBehind ? lasts : [ofOwn(own), ...lasts])[0]! }
 }
 
-/** The policies that may be the run's best, each once, and the latest first. Throws `bad_checkpoint` if the own best one is damaged. */
+/**
+ * The policies that may be the run's best, without duplicates, and with the latest first. Throws `bad_checkpoint` if the best checkpoint of
+ * the folder's own peer is damaged.
+ */
 export async function contendersOf(storage: Storage, { own, hosts, isLeftBehind }: RunCheckpoints): Promise<RunCheckpoint[]> {
   const stored = await loadBest(storage, own.facts.run)
   const [best, ofHosts] = [stored && ofOwn(stored), hosts.flatMap(unbeaten)]
   return distinct(isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts])
 }
 
-/** The same for one peer. */
+/** The policies that may be one peer's best, without duplicates, and with the latest first. */
 export function contendersOfPeer(peer: PeerCheckpoints): RunCheckpoint[] {
   return distinct(unbeaten(peer))
 }

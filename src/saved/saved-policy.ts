@@ -32,7 +32,7 @@ import { decodeManifest, type Manifest, requireOwn } from '../wire/manifest.ts'
 import { type EnvironmentChoice, playedEnvironment, playedWrappers } from './played-environment.ts'
 import { contendersOf, contendersOfPeer, type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
 
-/** Which replica of a data folder to load: the best, the run's last (`self`), or the mean of the kept checkpoints. */
+/** Which weights of a data folder to load: the run's best, its last (`self`), or the mean of the kept checkpoints. */
 export const REPLICAS = ['best', 'self', 'mean'] as const
 export type WhichReplica = (typeof REPLICAS)[number]
 
@@ -49,7 +49,7 @@ export interface SavedPolicy extends PolicyFile {
  * Reads an export, a checkpoint, or the last policy that a data folder holds.
  *
  * A checkpoint does not store its spaces, so they are read from the environment that `choice` selects, but the returned facts still name
- * the environment of training. `run` is a prefix of the id of a run in the data folder; if empty, the most recently saved run is used.
+ * the training environment. `run` is a prefix of the id of a run in the data folder; if empty, the most recently saved run is used.
  */
 export async function loadSavedPolicy(path: string, choice: EnvironmentChoice = {}, run = ''): Promise<SavedPolicy> {
   const found = await stat(path).catch(() => null)
@@ -89,8 +89,8 @@ export interface SwarmPolicies {
 }
 
 /**
- * Loads the policies that the data folder at `path` keeps of a run's trusted peers, and those of its own search candidates. `bestOf` chooses
- * between a peer's last policy and its best one so far.
+ * Loads the policies of a run's trusted peers that the data folder at `path` stores, and the policies of the folder's own search
+ * candidates. `bestOf` chooses between a peer's last policy and its best policy so far.
  */
 export async function loadSwarmPolicies(
   path: string,
@@ -165,7 +165,7 @@ export function requireWhole(bytes: Uint8Array): void {
   if (seal !== null) requireDigest(seal.sha256, sha256Hex(seal.of))
 }
 
-/** Throws `bad_checkpoint`, which names the path. */
+/** Decodes the checkpoint `bytes` that were read from `path`. Throws `bad_checkpoint` with a message that names the path. */
 export function checkpointAt(path: string, bytes: Uint8Array): Checkpoint {
   try {
     return decodeCheckpoint(bytes)
@@ -185,7 +185,7 @@ export async function meanOf(storage: Storage, newest: Checkpoint): Promise<Chec
     if (state?.parameters instanceof Float32Array) parameters.push(state.parameters)
   }
   const mean = parameters[0]!.map((_, i) => parameters.reduce((sum, vector) => sum + vector[i]!, 0) / parameters.length)
-  // The rest of the newest state, such as its critics' statistics, does not describe the mean.
+  // Keep only the state that is needed to act, because the rest, such as the critics' statistics, does not fit the averaged parameters.
   const state = { ...actingState(newest.state), parameters: mean }
   return { ...newest, facts: { ...newest.facts, returnMean: null, evaluation: null }, state }
 }

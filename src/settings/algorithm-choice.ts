@@ -1,4 +1,6 @@
-/** Chooses the algorithm of a new run from its settings: the best one for the environment among those that accept all given settings. */
+/**
+ * Chooses the algorithm of a new run from its settings: the best algorithm for the environment among those that accept all given settings.
+ */
 
 import { algorithmNamed, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { type AlgorithmReason, bestAlgorithm, classicAlgorithm } from '../learn/defaults/algorithm.ts'
@@ -11,7 +13,10 @@ import { underOurNames } from './hyperparameters.ts'
 import { TASK_ASSIGNMENTS } from './readers.ts'
 import { canSearch } from './search/choice.ts'
 
-/** `sets` holds the hyperparameters from each source (flags or a settings file), under the names that the user typed. */
+/**
+ * Returns the algorithm and the reason for the choice. `sets` holds the hyperparameters from each source (flags or a settings file), under
+ * the names that the user typed.
+ */
 export function chooseAlgorithm(
   environment: string,
   { algo, preset = DEFAULT_PRESET, search }: Pick<GivenSettings, 'algo' | 'preset' | 'search'>,
@@ -26,7 +31,7 @@ export function chooseAlgorithm(
   const able = [usual, ...others].filter(
     (id) => (!game || algorithmNamed(id).games) && presetNames(id, environment).includes(preset) && canSearch(id, search),
   )
-  // If no algorithm accepts the values, one that knows their names gives the more useful error.
+  // If no algorithm accepts the values, choose an algorithm that knows their names, because it gives the more useful error.
   const algorithm = algo ?? able.find((id) => accepts(id, sets)) ?? able.find((id) => knows(id, sets)) ?? able[0] ?? usual
   if (algorithm !== usual) return { algorithm, reason: algo === undefined ? 'settings' : 'given' }
   return { algorithm, reason: isClassic ? 'classic' : hasPreset(usual, environment) ? 'best_result' : 'general' }

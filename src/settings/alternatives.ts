@@ -1,6 +1,6 @@
 /**
- * The run that a command creates also depends on things outside the command: an initial policy can switch its algorithm or rule out hindsight
- * replay, and earlier releases had other defaults. This file derives those alternative runs.
+ * The run that a command creates also depends on things outside the command: an initial policy can switch its algorithm or rule out
+ * hindsight replay, and earlier releases had other defaults. This file derives those alternative runs.
  */
 
 import { ALGORITHM_OF_HEAD, algorithmNamed, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
@@ -16,7 +16,9 @@ import type { GivenSettings } from './flags.ts'
 import { givenHindsight, obstacleText, wrapperObstacle } from './hindsight-choice.ts'
 import { type NewRun, proposeRun } from './new-run.ts'
 
-/** Switches the run to the algorithm that trained its initial policy, if the user has named none and the settings allow it. */
+/**
+ * Switches the run to the algorithm that trained its initial policy, if the user has named no algorithm and the settings allow the switch.
+ */
 export function forPolicy(newRun: NewRun, { own, heads }: NetworkSpec): NewRun {
   const [algorithm] = heads.flatMap(({ name }) => ALGORITHM_OF_HEAD[name] ?? [])
   if (own !== undefined || newRun.reason === 'goals') return newRun
@@ -25,7 +27,7 @@ export function forPolicy(newRun: NewRun, { own, heads }: NetworkSpec): NewRun {
   return (wanted !== newRun.algorithm && withAlgorithm(newRun, wanted, 'policy')) || newRun
 }
 
-/** Turns hindsight replay off if the run's initial policy rules it out. Throws `hindsight` if the user asked for it. */
+/** Turns hindsight replay off if the run's initial policy rules it out. Throws `hindsight` if the user asked for hindsight replay. */
 export function forGoalPolicy(newRun: NewRun, source: Architecture): NewRun {
   if (newRun.reason !== 'goals') return newRun
   const isOffPolicy = source.network.heads.some(({ name }) => name === 'logStd' || name === 'advantage')
@@ -53,7 +55,8 @@ function withAssigned(newRun: NewRun, assigned: Assigned): NewRun | null {
 function withAlgorithm(newRun: NewRun, algo: string, reason: NewRun['reason']): NewRun | null {
   const given = withoutDefaults(newRun.asked.given)
   if ((given.algo ?? given.preset) !== undefined) return null
-  // The algorithm would accept the user's network, wrappers or rollout length, but they were written for PPO's network and rollouts.
+  // Do not switch if the user gave a network, wrappers or a rollout length. The other algorithm would accept them, but they were written
+  // for PPO.
   if (newRun.network !== undefined || newRun.wrappers !== undefined) return null
   const { rolloutLength } = algorithmNamed(algo).hyperparameters
   if (newRun.given?.includes('rolloutLength') && newRun.hyperparameters.rolloutLength !== rolloutLength?.initial) return null
@@ -68,13 +71,14 @@ function withAlgorithm(newRun: NewRun, algo: string, reason: NewRun['reason']): 
 export function fewestDifferences(newRun: NewRun, algorithm: string, differences: (described: NewRun) => string[]): string[] {
   const found = differences(newRun)
   if (found.length === 0) return found
-  // Versions 0.3.0 to 0.5.0 chose SAC where a step took 20 ms, and an initial policy may have chosen its algorithm.
+  // The stored run may use an off-policy algorithm that the command does not name: versions 0.3.0 to 0.5.0 chose SAC if an environment step
+  // took 20 ms, and an initial policy may have selected its own algorithm.
   const isChosen = newRun.reason === 'general' && Object.values(ALGORITHM_OF_HEAD).includes(algorithm)
   const slow = isChosen ? withAlgorithm(newRun, algorithm, 'general') : null
   const firstRecipe = newRun.adapts && !newRun.given?.includes('recipeVersion') ? withAssigned(newRun, { recipeVersion: 1 }) : null
   const isUnnamed = withoutDefaults(newRun.asked.given).preset === undefined
   const classic = isUnnamed ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null
-  // The first call may have had a budget that selected the other preset.
+  // The step budget selects between the tuned and the general preset, and the command that created the run may have had another budget.
   const isByBudget = isUnnamed && preset(newRun.algorithm, newRun.environment).leastSteps !== undefined
   const budgeted = isByBudget
     ? proposedWith(newRun, { algo: newRun.algorithm, preset: newRun.adapts ? CLASSIC_PRESET : MODERN_PRESET })

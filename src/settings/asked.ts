@@ -17,6 +17,9 @@ export interface Asked {
   readonly given: GivenSettings
   readonly sets: readonly Assigned[]
   readonly origin?: Origin | undefined
-  /** A simulation keeps A2C where PPO ties with it, so that a seed repeats the run that it gave in earlier releases. */
+  /**
+   * True for a simulation. Where PPO and A2C are equally good, a simulation keeps A2C as the default, so that a seed gives the same run as
+   * in earlier releases.
+   */
   readonly isSimulated?: boolean | undefined
 }

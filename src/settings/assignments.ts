@@ -13,7 +13,7 @@ import type { Read } from './values.ts'
 
 export type Assigned = Readonly<Record<string, HyperValue>>
 
-/** The parsed `set` of one source, or its fault. It replaces the raw text, so that the text is parsed only once. */
+/** The parsed `set` of one source, or its fault. An instance replaces the raw text, so that the text is parsed only once. */
 class ParsedSet {
   readonly read: Read<Assigned>
 
@@ -22,7 +22,7 @@ class ParsedSet {
   }
 }
 
-/** Flags, or the values of a file, with their `set` parsed. */
+/** Returns flags, or the values of a settings file, with their `set` parsed. */
 export function withSetParsed<Values>(values: Values): Values {
   const { set } = Object(values) as { readonly set?: unknown }
   return set === undefined ? values : { ...values, set: new ParsedSet(set) }
@@ -32,7 +32,7 @@ export function readSet(set: unknown): Read<Assigned> {
   return set instanceof ParsedSet ? set.read : readAssignments(set)
 }
 
-/** The `--set` names that are local to this peer, and so are also allowed when it joins a run. */
+/** The `--set` names that are local to this peer, and so are also allowed when the peer joins a run. */
 export const OWN_ASSIGNMENTS = ['addEnvironments', 'averageGradients', 'minPeriodMs', 'checkpointSeconds', 'maxStepsPerSecond']
 
 export function wholeAssignment(name: string, assigned: Assigned, min: number, max: number, faults: Faults): number | undefined {
@@ -101,7 +101,7 @@ export function earlyAssignments(sets: readonly unknown[]): Assigned {
 /**
  * Whether a peer that joins or resumes a run may set `name`. That holds for local settings, and for environment options that are a range or
  * contain `{index+N}`, the placeholder for an instance's number. With `namesTask` (the user named the run's Python environment), all
- * environment options are allowed, because every peer gives them and they are compared.
+ * environment options are allowed, because every peer must give them, and they are compared with the run's options.
  */
 export function isOwnAssignment(name: string, assigned: Assigned, namesTask: boolean): boolean {
   if (OWN_ASSIGNMENTS.includes(name)) return true

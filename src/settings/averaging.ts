@@ -23,7 +23,7 @@ export interface AveragingChoice {
   readonly robust: string
   /** The rule by which a peer picks the peers that it averages with, or null for the strategy's default. */
   readonly partner: string | null
-  /** With the strategy `server`, the peer with which all others exchange. Null means the creator. */
+  /** With the strategy `server`, the peer with which all others exchange parameters. Null means the peer that created the run. */
   readonly server: string | null
   readonly period: number
   /**
@@ -31,12 +31,12 @@ export interface AveragingChoice {
    * averaging rounds. If null, the period is fixed.
    */
   readonly periodTarget: number | null
-  /** How the learning rate rises with the number of peers. If null, it does not. */
+  /** How the learning rate rises with the number of peers. Null means that the rate does not rise. */
   readonly rate: RateRule | null
   /** The largest factor by which rollouts and batches shrink as the swarm grows. If absent, they do not shrink. */
   readonly shrink?: number | undefined
   readonly outer: OuterSettings
-  /** The preset's `shrink`, which some ways of cooperating use. Absent if the user set `shrink`. */
+  /** The preset's value for `shrink`, which only some kinds of cooperation apply. Absent if the user set `shrink`. */
   readonly presetShrink?: number | undefined
   readonly cooperation: CooperationRequest
   /** What an averaging step does to the optimiser's moments. If absent, they are left alone. */
@@ -80,7 +80,7 @@ interface AveragingDefaults extends Pick<AveragingChoice, 'strategy' | 'period' 
 
 /**
  * Removes the settings that equal their defaults, because giving a default must change nothing. `ofRun` has the defaults that depend on the
- * run. `env` is always kept, because with a user's own training loop there is no default environment.
+ * run. `env` is always kept, because a custom training loop has no default environment.
  */
 export function withoutDefaults(given: GivenSettings, ofRun: Readonly<Record<string, unknown>> = {}): GivenSettings {
   const isDefault = (name: string, value: unknown) => name !== 'env' && (value === FLAGS[name]?.default || value === ofRun[name])
@@ -129,7 +129,7 @@ export function averagingChoice(
 
 function defaultStrategy(given: GivenSettings, ofPreset: string): string {
   if (given.cooperation === 'gossip') return strategyNeeded(given) ?? 'auto'
-  // A preset's strategy is tuned for few peers.
+  // A preset's strategy is tuned for few peers, so it is not used if many peers are expected.
   return (given.expect ?? 0) > BROADCAST_PEERS ? 'auto' : (strategyNeeded(given) ?? ofPreset)
 }
 
@@ -140,8 +140,8 @@ function strategyNeeded({ partner, robust }: GivenSettings): string | null {
 }
 
 /**
- * The preset's rule for raising the learning rate with the number of peers, as changed by --set. `rateRule=none` removes it, and `rateFrom`
- * or `rateCap` alone turns it on.
+ * The preset's rule for raising the learning rate with the number of peers, as changed by --set. `rateRule=none` removes the rule, and
+ * `rateFrom` or `rateCap` alone turns the rule on.
  */
 function rateRule(assigned: Assigned, preset: RateRule | null, faults: Faults): RateRule | null {
   const from = assignedBetween('rateFrom', assigned, 1, MAX_RATE_PEERS, faults)

@@ -15,7 +15,7 @@ export interface ChoiceText {
   readonly algorithm: string
   /** The preset and the policy's network. */
   readonly settings: string
-  /** When the learning rate reaches its final value; only for a run that ends at a time. */
+  /** Says when the learning rate reaches its final value. Present only for a run with a time limit. */
   readonly schedule?: string
 }
 

@@ -1,6 +1,6 @@
 /**
- * Turns the settings of a new run into a request for `chooseCooperation`, and refuses settings that conflict with `--outer rounds`, which
- * asks for a group, or with `--cooperation gossip`.
+ * Turns the settings of a new run into a request for `chooseCooperation`. It also refuses settings that conflict with `--cooperation
+ * gossip`, or with `--outer rounds`, which asks for a group (peers that train synchronously with an all-reduce).
  */
 
 import type { CooperationRequest } from '../cooperation/types.ts'
@@ -19,8 +19,8 @@ import type { GivenSettings } from './flags.ts'
 const AVERAGING_FLAGS = ['strategy', 'partner', 'server', 'period', 'codec', 'robust', 'moments', 'outer'] as const
 
 /**
- * `typed` must hold no default values. `changed` lists other averaging settings that differ from their defaults. `task` is null for a
- * user's training loop.
+ * Builds the request. `typed` must hold no default values. `changed` lists other averaging settings that differ from their defaults. `task`
+ * is null for a custom training loop.
  */
 export function cooperationRequest(
   typed: GivenSettings,
@@ -31,7 +31,8 @@ export function cooperationRequest(
   const gossip = typed.cooperation === 'gossip'
   const given = gossip ? onlyAveraging(typed, faults) : typed
   if (given.outer === 'rounds') checkRounds(given, task?.algorithm, faults)
-  // A preset such as `swarm` is tuned for its own averaging, so it counts as a change. The general presets do not.
+  // A preset such as `swarm` is tuned for its own averaging settings, so naming it counts as changing those settings. Naming a general
+  // preset does not.
   const preset = [undefined, CLASSIC_PRESET, MODERN_PRESET].includes(given.preset) ? [] : ['preset']
   const request = {
     search: Boolean(given.search),
@@ -79,11 +80,14 @@ function spansMachines({ hosts, rendezvous, lan, listen = [], expect = 1 }: Give
   return hosts !== undefined || rendezvous !== undefined || lan === true || expect > 1 || !listen.every(isLoopback)
 }
 
-/** An on-policy algorithm accepts `--share-experience all`, `adaptive` and `auto`, and cooperates as it does without the flag. */
+/**
+ * Removes `--share-experience all`, `adaptive` or `auto` for an on-policy algorithm, which accepts these values but cooperates as it does
+ * without the flag.
+ */
 export function withoutPooling(given: GivenSettings, algorithm: string): GivenSettings {
   const { 'share-experience': share, ...others } = given
   const isSample = typeof share === 'number' && !sharesAll(share)
-  // Gossip and a search contradict the flag, which must stay so that they refuse it.
+  // `--cooperation gossip` and `--search` contradict the flag. Keep the flag in those cases, so that the conflict is reported.
   const isRefused = share !== 'auto' && (given.cooperation === 'gossip' || Boolean(given.search))
   return isSample || isRefused || sharesReplay(algorithm) || !algorithmNamed(algorithm).sharing?.pooled ? given : others
 }

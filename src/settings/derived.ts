@@ -1,7 +1,7 @@
 /**
  * The section `derived` in the output of `--dry-run`: values that the user did not give, and that follow from other settings or from the
  * machine. If that output is used as a settings file (printed.ts), a value that still equals its entry here is derived again, and an edited
- * one counts as given.
+ * value counts as given.
  */
 
 import { schedulesOf } from '../learn/algorithms/finals.ts'
@@ -28,13 +28,16 @@ export interface Derived {
    */
   readonly schedules?: Assigned
   /**
-   * If the preset adapts to the run: the hyperparameters that it derives from the run's step or time budget and from the other
-   * hyperparameters.
+   * The hyperparameters that the preset derives from the run's step or time budget and from the other hyperparameters. Present only if the
+   * preset adapts to the run.
    */
   readonly fitted?: Assigned
   /** The algorithm's default search space, centred on the run's values. */
   readonly search?: string
-  /** If peers gossip changes: how they exchange snapshots with earlier releases. */
+  /**
+   * Present if the peers gossip parameter changes. These settings then apply only to peers of earlier releases, which exchange whole
+   * snapshots of the parameters.
+   */
   readonly averaging?: Pick<Manifest['averaging'], 'strategy' | 'partner' | 'period'>
 }
 

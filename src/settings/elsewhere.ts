@@ -3,7 +3,9 @@ import { bareName, hyperparameterMeant } from '../learn/other-names.ts'
 
 const STEPS = ['step', 'steps', 'maxsteps', 'totalsteps', 'timesteps', 'totaltimesteps']
 
-/** `names` are in the normalised form of `bareName`. */
+/**
+ * Each entry maps other programs' `names`, in the normalised form of `bareName`, to Grapevine's setting (`here`) and the form of its value.
+ */
 const ELSEWHERE: readonly { readonly names: readonly string[]; readonly here: string; readonly value: string }[] = [
   { names: STEPS, here: 'until', value: 'steps=N' },
   { names: STEPS, here: 'rounds', value: 'N' },

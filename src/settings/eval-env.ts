@@ -1,4 +1,7 @@
-/** The settings of the evaluation environment: `--eval-env` and `--set evalEnv.NAME`. They are local to a peer, and never enter a manifest. */
+/**
+ * The settings of the evaluation environment: `--eval-env` and `--set evalEnv.NAME`. They are local to a peer, and are never part of the
+ * manifest (the settings that all peers share).
+ */
 import { assignment, flag } from '../util/advice.ts'
 import type { Flags } from '../util/shell/command.ts'
 import type { Assigned } from './assignments.ts'
@@ -22,7 +25,10 @@ export function withoutEvalEnv(assigned: Assigned = {}): Assigned {
   return Object.fromEntries(Object.entries(assigned).filter(([name]) => !name.startsWith(EVAL_ENV_PREFIX)))
 }
 
-/** Adds a fault for each setting under which nothing would be evaluated. `isOwnLoop` is true if the user's program steps the environment. */
+/**
+ * Reads the settings of the evaluation environment, and adds a fault for each other setting that prevents evaluations. `isOwnLoop` is true
+ * if the user's program steps the environment.
+ */
 export function readEvalEnv(given: GivenSettings, assigned: Assigned, isOwnLoop: boolean, faults: Faults): EvalEnvSettings {
   const evalEnv = given['eval-env']
   const names = Object.keys(assigned).filter((name) => name.startsWith(EVAL_ENV_PREFIX))
@@ -39,12 +45,12 @@ export function readEvalEnv(given: GivenSettings, assigned: Assigned, isOwnLoop:
   return { ...(evalEnv !== undefined && { evalEnv }), ...(names.length > 0 && { evalEnvOptions }) }
 }
 
-/** The options under their names in `--set`. */
+/** Puts `evalEnv.` before each option's name, as `--set` writes it. */
 export function prefixed<Value>(options: Readonly<Record<string, Value>>): Readonly<Record<string, Value>> {
   return Object.fromEntries(Object.entries(options).map(([name, value]) => [EVAL_ENV_PREFIX + name, value]))
 }
 
-/** `flags` with those that give the same evaluation environment. */
+/** Returns `flags` with `--eval-env` and the `--set evalEnv.NAME` values added, so that a command gets the same evaluation environment. */
 export function withEvalEnvFlags(flags: Flags, { evalEnv, evalEnvOptions = {} }: EvalEnvSettings): Flags {
   const own = Object.entries(prefixed(evalEnvOptions)).map(([name, value]) => `${name}=${value}`)
   return { ...flags, 'eval-env': evalEnv, set: [...[flags.set ?? []].flat().map(String), ...own] }

@@ -5,7 +5,7 @@ import { nearest } from '../util/nearest.ts'
 export interface Fault {
   readonly code: string
   readonly message: string
-  /** The settings whose values are unknown because of this fault. Checks that depend on them are skipped. */
+  /** The settings whose values are unknown because of this fault. Checks that depend on these settings are skipped. */
   readonly fields?: readonly string[]
 }
 
@@ -68,8 +68,8 @@ export function hint(word: string, choices: readonly string[]): string {
 }
 
 /**
- * Returns a `catch` handler that adds a GrapevineError to `faults`, to be reported with the others. It marks `fields` as unknown, except
- * those in `given`, which are still validated.
+ * Returns a `catch` handler that adds a GrapevineError to `faults`, to be reported with the other faults. The handler marks `fields` as
+ * unknown, except those in `given`, which are still validated.
  */
 export function told(faults: Fault[], fields: readonly string[], given: Readonly<Record<string, unknown>> = {}) {
   return (error: unknown): null => {

@@ -9,7 +9,7 @@ import { flag } from '../util/advice.ts'
 import { MAX_CORES, MAX_EXPECTED_PEERS, MAX_NICENESS, MAX_PERIOD_UPDATES, MAX_SEED, MAX_WAIT_FOR_PEERS } from './limits.ts'
 
 export interface Flag {
-  /** The value's placeholder in the help. A switch has none. */
+  /** The value's placeholder in the help. A switch has no placeholder. */
   readonly value?: string
   /** The name of a reader in flags.ts, a range of whole numbers, or a list of words with their name in messages. */
   readonly type:
@@ -18,7 +18,8 @@ export interface Flag {
     | { readonly noun: string; readonly words: readonly string[] }
   readonly help: string
   /**
-   * The default, in the form that the reader returns. Without one, a setting is false for a switch, empty for a list, and otherwise null.
+   * The default, in the form that the reader returns. Without a default, a setting is false for a switch, empty for a list, and otherwise
+   * null.
    */
   readonly default?: string | number
   /** Describes a default that depends on the machine or on other settings. */
@@ -30,7 +31,7 @@ export interface Flag {
   /** True if `resolveSettings` combines this flag with others instead of copying its value. */
   readonly combined?: true
   readonly startOnly?: true
-  /** For tests and for programs that start a daemon: never shown or suggested. */
+  /** Set for a flag that is meant for tests and for programs that start a daemon. Such a flag is never shown or suggested. */
   readonly hidden?: true
 }
 
@@ -232,7 +233,7 @@ export const LOCAL_FLAGS = {
   program: { value: '<folder>', type: 'file', help: "where the user's training loop describes itself", hidden: true, combined: true },
 } as const satisfies Flags
 
-/** For the command line only: neither a settings file nor a library takes them. */
+/** The flags that only the command line takes. A settings file and the libraries do not accept them. */
 export const COMMAND_FLAGS: Flags = {
   config: { value: '<file>', type: 'file', help: 'YAML file of these settings; flags override it' },
   detach: { type: 'switch', help: "exit once the hosts' peers train", startOnly: true },

@@ -33,14 +33,14 @@ import { strategyNames } from './strategy-names.ts'
 import { readUntil } from './until.ts'
 import { chosen, field, oneOf, type Read, readNumber, shown, unknown, wholeNumber } from './values.ts'
 
-/** Finds an environment that is named without its version, as in `cartpole`, if only one has that name. */
+/** Finds an environment that is named without its version, as in `cartpole`, if only one environment has that name. */
 function withoutVersion(name: string, ids: readonly string[]): string | undefined {
   const [found, ...others] = ids.filter((id) => chosen(name, [id.replace(/-v\d+$/, '')]) !== undefined)
   return others.length === 0 ? found : undefined
 }
 
 function readEnvironment(value: unknown): Read<string> {
-  // Python checks a Gymnasium id when it makes the environment.
+  // Only the form of a Gymnasium id is checked here. Python checks that the id exists when it makes the environment.
   if (typeof value === 'string' && sourceOf(value).inPython) {
     if (gymnasiumId(value) !== null) return { value }
     return { fault: `must be written as gym:CartPole-v1 or gym:ALE/Pong-v5, not ${shown(value)}`, code: 'unknown_environment' }
@@ -52,7 +52,7 @@ function readEnvironment(value: unknown): Read<string> {
   return { fault: `names no environment known here: ${shown(value)}; ${meant}`, code: 'unknown_environment' }
 }
 
-/** A file or a Python id is checked when it is loaded. */
+/** Reads `--eval-env`. A file or a Python id is accepted here, and checked when it is loaded. */
 function readEvalEnvironment(value: unknown): Read<string> {
   if (typeof value !== 'string') return { fault: `must be an environment's id or file, not ${shown(value)}` }
   const source = namedSource(value)
@@ -83,7 +83,7 @@ const READERS = {
   environment: readEnvironment,
   evalEnvironment: readEvalEnvironment,
   algorithm: readAlgorithm,
-  // Checked later, when the algorithm and the environment are known.
+  // The preset's name is checked later, when the algorithm and the environment are known.
   preset: text('a name', () => true),
   strategy: (value) => oneOf('strategy', value, ['auto', ...strategyNames()]),
   partner: readPartner,

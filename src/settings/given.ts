@@ -1,6 +1,6 @@
 /**
- * Reads the settings that the user gave by flags or in a file. It keeps those whose names are known and allowed there, and whose values the
- * schema accepts.
+ * Reads the settings that the user gave by flags or in a file. A setting is kept if its name is known and allowed in that source, and if
+ * the schema accepts its value.
  */
 
 import { flag } from '../util/advice.ts'
@@ -26,7 +26,9 @@ function withValue(advice: string, value: unknown): string {
   return advice.replace(/^(\w+)=VALUE$/, (_, name) => `{ ${name}: ${JSON.stringify(value)} }`)
 }
 
-/** Reads flags, or the values of the settings file at `path`. Invalid settings are added to `faults`, and the valid ones are returned. */
+/**
+ * Reads flags, or the values of the settings file at `path`. Invalid settings are added to `faults`, and the valid settings are returned.
+ */
 export function readGiven(values: unknown, command: 'start' | 'join', path: string | null, faults: Faults): GivenSettings {
   if (values === null || typeof values !== 'object' || Array.isArray(values)) {
     faults.add('usage', `The settings in ${path} must be a map of names to values, such as "env: ${DEFAULT_ENVIRONMENT}"`)

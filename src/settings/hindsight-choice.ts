@@ -1,7 +1,7 @@
 /**
- * Decides whether a new run uses hindsight replay, and with which algorithm. It is used wherever possible, unless `hindsight` is false. If
- * a goal-conditioned environment cannot use it, that is an error if the user asked for it. Otherwise it is only a warning, because earlier
- * releases trained such runs without hindsight replay, and their commands must keep working.
+ * Decides whether a new run uses hindsight experience replay (HER), and with which algorithm. HER is used wherever possible, unless
+ * `hindsight` is false. If a goal-conditioned environment cannot use HER, that is an error if the user asked for HER. Otherwise it is only
+ * a warning, because earlier releases trained such runs without HER, and their commands must keep working.
  */
 import { goalsOf, makeVectorEnv } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'
@@ -37,7 +37,8 @@ export function withHindsight<Run extends Task>(
   if (outcome === undefined || (outcome === null && hindsight !== true)) return propose(faults)
   const { algorithm, obstacle } = outcome ?? { obstacle: NO_GOALS }
   if (obstacle === null) return propose(faults, algorithm)
-  // If the settings are invalid either way, report the faults of the hindsight algorithm, which are the more useful ones.
+  // If the user asked for hindsight replay, or the settings are invalid without it too, report the faults of the hindsight algorithm, which
+  // are more useful.
   if (algorithm !== undefined && (hindsight === true || !isAccepted(propose))) return propose(faults, algorithm)
   if (hindsight === true) faults.add('hindsight', obstacleText('not possible', obstacle))
   return { ...propose(faults), hindsightWarning: obstacleText('off', obstacle) }
@@ -47,7 +48,7 @@ export function obstacleText(outcome: 'off' | 'not possible', obstacle: string):
   return `Hindsight replay is ${outcome}: ${obstacle}. Change that, or give ${assignment('hindsight', false)} to train without it.`
 }
 
-/** The user's setting for hindsight replay, under our name or Stable-Baselines3's. Undefined if it was not given. */
+/** The user's setting for hindsight replay, under Grapevine's name or Stable-Baselines3's. Undefined if the user gave neither. */
 export function givenHindsight({ sets }: Pick<Asked, 'sets'>): unknown {
   return sets.map((set) => (set.replay_buffer_class === HER_BUFFER ? true : set.hindsight)).findLast((value) => value !== undefined)
 }

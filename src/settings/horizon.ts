@@ -19,15 +19,15 @@ export function horizonAtEnd(until: GivenSettings['until'], assigned: Assigned):
   return steps === undefined ? undefined : { horizonSteps: steps, horizonCounts: 'peer' }
 }
 
-/** `--until minutes=M` as `horizonSeconds`. */
+/** Converts the minutes of `--until minutes=M` to whole seconds for `horizonSeconds`. */
 export function secondsOf(minutes: number): number {
   return Math.max(1, Math.round(60 * minutes))
 }
 
 /**
- * The horizon for schedules that end with the run: at its step limit, at its time limit, at the first of both, or never. The horizon is
- * always a number of steps in a hyperparameter search, with the classic preset (the defaults of version 0.2.0), and with `n_timesteps`.
- * `presetSteps` is used if no step limit is given.
+ * The horizon for schedules that end with the run: at its step limit, at its time limit, at whichever of the two comes first, or never. The
+ * horizon is always a number of steps in a hyperparameter search, with the classic preset (the defaults of version 0.2.0), and with
+ * `n_timesteps`. `presetSteps` is used if no step limit is given.
  */
 export function horizonOfRun(given: GivenSettings, assigned: Assigned, presetSteps: number): Horizon {
   const { deterministic, search, preset } = given
@@ -47,8 +47,8 @@ export function endsWithRun(set: Assigned): boolean {
 }
 
 /**
- * The horizon `usual`, overridden by the user's `--set` values. If `horizonSteps` is set without `horizonCounts`, it counts the steps that
- * the replica has learned from.
+ * The horizon `usual`, overridden by the user's `--set` values. If `horizonSteps` is set without `horizonCounts`, the horizon counts the
+ * steps that this peer's copy of the parameters (its replica) has learned from.
  */
 export function chosenHorizon(usual: Horizon, assigned: Assigned, given: GivenSettings, faults: Faults): Horizon {
   const isSearch = Boolean(given.search)
@@ -62,7 +62,7 @@ export function chosenHorizon(usual: Horizon, assigned: Assigned, given: GivenSe
       'usage',
       `${flag('search')} spreads its selections over the steps of each peer, which a total leaves open; give them with ${assignment('horizonSteps', 'N')}.`,
     )
-  // The peers of a search count their own steps in any case.
+  // `horizonCounts` is left out in a search, whose peers always count their own steps.
   const counted = { horizonSteps: steps ?? usual.horizonSteps, ...(horizonCounts === undefined || isSearch ? {} : { horizonCounts }) }
   return {
     ...counted,

@@ -14,7 +14,10 @@ export function checkEffects(algorithm: string, own: Assigned, all: Assigned, pr
   }
 }
 
-/** Whether all of `own` are valid. `extra` lists the other names that `--set` accepts, for suggestions. */
+/**
+ * Whether all hyperparameters in `own` are valid. A fault is added for each that is not. `extra` lists the other names that `--set`
+ * accepts, for suggestions.
+ */
 export function checkHyperparameters(algorithm: string, own: Assigned, extra: readonly string[], faults: Faults): boolean {
   const before = faults.count
   const names = [...Object.keys(hyperparameterRules(algorithm)), ...extra]

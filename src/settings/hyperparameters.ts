@@ -16,14 +16,14 @@ import { entryDefaults, isEntry, linearFrom } from './sb3/entry.ts'
 import { membersOf } from './sb3/policy-kwargs.ts'
 
 /**
- * A conversion may read the result of another: n_envs and train_freq give the update ratio, and that ratio is needed to convert the
- * interval between target network updates.
+ * The number of passes over the conversions, because a conversion may read the result of another. For example, n_envs and train_freq give
+ * the update ratio, and that ratio is needed to convert the interval between target network updates.
  */
 const CONVERSION_PASSES = 3
 
 interface Context {
   readonly algorithm: string
-  /** The values of all sources together, under the typed names and, once they have been translated, under ours. */
+  /** The values of all sources together, under the names that the user typed and, once translated, under Grapevine's names. */
   readonly given: Assigned
   readonly preset: Assigned
   /** If true, a plain number means a constant value without a schedule, as in Stable-Baselines3. */
@@ -70,7 +70,10 @@ export function underOurNames(
   return ours
 }
 
-/** A sentence that gives the lines of those `names` that come from the settings file, which is the first set. Empty if none does. */
+/**
+ * A sentence that gives the line of each of `names` that comes from the settings file, which is the first set. Empty if no name comes from
+ * the file.
+ */
 function whereToDelete(names: readonly string[], [inFile = {}, ...later]: readonly Assigned[], origin: Origin | undefined): string {
   const lines = origin?.lines ?? {}
   const members = membersOf(inFile.policy_kwargs ?? null) ?? {}
@@ -107,7 +110,7 @@ function translated({ policy_kwargs = null, ...set }: Assigned, context: Context
   return Object.fromEntries([...found].map(([name, { value }]) => [name, value]))
 }
 
-/** CleanRL's command line writes its names with hyphens. */
+/** Replaces hyphens with underscores, because CleanRL's command line writes its names with hyphens. */
 function theirName(typed: string): string {
   return typed.replaceAll('-', '_')
 }

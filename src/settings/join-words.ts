@@ -8,7 +8,7 @@ import { decodeInvitation, type Invitation, looksLikeInvitation, withoutTokens }
 import { MAX_ADDRESSES_GIVEN } from './limits.ts'
 
 export interface JoinTarget {
-  /** Multiaddrs, each once. */
+  /** The multiaddrs to dial, without duplicates. */
   readonly addresses: readonly string[]
   /** The run id in hex, or null unless an invite token named it. */
   readonly runId: string | null

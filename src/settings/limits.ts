@@ -1,11 +1,10 @@
 /**
- * The limits on what a user may choose, and the defaults of local settings. Other limits
- * are in the `limits.ts` of the folder that uses them.
+ * The limits on what a user may choose, and the defaults of local settings. Other limits are in the `limits.ts` of the folder that uses
+ * them.
  */
 
 /**
- * The default interval between checkpoints in seconds, which is the work that a crash may lose. `--set checkpointSeconds` can raise it to a
- * day.
+ * The default and the largest interval between checkpoints, in seconds (`--set checkpointSeconds`). A crash may lose this much training.
  */
 export const DEFAULT_CHECKPOINT_SECONDS = 60
 export const MAX_CHECKPOINT_SECONDS = 86_400
@@ -31,10 +30,10 @@ export const MAX_PERIOD_UPDATES = 1_000_000
  */
 export const DEFAULT_MAX_MEMORY_BYTES = 2_147_483_648
 
-/** Longest name of a run, in characters: one column of a table. */
+/** The longest name of a run, in characters, so that the name fits in one column of a table. */
 export const MAX_NAME_LENGTH = 64
 
-/** The most addresses to join, listen on or announce. A person pastes one, and a script a few. */
+/** The most addresses to join, listen on or announce. A person gives one address, and a script only a few. */
 export const MAX_ADDRESSES_GIVEN = 64
 
 /** The largest value of `--until minutes`: a year. */
@@ -71,8 +70,8 @@ export const LOG_STD_INIT_RANGE = [-10, 5] as const
 export const MAX_FRAME_STACK = 64
 
 /**
- * The most units of the GRU (`--set memory`). Its weights grow quadratically, and the largest that are common in reinforcement learning
- * have 1,024 units.
+ * The most units of the GRU (`--set memory`). Its number of weights grows quadratically, and the largest GRUs that are common in
+ * reinforcement learning have 1,024 units.
  */
 export const MAX_MEMORY_UNITS = 4_096
 
@@ -82,7 +81,9 @@ export const MAX_CORES = 4_096
 /** The most hosts of `--hosts`. The launcher keeps an ssh process for each, and a larger range is more likely a typing error. */
 export const MAX_HOSTS = 1_024
 
-/** The most peers on one host of `--hosts`. Each takes about 200 MB, and a larger number is more likely meant as a port. */
+/**
+ * The most peers on one host of `--hosts`. Each peer takes about 200 MB, and a larger number in HOST:PEERS was more likely meant as a port.
+ */
 export const MAX_PEERS_PER_HOST = 256
 
 /**

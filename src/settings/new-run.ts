@@ -69,8 +69,8 @@ export interface NewRun extends Omit<Task, 'horizonSteps' | 'cooperation'>, Aver
   /** Why a goal-conditioned environment gets no hindsight replay, as a sentence. */
   readonly hindsightWarning?: string
   /**
-   * Timings of the task on this machine, such as the duration of an environment step. Null if timing failed, and absent if it was not
-   * timed.
+   * Timings of the task on this machine, such as the duration of an environment step. Null if the timing failed, and absent if the task was
+   * not timed.
    */
   readonly times?: TaskTimes | null
 }
@@ -81,8 +81,8 @@ export interface NewProgramRun extends AveragingChoice {
 }
 
 /**
- * The default `shrink` for a training loop: the largest factor by which its rollouts get shorter as more peers join. Our own PPO uses the
- * same factor.
+ * The default `shrink` for a custom training loop: the largest factor by which its rollouts get shorter as more peers join. The built-in
+ * PPO uses the same factor.
  */
 const PROGRAM_SHRINK = 8
 
@@ -118,7 +118,8 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
   const isTie = environment === DEFAULT_ENVIRONMENT && (newRun.reason === 'best_result' || given.algo === DEFAULT_ALGORITHM)
   if (!isTie || asked.isSimulated || faults.count > 0) return { newRun }
   if (given.algo !== undefined) return { newRun: { ...newRun, reason: 'best_result' } }
-  // PPO wins its tie with A2C because it gossips changes. Settings that rule that out, or that PPO refuses, were written for A2C.
+  // On the default environment, PPO and A2C are equally good. PPO is preferred because its peers can gossip parameter changes. If the
+  // settings rule that out, or PPO refuses them, they were written for A2C, which is then kept.
   const refused = new Faults([])
   const rival = proposeFor(asked, { given: { ...given, algo: DEFAULT_ALGORITHM }, environment, options, randomSeed }, refused)
   const wins = refused.count === 0 && againstChanges(rival.cooperation, rival.strategy, rival.partner ?? 'all').length === 0
@@ -126,8 +127,8 @@ export function proposeRun(asked: Asked, randomSeed: number, faults: Faults): { 
 }
 
 /**
- * An initial policy selects its algorithm, but is read only after the settings. So if those suit only another algorithm than the default,
- * this returns a run of that algorithm.
+ * The policy of `--init-from` selects its own algorithm, but is read only after the settings are validated. So if the default algorithm
+ * refuses the settings and an off-policy algorithm accepts them, this returns a run of that algorithm. Otherwise it returns undefined.
  */
 function forSettingsOfPolicy(asked: Asked, proposal: Proposal): NewRun | undefined {
   const { given, environment, options } = proposal
@@ -224,7 +225,8 @@ function proposeFor(asked: Asked, { given: typed, environment, options, randomSe
     if (fault !== null) faults.add('usage', fault)
   }
   const chosen = taskChoices(assigned, faults)
-  // A network that `--dry-run` printed has the rows of that run, which `maxRows` may have changed since.
+  // A network that `--dry-run` printed is sized for that run's `maxRows` (the most rows of a Sequence observation), so resize it in case
+  // the user has changed that value.
   const resized = isMade && chosen.network && faults.try(() => ({ network: networkFor(chosen.network!, options) }))
   const choices = { ...(trials ? { memory: TRIAL_MEMORY_UNITS } : {}), ...chosen, ...resized }
   const unsupported = game ? gameChoiceFaults(algorithm, choices, given) : memoryFaults(algorithm, choices, given, trials)
@@ -249,7 +251,8 @@ function proposeFor(asked: Asked, { given: typed, environment, options, randomSe
       `${algorithm} needs ${flag('engine', 'wasm')} and built-in layers; leave ${flag('engine')} and ${flag('network')} out, or use ${DEFAULT_ALGORITHM}.`,
     )
   }
-  // Creating the environment shows whether the choices and the algorithm suit it. Skipped where that would start Python.
+  // Creating the environment shows whether the chosen network, wrappers and algorithm suit it. This check is skipped if it would start
+  // Python.
   const canTry = base !== undefined && !sourceOf(environment).inPython && !((game || trials) && unsupported.length > 0)
   if ((Object.keys(choices).length > 0 || definition.actions !== 'any') && canTry) faults.try(() => planTask(task))
   const searched = isValid && given.search

@@ -145,7 +145,8 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
     preset: base,
     cooperation: settings.cooperation,
     ...{ env: mapOf(module).file ?? mapOf(environment).id, algo, name, seed, strategy, codec, robust, moments, ...served, expect: stretch },
-    // An rl-zoo3 entry has its own period and no rule for the rate. Beside a preset's, these would count as asking for plain averaging.
+    // An rl-zoo3 entry has its own averaging period, and no rule that scales the learning rate. Pass that period as the default. Otherwise
+    // the differences from the preset would count as the user's choice, which turns off the gossip of parameter changes.
     'usual-period': shortens && rate === undefined ? mapOf(derived).period : undefined,
     period: periodTarget === undefined ? period : 'auto',
     outer: outer === undefined ? undefined : groups ? 'rounds' : 'nesterov',
@@ -157,15 +158,16 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
       opponent: mapOf(environment).opponent,
       ...{ rateRule: rule, rateFrom: from, rateCap: cap, shrink },
       ...environmentSet(mapOf(environment).options, isInPython(manifest)),
-      // A custom model is built by its module.
+      // Leave out the printed network of a custom model, because the model's module builds it.
       network: mapOf(network).own === undefined ? network : undefined,
     },
   }
 }
 
 /**
- * Where peers gossip changes, the printed strategy serves only earlier releases. Given as a setting, `pairwise` would ask for plain
- * averaging, so it is left out unless the user has edited it. `derived` has the values as they were printed, and is absent up to 0.5.0.
+ * The printed averaging settings that count as given. If peers gossip parameter changes, the printed strategy applies only to peers of
+ * earlier releases. As a setting, `pairwise` would turn that gossip off, so it is left out unless the user has edited it. `derived` has the
+ * values as they were printed, and is absent up to version 0.5.0.
  */
 function givenAveraging(averaging: Map, derived: unknown = averaging): Map {
   const { strategy, partner, ...others } = averaging
@@ -173,7 +175,10 @@ function givenAveraging(averaging: Map, derived: unknown = averaging): Map {
   return ruleOf({ averaging }).kind === 'changes' && strategy === 'pairwise' && isUnedited ? others : averaging
 }
 
-/** If the command line or the file asks for gossip, drops the group or the shared replay that `auto` had chosen for the printed run. */
+/**
+ * If the command line or the file has `--cooperation gossip`, drops the synchronous group (`outer: rounds`) or the shared experience that
+ * `auto` had chosen for the printed run.
+ */
 function withGossip(newRun: Map & { readonly set: Map }, onLine: unknown): Map & { readonly set: Map } {
   if (onLine !== 'gossip') return newRun
   return {
@@ -214,7 +219,10 @@ function presetOf({ algorithm, environment }: Map, name = DEFAULT_PRESET): Prese
   return { ...found, hyperparameters: resolveHyperparameters(known, found.hyperparameters) }
 }
 
-/** The inverse of a flag type's reader. Null or undefined means that the flag was not given. */
+/**
+ * Converts a resolved setting back to the value that a user would type, which is the inverse of the flag type's reader. Null or undefined
+ * means that the flag was not given.
+ */
 function asTyped(type: Flag['type'], value: unknown): unknown {
   const { host, port, kind, rate, steps, total, minutes, plateau } = mapOf(value)
   if (type === 'size') return typeof value === 'number' ? `${value / 1_048_576}MiB` : null

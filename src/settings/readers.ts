@@ -92,7 +92,7 @@ function address(text: unknown, use: AddressUse): Read<string> {
   return { value: multiaddrOf(verdict).replace(use === 'listen' ? /^\/dns\/localhost\// : /^$/, '/ip4/127.0.0.1/') }
 }
 
-/** One address or a list of them. */
+/** Reads one address or a list of addresses. */
 export function addresses(value: unknown, use: AddressUse): Read<readonly string[]> {
   const given = Array.isArray(value) ? value : [value]
   if (given.length < 1 || given.length > MAX_ADDRESSES_GIVEN)
@@ -112,7 +112,7 @@ export function ofOneHost(read: Read<readonly string[]>): Read<readonly string[]
   return { fault: `must be an address that leads others here, and ${all} stands for every interface; write that of one`, code: 'malformed' }
 }
 
-/** One or more names with commas between, or a list of them. */
+/** Reads the kinds of metric files, given as comma-separated names or as a list. */
 export function readMetrics(value: unknown): Read<readonly MetricFile[]> {
   const names = Array.isArray(value) ? value : String(value).split(',')
   const read = names.map((name) => oneOf('file of metrics', typeof name === 'string' ? name.trim() : name, METRIC_FILES))
@@ -153,12 +153,15 @@ export const TASK_ASSIGNMENTS = [
   'env_wrapper',
 ]
 
-/** Stable-Baselines3's and rl-zoo3's settings that may be lists or maps too. */
+/** Matches the settings of Stable-Baselines3 and rl-zoo3 whose values may be lists or maps. */
 const NESTED = /^(?:net_arch|train_freq|callback|\w+_kwargs|\w+_wrapper)$/
 
 const PYTHON_WORDS: ReadonlyMap<unknown, string> = new Map(Object.entries({ True: 'true', False: 'false', None: 'null' }))
 
-/** Whether the `--set` name takes a whole number: its ending says so, or the rule of a hyperparameter under any library's name. */
+/**
+ * Whether the `--set` name takes a whole number. That is decided by the name's ending, such as `steps`, or by the type of the
+ * hyperparameter that has this name in any library.
+ */
 export function isCount(key: string): boolean {
   const typed = snakeCase(key).replaceAll('-', '_')
   if (/^(\w*(steps|seconds?|_ms|_rows|_interval|_freq|_frequency)|(eval_)?env\.(max_episode_steps|\w+_timeout_ms))$/.test(typed))
@@ -167,13 +170,13 @@ export function isCount(key: string): boolean {
   return rules.some(([name, { kind, sb3, cleanRl }]) => kind === 'integer' && [snakeCase(name), sb3, cleanRl].flat().includes(typed))
 }
 
-/** The digits of a whole number that is written like 100k or 1.5M. */
+/** Converts a whole number that is written like 100k or 1.5M to plain digits. Returns undefined for any other value. */
 function withoutSuffix(written: unknown): string | undefined {
   const read = wholeNumber(written, 1, Number.MAX_SAFE_INTEGER)
   return 'value' in read && /[km]$/i.test(String(written)) ? String(read.value) : undefined
 }
 
-/** A list or a map as its JSON. */
+/** Converts a list or a map to JSON text, and returns any other value unchanged. */
 export function flatValue(value: HyperValue | object): HyperValue {
   return typeof value === 'object' && value !== null ? JSON.stringify(value) : value
 }
@@ -216,16 +219,16 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     }
     const rows = key === MAX_ROWS && wholeNumber(given, 1, Number.MAX_SAFE_INTEGER)
     if (rows && 'fault' in rows) return { fault: `${key} ${rows.fault}` }
-    // `trialEpisodes` (how many episodes are joined into one trial, as in RL²) is stored as an environment option, although the user writes
-    // it without `env.`. So is `maxRows`.
+    // `trialEpisodes` (how many episodes are joined into one trial, as in RL²) and `maxRows` are stored as environment options, although
+    // the user writes them without `env.`.
     assignments.push([key === TRIAL_EPISODES ? `env.${key}` : key === MAX_ROWS ? `env.${MAX_ROWS_OPTION}` : key, given as HyperValue])
   }
   return { value: Object.fromEntries(assignments) }
 }
 
 /**
- * Whether a value nests more than `levels` of maps and lists, or of brackets in a text that begins with one. A value that contains itself
- * is too deep.
+ * Whether a value nests more than `levels` of maps and lists. For a text that begins with a bracket, the brackets are counted instead. A
+ * value that contains itself is too deep.
  */
 function isTooDeep(value: unknown, levels: number): boolean {
   if (typeof value === 'object' && value !== null) return levels === 0 || Object.values(value).some((one) => isTooDeep(one, levels - 1))
@@ -238,7 +241,7 @@ function isTooDeep(value: unknown, levels: number): boolean {
   return false
 }
 
-/** rl-zoo3's `env_kwargs` as the environment's options. */
+/** Expands rl-zoo3's `env_kwargs` into one `env.NAME` pair for each option. Any other pair is returned unchanged. */
 function withEnvKwargs(pair: unknown): unknown[] {
   if (!Array.isArray(pair) || pair[0] !== 'env_kwargs') return [pair]
   const options = readKeywords(String(flatValue(pair[1])))
@@ -253,12 +256,12 @@ function splitAssignment(text: unknown): [string, HyperValue] | unknown {
   return [key, value]
 }
 
-/** The words outside quotes in a typed list or map, or else the value itself. */
+/** The words outside quotes in a text that is written as a list or map. Any other value is returned as the only element. */
 function wordsIn(written: unknown): unknown[] {
   return typeof written === 'string' && /^[[({]/.test(written) ? written.split(/"[^"]*"|'[^']*'|[\s[\](){},:]/) : [written]
 }
 
-/** Whether `text` is an integer that reading it as a number would change. */
+/** Whether `text` is an integer with so many digits that converting it to a number would change its value. */
 export function isRoundedInteger(text: unknown): boolean {
   return typeof text === 'string' && /^-?\d{16,300}$/.test(text) && BigInt(text) !== BigInt(Number(text)) && String(Number(text)) !== text
 }

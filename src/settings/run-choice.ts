@@ -1,6 +1,6 @@
 /**
- * Decides which run a daemon takes part in: a new one, one stored in the data folder, or one that it joins, whose creator has chosen the
- * run's settings.
+ * Decides which run a daemon takes part in: a new run, a run stored in the data folder, or a run that the daemon joins, whose creator has
+ * chosen its settings.
  */
 
 import { namedSource } from '../envs/source.ts'
@@ -15,8 +15,8 @@ import type { JoinTarget } from './join-words.ts'
 import { type NewProgramRun, type NewRun, proposeProgramRun, proposeRun } from './new-run.ts'
 
 /**
- * A run to create, to resume or to join. A resumed run is the data folder's last, or the one whose id begins with `runDigits`. For a join,
- * an invite token also gives the run id, and may give the run's secret in hex, which must never be printed.
+ * A run to create, to resume or to join. A resumed run is the data folder's last run, or the run whose id begins with `runDigits`. For a
+ * join, an invite token also gives the run id, and may give the run's secret in hex, which must never be printed.
  */
 export type RunChoice =
   | ProposedRun

@@ -1,5 +1,5 @@
 /**
- * The local settings of one daemon, resolved and frozen. Settings that the swarm must agree on are in the manifest instead, which
+ * The local settings of one daemon, resolved and frozen. Settings that all peers must agree on are in the run's manifest instead, which
  * settings/new-run.ts proposes.
  *
  * Local settings come from flags and from a file, both read by one schema under the same names. A flag overrides the file, and the file
@@ -44,11 +44,11 @@ export type Until = UntilGiven | { readonly kind: 'forever' }
 export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   /** The run to create, resume or join. With `--continue`, it applies only if the data folder holds no run. */
   readonly run: RunChoice
-  /** Custom environments, for the learner's thread. */
+  /** The modules of custom environments, which the learner's thread must load. */
   readonly modules: readonly OwnModule[]
   /**
-   * The environment's options as given on this machine. For an existing run, these are only the ones that may differ between machines or
-   * must be repeated.
+   * The environment's options as given on this machine. For an existing run, these are only the options that may differ between machines or
+   * that every peer must give again.
    */
   readonly environmentOptions: Readonly<Record<string, unknown>>
   /** The module that builds a custom model. */
@@ -61,9 +61,9 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   /** The TensorFlow.js backend. If absent, the first that works on this machine is used. */
   readonly backend?: BackendName
   readonly hosts?: readonly Host[]
-  /** The number of peers that a launcher or a scheduler starts to train with the built-in learners. */
+  /** The number of training peers that `--hosts` or a scheduler starts. Absent for a custom training loop. */
   readonly plannedPeers?: number
-  /** The number of peers that a launcher or a scheduler starts on this machine, if there are several. */
+  /** The number of peers that `--hosts` or a scheduler starts on this machine, if there are several. */
   readonly localPeers?: number
   /** The requirements file that hosts install. */
   readonly requirements?: string
@@ -73,9 +73,9 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   /** The number of engine threads. It is only an upper limit unless `chosen` lists it. */
   readonly threads: number
   readonly actors: number
-  /** A file, or the key itself in hex from an invite token. */
+  /** The key of a private swarm: its file, or the key itself in hex from an invite token. Null if the swarm has no key. */
   readonly swarmKey: { readonly file: string } | { readonly hex: string } | null
-  /** The user gave `--trust`. `trust` is also true with a swarm key, an allow-list, or only loopback addresses. */
+  /** Set if the user gave `--trust`. The field `trust` is also true with a swarm key, an allow-list, or only loopback addresses. */
   readonly trustGiven?: true
   readonly until: Until
   readonly minPeriodMs: number
@@ -88,7 +88,7 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly initFrom: string | null
   /** The file or Minari dataset from which a new run's policy is cloned. */
   readonly demonstrations?: string
-  /** The most memory that a run may need on this peer, in bytes. It is checked before joining. */
+  /** The most memory that a run may need on this peer, in bytes. A run is checked against this limit before the peer joins it. */
   readonly maxMemoryBytes: number
   /** The flags as they were typed, for the commands that this peer suggests. */
   readonly typed?: Flags
@@ -97,10 +97,10 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
 /** Where settings come from. Values are as the command line or the YAML parser gives them. */
 export interface SettingsSources {
   readonly command: 'start' | 'join'
-  /** Addresses to join, or an invitation. */
+  /** The addresses to join, or an invite token. */
   readonly addresses: readonly string[]
   readonly flags: Readonly<Record<string, unknown>>
-  /** The flags as they were typed, where the caller has resolved some of `flags`. */
+  /** The flags as they were typed, if the caller has already resolved some values in `flags`. */
   readonly typed?: Readonly<Record<string, unknown>>
   readonly file: (Origin & { readonly values: unknown }) | null
   /** The custom environments that the caller has already registered. */
@@ -111,11 +111,11 @@ export interface SettingsSources {
   readonly program?: ProgramOffer | null
   /** Faults that the caller has already found. */
   readonly faults?: readonly Fault[]
-  /** The cores that this process may use, from which the default of `--cores` is derived. One if absent. */
+  /** The number of cores that this process may use, from which the default of `--cores` is derived. Taken as 1 if absent. */
   readonly cores?: number
   /** The process's environment variables, for `--rendezvous auto` and a scheduler's ranks. */
   readonly variables?: Variables
-  /** The seed of a new run for which none is given. */
+  /** The seed that a new run gets if the user gave no seed. */
   readonly randomSeed: number
   readonly isSimulated?: boolean
 }
@@ -123,7 +123,7 @@ export interface SettingsSources {
 /** The engine that can train a custom model. */
 const OWN_MODEL_ENGINE = engineWith('customModels')
 
-/** Loopback and a free port, so that daemons do not collide. */
+/** The dashboard's default address: loopback and a free port, so that daemons do not collide. */
 const DEFAULT_HTTP = { host: '127.0.0.1', port: 0 }
 
 const THIS_MACHINE = ['/ip4/127.0.0.1/tcp/0']
@@ -138,8 +138,8 @@ export function defaultEngine(hasOwnModel: boolean): PeerSettings['engine'] {
 }
 
 /**
- * The number of actor threads. `auto` gives one per core except the learner's, or none with `--deterministic`, because actor threads are
- * not reproducible.
+ * The number of actor threads. `auto` gives one thread per core except the learner's core, or no threads with `--deterministic`, because
+ * actor threads are not reproducible.
  */
 function actorCount({ actors, deterministic }: GivenSettings, cores: number): number | 'not deterministic' {
   if (actors === 'auto') return deterministic === true ? 0 : Math.max(0, cores - 1)
@@ -226,7 +226,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
     )
   // With `--hosts`, an observer accepts the flags about learning, because it passes them on to the peers that it launches.
   if (given.observe === true && hosts === undefined) refuseLearning(sources.command, given, faults)
-  if (sources.program != null) refuseOwnLearner(given, assigned, faults)
+  if (sources.program != null) refuseBuiltInLearnerFlags(given, assigned, faults)
   const rendezvous = sources.command === 'start' ? rendezvousOf(given, sources.variables ?? {}, faults) : null
   const plannedPeers = sources.program == null ? plannedPeersOf(given, sources.variables ?? {}) : null
   const lan = given.lan === true
@@ -264,9 +264,9 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       chosen: [...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'), ...sizes],
       threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
       actors: actors === 'not deterministic' ? 0 : actors,
-      // Naming a Python environment allows Python.
+      // Naming a Python environment implies `--allow-python`.
       allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),
-      // A file that was named wins over the key of an invitation.
+      // `--swarm-key` takes precedence over the key in an invite token.
       swarmKey: given['swarm-key'] === undefined ? target.swarmKey : { file: given['swarm-key'] },
       trust,
       ...(given.trust === true ? { trustGiven: true as const } : {}),
@@ -313,7 +313,7 @@ function refuseLearning(command: 'start' | 'join', given: GivenSettings, faults:
 }
 
 /** The flags that only the built-in learners support, each with advice for the user's training loop. */
-const OF_OWN_LEARNERS: Readonly<Record<string, string>> = {
+const BUILT_IN_LEARNER_FLAGS: Readonly<Record<string, string>> = {
   'eval-every': 'evaluate there, and pass the returns on',
   until: 'end your loop there',
   network: 'the model is made there',
@@ -328,13 +328,13 @@ const OF_OWN_LEARNERS: Readonly<Record<string, string>> = {
   browsers: 'a browser cannot run it',
 }
 
-function refuseOwnLearner(given: GivenSettings, assigned: Assigned, faults: Faults): void {
+function refuseBuiltInLearnerFlags(given: GivenSettings, assigned: Assigned, faults: Faults): void {
   const chosen: Readonly<Record<string, unknown>> = {
     ...given,
     backend: given.backend !== 'auto' && given.backend,
     until: given.until?.kind === 'minutes' ? undefined : given.until,
   }
-  const named = Object.entries(OF_OWN_LEARNERS).filter(([name]) => (chosen[name] ?? false) !== false)
+  const named = Object.entries(BUILT_IN_LEARNER_FLAGS).filter(([name]) => (chosen[name] ?? false) !== false)
   if ('maxStepsPerSecond' in assigned) named.push(['set maxStepsPerSecond', 'slow your loop down there'])
   for (const [name, instead] of named)
     faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run: ${instead}.`)

@@ -10,7 +10,7 @@ type Goal =
   | { readonly kind: 'solved'; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'success'; readonly rate: number; readonly steps?: number; readonly total?: number; readonly minutes?: number }
   | { readonly kind: 'steps'; readonly steps: number; readonly minutes?: number }
-  /** Steps of all trusted peers together. */
+  /** A limit on the steps of all trusted peers together. */
   | { readonly kind: 'total'; readonly total: number; readonly minutes?: number }
   | { readonly kind: 'minutes'; readonly minutes: number }
 
@@ -63,14 +63,17 @@ function readGoal(value: unknown): Read<UntilGiven> {
     if ('fault' in steps) return { fault: `${kind} ${steps.fault}` }
     return { value: kind === 'steps' ? { kind, steps: steps.value } : { kind, total: steps.value } }
   }
-  // A dot is a decimal point in minutes, unless only zeros follow it.
+  // In minutes, a dot is a decimal point. Only a comma or the ending `.000` could be a thousands separator, and is refused as ambiguous.
   const ambiguity = /,|\.000$/.test(amount!) ? separatorFault(amount) : null
   if (ambiguity !== null) return { fault: `minutes ${ambiguity}` }
   if (number > 0 && number <= MAX_UNTIL_MINUTES) return { value: { kind: 'minutes', minutes: number } }
   return { fault: `minutes must be a number above 0 and at most ${MAX_UNTIL_MINUTES}, not ${shown(amount)}` }
 }
 
-/** Whether the run ends at a plateau or a goal. A limit on its steps or minutes is then a safety net, and no budget. */
+/**
+ * Whether the run ends at a plateau or a goal. A limit on its steps or minutes is then only a safety net, and not a budget that the
+ * schedules should fill.
+ */
 export function hasGoal(until?: { readonly kind: string; readonly plateau?: true }): boolean {
   return until?.plateau === true || until?.kind === 'solved' || until?.kind === 'success'
 }

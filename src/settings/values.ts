@@ -21,7 +21,7 @@ export function field<T>(read: (value: unknown) => Read<T>) {
 }
 
 export function shown(value: unknown): string {
-  // JSON has no NaN and no infinity.
+  // Numbers do not go through JSON.stringify, which would write NaN and infinity as null.
   return typeof value === 'string' ? `"${value}"` : typeof value === 'number' ? String(value) : JSON.stringify(value)
 }
 
@@ -42,7 +42,7 @@ export function oneOf<const T extends string>(kind: string, value: unknown, choi
   return choice === undefined ? { fault: unknown(kind, value, choices) } : { value: choice }
 }
 
-/** A number, or a text that writes one in decimals: 0.004, 1e-3, 500_000. NaN for everything else. */
+/** Converts a number, or a text in decimal notation such as 0.004, 1e-3 or 500_000, to a number. Returns NaN for everything else. */
 export function asNumber(value: unknown): number {
   if (typeof value === 'number') return value
   const written = typeof value === 'string' && /^[+-]?(\d[\d_]*(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i.test(value)

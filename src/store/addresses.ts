@@ -1,6 +1,6 @@
 /**
- * Stores other peers' addresses for each run in `addresses.json`, newest first and limited in number. They are only hints, so a malformed
- * file counts as empty.
+ * Stores other peers' addresses for each run in `addresses.json`, newest first and limited in number. The addresses are only hints, so a
+ * malformed file counts as empty.
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'

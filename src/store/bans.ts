@@ -32,7 +32,7 @@ export async function loadBans(storage: Storage): Promise<readonly Ban[]> {
   throw new GrapevineError('bad_bans', 'local', message, { file: FILE })
 }
 
-/** Keeps only the newest MAX_STORED_BANS. */
+/** Stores the newest MAX_STORED_BANS of `bans`, which must be ordered oldest first. */
 export async function saveBans(storage: Storage, bans: readonly Ban[]): Promise<void> {
   await storage.write(FILE, new TextEncoder().encode(`${JSON.stringify(bans.slice(-MAX_STORED_BANS), null, 2)}\n`))
 }

@@ -29,7 +29,7 @@ export function isCandidateField(name: string): boolean {
   return FIELD.test(name)
 }
 
-/** Encodes candidates as tensors. One with a non-finite value is left out, because receivers would reject the whole policy. */
+/** Encodes candidates as tensors. A candidate with a non-finite value is left out, because receivers would reject the whole policy. */
 export function candidateFields(members: readonly CandidatePolicy[]): LearnerState {
   return Object.fromEntries(
     members.flatMap(({ member, steps, values, parameters, normalisers }) => {

@@ -21,9 +21,12 @@ const FORMAT = `${KIND} 1`
 export interface Evaluated {
   readonly mean: number
   readonly episodes: number
-  /** Set if the run's last policy, which had this version, has had its turn: this checkpoint is that policy, or has beaten it. */
+  /**
+   * The version (update count) of the run's last policy, set once that policy has been compared with the best. This checkpoint is then
+   * either that last policy, or has beaten it.
+   */
   readonly lastVersion?: number | undefined
-  /** True if the run's latest policy is clearly worse than this one. */
+  /** True if the run's latest policy is clearly worse than this checkpoint's policy. */
   readonly hasFallen?: true | undefined
 }
 
@@ -32,7 +35,7 @@ export type CheckpointFacts = Readonly<Omit<z.infer<typeof schema>, 'manifest'>>
 
 export interface CheckpointHeader {
   readonly facts: CheckpointFacts
-  /** The manifest, exactly as the run's creator encoded it. */
+  /** The run's manifest (the settings that all its peers share), exactly as the run's creator encoded it. */
   readonly manifestBytes: Uint8Array
 }
 
@@ -48,7 +51,7 @@ const schema = z.object({
   peer: z.string(),
   incarnation: count,
   savedAtUnixSeconds: count,
-  /** The number of updates that produced the replica, including those made by peers that it was copied from. */
+  /** The number of updates that produced these parameters, including the updates of peers from which the parameters were copied. */
   version: count,
   /** `steps`, `updates` and `episodes` count this peer's own training. */
   steps: count,
@@ -62,9 +65,15 @@ const schema = z.object({
   ),
   /** Set if this peer joined the run. Absent for the run's creator, and in older files. */
   joined: z.optional(z.literal(true)),
-  /** Set in the last policy that a peer serves, if that peer also has an earlier one that may be better. */
+  /**
+   * Set in the last policy that a peer serves to others, if that peer also has an earlier best policy (the "rival") that has not been
+   * compared with the last policy.
+   */
   hasRival: z.optional(z.literal(true)),
-  /** The counts of peer/membership/learned.ts, and how far this replica and each other peer's were when they were last together. */
+  /**
+   * The step counts of peer/membership/learned.ts. `together` holds, by peer id, the progress of this peer's and that peer's parameters
+   * when the two were last in sync.
+   */
   learned: z.optional(z.object({ steps: count, lostSteps: count, together: z.record(z.string(), z.readonly(z.tuple([mark, mark]))) })),
   manifest: z.base64(),
 })

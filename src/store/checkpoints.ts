@@ -1,7 +1,7 @@
 /**
- * The checkpoints in a data folder's `checkpoints/`: each run's best one and its last KEPT_CHECKPOINTS, numbered across all runs. Files are
- * written atomically (`Storage.write`), so a crash leaves the previous one intact. A damaged checkpoint is reported, and the previous one
- * is used instead. A run with no intact checkpoint is an error, never a fresh start.
+ * The checkpoints in a data folder's `checkpoints/`: each run's best checkpoint and its last KEPT_CHECKPOINTS, numbered across all runs.
+ * Files are written atomically (`Storage.write`), so a crash leaves the previous checkpoint intact. A damaged checkpoint is reported, and
+ * the previous checkpoint is used instead. A run with no intact checkpoint is an error, never a fresh start.
  */
 
 import type { Storage } from '../ports/storage.ts'
@@ -20,14 +20,14 @@ export interface LoadedCheckpoint extends Checkpoint {
   readonly damaged: readonly { readonly name: string; readonly problem: string }[]
 }
 
-/** Newest first. */
+/** Lists the numbered checkpoints of all runs, newest first. */
 export function listCheckpoints(storage: Storage): Promise<readonly Numbered[]> {
   return listNumbered(storage, FOLDER, ENDING)
 }
 
 /**
  * The newest intact checkpoint of the most recently saved run, or of the run whose id starts with `digits`. Throws `no_checkpoint`, or
- * `bad_checkpoint` if all of that run's are damaged. Both messages name `folder`, the data folder's path.
+ * `bad_checkpoint` if all of that run's checkpoints are damaged. Both messages name `folder`, the data folder's path.
  */
 export async function loadCheckpoint(storage: Storage, folder: string, digits = ''): Promise<LoadedCheckpoint> {
   const all = await listCheckpoints(storage)
@@ -58,8 +58,8 @@ export async function loadCheckpoint(storage: Storage, folder: string, digits = 
 }
 
 /**
- * The best checkpoint of the run that `loadCheckpoint` would choose, or null if none has been scored. Throws `bad_checkpoint` if it is
- * damaged.
+ * The best checkpoint of the run that `loadCheckpoint` would choose, or null if no checkpoint has been scored. Throws `bad_checkpoint` if
+ * the best checkpoint is damaged.
  */
 export async function loadBest(storage: Storage, digits = ''): Promise<(Checkpoint & { readonly name: string }) | null> {
   const newest = (await listCheckpoints(storage)).find(({ run }) => run.startsWith(digitsOf(digits)))
@@ -94,8 +94,8 @@ export class CheckpointWriter {
   }
 
   /**
-   * Stores an encoded checkpoint, removes old ones beyond the limit, and returns its name. Fails with `storage` or `checkpoint_size`, in
-   * which case older checkpoints are kept. `slack` is passed to `keepBest`.
+   * Stores an encoded checkpoint, removes old checkpoints beyond the limit, and returns the new file's name. Fails with `storage` or
+   * `checkpoint_size`, in which case older checkpoints are kept. `slack` is passed to `keepBest`.
    */
   async write(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<string> {
     if (bytes.length > MAX_CHECKPOINT_BYTES) {
@@ -115,9 +115,9 @@ export class CheckpointWriter {
   }
 
   /**
-   * Stores an encoded checkpoint as the run's best. An evaluated one has won a comparison, and is always stored. Any other is only a
-   * candidate for a later comparison, and is stored if its training return is at most `slack` below the highest so far. The checkpoint needs
-   * to contain only the replica, without the training state.
+   * Stores an encoded checkpoint as the run's best. An evaluated checkpoint has won a comparison, and is always stored. Any other
+   * checkpoint is only a candidate for a later comparison, and is stored if its training return is at most `slack` below the highest so
+   * far. The checkpoint needs to contain only what is needed to act, without the training state.
    */
   async keepBest(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<void> {
     const score = scoreOf(facts)
@@ -130,7 +130,10 @@ export class CheckpointWriter {
     await this.#storage.write(bestName(this.#run), bytes)
   }
 
-  /** Lets the next scored checkpoint replace a best one that was chosen by training returns, because the environment has changed. */
+  /**
+   * Lets the next scored checkpoint replace a best checkpoint that was chosen by training returns. Call this when the environment has
+   * changed.
+   */
   async forgetTrainingBest(): Promise<void> {
     if (!(this.#best ?? (await this.#storedBest())).isEvaluated) this.#best = { score: Number.NEGATIVE_INFINITY, isEvaluated: false }
   }
@@ -150,7 +153,7 @@ export function scoreOf({ evaluation, returnMean, episodes }: CheckpointFacts): 
   return episodes < SCORED_EPISODES ? null : returnMean
 }
 
-/** Whether a peer's `best` checkpoint is final, because its `last` policy has had its turn in a comparison. */
+/** Whether a peer's `best` checkpoint is final, because its `last` policy has already been compared with the best. */
 export function isSettled(best: CheckpointFacts, last: Pick<CheckpointFacts, 'version'>): boolean {
   return best.evaluation?.lastVersion === last.version
 }
@@ -165,7 +168,10 @@ export type ReadCheckpoint =
   | { readonly checkpoint: Checkpoint; readonly problem: null; readonly missing: false; readonly size: number }
   | { readonly checkpoint: null; readonly problem: string; readonly missing: boolean; readonly size: number }
 
-/** `run` is the first digits of the id of the run that the checkpoint must belong to. */
+/**
+ * Reads the checkpoint `name`. A missing or damaged file is reported in the result. `run` is the first digits of the id of the run that the
+ * checkpoint must belong to.
+ */
 export async function readCheckpoint(storage: Storage, name: string, run: string): Promise<ReadCheckpoint> {
   let size = 0
   try {

@@ -1,4 +1,7 @@
-/** Records in `eval-env/<run id>.json` where this peer evaluates a run. The record identifies custom code, but never causes it to be loaded. */
+/**
+ * Records in `eval-env/<run id>.json` the environment in which this peer evaluates a run. The record identifies custom code, but never
+ * causes that code to be loaded.
+ */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
 import { flag } from '../util/advice.ts'
@@ -16,13 +19,13 @@ const schema = z.object({
 
 export type EvalEnvRecord = z.infer<typeof schema>
 
-/** Null if the run has no evaluation environment. Throws `usage` for a damaged file. */
+/** The run's record, or null if the run has no evaluation environment. Throws `usage` for a damaged file. */
 export async function loadEvalEnvRecord(storage: Storage, run: string): Promise<EvalEnvRecord | null> {
   const bytes = await storage.read(fileOf(run))
   if (bytes === null) return null
   try {
     const { options, ...rest } = schema.parse(parsedJson(bytes))
-    // An interpreter is code too.
+    // Drop the option `python`, because it names a program to run, and a data folder must never choose what is run.
     const { python: _, ...others } = options
     return { ...rest, options: others }
   } catch {

@@ -1,7 +1,7 @@
 /**
  * What a launcher (a peer that starts other peers with `--hosts`) stores about those hosts, in its data folder's `swarm/RUN/hosts/`: a JSON
- * file with each host's last status, and the files fetched from each peer. Any command may write them, even while a daemon is running. An
- * unreadable file counts as absent.
+ * file with each host's last status, and the files fetched from each peer. Any command may write these files, even while a daemon is
+ * running. An unreadable file counts as absent.
  */
 import * as z from 'zod/mini'
 import type { HostPeer, HostRow } from '../ports/hosts.ts'
@@ -18,8 +18,9 @@ import { digitsOf } from './numbered-files.ts'
 const ENDINGS = { policy: 'safetensors', newest: 'newest.safetensors', record: 'jsonl' } as const
 
 /**
- * `restart` says how the run's hosts are restarted, and `restart-parts` holds the same as JSON, from which hosts can be left out. `export`
- * holds the flags with which `grapevine export` finds the run's environment.
+ * The kinds of advice that a launcher stores. `restart` is a text that says how the run's hosts are restarted. `restart-parts` holds the
+ * same as JSON, from which a text without some hosts can be made. `export` holds the flags with which `grapevine export` finds the run's
+ * environment.
  */
 type Advice = 'restart' | 'restart-parts' | 'export'
 
@@ -86,7 +87,7 @@ export function unaskedHost(host: KnownHost['host']): KnownHost {
   return { host, peers: [], failure: null, askedAtUnixSeconds: null, fetchedAtUnixSeconds: null, clockAheadSeconds: 0, isFinal: false }
 }
 
-/** `run` is the run's id in hex, or its first digits as used in file names. */
+/** Loads what is stored about each host of a run. `run` is the run's id in hex, or its first digits as used in file names. */
 export async function loadHosts(storage: Storage, run: string): Promise<KnownHost[]> {
   const hosts: KnownHost[] = []
   for (const name of await storage.list(folderOf(run))) {
@@ -98,25 +99,25 @@ export async function loadHosts(storage: Storage, run: string): Promise<KnownHos
   return hosts
 }
 
-/** `owner` is a name for the host that is safe to use as a file name. */
+/** Stores what is known about a host. `owner` is a name for the host that is safe to use as a file name. */
 export function saveHost(storage: Storage, run: string, owner: string, known: KnownHost): Promise<void> {
   return storage.write(`${folderOf(run)}/${owner}.json`, new TextEncoder().encode(`${JSON.stringify(known, null, 2)}\n`))
 }
 
-/** Stores a text for commands that run without the launcher, and so without its settings. */
+/** Stores advice for later commands, which run without the launcher and so do not have its settings. */
 export function saveAdvice(storage: Storage, run: string, kind: Advice, text: string): Promise<void> {
   return storage.write(`${folderOf(run)}/${kind}.txt`, new TextEncoder().encode(`${text}\n`))
 }
 
-/** Null if there is none, because the launcher was an older version. */
+/** The stored advice of this kind, or null if there is none, as when the launcher was an older version. */
 export async function loadAdvice(storage: Storage, run: string, kind: Advice): Promise<string | null> {
   const bytes = await storage.read(`${folderOf(run)}/${kind}.txt`)
   return bytes && new TextDecoder().decode(bytes).trim()
 }
 
 /**
- * An empty file that exists from `stop --host` until a launcher is given that host again. It is not part of the host's status, because a
- * running launcher overwrites that.
+ * The name of the empty file that marks a host as "given back", that is, removed from the run with `stop --host`. The file exists until a
+ * launcher is given that host again. The mark is not part of the host's status file, because a running launcher overwrites that file.
  */
 export function givenBackName(run: string, owner: string): string {
   return `${folderOf(run)}/${owner}.given-back`
@@ -126,7 +127,7 @@ export function fetchedName(run: string, peer: string, kind: keyof typeof ENDING
   return `${folderOf(run)}/${peer}.${ENDINGS[kind]}`
 }
 
-/** The peers that have joined the run, each with its host. */
+/** The launched peers that have joined the run, each with its host in the field `on`. */
 export async function launchedPeers(storage: Storage, run: string): Promise<(HostPeer & { id: string; on: KnownHost })[]> {
   return (await loadHosts(storage, run)).flatMap((on) => on.peers.flatMap(({ id, ...peer }) => (id === null ? [] : { ...peer, id, on })))
 }
@@ -138,7 +139,10 @@ export async function launchedRows(storage: Storage, run: string): Promise<HostR
   ])
 }
 
-/** The checkpoint that has learned most among those fetched from launched peers. Undefined if none has learned more than `own`. */
+/**
+ * Among the checkpoints fetched from launched peers, the checkpoint that has learned from the most steps. Undefined if none of them is
+ * ahead of `own`.
+ */
 export async function leadingFetched(storage: Storage, own: Checkpoint['facts']): Promise<Checkpoint | undefined> {
   let leading: Checkpoint | undefined
   for (const { id } of await launchedPeers(storage, own.run)) {

@@ -1,6 +1,6 @@
 /**
  * A peer's identity: the 32-byte seed of its Ed25519 key (RFC 8032), stored in `identity.key` and readable only by its owner. The first
- * four bytes of the seed's SHA-256 follow it, so that a damaged file is not mistaken for a different identity.
+ * four bytes of the seed's SHA-256 follow the seed, so that a damaged file is not mistaken for a different identity.
  */
 import type { Random } from '../ports/random.ts'
 import type { Storage } from '../ports/storage.ts'
@@ -13,7 +13,7 @@ const SEED_BYTES = 32
 const CHECK_BYTES = 4
 
 /**
- * Returns the stored seed. If there is none, a new one is drawn from `random` and stored first. Throws `bad_identity` if the file is
+ * Returns the stored seed. If no seed is stored, a new seed is drawn from `random` and stored first. Throws `bad_identity` if the file is
  * damaged.
  */
 export async function loadIdentity(storage: Storage, random: Random): Promise<Uint8Array> {

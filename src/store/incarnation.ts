@@ -1,6 +1,6 @@
 /**
- * The incarnation is a number that rises each time a peer starts, even if its clock was set back. Messages carry it, so that those from
- * before a restart can be recognised as older. It is stored as a decimal number in the file `incarnation`.
+ * The incarnation is a number that rises each time a peer starts, even if its clock was set back. Messages carry this number, so that
+ * messages from before a restart can be recognised as older. It is stored as a decimal number in the file `incarnation`.
  */
 import type { Storage } from '../ports/storage.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -8,8 +8,8 @@ import { GrapevineError } from '../util/errors.ts'
 const FILE = 'incarnation'
 
 /**
- * Returns max(stored + 1, `unixSeconds`). The number is written durably first, so that one that was announced is never reused. Throws
- * `bad_incarnation` if the file is damaged, because a guess could repeat an earlier number.
+ * Returns max(stored + 1, `unixSeconds`). The number is written durably first, so that a number that was announced to other peers is never
+ * reused. Throws `bad_incarnation` if the file is damaged, because a guess could repeat an earlier number.
  */
 export async function nextIncarnation(storage: Storage, unixSeconds: number): Promise<number> {
   const stored = await storage.read(FILE)

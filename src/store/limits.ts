@@ -1,4 +1,4 @@
-/** Limits of what is stored. */
+/** Limits on what a data folder stores. */
 
 /**
  * The most addresses stored per run. They are enough to find a swarm again after most of its peers have moved, and dialling them all takes
@@ -14,7 +14,10 @@ export const MAX_STORED_RUNS = 8
  * attack).
  */
 export const MAX_STORED_BANS = 4_096
-/** The checkpoints kept per run, besides the best. A failing disk may damage the last one, and the one before it too. */
+/**
+ * The number of checkpoints kept per run, besides the best. A failing disk may damage both the last checkpoint and the checkpoint before
+ * it.
+ */
 export const KEPT_CHECKPOINTS = 3
 
 /** The training episodes needed before their mean return counts as a checkpoint's score. The mean of the first few is mostly luck. */

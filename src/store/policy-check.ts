@@ -25,7 +25,10 @@ export function malformedField(facts: unknown): string | null {
   return isAction(action) ? null : 'action'
 }
 
-/** Whether `sequences` follow each other within `width` values, and are those among the network's `parts` if it has any. */
+/**
+ * Whether the Sequence observations in `sequences` lie one after another within an observation of `width` values, and match the Sequences
+ * among the network's `parts`, if the network has any.
+ */
 function areSequences(sequences: unknown, width: number, parts: unknown): boolean {
   const tables = Array.isArray(parts) ? parts.filter((part) => part?.table?.isSequence) : []
   const shapes = tables.map(({ shape, table }) => table.isSequence === true && shape)

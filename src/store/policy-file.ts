@@ -35,13 +35,13 @@ export function isPolicy({ metadata }: TensorFile): boolean {
   return metadata.format === FORMAT
 }
 
-/** Throws `bad_policy` unless the checksum stored in a file equals the one computed from it. */
+/** Throws `bad_policy` unless the checksum stored in a file (`carried`) equals the checksum computed from its bytes (`actual`). */
 export function requireDigest(carried: string, actual: string): void {
   if (carried !== actual)
     throw bad('its checksum does not match its bytes, so it is damaged (or was changed: then take sha256 out of its metadata)')
 }
 
-/** `slicesOf` computes a network's layout, which the file's tensors must match. */
+/** Decodes a policy file. `slicesOf` computes a network's layout, which the file's tensors must match. */
 export function decodePolicy(bytes: Uint8Array, slicesOf: (network: NetworkSpec) => readonly Slice[]): PolicyFile {
   const file = opened(bytes)
   if (!isPolicy(file)) throw bad(`it is "${file.metadata.format ?? 'of another program'}" where "${FORMAT}" is read`)

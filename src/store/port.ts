@@ -1,6 +1,6 @@
 /**
- * Stores the port that a peer last listened on, in the data folder's file `port`. The peer reuses it, so that others find it at its known
- * address. It is only a hint, so a malformed file is ignored.
+ * Stores the port that a peer last listened on, in the data folder's file `port`. The peer reuses the port, so that other peers find it at
+ * its known address. The port is only a hint, so a malformed file is ignored.
  */
 import type { Storage } from '../ports/storage.ts'
 

@@ -11,14 +11,14 @@ import { digitsOf, listNumbered, type Numbered, nextName } from './numbered-file
 const FOLDER = 'records'
 const ENDING = 'jsonl'
 
-/** The latest run first. */
+/** Lists the run records, with the latest run first. */
 export function listRecords(storage: Storage): Promise<readonly Numbered[]> {
   return listNumbered(storage, FOLDER, ENDING)
 }
 
 /**
- * The file name for the record of `run` (its id in hex), whether or not it exists yet. For a new record, old ones beyond the limit are
- * removed.
+ * The file name for the record of `run` (its id in hex), whether or not the file exists yet. For a new record, old records beyond the limit
+ * are removed.
  */
 export async function recordOf(storage: Storage, run: string): Promise<string> {
   const all = await listRecords(storage)

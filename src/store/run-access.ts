@@ -7,9 +7,9 @@ import type { Storage } from '../ports/storage.ts'
 import { parsedJson } from '../util/json.ts'
 
 const schema = z.object({
-  /** True if this peer has ever listened for other machines in this run, or joined through one. */
+  /** True if, in this run, this peer has ever listened on an address that other machines can reach, or joined through another machine. */
   open: z.boolean(),
-  /** The peer that this one last joined through, or null for the run's creator. */
+  /** The peer through which this peer last joined, or null for the run's creator. */
   source: z.nullable(z.string()),
   /** The last `--peer-name` that was given. */
   name: z.optional(z.string()),
@@ -17,7 +17,7 @@ const schema = z.object({
 
 export type RunAccess = z.infer<typeof schema>
 
-/** A damaged file is read as the values that grant the least trust. */
+/** Loads the record of `run`. A damaged file is read as the values that grant the least trust. */
 export async function loadRunAccess(storage: Storage, run: string): Promise<RunAccess> {
   const bytes = await storage.read(fileOf(run))
   if (bytes === null) return { open: false, source: null }

@@ -1,7 +1,7 @@
 /**
- * Earlier policies of a run, in the data folder's `snapshots/`, so that a report can replay the run's beginning and middle. Each is a
- * checkpoint with only the parts needed to act, numbered by its step count. At most five are kept, however long the run is: the first, and
- * those that could still end up nearest to its middle.
+ * Earlier policies of a run, in the data folder's `snapshots/`, so that a report can replay the run's beginning and middle. Each snapshot
+ * is a checkpoint with only the parts needed to act, numbered by its step count. At most five are kept, however long the run is: the first,
+ * and those that could still end up nearest to the run's middle.
  */
 import type { Storage } from '../ports/storage.ts'
 import { SNAPSHOT_GROWTH } from './limits.ts'
@@ -15,7 +15,9 @@ export async function listSnapshots(storage: Storage, run: string): Promise<read
   return (await listNumbered(storage, FOLDER, ENDING)).filter((file) => file.run === digitsOf(run))
 }
 
-/** `last` is the step count of the latest snapshot, or null if there is none. */
+/**
+ * Whether a new snapshot should be saved at `steps`. `last` is the step count of the latest snapshot, or null if there is no snapshot yet.
+ */
 export function isSnapshotDue(steps: number, last: number | null): boolean {
   return last === null || steps > SNAPSHOT_GROWTH * last
 }

@@ -19,7 +19,7 @@ export const decodeSteps = (bytes: Uint8Array): StepsByPeer => schema.parse(pars
 
 const fileOf = (run: string) => `steps/${run}.json`
 
-/** The stored step counts, updated with any higher ones that launched hosts have reported since. */
+/** The stored step counts, updated with any higher counts that the peers of `--hosts` have reported since. */
 export async function loadSteps(storage: Storage, run: string): Promise<StepsByPeer> {
   const all = schema.safeParse(parsedJson(await storage.read(fileOf(run)))).data ?? {}
   for (const { id, steps } of await launchedPeers(storage, run)) all[id] = Math.max(all[id] ?? 0, steps)

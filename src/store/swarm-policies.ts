@@ -44,7 +44,7 @@ export interface PolicyShape {
   readonly normaliserSizes: readonly number[]
 }
 
-/** `run` is the run's id in hex. */
+/** Loads the list of trusted peers from `peers.json`. `run` is the run's id in hex. */
 export async function loadRoster(storage: Storage, run: string): Promise<Roster> {
   const bytes = await storage.read(rosterName(run))
   return rosterSchema.safeParse(parsedJson(bytes)).data ?? { name: null, swarmKeyFile: null, peers: [] }
@@ -58,7 +58,10 @@ export function policyName(run: string, peer: string): string {
   return `swarm/${digitsOf(run)}/${peer}.safetensors`
 }
 
-/** The file of a peer's best policy so far, while its `policyName` has a later one that has not been compared with it. */
+/**
+ * The file name for a peer's earlier best policy (the "rival"). That file is used while the file `policyName` holds a later policy that has
+ * not been compared with it.
+ */
 export function rivalName(run: string, peer: string): string {
   return policyName(run, `${peer}.rival`)
 }

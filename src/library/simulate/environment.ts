@@ -1,6 +1,6 @@
 /**
- * Registers a simulation's class, function or file in the program's thread, where the hooks and custom strategies are. Two environments may
- * have one id, so such a simulation runs alone, and leaves the registry as it found it.
+ * Registers a simulation's environment (a class, function or file) in the program's thread, where the hooks and custom strategies are. Two
+ * such environments may have the same id, so a simulation that registers one runs alone, and restores the registry afterwards.
  */
 import { registerModule } from '../../envs/module/module.ts'
 import { savedRegistry } from '../../envs/registry.ts'
@@ -25,10 +25,10 @@ let allEnded: Promise<unknown> = Promise.resolve()
 /** Settles when the simulations that change the registry have ended. */
 let registryFree = allEnded
 
-/** The version with which each module was imported. Node imports a file only once. */
+/** The version that each module had when it was first imported. Node imports a file only once, so a later change cannot take effect. */
 const imported = new Map<string, string>()
 
-/** Calls `work` while `env` is registered. `ownSet` is the option `set`. Throws `usage` and `environment_module`. */
+/** Calls `work` while `env` is registered. `ownSet` is the option `set` of `simulate`. Throws `usage` and `environment_module`. */
 export function withEnvironment<T>(
   env: unknown,
   kwargs: Kwargs | undefined,

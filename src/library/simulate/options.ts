@@ -1,4 +1,7 @@
-/** What `simulate` takes: the flags of the command, and the options of `train` that describe a run, which `train`'s own code translates. */
+/**
+ * The options of `simulate`: the flags of `grapevine simulate`, and those options of `train` that describe a run. The latter are translated
+ * by the same code as in `train`.
+ */
 import { callOf, keywordsOfTrain, PARAMETERS } from '../../session/train/request.ts'
 import { settingMeant } from '../../settings/elsewhere.ts'
 import type { Fault } from '../../settings/faults.ts'
@@ -13,15 +16,17 @@ import { type OwnOptions, requestOf } from '../train/options.ts'
 export interface TrainingChoices<Env> extends Pick<OwnOptions, 'envKwargs'>, Hyperparameters {
   /** A class, a function, a file or an id, as for `train`. Only a file may be asynchronous. */
   readonly env?: EnvironmentLike<Env>
-  /** The schedules end after so many environment steps per peer, and the simulation with that round. */
+  /**
+   * The environment steps per peer. The hyperparameter schedules end there, and the simulation ends with the round that reaches this count.
+   */
   readonly steps?: number
-  /** In place of `steps`: the steps of all peers together. */
+  /** The environment steps of all peers together, as an alternative to `steps`. */
   readonly totalSteps?: number
-  /** Ends the simulation after the round under way. */
+  /** Aborting this signal ends the simulation after the current round. */
   readonly signal?: AbortSignal
 }
 
-/** What a simulation has in place of an option of `train`. */
+/** For each option of `train` that `simulate` lacks, the advice on what to use instead. */
 const INSTEAD: Readonly<Record<string, string>> = {
   minutes: 'give steps or rounds',
   until: 'give steps, rounds or untilReturn',
@@ -34,7 +39,10 @@ const INSTEAD: Readonly<Record<string, string>> = {
   evalEnvKwargs: 'call policy.evaluate({ envKwargs })',
 }
 
-/** `choices.env` is an id, and `set` has that environment's options. Throws one GrapevineError for all problems. */
+/**
+ * Resolves the options of `simulate` into settings. `choices.env` must be an id, and `set` has that environment's options. Throws one
+ * GrapevineError for all problems.
+ */
 export function settingsOf(choices: object, set: readonly string[]): SimulateSettings {
   const flags = SIMULATION_FLAGS.map(camelCase)
   const keywords = ['steps', 'totalSteps', 'signal', ...keywordsOfTrain().hyperparameters, ...EXTRA_ASSIGNMENTS].map(camelCase)

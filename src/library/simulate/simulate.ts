@@ -1,4 +1,6 @@
-/** The library's `simulate`: a simulation on any environment that `train` takes, and its policy. */
+/**
+ * The library's `simulate`, which simulates a swarm on any environment that `train` takes, and returns the results with the trained policy.
+ */
 import { warnOfEnvironment } from '../../daemon/environment-warnings.ts'
 import { replicaState } from '../../learn/state.ts'
 import type { Run } from '../../peer/run/run.ts'
@@ -20,8 +22,8 @@ import { settingsOf, type TrainingChoices } from './options.ts'
 
 export interface Simulated<Env = unknown> extends SimulationSummary, Omit<SimulationResult, 'summary'> {
   /**
-   * The last policy of the first honest peer that is up, or the best candidate of a search. It is not enumerable, so that results can be
-   * compared and cloned. Reading it throws `usage` if learning was off.
+   * The last policy of the first honest peer that is still running, or the best candidate of a search. The property is not enumerable, so
+   * that results can be compared and cloned. Reading it throws `usage` if learning was off.
    */
   readonly policy: UsablePolicy<Env>
 }
@@ -37,7 +39,7 @@ export async function simulateHere<Env>(
   const { env = DEFAULT_ENVIRONMENT, envKwargs, ...others } = choices
   const { result, file } = await withEnvironment(env, envKwargs, choices.set, async ({ id, module, set }) => {
     const settings = settingsOf({ ...others, env: choices.env === undefined ? undefined : id }, set)
-    return trained(await surveyedSimulation(settings, module), [hooks, { signal: choices.signal }])
+    return runAndKeepPolicy(await surveyedSimulation(settings, module), [hooks, { signal: choices.signal }])
   })
   let policy: UsablePolicy | undefined
   const get = (): UsablePolicy => {
@@ -49,8 +51,8 @@ export async function simulateHere<Env>(
   return Object.defineProperty({ ...summary, ...details }, 'policy', { get }) as Simulated<Env>
 }
 
-/** Runs the simulation. Its warnings, and those that `train` would give, become warnings of the process. */
-async function trained(settings: SimulateSettings, hooks: readonly SimulationHooks[]) {
+/** Runs the simulation. Its warnings, and the warnings that `train` would give, are emitted with `process.emitWarning`. */
+async function runAndKeepPolicy(settings: SimulateSettings, hooks: readonly SimulationHooks[]) {
   const warn = (code: string, message: string): void => process.emitWarning(message, { code })
   let run: Run
   let file = null as PolicyFile | null

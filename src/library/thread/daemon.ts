@@ -1,4 +1,7 @@
-/** Stands for a daemon in the library's thread. Its status is the one that came with the last event, or up to 100 ms ago. */
+/**
+ * A proxy in the program's thread for a daemon that runs in the library's worker thread. `status` returns a copy, which is updated with
+ * each event and every 100 ms.
+ */
 import type { PeerDaemon } from '../../daemon/contract.ts'
 import { DaemonProxy, type ShownDaemon } from '../../daemon/proxy.ts'
 import type { PeerEvent } from '../../observe/events.ts'
@@ -11,10 +14,10 @@ export class ThreadDaemon extends DaemonProxy<ShownDaemon> implements PeerDaemon
   readonly #flagsIn: (thread: LibraryThread) => Flags
   #thread: LibraryThread | undefined
   #starting: Promise<void> | undefined
-  /** The reason of `stop`, once that has been called. */
+  /** The reason that was passed to `stop`, or undefined before that call. */
   #reason: string | undefined
 
-  /** `flagsIn` gives the flags, with the environments as the thread finds them. */
+  /** `flagsIn` returns the daemon's flags, with each environment named as the given thread can load it. */
   constructor(flagsIn: (thread: LibraryThread) => Flags) {
     super()
     this.#flagsIn = flagsIn
@@ -32,7 +35,7 @@ export class ThreadDaemon extends DaemonProxy<ShownDaemon> implements PeerDaemon
   async stop(reason = 'stopped'): Promise<void> {
     this.#reason ??= reason
     if (this.#thread === undefined) this.#end({ reason })
-    // The thread is gone if the peer has finished by itself.
+    // The call fails if the peer has already finished by itself, because its thread is then gone.
     else await this.#thread.call('stop', reason).catch(() => undefined)
     await this.finished.catch(() => undefined)
   }
@@ -62,7 +65,7 @@ export class ThreadDaemon extends DaemonProxy<ShownDaemon> implements PeerDaemon
     }
   }
 
-  /** The daemon has sent `stopped` already, unless it never started. */
+  /** Settles `finished`. The `stopped` event here reaches listeners only if the daemon has not sent its own, as when it never started. */
   #end(outcome: { readonly reason: string } | { readonly error: unknown }): void {
     this.listeners.tellLast({ event: 'stopped', reason: 'reason' in outcome ? outcome.reason : 'failed', steps: 0 })
     if ('reason' in outcome) this.finish.resolve(outcome)

@@ -1,4 +1,4 @@
-/** A daemon that is chosen when it starts. */
+/** A proxy that creates its daemon only at the first call of `start` or `stop`, because choosing the daemon is asynchronous. */
 import type { PeerDaemon } from '../../daemon/contract.ts'
 import { DaemonProxy } from '../../daemon/proxy.ts'
 

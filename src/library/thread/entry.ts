@@ -1,4 +1,7 @@
-/** Entry point of the library's thread (thread.ts). Each call loads the code that it needs. */
+/**
+ * Entry point of the library's worker thread (thread.ts), which serves the functions in `calls`. Each function imports the code that it
+ * needs on demand.
+ */
 import { type MessagePort, workerData } from 'node:worker_threads'
 import type { PeerDaemon } from '../../daemon/contract.ts'
 import { statusOf } from '../../observe/status.ts'
@@ -16,7 +19,7 @@ const STATUS_PERIOD_MS = 100
 const say = (notice: Notice): void => (workerData as MessagePort).postMessage(notice)
 const leaving = new AbortController()
 let daemon: PeerDaemon | undefined
-/** Set by a `stop` that may have come while the environment was loading. */
+/** The reason of a `stop` call, kept because that call may arrive while the environment is loading and there is no daemon yet. */
 let stopReason: string | undefined
 
 function sayState(): void {
@@ -30,7 +33,7 @@ const calls = {
     return (await import('./training.ts')).trainHere(request, leaving.signal, say)
   },
 
-  /** Ends `train`. */
+  /** Stops a running call of `train`, as Ctrl-C would. */
   leave: (): void => leaving.abort(),
 
   async start(flags: Flags): Promise<void> {

@@ -1,4 +1,4 @@
-/** What the library's thread sends to the program. */
+/** The messages that the library's worker thread sends to the program's thread. */
 
 import type { PeerDaemon } from '../../daemon/contract.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
@@ -8,6 +8,6 @@ export type DaemonState = Pick<PeerDaemon, 'dataDir' | 'dashboard' | 'invitation
 
 export type Notice =
   | { readonly event: PeerEvent | SessionEvent }
-  /** What the user must be told, or a line of the log. */
+  /** A warning for the user, or a line of the log. */
   | { readonly remark: string }
   | { readonly state: DaemonState }

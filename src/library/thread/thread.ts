@@ -1,6 +1,7 @@
 /**
- * The program's handle on the thread in which the library loads environments, trains and evaluates (entry.ts). That thread may block, and
- * has its own registry and console. An environment that only the program has is lent to it.
+ * The program's handle on the worker thread in which the library loads environments, trains and evaluates (entry.ts). That thread may
+ * block, and has its own environment registry and console. An environment that exists only in the program's thread, such as a class, is
+ * "lent": it stays in the program's thread, and the worker thread calls it there.
  */
 
 import { rmSync } from 'node:fs'
@@ -17,25 +18,28 @@ import type { Named } from '../environments.ts'
 import type { LibraryCalls } from './entry.ts'
 import type { Notice } from './protocol.ts'
 
-/** The codes of the errors and warnings that report the environment's latest fault. */
-const OF_FAULTS = ['environment_failed', 'environment_module', 'actor_restarted']
+/** The codes of the errors and warnings that are caused by the environment's latest exception. */
+const ENVIRONMENT_FAULT_CODES = ['environment_failed', 'environment_module', 'actor_restarted']
 
-/** The number of errors that are kept. All instances of a run may throw in one step, before the first error is reported. */
+/** The number of environment errors that are kept. All instances of a run may throw in one step, before the first error is reported. */
 const KEPT_ERRORS = 1_024
 
 export class LibraryThread {
-  /** A folder that lasts as long as the thread. The environment's threads and processes leave their tracebacks there. */
+  /** A temporary folder that lasts as long as the thread. The environment's threads and processes write their tracebacks there. */
   readonly notes = temporaryFolder()
   readonly #thread: CalledThread<LibraryCalls>
   readonly #port: MessagePort
   readonly #listener: (notice: Notice) => void
   readonly #loans: Loan[] = []
-  /** The latest errors of the lent environments, by their `thrownId`. */
+  /** The latest errors thrown by environments that run in the program's thread, by their `thrownId`. */
   readonly #thrown = new Map<number, unknown>()
   #thrownCount = 0
   readonly #removeNotes = (): void => rmSync(this.notes, { recursive: true, force: true })
 
-  /** Messages give their advice in the syntax of `caller`. */
+  /**
+   * `caller` is the interface that the user called, in whose syntax error messages write their advice. `listener` gets the thread's
+   * notices.
+   */
   constructor(caller: NamedCaller, listener: (notice: Notice) => void) {
     const { port1, port2 } = new MessageChannel()
     const env = { ...process.env, [CALLER_VARIABLE]: caller, [NOTES_VARIABLE]: this.notes }
@@ -46,7 +50,10 @@ export class LibraryThread {
     process.on('exit', this.#removeNotes)
   }
 
-  /** The value of `--env` under which the thread finds the environment. */
+  /**
+   * The value of `--env` with which the worker thread loads the environment. For an environment in the program's thread, this call starts
+   * serving it to the worker thread.
+   */
   flagOf(environment: Named): string {
     if ('flag' in environment) return environment.flag
     const onThrown = (error: unknown): number => {
@@ -58,7 +65,10 @@ export class LibraryThread {
     return loan.file
   }
 
-  /** Settles after the listener has got the notices that the thread sent before its answer. */
+  /**
+   * Calls a function in the worker thread. The promise settles only after the listener has received all notices that the thread sent before
+   * its answer.
+   */
   async call<Name extends keyof LibraryCalls>(name: Name, ...args: Parameters<LibraryCalls[Name]>): Promise<ResultOf<LibraryCalls, Name>> {
     try {
       return await this.#thread.call(name, args)
@@ -69,21 +79,26 @@ export class LibraryThread {
     }
   }
 
-  /** The error in the program's terms, with the environment's own error as its cause if there is one. */
+  /**
+   * Rewrites an error from the thread with the names that the program knows, and with the environment's own error as its `cause`, if any.
+   */
   #explained({ code, fault, message, data }: GrapevineError): GrapevineError {
     const cause = this.causeOf(code, message)
     return Object.assign(new GrapevineError(code, fault, withNames(message), data), cause === undefined ? {} : { cause })
   }
 
-  /** The environment's error behind an error or warning: the object itself if it was thrown in this thread, and otherwise a copy. */
+  /**
+   * The environment's error that caused an error or warning. It is the original object if it was thrown in the program's thread, and
+   * otherwise a copy.
+   */
   causeOf(code: string, message: string): unknown {
     const last = lastThrown(this.notes)
     if (last === undefined) return pythonError(tracebackFor(this.notes, message))
-    if (last === null || !OF_FAULTS.includes(code)) return undefined
+    if (last === null || !ENVIRONMENT_FAULT_CODES.includes(code)) return undefined
     return this.#thrown.get(last.thrownId ?? 0) ?? errorOf(last)
   }
 
-  /** Resolves when the thread and all instances are gone. */
+  /** Ends the thread. Resolves when the thread has exited and all environment instances are closed. */
   async end(): Promise<void> {
     await this.#thread.end()
     await Promise.all(this.#loans.splice(0).map((loan) => loan.end()))
@@ -93,12 +108,15 @@ export class LibraryThread {
   }
 }
 
-/** Replaces what stands in for the file of a class or function by its name. */
+/**
+ * An environment that is a class or function has a placeholder in place of a file name. This replaces each such placeholder in `message` by
+ * the name of the class or function.
+ */
 export function withNames(message: string): string {
   return message.replace(new RegExp(`(?:[Tt]he module )?${LENT_FILE.source}`, 'g'), '$1')
 }
 
-/** Python's traceback ends with the exception's name and message. */
+/** Builds an Error from a Python traceback, which ends with the exception's name and message. */
 function pythonError(stack: string | null): Error | undefined {
   if (stack === null) return undefined
   const head = stack.split('\n').findLast((line) => /^[\w.]+(: |$)/.test(line)) ?? ''

@@ -1,4 +1,7 @@
-/** One call of `train` within the library's thread: the session that Python's `train` also runs, and then the choice of the policy. */
+/**
+ * Carries out one call of `train` in the library's worker thread. It runs the same session as Python's `train` (session/train), and then
+ * chooses the policy to return.
+ */
 
 import { fetchHosts } from '../../launch/asking/folder-hosts.ts'
 import type { HostEvent, PeerEvent } from '../../observe/events.ts'
@@ -21,17 +24,17 @@ import type { Notice } from './protocol.ts'
 export interface Trained {
   readonly policy: PolicyFile
   readonly summary: RunSummary
-  /** True if a limit came before the goal of `until`. */
+  /** True if a step or time limit ended training before the goal of `until` was reached. */
   readonly isUnsolved: boolean
 }
 
-/** A daemon that is stopped in its first rollout gives no summary. */
+/** The summary that is used if the daemon gave none, because it was stopped in its first rollout. */
 const UNTRAINED: RunSummary = {
   ...{ source: 'training', mean: null, std: null, episodes: 0, randomMean: null, constantMean: null, learned: null, improving: null },
   ...{ steps: 0, peerSteps: [], reason: 'stopped', lines: ['Training was stopped in its first rollout, so the policy may be untrained.'] },
 }
 
-/** Resolves with null if `leaving` aborted before training began. */
+/** Trains in this thread and passes events to `say`. Resolves with null if `leaving` aborted before training began. */
 export async function trainHere(request: TrainRequest, leaving: AbortSignal, say: (notice: Notice) => void): Promise<Trained | null> {
   const seen: { folder?: string; summary?: RunSummary; error?: GrapevineError; winner?: SavedPolicy } = {}
   const take = (event: PeerEvent | SessionEvent): void => {
@@ -40,7 +43,8 @@ export async function trainHere(request: TrainRequest, leaving: AbortSignal, say
     if (event.event === 'error') seen.error ??= new GrapevineError(event.code, 'local', event.message)
     say({ event })
   }
-  // A daemon that is slow to stop asks to exit. Its last checkpoint is then taken, while it goes on closing its environments.
+  // If the daemon is slow to stop, the session calls `io.exit`, which resolves this promise. The last checkpoint is then used, while the
+  // daemon is still closing its environments.
   const exited = Promise.withResolvers<number>()
   const warn = (remark: string): void => say({ remark })
   const io = ioOf(take, warn, leaving, exited.resolve)
@@ -65,7 +69,7 @@ function withoutName({ event: _, ...summary }: Extract<PeerEvent, { event: 'summ
   return summary
 }
 
-/** The peers on hosts would outlive a daemon that failed. */
+/** Stops the peers that were launched on `hosts`, which would otherwise keep running after the daemon has failed. */
 async function stopHosts(folder: string, warn: (remark: string) => void): Promise<void> {
   const { stopAll } = await import('../../launch/stop-all.ts')
   const tellFailure = ({ host, state, message }: HostEvent): void => {

@@ -1,4 +1,4 @@
-/** What the library's thread cannot do, because only the program's thread has the code. */
+/** Refuses the options that the library's worker thread cannot serve, because only the program's thread has their code. */
 import { isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
 import { isCustomStrategy } from '../../settings/strategy-names.ts'
 import { usageError } from '../../util/errors.ts'
@@ -6,12 +6,12 @@ import { livesHere, named } from '../environments.ts'
 
 type Choices = Readonly<Record<string, unknown>>
 
-/** The name of the algorithm or strategy among the choices that the program has registered, if there is one. */
+/** The name of the chosen algorithm or averaging strategy if the program has registered it, or undefined if both are built in. */
 export function customPartOf({ algo, strategy }: Choices): string | undefined {
   return isCustomAlgorithm(String(algo)) ? String(algo) : isCustomStrategy(String(strategy)) ? String(strategy) : undefined
 }
 
-/** Throws `usage`. */
+/** Throws `usage` for a custom algorithm or strategy, and for `hosts` with an environment that exists only in the program's thread. */
 export function requireUsableInThread({ hosts, env, evalEnv, ...others }: Choices): void {
   const custom = customPartOf(others)
   if (custom !== undefined) {

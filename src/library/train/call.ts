@@ -27,18 +27,18 @@ export class Call {
     this.#isStopping = true
     this.thread.call('leave').catch(() => undefined)
   }
-  /** The stacks that have been printed. */
+  /** The kinds of stack traces that have been printed, so that each kind is printed only once. */
   readonly #shown = new Set<string>()
   #begun: { readonly ready: Ready; readonly atMs: number; readonly curriculum: Curriculum } | undefined
   #evaluated: Pick<Statistics, 'evalMean' | 'evalSteps'> = { evalMean: null, evalSteps: null }
   #latest: Progress | undefined
-  /** The last figures that had episodes. */
+  /** The last progress event that had a mean return. */
   #withEpisodes: Progress | undefined
-  #toldSteps = 0
-  /** The callback, while it is awaited. */
-  #telling: Promise<void> | null = null
+  #reportedSteps = 0
+  /** The call of the user's callback that is in progress, or null. */
+  #pendingCallback: Promise<void> | null = null
   #isStopping = false
-  /** What the callback threw, or the exception of the environment that ends training. */
+  /** The error that ends training: what the callback threw, or an exception of the environment. */
   #failure: { readonly error: unknown } | undefined
 
   constructor(environment: Named, options: TrainOptions) {
@@ -54,8 +54,8 @@ export class Call {
       this.#failure ??= { error }
       return null
     })
-    await this.#telling
-    await this.#tell(true)
+    await this.#pendingCallback
+    await this.#reportProgress(true)
     this.#display.close()
     if (this.#failure !== undefined) throw this.#failure.error
     if (trained === null)
@@ -66,7 +66,7 @@ export class Call {
     return trained
   }
 
-  /** Leaves nothing that would keep the process alive. */
+  /** Ends the thread and removes the signal listeners, so that nothing keeps the process alive. */
   async end(): Promise<void> {
     this.#display.close()
     this.#options.signal?.removeEventListener('abort', this.#stop)
@@ -87,9 +87,10 @@ export class Call {
       else this.#display.line(text)
     } else if (event.event === 'progress') {
       this.#latest = event
-      // A slow callback gets the newest figures, and not a queue of old ones.
-      this.#telling ??= this.#tell(false).finally(() => {
-        this.#telling = null
+      // Skip this event while the callback is still running, so that a slow callback gets the newest statistics and not a queue of old
+      // ones.
+      this.#pendingCallback ??= this.#reportProgress(false).finally(() => {
+        this.#pendingCallback = null
       })
     }
   }
@@ -97,7 +98,7 @@ export class Call {
   #begin(ready: Ready): void {
     const curriculum = new Curriculum(join(ready.dataDir, ready.attributesName), this.thread.notes)
     this.#begun = { ready, atMs: performance.now(), curriculum }
-    this.#toldSteps = ready.steps
+    this.#reportedSteps = ready.steps
     const isLent = 'lent' in this.#environment
     this.#display.begin(ready, isLent ? this.#environment.name : ready.environment)
     if (isLent)
@@ -108,7 +109,7 @@ export class Call {
 
   #warn(warning: Extract<PeerEvent, { event: 'warning' }>): void {
     const { code, message } = warning
-    // After an error, the hosts are stopped.
+    // Hide the warning that peers still run on the hosts, because `train` stops them itself after an error.
     if (code === 'hosts_running') return
     const cause = code === 'actor_restarted' && this.#options.restartEnvs === false ? this.thread.causeOf(code, message) : undefined
     if (cause !== undefined) {
@@ -129,7 +130,7 @@ export class Call {
   }
 
   /** Shows the latest progress, and passes it to the callback. Never rejects. */
-  async #tell(isLast: boolean): Promise<void> {
+  async #reportProgress(isLast: boolean): Promise<void> {
     const now = this.#statistics(isLast)
     if (now === null) return
     this.#display.progress(now, this.#latest!.totalLeft)
@@ -141,16 +142,19 @@ export class Call {
     }
   }
 
-  /** Null if there is nothing new. After a change to the environment, the callback waits for the first episode of the changed one. */
+  /**
+   * The statistics for the callback, or null if there is nothing new. After `setAttr` or `envMethod` has changed the environment, the
+   * result is also null until an episode of the changed environment has ended.
+   */
   #statistics(isLast: boolean): Statistics | null {
-    if (this.#latest === undefined || this.#begun === undefined || this.#latest.steps === this.#toldSteps) return null
+    if (this.#latest === undefined || this.#begun === undefined || this.#latest.steps === this.#reportedSteps) return null
     const { ready, atMs, curriculum } = this.#begun
     const { steps, swarm, updates, episodes, peers, attributeCalls } = this.#latest
     const isStale = this.#withEpisodes !== undefined && (this.#latest.returnMean === null || attributeCalls < curriculum.changedAt)
     if (isStale && curriculum.changedAt > 0 && !isLast) return null
     if (!isStale && this.#latest.returnMean !== null) this.#withEpisodes = this.#latest
     const { returnMean, returnBound, successRate = null, info = {} } = this.#withEpisodes ?? this.#latest
-    this.#toldSteps = steps
+    this.#reportedSteps = steps
     const { dataDir, dashboard, invitation } = ready
     const figures = { steps, swarmSteps: swarm?.steps ?? steps, updates, episodes, seconds: (performance.now() - atMs) / 1_000, peers }
     const hidden = {

@@ -1,4 +1,7 @@
-/** `setAttr` and `envMethod`: writes the file that training instances follow, and that a launcher copies to its hosts. Throws `usage`. */
+/**
+ * Implements `setAttr` and `envMethod` by writing their values to a file in the data folder. The training environments watch that file, and
+ * it is also copied to the machines of `hosts`. Throws `usage`.
+ */
 import { basename, dirname } from 'node:path'
 import { type Attributes, encoded, METHOD, readAttributes } from '../../platform/node/modules/attributes.ts'
 import { notedAttributes } from '../../platform/node/notes.ts'
@@ -6,25 +9,25 @@ import { folderStorage } from '../../platform/node/storage.ts'
 import { messageOf, usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 
-/** The size of all values as JSON, in characters. Every worker and host reads them again after each change. */
+/** The largest size of all values as JSON, in characters. Every worker and host reads all values again after each change. */
 const MOST_CHARACTERS = 1_048_576
 
 export class Curriculum {
-  /** The number of calls up to the last one that changed the environment. */
+  /** The total number of `setAttr` and `envMethod` calls at the time of the last call that changed the environment. */
   changedAt = 0
   readonly #path: string
   readonly #notes: string
   #values: Attributes = {}
   #isOpen = false
 
-  /** `notes` is the folder in which the environment lists its names. */
+  /** `path` is the file of the values. `notes` is the folder into which the environment writes the names of its properties and methods. */
   constructor(path: string, notes: string) {
     this.#path = path
     this.#notes = notes
     try {
       this.#values = readAttributes(path)
     } catch {
-      // The instances report a damaged file.
+      // Ignore a damaged file here, because the environment instances report it.
     }
   }
 
@@ -32,7 +35,9 @@ export class Curriculum {
     return Object.keys(this.#values)
   }
 
-  /** Runs a callback. What it sets is written afterwards, so that an instance gets those values together. */
+  /**
+   * Runs the user's callback. The values that the callback sets are written after it returns, so that an instance gets them all together.
+   */
   async around<T>(callback: () => T): Promise<Awaited<T>> {
     const before = this.#values
     this.#isOpen = true
@@ -56,7 +61,7 @@ export class Curriculum {
     this.#requireKnown(name)
     const { [name]: [calls, before] = [0], ...others } = this.#values
     const plain = plainOf(name, value)
-    // Setters run in the order of the last calls.
+    // Move the name to the end, because instances apply the values in the order in which they were last set.
     const values: Attributes = { ...others, [name]: [calls + 1, plain] }
     if (JSON.stringify(values).length > MOST_CHARACTERS)
       throw usageError(`With "${name}", the values of setAttr are larger than 1 MiB; set an index into the environment's own data.`)

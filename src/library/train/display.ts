@@ -1,4 +1,7 @@
-/** What a person sees of `train`, all on stderr: a few lines, warnings, and a progress bar. Without a terminal the bar is a rare line. */
+/**
+ * The output of `train`, all on stderr: a few lines, warnings, and a progress bar. Without a terminal, the progress is printed as a plain
+ * line every PLAIN_PERIOD_MS.
+ */
 
 import { bounded, compact, count, duration, mean, percent, terminalSafeLines } from '../../observe/format.ts'
 import { PLAIN_PERIOD_MS } from '../../session/limits.ts'
@@ -7,19 +10,19 @@ import type { Statistics } from './options.ts'
 
 const CLEAR_LINE = '\r\u001b[2K'
 
-/** The most characters of the bar itself. */
+/** The largest width of the progress bar without its text, in characters. */
 const BAR_WIDTH = 20
 
-/** The names from `info` that the line has room for. */
+/** The most keys of `info` that the progress line shows. */
 const INFO_SHOWN = 2
 
 export class Display {
-  /** The length of the bar, or null if it has no end. */
+  /** The number of steps at which the progress bar is full, or null if training has no step limit. */
   steps: number | null
   readonly #isVerbose: boolean
   readonly #isTerminal = process.stderr.isTTY === true && process.env.TERM !== 'dumb'
   #firstSteps = 0
-  /** The progress line that stands on the terminal, or without a terminal, the latest one that was not printed. */
+  /** The progress line that is on the terminal now. Without a terminal, it is the latest progress line that has not been printed. */
   #live = ''
   #printedAtSeconds = 0
 
@@ -55,7 +58,7 @@ export class Display {
     this.#print(`Grapevine: ${text}`)
   }
 
-  /** Leaves the last progress line standing. */
+  /** Ends the progress line, and leaves its last version on the screen. */
   close(): void {
     if (this.#live !== '') process.stderr.write(this.#isTerminal ? '\n' : `${this.#live}\n`)
     this.#live = ''
@@ -67,7 +70,10 @@ export class Display {
   }
 }
 
-/** The last rollout is finished, so `made` may exceed `steps`. Figures that do not fit into `width` are left out. */
+/**
+ * Formats the progress after `made` of `steps` steps. `made` may exceed `steps`, because the last rollout is always completed. Figures that
+ * do not fit into `width` characters are left out.
+ */
 export function progressLine(
   { seconds, returnMean, returnBound, successRate, info, peers }: Statistics,
   made: number,

@@ -7,7 +7,7 @@ import { SAME_SIGNAL_MS } from '../../session/limits.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** The listeners of all calls of `train`. */
+/** The signal listeners of all calls of `train`, to tell them apart from the program's own listeners. */
 const ours = new WeakSet<object>()
 
 /** Calls `stop` at the first signal. `release` removes the listeners. */
@@ -20,12 +20,12 @@ export function onInterrupt(stop: () => void): { release(): void } {
   }
   const listener = (signal: NodeJS.Signals): void => {
     isTerminated ||= signal === 'SIGTERM' && process.listeners(signal).every((one) => ours.has(one))
-    // npm passes on the terminal's Ctrl-C, which therefore arrives twice.
+    // Keep listening for a moment, because npm forwards the terminal's Ctrl-C, which therefore arrives twice.
     timer ??= setTimeout(remove, SAME_SIGNAL_MS)
     stop()
   }
   ours.add(listener)
-  // This listener comes first, because one that the program added with `once` is gone after its call.
+  // This listener must run first to see the program's listeners, because a listener that was added with `once` is removed when it runs.
   for (const signal of SIGNALS) process.prependListener(signal, listener)
   return {
     release() {

@@ -1,4 +1,7 @@
-/** What `train` takes, and the request that it makes of a session (session/train/request.ts), which checks the other keywords. */
+/**
+ * The options of `train`, and their conversion into a request for the session (session/train/request.ts). The session validates the flags
+ * and hyperparameters among the options.
+ */
 import { writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -10,40 +13,52 @@ import type { PeerFlags } from '../choices.ts'
 import type { EnvironmentLike, Kwargs } from '../environments.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 
-/** How training stands, as a callback gets it. Means are over the last 100 episodes since `setAttr` changed a value. */
+/**
+ * The training statistics that a callback gets. Means cover the last 100 episodes, and no episode from before `setAttr` last changed a
+ * value.
+ */
 export interface Statistics {
-  /** The environment steps of this peer, with those of earlier calls in the same data folder. */
+  /** The environment steps of this peer, including those of earlier calls in the same data folder. */
   readonly steps: number
-  /** The same of all peers together. */
+  /** The environment steps of all peers together, including those of earlier calls. */
   readonly swarmSteps: number
   readonly updates: number
   readonly episodes: number
-  /** The time since this call began to train. */
+  /** The seconds since this call began to train. */
   readonly seconds: number
-  /** Null before the first episode has ended. */
+  /** The mean episode return, or null before the first episode has ended. */
   readonly returnMean: number | null
-  /** From `info.is_success`. Null if the environment has none. */
+  /** The mean of `info.is_success` at the ends of episodes. Null if the environment does not report that key. */
   readonly successRate: number | null
-  /** The means of the other numbers in the last `info` of an episode. */
+  /** The means of the other numbers in each episode's last `info`, by key. */
   readonly info: Readonly<Record<string, number>>
-  /** The other peers that train the run now. */
+  /** The number of other peers that are training the run now. */
   readonly peers: number
   readonly dataDir: string
   /** The dashboard's URL. */
   readonly dashboard: string | null
-  /** What others give as `join`. It makes them trusted peers, so it does not show when the statistics are logged. */
+  /**
+   * The invite token that others pass as `join`. The token makes them trusted peers, so this property is not enumerable and does not appear
+   * when the statistics are logged.
+   */
   readonly invitation: string | null
-  /** The mean return of the latest evaluation with greedy actions, and this peer's steps then. Null before the first. */
+  /**
+   * The mean return of the latest evaluation with greedy actions, and this peer's step count at that evaluation. Both are null before the
+   * first evaluation.
+   */
   readonly evalMean: number | null
   readonly evalSteps: number | null
-  /** Set if `returnMean` includes episodes that may never end. */
+  /** Set if `returnMean` is only a lower or upper bound, because it includes episodes that may never end. */
   readonly returnBound?: 'lower' | 'upper'
   /**
-   * Sets a property of every training instance, here and on `hosts`, before that instance's next reset. The value must be plain data. It
-   * also holds when the run is continued. Evaluations keep the environment as it was given.
+   * Sets a property of every training instance, here and on `hosts`, before that instance's next reset. The value must be plain data, and
+   * is set again when the run is continued. Evaluations use the environment without these changes.
    */
   setAttr(name: string, value: unknown): void
-  /** Calls a method of every training instance when `setAttr` would set a property. An instance gets only the latest call of each. */
+  /**
+   * Calls a method of every training instance before that instance's next reset. If a method is called several times before that reset, the
+   * instance gets only the latest call.
+   */
   envMethod(name: string, ...args: unknown[]): void
 }
 
@@ -51,31 +66,43 @@ export interface Statistics {
 type NotInTrain = 'env' | 'evalEnv' | 'dataDir' | 'set' | 'resume' | 'continue' | 'observe' | 'network'
 
 export interface OwnOptions {
-  /** The environment steps of this peer, and of each host's. If a run is continued, so many more. A new run's schedules end there. */
+  /**
+   * The environment steps that this peer, and each peer on `hosts`, makes. A continued run makes this many further steps. A new run's
+   * hyperparameter schedules end at this count.
+   */
   readonly steps?: number
-  /** In place of `steps`: the steps of all trusted peers together, so that more machines finish sooner. */
+  /** The environment steps of all trusted peers together, as an alternative to `steps`. With this limit, more machines finish sooner. */
   readonly totalSteps?: number
-  /** The time to train. If a run is continued, so much more. */
+  /** The minutes to train. A continued run trains for this many further minutes. */
   readonly minutes?: number
-  /** A settings file as for `grapevine start --config`, one of rl-zoo3, or an object with the same content. Options override it. */
+  /**
+   * A settings file as for `grapevine start --config`, an rl-zoo3 hyperparameter file, or an object with the same content. The other
+   * options override its values.
+   */
   readonly config?: string | URL | Kwargs
   /** The options that the environment's constructor or `make` gets. */
   readonly envKwargs?: Kwargs
-  /** Where evaluations, baselines, the best policy and the summary are measured. Nothing is learned from it. */
+  /**
+   * The environment in which evaluations, baselines, the best policy and the summary are measured. Its episodes are never used for
+   * training.
+   */
   readonly evalEnv?: EnvironmentLike
   /** The options of `evalEnv`. Without `evalEnv`, they override `envKwargs` in evaluations. */
   readonly evalEnvKwargs?: Kwargs
-  /** Where checkpoints are kept. A run that is there is continued. By default a new folder in ~/.grapevine. */
+  /** The folder for checkpoints. If it already holds a run, that run is continued. The default is a new folder in ~/.grapevine. */
   readonly dataDir?: string | URL
-  /** Called up to four times a second, and at the end. Training ends when it returns false. It is not called again while it is awaited. */
+  /**
+   * Called up to four times a second, and once at the end. Training ends when the callback returns false. An asynchronous callback is not
+   * called again until its promise has settled.
+   */
   readonly callback?: (now: Statistics) => unknown
   /** The policy to return: the last, or the best by evaluations. By default the last, unless it is clearly worse than the best. */
   readonly keep?: 'last' | 'best'
-  /** The invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters. */
+  /** The invite token or address of a run to join. That run then decides the algorithm, the seed and the hyperparameters. */
   readonly join?: string | readonly string[]
-  /** The worker processes of a Python environment. By default as many as pay. */
+  /** The number of worker processes for a Python environment. By default, as many are used as make training faster. */
   readonly processes?: number
-  /** By default an exception of the environment costs only its episode, and is printed. With false, it ends training. */
+  /** By default, an exception of the environment is printed and ends only that episode. With false, the exception ends training. */
   readonly restartEnvs?: boolean
   /** False hides the progress bar and the dashboard's link. Warnings are always printed. */
   readonly verbose?: boolean
@@ -84,12 +111,12 @@ export interface OwnOptions {
 }
 
 /**
- * The options of Python's `train` in camel case: its own, the flags of `grapevine start`, and hyperparameters.
+ * The options of Python's `train`, in camel case: the options of the call itself, the flags of `grapevine start`, and hyperparameters.
  * @interface
  */
 export type TrainOptions = OwnOptions & Omit<PeerFlags, NotInTrain> & Hyperparameters
 
-/** The part of the request that needs no environment. Throws `usage`. */
+/** Validates `options`, and returns the part of the session's request that does not depend on the environment. Throws `usage`. */
 export function requestOf(options: TrainOptions): Omit<TrainRequest, 'env' | 'set' | 'dataDir' | 'config'> {
   if (typeof options !== 'object' || options === null)
     throw usageError(`train() takes its options as an object, such as { steps: 100_000 }, not ${String(options)}.`)
@@ -126,7 +153,7 @@ export function requestOf(options: TrainOptions): Omit<TrainRequest, 'env' | 'se
   }
 }
 
-/** The path of the settings file. An object is written to a file in `folder`. */
+/** The path of the settings file. If `config` is an object, it is first written to a file in `folder`. */
 export function configFile(config: NonNullable<OwnOptions['config']>, folder: string): string {
   if (isPath(config)) return pathOf(config)
   const path = join(folder, 'config')
@@ -146,7 +173,10 @@ function isUnset(name: string, value: unknown): boolean {
   return value === undefined || (name === 'hosts' && Array.isArray(value) && value.length === 0) || (name === 'search' && value === false)
 }
 
-/** `value` as JSON has it. The members of `policyKwargs` may be in camel case too. */
+/**
+ * Converts an option's value to plain JSON data, and throws `usage` if that is impossible. The keys of `policyKwargs` and similar options
+ * are converted from camel case to snake case.
+ */
 function plainValue(name: string, value: unknown): unknown {
   const replace = (key: string, one: unknown): unknown => {
     if (

@@ -16,27 +16,30 @@ import { pathOf } from './options.ts'
 
 /** What a run has achieved. It describes the policy that was returned. */
 export interface Summary extends Omit<RunSummary, 'last' | 'lines'> {
-  /** The same in sentences, with a next step. */
+  /** The summary in sentences, with a suggestion for what to do next. */
   readonly text: string
 }
 
 export interface EvaluateOptions extends Pick<EvaluationChoice, 'episodes' | 'nEnvs' | 'seed' | 'env'> {
   /** Whether to take the most probable actions instead of sampling (default true). */
   readonly deterministic?: boolean
-  /** Options of the environment. Without `env`, they override those of training. */
+  /** Options of the environment. Without `env`, they override the options that were used in training. */
   readonly envKwargs?: Kwargs
-  /** In a game: `random`, an opponent that the environment provides, a policy of `train`, or a policy's path. The default is the run's. */
+  /**
+   * In a game: `random`, an opponent that the environment provides, a policy that `train` returned, or a policy's path. The default is the
+   * run's opponent.
+   */
   readonly opponent?: string | Pick<Results, 'save'>
 }
 
 interface Results {
-  /** Plays whole episodes, the same ones for the same `seed`. */
+  /** Evaluates the policy on whole episodes. The same `seed` gives the same episodes. */
   evaluate(options?: EvaluateOptions): Promise<EvaluatedPolicy>
   /** Writes a .safetensors file for `loadPolicy`, or an .onnx model, which includes the normalisation of observations. */
   save(path: string | URL): Promise<void>
 }
 
-/** If the type of the environment is not known, neither are those of its observations and actions. */
+/** A policy with `evaluate` and `save`. If the environment's type is unknown, its observations and actions have the type `any`. */
 // biome-ignore lint/suspicious/noExplicitAny: the actions of a file's environment must fit its own `step`
 export type UsablePolicy<Env = unknown> = (unknown extends Env ? Policy<any, any> : PolicyOf<Env>) & Results
 

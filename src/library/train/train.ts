@@ -1,4 +1,4 @@
-/** `train`: one daemon for one call, in the library's thread. */
+/** The library's `train`. Each call runs one daemon in a worker thread (../thread). */
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -18,8 +18,9 @@ import { type TrainedPolicy, trainedPolicy } from './policy.ts'
  *     const policy = await train(Shop, { steps: 200_000, learningRate: 3e-4 })
  *     policy.act(observation, { deterministic: true })
  *
- * A class or function lives in this thread. A file is stepped on all cores, and can be copied to `hosts`; `train<Shop>('./shop.ts')` gives
- * its policy the types of `Shop`. Rejects with a GrapevineError, whose `cause` is the environment's own error if that ended training.
+ * An environment that is a class or function is stepped in the calling thread. A file is stepped on all cores, and can be copied to
+ * `hosts`; `train<Shop>('./shop.ts')` gives its policy the types of `Shop`. Rejects with a GrapevineError, whose `cause` is the
+ * environment's own error if that ended training.
  */
 export function train<Env extends AnyEnvironment>(
   env: Exclude<EnvironmentLike<Env>, string | URL>,
@@ -59,7 +60,10 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
   }
 }
 
-/** Null if evaluations play the training environment as it is. Without `named`, they play it with other options. */
+/**
+ * The evaluation environment and its options, or null if evaluations use the training environment unchanged. A result without `named` means
+ * the training environment with other options.
+ */
 function evalEnvOf(
   env: EnvironmentLike,
   { evalEnv, evalEnvKwargs, envKwargs }: TrainOptions,
@@ -72,7 +76,7 @@ function evalEnvOf(
   return { named: merged, options: merged.options }
 }
 
-/** `grapevine runs` looks there. The name has the local time. */
+/** The path for a new data folder in ~/.grapevine, where `grapevine runs` looks for runs. The folder's name includes the local time. */
 function newFolder(name: string): string {
   const runs = join(homedir(), '.grapevine')
   mkdirSync(runs, { recursive: true, mode: 0o700 })

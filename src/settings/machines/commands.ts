@@ -78,7 +78,10 @@ export function exportFlags(settings: CommandSettings, environment: string): str
   return flagWords(withAbsolutePaths({ env, set, network })).join(' ')
 }
 
-/** How a stopped run gets its final evaluation: it is resumed with a limit that it has reached, or reaches at once. */
+/**
+ * Advice on how to get the final evaluation of a stopped run. The run is resumed with a step limit that it has already reached, or reaches
+ * at once.
+ */
 export function verdictAdvice(settings: CommandSettings, folder: string, manifest: RunManifest): string {
   const resume = resumeCommand(settings, folder, manifest)
   if (caller() === 'train') return `For a verdict, call train again with ${resume} and ${keyword('steps', 1)}.`
@@ -111,7 +114,10 @@ export function continueWithRows(settings: CommandSettings, manifest: Manifest, 
   return `run \`${successorCommand(settings, manifest, folder, { set: [...kept, ...set] })}\``
 }
 
-/** Advice to create a run like the one in `folder`, without its weights, and with `values` in place of what was given for them. */
+/**
+ * Advice to create a run like the run in `folder`, without its weights, and with the `--set` values in `values` replacing those that the
+ * user gave.
+ */
 export function startOverWith(settings: CommandSettings, manifest: Task, folder: string, values: Readonly<Record<string, number>>): string {
   const rules = algorithmNamed(manifest.algorithm.id).hyperparameters
   const written = (name: string) => (caller() === 'train' ? (rules[name]?.sb3 ?? name) : name)
@@ -170,7 +176,10 @@ function environmentFlags({ modules, networkModule, environmentOptions, include,
   return { env: typed?.env ?? modules.map(({ file }) => file), set, network, include, exclude }
 }
 
-/** Like `environmentFlags`, for a command that compares policies. If the evaluation environment has code of its own, they name that. */
+/**
+ * Like `environmentFlags`, for a command that compares policies. If the evaluation environment is custom code of its own, `env` names that
+ * environment instead.
+ */
 export function choosingFlags(settings: CommandSettings, id: string): Flags {
   const { evalEnv, evalEnvOptions = {} } = settings
   const flags = environmentFlags(settings, id)
@@ -178,7 +187,7 @@ export function choosingFlags(settings: CommandSettings, id: string): Flags {
   return { ...flags, env: evalEnv, set: setsOfOptions(evalEnvOptions, false) }
 }
 
-/** The flags that decide who can reach a peer, and whom it admits and trusts. Without them, a private run would be open. */
+/** The flags that decide who can reach a peer, and whom the peer admits and trusts. Without these flags, a private run would be open. */
 function accessFlags({ listen, mdns, swarmKey, allow, trust, trustGiven }: CommandSettings): Flags {
   const lan = !listen.every(isLoopback)
   return {

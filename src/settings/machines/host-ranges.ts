@@ -1,10 +1,13 @@
-/** Slurm's host lists, such as `node[01-04,07],rack[1-2]gpu[1-8]`. A range is counted before it is expanded, so any size is refused at once. */
+/**
+ * Expands Slurm's host lists, such as `node[01-04,07],rack[1-2]gpu[1-8]`. A range is counted before it is expanded, so even a huge range is
+ * refused at once.
+ */
 import { MAX_HOSTS } from '../limits.ts'
 import { type Read, shown } from '../values.ts'
 
 const EXAMPLE = 'write a range as node[01-04,07]'
 
-/** An IPv6 address in brackets, which is the whole host name. */
+/** Matches a host name that is an IPv6 address in brackets. Those brackets are not a range. */
 const IPV6 = /^(?:ssh:\/\/)?(?:[^[\]]*@)?\[[\da-f]*:[\da-f]*:[^[\],]*\](?::[^[\]]*)?$/i
 
 /** Splits a list at its commas, except those in brackets or in the quoted value of a field. */
@@ -27,7 +30,10 @@ export function expandRanges(pattern: string): Read<readonly string[]> {
   return { value: names }
 }
 
-/** The numbers in one pair of brackets, if there are at most `most`. A range pads its numbers with zeros to the width of its first. */
+/**
+ * Expands the numbers in one pair of brackets, or returns a fault if there are more than `most`. A range pads its numbers with zeros to the
+ * width of its first number.
+ */
 function numbersIn(list: string, pattern: string, most: number): Read<readonly string[]> {
   const numbers: string[] = []
   for (const range of list.split(',')) {

@@ -98,7 +98,7 @@ export function readHosts(value: unknown): Read<readonly Host[]> {
   return hosts.size === 0 ? { fault: 'names no host; write them as a,b:4' } : { value: [...hosts.values()] }
 }
 
-/** The text from which `readHosts` reads `hosts`. */
+/** Formats `hosts` as a text that `readHosts` reads back unchanged. */
 export function hostsList(hosts: readonly Host[]): string {
   const field = ([key, value]: [string, unknown]) => {
     const quote = String(value).includes('"') ? "'" : /[\s,']/.test(String(value)) ? '"' : ''

@@ -1,13 +1,16 @@
 /**
- * Counts the peers that `--hosts`, torchrun or srun start, so that each plans for their number and for its share of its machine. No count
- * enters a manifest. An environment variable that is not a valid count is ignored.
+ * Counts the peers that `--hosts`, torchrun or srun start, so that each peer can plan for their number and for its share of its machine.
+ * These counts are never part of the run's manifest. An environment variable that is not a valid count is ignored.
  */
 import type { GivenSettings } from '../flags.ts'
 import { MAX_EXPECTED_PEERS } from '../limits.ts'
 import { coresOfEach, isLocal } from './hosts.ts'
 import type { Variables } from './rendezvous.ts'
 
-/** The number of peers that will train, or null if neither a launcher nor a scheduler says. `--expect` overrides their count. */
+/**
+ * The number of peers that will train, or null if neither `--hosts` nor a scheduler gives that number. `--expect` overrides a number that
+ * they give.
+ */
 export function plannedPeersOf(given: GivenSettings, { WORLD_SIZE, SLURM_STEP_NUM_TASKS }: Variables): number | null {
   const launched = given.hosts?.reduce((sum, { peers }) => sum + peers, given.observe === true ? 0 : 1)
   const ranks = countOf(WORLD_SIZE) ?? countOf(SLURM_STEP_NUM_TASKS)
@@ -15,16 +18,20 @@ export function plannedPeersOf(given: GivenSettings, { WORLD_SIZE, SLURM_STEP_NU
   return counted === null ? null : (given.expect ?? Math.min(counted, MAX_EXPECTED_PEERS))
 }
 
-/** The peers on this machine, including this one, and its share of the `available` cores. SLURM may already have bound it to that share. */
+/**
+ * The number of peers on this machine, including this peer, and this peer's share of the `available` cores. SLURM may already have bound
+ * the process to that share.
+ */
 export function shareOfMachine(given: GivenSettings, variables: Variables, available: number): { localPeers: number; cores: number } {
   const { LOCAL_WORLD_SIZE, SLURM_CPUS_ON_NODE, SLURM_CPUS_PER_TASK, SLURM_PROCID = '0', SLURM_PTY_PORT } = variables
   const ofTorchrun = countOf(LOCAL_WORLD_SIZE)
-  // Under `srun --pty bash` only task 0 lives. A further srun in that shell inherits the port, and shows by its rendezvous.
+  // Under `srun --pty bash`, only task 0 runs, so it need not share the cores. A further srun inside that shell inherits SLURM_PTY_PORT,
+  // and is recognised by its use of `--rendezvous`.
   const isShell = SLURM_PTY_PORT !== undefined && SLURM_PROCID === '0' && (given.rendezvous === undefined || ofTorchrun !== null)
   const tasks = isShell ? 1 : slurmTasks(variables)
   const stated = isShell ? null : countOf(SLURM_CPUS_PER_TASK)
   const ofTask = tasks === null ? available : (stated ?? coresOfEach(countOf(SLURM_CPUS_ON_NODE) ?? available, tasks))
-  // Scripts often copy srun's number into torchrun's variable, so the larger of the two counts, and not their product.
+  // Scripts often copy srun's task count into torchrun's LOCAL_WORLD_SIZE, so take the larger of the two numbers, and not their product.
   const localPeers = Math.max(tasks ?? 1, ofTorchrun ?? 1) * (given['local-peers'] ?? 1 + (given.hosts?.find(isLocal)?.peers ?? 0))
   return { localPeers, cores: given.cores ?? coresOfEach(Math.min(available, ofTask), localPeers / (tasks ?? 1)) }
 }

@@ -26,7 +26,7 @@ export type Variables = Readonly<Record<string, string | undefined>>
 const FIRST_AUTO_PORT = 20_000
 const AUTO_PORTS = 10_000
 
-/** Returns null if no rendezvous was requested, or if it is invalid, in which case a fault is added. */
+/** Resolves `--rendezvous`. Returns null if the flag was not given, or if it is invalid, in which case a fault is added. */
 export function rendezvousOf(given: GivenSettings, variables: Variables, faults: Faults): Rendezvous | null {
   if (given.rendezvous === undefined) return null
   const refuse = (why: string) => {

@@ -74,7 +74,7 @@ export const COMMON_CONVERSIONS: Conversions = [
   { names: ['callback', 'monitor_kwargs'], about: 'grapevine.train takes callback=, and numbers in info become metrics' },
 ]
 
-/** All conversions for an algorithm. Its own come first, and so take precedence. */
+/** All conversions for an algorithm. The algorithm's own conversions come first, and so take precedence over the common conversions. */
 export function conversionsOf(algorithm: string): Conversions {
   const { conversions = [], sb3: { critic } = { critic: 'vf' } } = algorithmNamed(algorithm)
   const about = `it takes a list of units such as [64, 64]${critic === undefined ? '' : `, or dict(pi=[...], ${critic}=[...])`}`

@@ -29,7 +29,7 @@ export function entryFlags(given: GivenSettings, sets: readonly Assigned[]): Giv
   return { algo: DEFAULT_ALGORITHM, ...given, ...(!namesPreset(given) && { preset: CLASSIC_PRESET }) }
 }
 
-/** Whether the run takes nothing from a preset. */
+/** Whether the run starts from Stable-Baselines3's defaults instead of a preset, because the settings are an rl-zoo3 entry. */
 export function startsFromSb3({ given, sets }: Asked, algorithm: string): boolean {
   return sets.some(isEntry) && !namesPreset(given) && algorithmNamed(algorithm).sb3 !== undefined
 }

@@ -8,7 +8,7 @@ import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 
 export interface Equivalent {
-  /** Innermost first. */
+  /** The wrappers, innermost first. */
   readonly wrappers?: readonly WrapperUse[]
   readonly frameStack?: number
   /** If set, the environment must be an Atari game with Grapevine's preprocessing. */

@@ -1,4 +1,4 @@
-/** A settings file in rl-zoo3's form: one entry, or entries by the ids of their environments. */
+/** Reads a settings file in rl-zoo3's form, which holds either one entry of hyperparameters, or several entries keyed by environment id. */
 import { isGame } from '../../envs/python/tasks/atari.ts'
 import { listEnvironments } from '../../envs/registry.ts'
 import { algorithmNamed, algorithmsWith } from '../../learn/algorithms/registry.ts'
@@ -20,12 +20,12 @@ export interface Beside {
 export interface TakenEntry {
   /** The entry's key in the file. */
   readonly id: string
-  /** The environment's name, if the entry is for a different name. */
+  /** The environment's name, if the file has no entry of that name and another entry was taken instead. */
   readonly insteadOf?: string
 }
 
-/** The algorithms of Stable-Baselines3, SB3-Contrib and SBX that Grapevine lacks, as words of a file's name. */
-const LACKED = /(?<![a-z\d])(tqc|td3|ddpg|trpo|cross[-_]?q|qr[-_]?dqn|ars|droq)(?![a-z\d])/
+/** Matches, in a file's name, the algorithms of Stable-Baselines3, SB3-Contrib and SBX that Grapevine lacks. */
+const UNSUPPORTED_ALGORITHM = /(?<![a-z\d])(tqc|td3|ddpg|trpo|cross[-_]?q|qr[-_]?dqn|ars|droq)(?![a-z\d])/
 
 /**
  * Converts an rl-zoo3 file's values to our settings; the values of any other file are returned unchanged. Throws `config` if no entry suits
@@ -72,7 +72,10 @@ function entryOf(env: unknown, registeredId: unknown, ids: readonly string[]): T
   return { id, insteadOf: name }
 }
 
-/** The nearest version, the older one in a tie. A name without a version means the newest, as in Gymnasium. */
+/**
+ * The id among `ids` that has the same name and the nearest version, with the older version winning a tie. A name without a version means
+ * the newest version, as in Gymnasium.
+ */
 function otherVersion(name: string, ids: readonly string[]): string | undefined {
   const unversioned = (id: string) => id.replace(/-v\d+$/i, '')
   const versionOf = (id: string) => Number(/-v(\d+)$/i.exec(id)?.[1] ?? Number.MAX_SAFE_INTEGER)
@@ -88,12 +91,12 @@ function settingsOf(entry: object, path: string, beside: Beside): object {
 }
 
 /**
- * The algorithm in the file's name, since rl-zoo3 names its files that way. Throws `config` for one that Grapevine lacks, unless another is
- * `given`.
+ * The algorithm in the file's name, since rl-zoo3 names its files that way. Throws `config` for an algorithm that Grapevine lacks, unless
+ * the user has `given` another algorithm.
  */
 function algorithmOf(path: string, given: unknown): string | undefined {
   const stem = stemOf(path).toLowerCase()
-  const lacked = LACKED.exec(stem)?.[1]
+  const lacked = UNSUPPORTED_ALGORITHM.exec(stem)?.[1]
   if (lacked !== undefined && given === undefined) {
     const ours = listed(algorithmsWith(({ sb3 }) => sb3 !== undefined).map((id) => algorithmNamed(id).aliases?.[0] ?? id))
     const message = `its name says that it is tuned for ${lacked.toUpperCase()}, which Grapevine does not have; take the file of one of ${ours}, or give ${flag('algo')} to use these values with another algorithm`

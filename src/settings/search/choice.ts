@@ -13,8 +13,8 @@ import type { GivenSettings } from '../flags.ts'
 import { underOurNames } from '../hyperparameters.ts'
 import type { NamedRanges } from './read.ts'
 
-/** The flags about averaging and sharing experience. Each lists the values that change nothing, and that a search therefore accepts. */
-const OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = {
+/** The flags about averaging and sharing experience, each with the values that change nothing, and that a search therefore accepts. */
+const AVERAGING_FLAGS: Readonly<Record<string, readonly unknown[]>> = {
   cooperation: [],
   strategy: ['none'],
   expect: [],
@@ -27,20 +27,20 @@ const OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = {
   robust: [],
   'share-experience': ['none'],
 }
-const ASSIGNED_OF_AVERAGING: Readonly<Record<string, readonly unknown[]>> = { rateRule: ['none'], rateFrom: [], rateCap: [], shrink: [1] }
+const AVERAGING_ASSIGNMENTS: Readonly<Record<string, readonly unknown[]>> = { rateRule: ['none'], rateFrom: [], rateCap: [], shrink: [1] }
 
 /** Whether this flag, or this name of `--set`, is about averaging and so has no effect with `--search`. */
 export function isOfAveraging(name: string): boolean {
-  return Object.hasOwn(OF_AVERAGING, name) || Object.hasOwn(ASSIGNED_OF_AVERAGING, name)
+  return Object.hasOwn(AVERAGING_FLAGS, name) || Object.hasOwn(AVERAGING_ASSIGNMENTS, name)
 }
 
 /** Adapts the settings of a search so that its peers neither average nor share experience. `given` must hold no default values. */
 export function withoutAveraging(given: GivenSettings, assigned: Assigned, faults: Faults): { given: GivenSettings; assigned: Assigned } {
-  const excluded = (values: Readonly<Record<string, unknown>>, harmless: typeof OF_AVERAGING) =>
+  const excluded = (values: Readonly<Record<string, unknown>>, harmless: typeof AVERAGING_FLAGS) =>
     Object.keys(harmless).filter((name) => values[name] !== undefined && !harmless[name]!.includes(values[name]))
   const names = [
-    ...excluded(given, OF_AVERAGING).map((name) => flag(name)),
-    ...excluded(assigned, ASSIGNED_OF_AVERAGING).map((name) => assignedName(name)),
+    ...excluded(given, AVERAGING_FLAGS).map((name) => flag(name)),
+    ...excluded(assigned, AVERAGING_ASSIGNMENTS).map((name) => assignedName(name)),
   ]
   for (const name of names)
     faults.add(

@@ -10,8 +10,8 @@ export type NamedRanges = readonly { readonly name: string; readonly ends?: Ends
 const FORM = 'NAME=LOW..HIGH, such as learningRate=1e-5..1e-2'
 
 /**
- * In the result, true means the algorithm's default space. Ranges are written as `a=1..2,b=3..4`, as a list of such texts, or as a map from
- * names to `1..2` or [1, 2].
+ * Reads `--search`. In the result, true means the algorithm's default space. Ranges are written as `a=1..2,b=3..4`, as a list of such
+ * texts, or as a map from names to `1..2` or [1, 2].
  */
 export function readSearch(value: unknown): Read<boolean | NamedRanges> {
   const said = yesOrNo(value)

@@ -19,8 +19,8 @@ export interface NamedHere {
 }
 
 /**
- * The settings name every hyperparameter, the wrappers and the network, so that later changes of defaults do not affect them. They include
- * no seed and no averaging settings.
+ * Builds the settings from the winner's hyperparameters `values`. The settings name every hyperparameter, the wrappers and the network, so
+ * that later changes of defaults do not affect them. They include no seed and no averaging settings.
  */
 export function foundSettings({ environment, algorithm, wrappers, network }: Manifest, values: SearchValues, here: NamedHere): object {
   const given = withDefaults(algorithmNamed(algorithm.id).hyperparameters, algorithm.hyperparameters)

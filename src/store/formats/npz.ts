@@ -20,7 +20,10 @@ interface Entry {
   readonly offset: number
 }
 
-/** `maxBytes` limits the total unpacked size of the arrays, and is checked before any is unpacked. */
+/**
+ * Lists the arrays of an .npz file, each as a function that unpacks it. `maxBytes` limits the total unpacked size, and is checked before
+ * any array is unpacked.
+ */
 export function decodeNpz(bytes: Uint8Array, maxBytes: number): NamedArrays {
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const entries = attempt(() => entriesOf(file), 'it is no .npz file, or it is cut short; write one with numpy.savez')

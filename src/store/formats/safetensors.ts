@@ -24,9 +24,9 @@ interface Entry {
   readonly data_offsets: readonly [number, number]
 }
 
-/** `metadata` comes first in the header, in the order of its keys. No tensor may be named `__metadata__`. */
+/** Encodes a file. `metadata` comes first in the header, in the order of its keys. No tensor may be named `__metadata__`. */
 export function encodeSafetensors({ tensors, metadata }: TensorFile): Uint8Array {
-  // Wide elements first, so that every tensor is aligned.
+  // Put the tensors with the widest elements first, so that every tensor is aligned.
   const rank = ({ data }: Tensor) => TYPES.findIndex(({ array }) => data instanceof array)
   const named = Object.entries(tensors).sort(([a, x], [b, y]) => rank(x) - rank(y) || (a < b ? -1 : 1))
   const header: Record<string, unknown> = { [METADATA]: metadata }
@@ -51,7 +51,7 @@ export function encodeSafetensors({ tensors, metadata }: TensorFile): Uint8Array
   return bytes
 }
 
-/** The arrays are copies. */
+/** Decodes a file. The tensors' arrays are copies, and share no memory with `bytes`. */
 export function decodeSafetensors(bytes: Uint8Array): TensorFile {
   if (bytes.length < LENGTH_BYTES) throw bad(`it has ${bytes.length} bytes`)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -84,8 +84,8 @@ export function decodeSafetensors(bytes: Uint8Array): TensorFile {
 }
 
 /**
- * The file length that `head`, the start of a safetensors file, implies. If `head` lacks part of the header, this is the length needed to
- * read more of it. It is 0 if the bytes are not safetensors.
+ * The file length that `head`, the start of a safetensors file, implies. If `head` lacks part of the header, the result is the length
+ * needed to read more of the header. The result is 0 if the bytes are not safetensors.
  */
 export function declaredBytes(head: Uint8Array): number {
   if (head.length < LENGTH_BYTES) return LENGTH_BYTES

@@ -13,7 +13,9 @@ export function encodeSwarmKey(key: Uint8Array): Uint8Array {
   return new TextEncoder().encode(HEADER + asText(key, 'base16'))
 }
 
-/** The key in a key file, or null if the bytes are not one. Upper-case hex, and the trailing newline that editors add, are accepted. */
+/**
+ * The key in a key file, or null if the bytes are not a key file. Upper-case hex, and the trailing newline that editors add, are accepted.
+ */
 export function decodeSwarmKey(file: Uint8Array): Uint8Array | null {
   const text = new TextDecoder().decode(file.subarray(0, 4 * (HEADER.length + 2 * SWARM_KEY_BYTES)))
   const [, hex] = /^\/key\/swarm\/psk\/1\.0\.0\/\r?\n\/base16\/\r?\n([0-9a-fA-F]{64})\s*$/.exec(text) ?? []
