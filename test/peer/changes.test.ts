@@ -268,6 +268,19 @@ test('rewards are evidence only with the same policy and like observations, and 
   assert.equal(after(reported(5, 1_000)), false, 'a rare reward')
 })
 
+test("a paused peer's stale rewards are not compared with a sender's", () => {
+  const { guard } = receiver().inbox
+  const sender = guard.senderOf('a', true)
+  const isComparedAfter = (change: Float32Array | null) => {
+    for (let round = 0; round < 30; round++) {
+      guard.next(round % 5 === 0 ? change : null, ['a'])
+      if (round % 5 === 0) guard.admits(sender, filled(0.01), true)
+    }
+    return guard.hasSamePolicy(sender, 0.02)
+  }
+  assert.deepEqual([isComparedAfter(filled(0.01)), isComparedAfter(null)], [true, false])
+})
+
 /** A receiver whose own changes point up. `rounds` has each guest push by its given amount, and counts the admitted messages of guest `a`. */
 function pushedReceiver() {
   const { inbox, take } = receiver()

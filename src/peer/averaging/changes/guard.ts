@@ -200,7 +200,7 @@ export class Guard {
 
   /** Whether a sender's recent rewards and this peer's come from about the same policies. `size` is as in `distance`. */
   hasSamePolicy({ piece, messages }: Sender, size: number): boolean {
-    const times = (1 + messages) / (1 + this.own.messages)
+    const times = (1 + messages) / this.own.messages
     return piece <= SIZE_TIMES.far * size && Math.max(times, 1 / times) <= REWARDS.paceTimes
   }
 
@@ -231,7 +231,9 @@ export class Guard {
     const times = this.#compared.size === 2 ? LEFT_OUT.driftTimesOfThree : LEFT_OUT.driftTimes
     const usual = this.#medianWithOwn(({ drift }) => drift.ratio)
     if (sender.drift.ratio > times * Math.max(1, usual)) return 'pushes'
-    return sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition) ? 'opposes' : null
+    // Honest changes that correct each other sum to about zero, so one of n senders may have a cosine of -1 / n with this peer.
+    const honest = Math.max(LEFT_OUT.opposition, 0.5 / this.#compared.size)
+    return sender.opposition > honest + this.#median(({ opposition }) => opposition) ? 'opposes' : null
   }
 
   /**

@@ -87,7 +87,7 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
  * for noise, and 8 for a constant direction.
  * - `driftTimes`: a guest is excluded while its drift exceeds this multiple of the median sender's.
  * - `driftTimesOfThree`: replaces `driftTimes` with only three peers, whose median is uncertain.
- * - `opposition`: a guest is excluded while its opposition exceeds the median sender's by this much. Opposition is minus the cosine
+ * - `opposition`: a guest is excluded while its opposition exceeds the median sender's by at least this. Opposition is minus the cosine
  *   similarity of a sender's recent steps with this peer's and the swarm's: 0 if they agree or are unrelated, 1 if they are opposite.
  * - `fading`: the decay per message of the sum of steps from which the drift is computed.
  * - `roundsApart`: a slow sender's sum decays as if one message arrived per this many rounds.
