@@ -57,6 +57,12 @@ test('events that a report does not show are not damage', () => {
   assert.equal(RunRecord.parse(JSON.stringify({ kind: 'event', seconds: 1, event })).damaged, 0)
 })
 
+test("a report lists that a peer caught up with another peer's weights", () => {
+  const line = new RunRecord().take({ event: 'caught_up', from: 'other', version: 9, before: 2, kept: 'replaced/a' }, 1, none)
+  const read = RunRecord.parse(line)
+  assert.deepEqual([read.swarm.length, read.damaged], [1, 0])
+})
+
 test('a torn line, foreign lines and wrong values are passed over and counted', () => {
   const record = new RunRecord()
   record.begin(RUN, life(0))

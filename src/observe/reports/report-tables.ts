@@ -193,6 +193,7 @@ function messageOf(event: PeerEvent, peers: PeerCurves): string {
     case 'peer':
       return `peer ${labelOf(event.id, peers)} is ${event.state}`
     case 'joined':
+    case 'caught_up':
       return `took over the weights of ${labelOf(event.from, peers)} at version ${count(event.version)}`
     case 'served':
       return `gave the weights of version ${count(event.version)} to ${labelOf(event.peer, peers)}`

@@ -81,7 +81,7 @@ export interface RecordedStatus {
 }
 
 /** Membership events, problems and outcomes have separate lists, so that a flood of one kind does not push out the others. */
-const SWARM: readonly PeerEvent['event'][] = ['joined', 'served', 'peer']
+const SWARM: readonly PeerEvent['event'][] = ['joined', 'caught_up', 'served', 'peer']
 const TROUBLE: readonly PeerEvent['event'][] = ['warning', 'error', 'refused']
 const OUTCOMES: readonly PeerEvent['event'][] = ['solved', 'summary', 'stopped']
 
