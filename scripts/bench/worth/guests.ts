@@ -2,12 +2,13 @@
 import { ATTACK_KINDS } from '../../../src/sim/hostile/kinds.ts'
 import { markdownTable } from '../runner/report.ts'
 import { mean } from '../runner/statistics.ts'
+import type { Flags } from '../runner/study.ts'
 import type { WorthRun } from './measure.ts'
 import { difference, overSeeds, type Scored, scoreOf, shown, signed } from './yardstick.ts'
 
 type Side = Partial<WorthRun> & { readonly peers: number }
 
-const scenario = (step: object): Side['flags'] => ({ scenario: JSON.stringify([step]) })
+const scenario = (step: object): Flags => ({ scenario: JSON.stringify([step]) })
 
 const TWO = { peers: 2, times: 8, pace: 4 }
 const THREE = { peers: 3, times: 8, pace: 8 / 3 }
