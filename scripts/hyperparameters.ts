@@ -71,14 +71,7 @@ export function hyperparameterReference(): string {
     '- [`--search`](algorithms.md#search-for-hyperparameters) can vary those that are marked "searched", except with A3C and IMPALA. The range is its default one, widened to hold the given value.',
     '',
     ...table(
-      [
-        '`--algo`',
-        'actions',
-        'recurrent layer (GRU)',
-        '[actor threads](cores.md)',
-        '`--share-experience`',
-        'normalised without a preset',
-      ],
+      ['`--algo`', 'actions', 'recurrent layer (GRU)', '[actor threads](cores.md)', '`--share-experience`', 'normalised without a preset'],
       definitions.map(({ id, aliases = [], actions, recurrent, loadActor, sharing, normalisation, normalisesWith }) =>
         row(
           [`[${code(id)}](#${id})`, ...aliases.map(code)].join(', '),
