@@ -87,6 +87,16 @@ test('an only guest whose rewards have the wrong sign is left out at once, and b
   assert.equal((await swarm(2, 50, 90, { guests: '1' })).peers[0]!.heard[0]!.leftOut, 0)
 })
 
+test('a faulty guest is told that the fault is its own, and accuses nobody', async () => {
+  const scenario = JSON.stringify([{ at: '0s', do: 'crash', peers: 3, for: '5s' }])
+  const joinsFaulty: Prepare = (all) => all[0]!.clock.after(8_000, () => singleOut(all[3]!))
+  const { warnings } = await swarm(4, 100, 60, { guests: '1', scenario }, joinsFaulty)
+  assert.deepEqual(warnings.map(({ node, code }) => `${node} ${code}`).sort(), [
+    ...[0, 1, 2].map((node) => `${node} guest_left_out`),
+    '3 own_changes_left_out',
+  ])
+})
+
 test('a guest whose environment is mended is taken again, and finds its way back to the replica', async () => {
   const faultyFor40s: Prepare = ([creator, guest]) => creator!.clock.after(40_000, singleOut(guest!))
   const [creator, guest] = (await swarm(2, 100, 120, { guests: '1' }, faultyFor40s)).peers

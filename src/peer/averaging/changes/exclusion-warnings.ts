@@ -4,7 +4,7 @@ import type { RuleContext } from '../rule.ts'
 import type { Evidence, Guard, Sender } from './guard.ts'
 import { LEFT_OUT } from './limits.ts'
 
-const ADVICE = 'Check that both have the same environment and rewards. A peer that joins with the invite token is never left out.'
+const ADVICE = 'Check that both have the same environment and rewards. If they are meant to differ, let both join with the invite token.'
 
 function reasonOf(evidence: Evidence, { rewards: { means } }: Sender): string {
   if (evidence === 'pushes') return "they keep pushing one way, far more than most peers' changes do"
@@ -29,6 +29,8 @@ export class ExclusionWarnings {
   heard(author: Author, sender: Sender): void {
     if (author.id === this.#context.run.source) this.#source = sender
     if (sender.evidence === null || sender.leftOut < LEFT_OUT.warned || this.#named.has(author)) return
+    // If the source peer's rewards differ from this peer's too, the fault is probably here, and `published` warns of that.
+    if (this.#source?.rewards.differs) return
     this.#named.add(author)
     this.#warn('guest_left_out', `The changes of peer ${author.id}, which is not trusted, are left out`, reasonOf(sender.evidence, sender))
   }

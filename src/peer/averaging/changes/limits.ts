@@ -85,8 +85,7 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
 /**
  * When a guest's changes are excluded (guard.ts). A sender's "drift" measures how consistently its steps point in one direction: about 1
  * for noise, and 8 for a constant direction.
- * - `driftTimes`: a guest is excluded while its drift exceeds this multiple of the median sender's.
- * - `driftTimesOfThree`: replaces `driftTimes` with only three peers, whose median is uncertain.
+ * - `driftTimes`: a guest is excluded while its drift exceeds at least this multiple of the median sender's.
  * - `opposition`: a guest is excluded while its opposition exceeds the median sender's by at least this. Opposition is minus the cosine
  *   similarity of a sender's recent steps with this peer's and the swarm's: 0 if they agree or are unrelated, 1 if they are opposite.
  * - `fading`: the decay per message of the sum of steps from which the drift is computed.
@@ -97,7 +96,7 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
  */
 export const LEFT_OUT = {
   ...{ driftTimes: 1.4, opposition: 0.12, fading: 0.97, countFading: 0.9 },
-  ...{ driftTimesOfThree: 2, roundsApart: 2, lasting: 5, warned: 20 },
+  ...{ roundsApart: 2, lasting: 5, warned: 20 },
 }
 
 /**
