@@ -296,10 +296,10 @@ function pushedReceiver() {
   }
 }
 
-test('a guest that is briefly left out beside another one is admitted again when that one leaves', () => {
+test('a guest that is briefly left out beside two others is admitted again when those leave', () => {
   const rounds = pushedReceiver()
-  rounds(100, { a: 0.2, b: 0.2 })
-  assert.ok(Array.from({ length: 60 }).some(() => rounds(1, { a: -0.2, b: 0.2 }) === 0))
+  rounds(100, { a: 0.2, b: 0.2, c: 0.2 })
+  assert.ok(Array.from({ length: 60 }).some(() => rounds(1, { a: -0.2, b: 0.2, c: 0.2 }) === 0))
   assert.equal(rounds(50, { a: 0.2 }), 50)
 })
 

@@ -227,15 +227,19 @@ export class Guard {
   /** A guest that pushes or opposes is compared with the median sender, which takes at least two other senders. */
   evidenceAgainst(sender: Sender): Evidence | null {
     if (sender.rewards.differs) return 'rewards'
-    const senders = this.#compared.size
-    if (senders < 2) return null
+    if (this.#compared.size < 2) return null
     // The median of few senders is uncertain.
-    const times = Math.max(LEFT_OUT.driftTimes, 1 + 2 / senders)
-    const usual = this.#medianWithOwn(({ drift }) => drift.ratio)
-    if (sender.drift.ratio > times * Math.max(1, usual)) return 'pushes'
-    // Honest changes that correct each other sum to about zero, so one of n senders may have a cosine of -1 / n with this peer.
-    const honest = Math.max(LEFT_OUT.opposition, 0.5 / senders)
-    return sender.opposition > honest + this.#median(({ opposition }) => opposition) ? 'opposes' : null
+    const times = Math.max(LEFT_OUT.driftTimes, 1 + 2 / this.#compared.size)
+    if (
+      sender.drift.ratio >
+      times *
+        Math.max(
+          1,
+          this.#medianWithOwn(({ drift }) => drift.ratio),
+        )
+    )
+      return 'pushes'
+    return sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition) ? 'opposes' : null
   }
 
   /**

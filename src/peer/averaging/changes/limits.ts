@@ -85,9 +85,10 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
 /**
  * When a guest's changes are excluded (guard.ts). A sender's "drift" measures how consistently its steps point in one direction: about 1
  * for noise, and 8 for a constant direction.
- * - `driftTimes`: a guest is excluded while its drift exceeds at least this multiple of the median sender's.
- * - `opposition`: a guest is excluded while its opposition exceeds the median sender's by at least this. Opposition is minus the cosine
+ * - `driftTimes`: a guest is excluded while its drift exceeds at least this multiple of the median sender's. Honest peers often reach 1.5.
+ * - `opposition`: a guest is excluded while its opposition exceeds the median sender's by this much. Opposition is minus the cosine
  *   similarity of a sender's recent steps with this peer's and the swarm's: 0 if they agree or are unrelated, 1 if they are opposite.
+ *   Honest peers correct each other, and often reach 0.2.
  * - `fading`: the decay per message of the sum of steps from which the drift is computed.
  * - `roundsApart`: a slow sender's sum decays as if one message arrived per this many rounds.
  * - `countFading`: the decay of the message counts per round.
@@ -95,7 +96,7 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
  * - `warned`: after this many consecutive excluded messages, a warning names the guest.
  */
 export const LEFT_OUT = {
-  ...{ driftTimes: 1.4, opposition: 0.12, fading: 0.97, countFading: 0.9 },
+  ...{ driftTimes: 1.6, opposition: 0.3, fading: 0.97, countFading: 0.9 },
   ...{ roundsApart: 2, lasting: 5, warned: 20 },
 }
 
