@@ -160,9 +160,11 @@ test('eight peers learn more than one, and when seven vanish at once, the return
 })
 
 for (const kind of ['sign-flip', 'sybil', 'stale-replay'])
-  test(`every honest peer leaves out most changes of an attacker (${kind}), and few of the other peers`, async () => {
+  test(`every honest peer leaves out most changes of an attacker (${kind}), and none of the other peers`, async () => {
     const { leftOut, muted } = await simulated({ nodes: 5, rounds: 2, hostile: `1:${kind}` })
-    for (const shares of leftOut.slice(0, 4)) assert.ok(shares[4]! > 0.7 && Math.max(...shares.slice(0, 4)) < 0.2, String(shares))
+    const honest = leftOut.slice(0, 4)
+    for (const shares of honest) assert.ok(shares[4]! > 0.5 && Math.max(...shares.slice(0, 4)) === 0, String(shares))
+    assert.ok(honest.reduce((sum, shares) => sum + shares[4]!, 0) / 4 > 0.7, String(honest))
     assert.deepEqual(muted, [])
   })
 
