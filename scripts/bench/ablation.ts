@@ -1,6 +1,6 @@
 /**
- * The worth of each rule of PPO's defaults and of gossip. Each side leaves one rule out, on the tasks that the rule can affect
- * (small/ablations.ts). A task such as `Dials/eight` runs as that side of worth.ts does.
+ * The worth of each rule of the defaults and of gossip. Each side leaves one rule out, on the tasks that the rule can affect
+ * (small/ablations.ts). A task such as `Dials/eight` runs as that side of worth.ts does, and one such as `Lamps/sac` with that algorithm.
  */
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -19,11 +19,15 @@ interface AblatedRun extends Run<'flags' | 'steps'> {
   readonly ablation?: string
 }
 
+const SAC_STEPS = 10_000
+
 const ALONE = studyTasks()
 const NAMES = [...new Set(Object.values(ABLATIONS).flatMap(({ tasks }) => tasks))]
 
 function taskOf(name: string): Partial<AblatedRun> {
   const [task, swarm] = name.split('/')
+  if (swarm === 'sac') return { ...ALONE[task!], steps: SAC_STEPS, flags: { algo: 'sac' } }
+  if (swarm === 'dqn') return { ...ALONE[task!], flags: { algo: 'apex' } }
   return { ...ALONE[task!], ...(swarm && { swarm }) }
 }
 

@@ -27,6 +27,9 @@ export const CLASSIC_PRESET = 'classic'
  */
 export const MODERN_PRESET = 'modern'
 
+/** The general preset of SAC and Ape-X up to version 0.7.0, which peers of that version can join. */
+export const FIRST_MODERN_PRESET = 'modern-1'
+
 /**
  * Used in place of the environment's id if a run has trials (`trialEpisodes`): several episodes that count as one, so that a recurrent
  * policy learns to adapt across them. No tuned preset suits such a run.
@@ -50,13 +53,14 @@ function entryOf(algorithm: string, environment: string, name: string): string {
  * creator chooses otherwise.
  */
 function generalPresets(algorithm: string, environment: string, game = false): Readonly<Record<string, Preset>> {
-  const { '*': modern, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
+  const { '*': modern, '* modern-1': first, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
   if (game && ofGames !== undefined) return { [DEFAULT_PRESET]: ofGames, classic: ofGames }
   if (classic === undefined) return { [DEFAULT_PRESET]: modern, classic: modern }
   // A run with trials sizes its rollouts to hold whole trials (trial-plan.ts), so it does not use `modern`, which would choose the size
   // itself.
   if (environment === TRIALS) return { [DEFAULT_PRESET]: classic, classic }
-  return { [DEFAULT_PRESET]: sourceOf(environment).kind === 'builtin' ? classic : modern, classic, modern }
+  const usual = sourceOf(environment).kind === 'builtin' ? classic : modern
+  return { [DEFAULT_PRESET]: usual, classic, modern, ...(first && { [FIRST_MODERN_PRESET]: first }) }
 }
 
 /**
@@ -87,8 +91,8 @@ export function preset(algorithm: string, environment: string, name = DEFAULT_PR
 /** With hindsight replay, replaces the general preset by the algorithm's preset for goals. Otherwise returns `usual`. */
 export function forHindsight(algorithm: string, usual: Preset, hindsight: unknown): Preset {
   const { presets, classicIsGeneral } = algorithmNamed(algorithm)
-  const { '*': modern, '* classic': classic, '* goals': ofGoals = usual } = presets
-  const isGeneral = usual === modern || (usual === classic && !classicIsGeneral)
+  const { '*': modern, '* modern-1': first, '* classic': classic, '* goals': ofGoals = usual } = presets
+  const isGeneral = usual === modern || usual === first || (usual === classic && !classicIsGeneral)
   return hindsight === true && isGeneral ? ofGoals : usual
 }
 

@@ -15,6 +15,7 @@ import { inheritedNetwork } from './defaults/inherited.ts'
 import { networkPlan } from './defaults/layers.ts'
 import { collectsAlone, defaultLag, requireLagFits } from './defaults/policy-lag.ts'
 import { fittedPreset } from './defaults/recipe.ts'
+import { withSuitedRules } from './defaults/replay.ts'
 import { besideGrids } from './defaults/shapes.ts'
 import { readsTables, requireLayout } from './defaults/tables.ts'
 import { planWrappers, withGamma } from './defaults/wrappers.ts'
@@ -76,13 +77,14 @@ export function planTask(task: Task): TaskPlan {
     requireLayout(task, network)
     requireChosen(network, task.convolves, task.criticLayers !== undefined)
     const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
+    const values = fitted?.hyperparameters ?? (tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen))
     return {
       ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
       ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
       wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
       normaliserSizes: seen.moments.map((moments) => moments.own().mean.length),
       network: withLogStd(withActivation(network, task.activation), task.logStdInit),
-      hyperparameters: withDemonstrations(fitted?.hyperparameters ?? (tuned ? hyperparameters : untunedValues), task, chosen),
+      hyperparameters: withDemonstrations(values, task, chosen),
     }
   } finally {
     inner.close()

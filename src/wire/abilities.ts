@@ -71,6 +71,8 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'timed-exploration': ({ algorithm }) => algorithm?.hyperparameters?.prolongsExploration !== undefined,
   'log-barrier': ({ algorithm }) => algorithm?.hyperparameters?.logBarrier !== undefined,
   'recipe-2': ({ algorithm: { hyperparameters = {} } = {} }) => 'recipeVersion' in hyperparameters || 'gammaWarmupSteps' in hyperparameters,
+  'centred-values': ({ algorithm }) => algorithm?.hyperparameters?.centreValues !== undefined,
+  'greedy-returns': ({ algorithm }) => algorithm?.hyperparameters?.greedyReturns !== undefined,
   'action-reach': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'rescaleAction' && 'reach' in options),
   'action-ranges': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'boundAction' || Array.isArray(options.reach)),
   'table-views': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'copyPart' || (id === 'table' && 'turned' in options)),

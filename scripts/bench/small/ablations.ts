@@ -1,4 +1,4 @@
-/** Each rule of PPO's defaults and of gossip, as the change that leaves it out. */
+/** Each rule of the defaults and of gossip, as the change that leaves it out. */
 import type { Flags } from '../runner/study.ts'
 import type { Patch } from './patched.ts'
 
@@ -50,6 +50,9 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
     patch: [`${PPO}/policy-rate.ts`, 'FULL_RATE_ROWS = 2', 'FULL_RATE_ROWS = Infinity'],
   },
   'no-lag': { tasks: ['Lagged'], set: { policyLag: '0' } },
+
+  'no-centred-values': { tasks: ['Lamps/sac', 'Pendulum/sac', 'Fishery/dqn', 'Fleet/dqn', 'Cliff/dqn'], set: { centreValues: 'false' } },
+  'no-greedy-returns': { tasks: ['Fishery/dqn', 'Fleet/dqn', 'Cliff/dqn'], set: { greedyReturns: 'false' } },
 
   'no-catching-up': { tasks: ['Dials/eight', 'Trading/eight'], patch: [DIVIDED, 'else this.#parts.update.takeArrivals()', ''] },
   'no-joint-kl': { tasks: ['Farm/eight', 'Machine/eight'], patch: [`${PPO}/algorithm.ts`, 'divided?.kl(firstKl ?? 0, lastKl) ??', ''] },

@@ -47,14 +47,16 @@ async function sourcesIn(root: string): Promise<Sources> {
   return Object.assign({}, ...modules)
 }
 
-export async function measureIn(root: string, task: SmallTask, seed: number, steps: number, flags: Flags): Promise<Result> {
+/** `given` has hyperparameters, and may name an `algo` and a `preset`. */
+export async function measureIn(root: string, task: SmallTask, seed: number, steps: number, given: Flags): Promise<Result> {
+  const { algo = 'ppo', preset, ...flags } = given
   const sources = await sourcesIn(root)
   const { make, maxEpisodeSteps = null } = task
   sources.registerEnv('Small', { make, maxEpisodeSteps })
   const set = [`horizonSteps=${steps}`, ...Object.entries({ ...task.set, ...flags }).map((pair) => pair.join('=').replace(/^set\./, ''))]
   const start = { command: 'start', addresses: [], file: null, modules: [], randomSeed: 0 } as const
   const peer = await sources.withSurvey(
-    sources.resolveSettings({ ...start, flags: { env: 'Small', algo: 'ppo', seed, set, until: `steps=${steps}` } }),
+    sources.resolveSettings({ ...start, flags: { env: 'Small', algo, preset, seed, set, until: `steps=${steps}` } }),
   )
   const { experience: _, ...plan } = sources.planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(seed), 'suite')
   const settings = sources.learnerSettings(plan, peer, 'suite', false)

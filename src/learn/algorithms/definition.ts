@@ -119,7 +119,7 @@ export interface Counterpart {
 
 /**
  * An algorithm's presets by name. A preset is named after its environment, and `*` serves all other environments. Further presets for an
- * environment are named "ENVIRONMENT NAME". If `*` uses features that peers of older releases lack, "* classic" does without them. "* game"
+ * environment are named "ENVIRONMENT NAME". If `*` uses features that peers of older releases lack, "* classic" and "* modern-1" do without them. "* game"
  * replaces `*` for turn-based games, and "* goals" replaces it with hindsight replay. "* large goals" replaces "* goals" if observations
  * are large (learn/defaults/goals.ts).
  */

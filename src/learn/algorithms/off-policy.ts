@@ -12,6 +12,7 @@ import type { ExperienceSource } from '../collect/experience.ts'
 import type { Overlap } from '../collect/lagging-actor.ts'
 import type { TrainingVector } from '../collect/lanes.ts'
 import { MAX_UPDATES_DUE } from '../limits.ts'
+import { CentredValues } from '../networks/centred-values.ts'
 import { type Actions, prefix } from '../networks/heads/head.ts'
 import { type GoalSource, goalSource } from '../replay/goal-source.ts'
 import { PrioritisedReplay, type ReplayBatch } from '../replay/replay.ts'
@@ -32,6 +33,8 @@ interface Parts extends Omit<ReplayFeedOptions, 'replay'> {
   readonly batch: ReplayBatch<Actions>
   /** Exponent of the priorities; 0 for uniform replay. */
   readonly alpha: number
+  /** The names of the biases that are added to every Q value. */
+  readonly biases: readonly string[]
 }
 
 export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> implements Algorithm {
@@ -54,6 +57,7 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
   /** The rows of the batch that come from replay buffers, as opposed to demonstrations. */
   readonly #replayed: ReplayBatch<Actions>
   readonly #feed: ReplayFeed
+  readonly #centred: CentredValues | null
   /** The updates that the collected steps call for (`updatesPerStep`) and that have not been made yet. */
   #due = 0
   /** The updates that other peers' steps have called for since this peer's last rollout. */
@@ -78,6 +82,7 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
     const capacity = requireCapacity(settings.algorithm.id, own.replayCapacity, rows, nStep)
     this.#replay = new PrioritisedReplay({ ...shapeOf(format), capacity, alpha, hindsight: this.#goals })
     this.#feed = new ReplayFeed({ ...parts, replay: this.#replay })
+    this.#centred = own.centreValues ? CentredValues.of(network, parts.biases) : null
     this.demonstrated = DemonstratedRows.of(settings, batch, { ...own, nStep, gamma, countsSteps: units?.countsSteps === true })
     this.#replayed = this.demonstrated?.rest ?? batch
     const share = settings.experienceShare ?? 0
@@ -137,6 +142,12 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
     this.demonstrated?.sample(this.draws)
   }
 
+  /** Counts an update that was made towards `targets`, whose discounts were `discounts`. */
+  protected countUpdate(targets: Float32Array, discounts: Float32Array): void {
+    this.updates++
+    this.#centred?.follow(targets, discounts, this.parameters, this.target)
+  }
+
   /** Updates the replay priorities from the batch's TD errors. */
   protected prioritise(tdErrors: Float32Array): void {
     const { slots } = this.#replayed
@@ -182,6 +193,7 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
       },
     )
     randomField(fields, 'draws', draws)
+    this.#centred?.state(fields)
     replay.hindsight?.realSteps.findingsState(fields)
     if (withReplay) replay.state(fields.under('replay'))
     if (source.state(fields)) {

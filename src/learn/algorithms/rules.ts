@@ -217,6 +217,12 @@ export const OFF_POLICY = {
     added: true,
     about: 'hindsight experience replay (HER); on by default for goal-conditioned environments',
   },
+  centreValues: {
+    kind: 'boolean',
+    initial: false,
+    added: true,
+    about: "move the last layer's bias to the level of the Q values, so that the weights learn only their differences",
+  },
 } as const satisfies HyperparameterRules
 
 /** Ranges that several algorithms search. */

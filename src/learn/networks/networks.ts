@@ -28,7 +28,7 @@ export interface NetworkPlan {
   readonly memory?: number
   /** The initial log standard deviation of continuous actions, for actor-critic algorithms. Default 0. */
   readonly logStd?: number
-  /** The gain of the initial weights of an actor-critic's value output. Default 1. */
+  /** The gain of the initial weights of the outputs for values, advantages and Q values. Default 1. */
   readonly valueGain?: number
   /** For SAC's critics. By default they have no batch normalisation, and the entropy coefficient starts at 1. */
   readonly critics?: { readonly batchNorm: boolean; readonly logTemperature: number }
@@ -54,10 +54,11 @@ export function actorCriticNetwork(plan: NetworkPlan, observationSpace: BoxSpace
 /** Dueling heads for value-based algorithms: outputs `value` and `advantage`. Throws `action_space` where actions are continuous. */
 export function duelingNetwork(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec {
   const input = networkInput(observationSpace, plan.torso, plan.pictures)
-  const advantage = { name: 'advantage', layers: plan.head, size: requireDiscrete(actionSpace), gain: 1 }
+  const { head: layers, valueGain: gain = 1 } = plan
+  const advantage = { name: 'advantage', layers, size: requireDiscrete(actionSpace), gain }
   return {
     ...input,
-    heads: [{ name: 'value', layers: plan.head, size: 1, gain: 1 }, withRows(advantage, input.parts, actionSpace)],
+    heads: [{ name: 'value', layers, size: 1, gain }, withRows(advantage, input.parts, actionSpace)],
     vectors: [],
   }
 }
@@ -88,7 +89,7 @@ export function softActorCriticNetwork(plan: NetworkPlan, observationSpace: BoxS
       input: [observationSpace.low.length + size],
       parts: [...parts.map((part) => withActions(part, actionSpace)), { name, shape: [size], layers: [] }],
       torso: [],
-      heads: ['q1', 'q2'].map((head) => ({ name: head, layers, size: 1, gain: 1 })),
+      heads: ['q1', 'q2'].map((head) => ({ name: head, layers, size: 1, gain: plan.valueGain ?? 1 })),
       vectors: [{ name: 'logTemperature', size: 1, initial: logTemperature }],
     },
   }

@@ -31,6 +31,11 @@ export interface ReplayFeedOptions {
   readonly rows: number
   readonly nStep: number
   readonly gamma: number
+  /**
+   * Whether a return ends before an action that is not the greedy one. Otherwise the cost of exploring is charged to the actions before it.
+   * [Watkins's Q(lambda): Sutton and Barto 2018, 12.10]
+   */
+  readonly greedyReturns?: boolean
   readonly replay: PrioritisedReplay
   readonly episodes: Episodes
   /** Converts the actors' TD errors to the network's units. Absent if they are in those units already. */
@@ -44,13 +49,15 @@ export class ReplayFeed {
   readonly #episodes: Episodes
   readonly #transitions: NStepTransitions
   readonly #units: RewardUnits | undefined
+  readonly #greedyReturns: boolean
   /** For each row, the slots of its running episode's last steps. */
   readonly #recentSlots: readonly number[][]
 
-  constructor({ rows, nStep, gamma, replay, episodes, units }: ReplayFeedOptions) {
+  constructor({ rows, nStep, gamma, greedyReturns = false, replay, episodes, units }: ReplayFeedOptions) {
     this.#replay = replay
     this.#episodes = episodes
     this.#units = units
+    this.#greedyReturns = greedyReturns
     this.#recentSlots = Array.from({ length: rows }, () => [])
     this.#transitions = new NStepTransitions(rows, nStep, gamma, {
       transition: (slot, action, reward, discount, nextSlot, tdError) =>
@@ -79,7 +86,8 @@ export class ReplayFeed {
         hindsight?.follow(firstRow + i, this.#replay.pushed - 1)
         this.#replay.act(slot, actions, i)
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
-        if (held[i] !== 0 || (terminated[i] === 1 && this.#units?.countsSteps)) transitions.cut(firstRow + i, bestQ[i] ?? 0)
+        const explores = this.#greedyReturns && actionQ[i]! < bestQ[i]!
+        if (explores || held[i] !== 0 || (terminated[i] === 1 && this.#units?.countsSteps)) transitions.cut(firstRow + i, bestQ[i] ?? 0)
         if (held[i] === 0) transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
         const recent = this.#recentSlots[firstRow + i]!
         if (recent.push(slot) >= 2 * DISCARDED_STEPS) recent.splice(0, DISCARDED_STEPS)

@@ -76,7 +76,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
     requireOutput(network, 'advantage', actions)
     const episodes = new Episodes(all, settings.threshold, scheduledEpsilon(own, 0, horizonSteps) === null ? lowestThird(epsilons) : null)
     const batch = replayBatch(rows, observationSize, maskSize(environment))
-    const { byteObservations: bytes, priorityExponent: alpha, nStep } = own
+    const { byteObservations: bytes, priorityExponent: alpha, nStep, greedyReturns } = own
     const format = {
       kind: 'transitions',
       observationSize,
@@ -84,7 +84,8 @@ export class ApeX extends OffPolicy<Hyperparameters> {
       actions,
       ...(environment.actionMasks && { masked: true as const }),
     } as const
-    super(context, own, { environment, network, source, episodes, format, batch, alpha, rows: all, nStep, gamma, units })
+    const returns = { nStep, gamma, greedyReturns, units }
+    super(context, own, { environment, network, source, episodes, format, batch, biases: ['value/bias'], alpha, rows: all, ...returns })
     if (settings.experienceShare && !storesRaw) requireSharedScale(environment.moments)
     this.#scaling = scaling
     this.#units = units
@@ -141,7 +142,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
 
   #descend(): void {
     const { network, parameters } = this
-    const { batchSize: rows, importanceExponent, huberThreshold, targetPeriod } = this.settings
+    const { batchSize: rows, priorityExponent, importanceExponent, huberThreshold, targetPeriod } = this.settings
     const { observations, actions, rewards, discounts, nextObservations, nextMasks = null, weights } = this.#batch
 
     this.sample(importanceExponent)
@@ -165,9 +166,10 @@ export class ApeX extends OffPolicy<Hyperparameters> {
       this.update.apply(this.gradient)
     }
     const isTaken = this.update.iteration.updates > 0
-    if (!isTaken) this.#zeroOverflowingErrors()
-    this.prioritise(this.#tdErrors)
-    if (isTaken && ++this.updates % targetPeriod === 0) copyArena(this.target, parameters)
+    if (isTaken) this.countUpdate(this.#targets, discounts)
+    else this.#zeroOverflowingErrors()
+    if (priorityExponent > 0) this.prioritise(this.#tdErrors)
+    if (isTaken && this.updates % targetPeriod === 0) copyArena(this.target, parameters)
   }
 
   /**

@@ -17,6 +17,7 @@ export const HYPERPARAMETERS = {
   byteObservations: OFF_POLICY.byteObservations,
   demonstrationShare: OFF_POLICY.demonstrationShare,
   hindsight: OFF_POLICY.hindsight,
+  centreValues: OFF_POLICY.centreValues,
   normaliseBatches: {
     kind: 'boolean',
     initial: false,
@@ -24,6 +25,12 @@ export const HYPERPARAMETERS = {
     about: 'store raw observations, and normalise them when a batch is drawn; on by default for environments that are not built in',
   },
   nStep: { kind: 'integer', initial: 3, min: 1, max: 1_000, sb3: 'n_steps', about: 'steps of the n-step return' },
+  greedyReturns: {
+    kind: 'boolean',
+    initial: false,
+    added: true,
+    about: "end an n-step return before an exploring action, as Watkins's Q(lambda) does; off by default if another nStep is given",
+  },
   gamma: COMMON.gamma,
   priorityExponent: { kind: 'number', initial: 0.6, min: 0, max: 1, about: 'alpha of prioritised replay; 0: uniform' },
   importanceExponent: { kind: 'number', initial: 0.4, min: 0, max: 1, mutable: true, about: 'beta of the importance weights; 0: none' },

@@ -77,7 +77,8 @@ export class SAC extends OffPolicy<Hyperparameters> {
       actions: new Float32Array(rows * width),
     }
     const format = { kind: 'transitions', bytes: own.byteObservations, observationSize, actions: null, actionWidth: width } as const
-    super(context, own, { environment, network, source, episodes, format, batch, alpha: 0, rows: count, nStep: 1, gamma })
+    const biases = CRITICS.map((name) => `critics/${name}/bias`)
+    super(context, own, { environment, network, source, episodes, format, batch, biases, alpha: 0, rows: count, nStep: 1, gamma })
     this.#scaling = scaling
     this.#units = new RewardUnits(environment, gamma, 1)
     this.#critics = critics
@@ -139,7 +140,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
     if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.gradient)) return
     network.follow(target, parameters, targetShare)
     this.#criticStatistics.track()
-    this.updates++
+    this.countUpdate(this.#targets, this.#batch.discounts)
   }
 
   /**

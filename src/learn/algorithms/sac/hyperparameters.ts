@@ -29,6 +29,7 @@ export const HYPERPARAMETERS = {
     about: 'gradient steps over which the imitation of demonstrations fades, if half of horizonSteps has fewer. Set by demonstrations',
   },
   hindsight: OFF_POLICY.hindsight,
+  centreValues: OFF_POLICY.centreValues,
   gamma: COMMON.gamma,
   targetShare: {
     kind: 'number',
