@@ -50,7 +50,7 @@ const DIFFERENCES = `### Where the meaning differs
 | continuous actions | outside an entry and without a preset, bounded actions are rescaled to -1..1, and \`log_std_init\` is in those units |
 | \`AtariWrapper\` | a step is four frames in all, also in \`ALE/Pong-v5\`, where Stable-Baselines3 would add its four to the game's own |
 | A2C | RMSprop has the form of \`RMSpropTFLike\` |
-| DQN | it is double and dueling, and epsilon changes between rollouts. Outside an entry, replay is prioritised, and each environment has a fixed epsilon unless an \`exploration_*\` setting is given |
+| DQN | it is double and dueling, and epsilon changes between rollouts. Outside an entry, each environment has a fixed epsilon unless an \`exploration_*\` setting is given |
 `
 
 export function hyperparameterReference(): string {

@@ -162,7 +162,7 @@ test('a learner of such a task runs, with parts and with numbers between 100 and
 test('what the founder chose goes over it', () => {
   const choose = (choices: Partial<Task>, space: Box = vector) => planOverPreset(task(space, two, choices))
   assert.deepEqual(words(choose({ layers: [32], preset: 'classic' }).network.heads[0]!.layers), [32])
-  assert.deepEqual(words(choose({ layers: [32], algorithm: 'apex' }).network.torso), [32, 'norm'])
+  assert.deepEqual(words(choose({ layers: [32], algorithm: 'apex' }).network.heads[0]!.layers), [32, 'norm'])
   const pictures = camera(20, 20, 1)
   const convolutions: readonly LayerSpec[] = [{ kind: 'conv', filters: 4, kernel: 5, stride: 3, activation: 'relu' }]
   assert.deepEqual(words(choose({ convolutions }, pictures).network.torso), ['4x5/3'])

@@ -36,17 +36,17 @@ const RUNS = [
   ['a2c', 'CartPole-v1', 4_000, '96845125b16b', 'learning/ training/algorithms'],
   ['a3c', 'CartPole-v1', 4_000, 'bcb37295f8e8', 'learning/ training/algorithms'],
   ['impala', 'CartPole-v1', 4_000, 'f487ae193a4d', 'learning/ training/algorithms'],
-  ['apex', 'Small/Dispatch', 1_600, '00eab5086c37', 'training/apex training/invariance'],
-  ['sac', 'Small/Arm', 1_200, '475151f5239f', 'learning/sac training/invariance'],
+  ['apex', 'Small/Dispatch', 1_600, 'e802492067bb', 'training/apex training/invariance'],
+  ['sac', 'Small/Arm', 1_200, '7e53fef8e19b', 'learning/sac training/invariance'],
 ] as const
 
 async function digestOf(algo: string, env: string, steps: number, isStored = false) {
-  const set = isStored ? ['recipeVersion=1'] : []
-  const flags = { env, algo, set, seed: 1, cores: 1, actors: 0, deterministic: true, until: `steps=${steps}` }
+  const stored = algo === 'ppo' ? { set: ['recipeVersion=1'] } : { preset: 'modern-1' }
+  const flags = { env, algo, ...(isStored && stored), seed: 1, cores: 1, actors: 0, deterministic: true, until: `steps=${steps}` }
   const peer = await withSurvey(resolveSettings({ command: 'start', addresses: [], file: null, modules: [], randomSeed: 0, flags }))
   const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(1), 'digests')
   // No release has stored the length of an episode.
-  if (isStored) Reflect.deleteProperty(plan.algorithm!, 'episodeSteps')
+  if (isStored && algo === 'ppo') Reflect.deleteProperty(plan.algorithm!, 'episodeSteps')
   const learner = await createLearner(learnerSettings(plan, peer, 'digests', false))
   while (learner.steps < steps) learner.update()
   assert.ok(learner.updates > 0, 'the run is too short to learn')
@@ -80,3 +80,11 @@ test('the learning tests that a failure names exist', () => {
   const missing = RUNS.flatMap((run) => run[4].split(' ')).filter((part) => !files.some((path) => path.includes(part)))
   assert.deepEqual(missing, [])
 })
+
+for (const [algo, env, steps, expected] of [
+  ['apex', 'Small/Dispatch', 1_600, '00eab5086c37'],
+  ['sac', 'Small/Arm', 1_200, '475151f5239f'],
+] as const)
+  test(`the preset modern-1 of ${algo} learns what the defaults of 0.7.0 did`, async () => {
+    assert.equal(await digestOf(algo, env, steps, true), expected)
+  })

@@ -130,7 +130,7 @@ test('an initial policy decides between PPO and SAC, whatever a step takes', asy
 })
 
 /** What earlier releases chose without being asked. */
-const EARLIER = [{ preset: 'classic' }, { algo: 'sac' }, { set: ['recipeVersion=1'] }]
+const EARLIER = [{ preset: 'classic' }, { algo: 'sac' }, { algo: 'sac', preset: 'modern-1' }, { set: ['recipeVersion=1'] }]
 
 test('a rendezvous accepts the run of the same command from a faster or slower machine, or an earlier release', async () => {
   const fast = await surveyed({}, 0)
@@ -156,6 +156,29 @@ test('train continues a run of either defaults with the keywords that created it
     call([8])
     assert.throws(() => call([9]), /settings: the network or its wrappers differ/)
   }
+})
+
+test('the command that created a run of SAC or DQN in 0.7.0 still describes it', () => {
+  for (const flags of [
+    { env: ARM, algo: 'sac' },
+    { env: SWITCH, algo: 'dqn', set: ['gamma=0.9'] },
+    { env: 'CartPole-v1', algo: 'dqn', preset: 'modern' },
+  ]) {
+    const here = resolved(flags)
+    const meet = (more: Flags) => requireProposed(planned({ ...flags, preset: 'modern-1', ...more }), { newRun: runOf(here) }, here)
+    meet({})
+    assert.throws(() => meet({ set: ['gamma=0.5'] }), /settings: gamma is 0.5 there/)
+  }
+})
+
+test("a given n_steps has Stable-Baselines3's returns, unless greedy ones are asked for", () => {
+  const greedy = (...set: string[]) => planned({ env: SWITCH, algo: 'dqn', set }).algorithm.hyperparameters.greedyReturns
+  assert.deepEqual(
+    [greedy(), greedy('n_steps=4'), greedy('n_steps=3'), greedy('n_steps=3', 'greedyReturns=true')],
+    [true, true, undefined, true],
+  )
+  const settings = resolved({ env: SWITCH, algo: 'dqn', set: ['n_steps=3'] })
+  assert.deepEqual(manifestOf(reread(settings)), manifestOf(settings))
 })
 
 test('a saved dry run gives the same manifest, and its derived values stay derived', () => {

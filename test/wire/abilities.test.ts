@@ -59,9 +59,7 @@ test("each part of SAC's modern default is an ability, and the classic one needs
   }
   assert.deepEqual(await planned(), [[1, 0], undefined, false])
   assert.deepEqual(await planned('--set', 'actorPeriod=2'), [[1, 2], ['delayed-actor'], true])
-  assert.deepEqual(await planned('--preset', 'modern'), [
-    [1, 2],
-    ['batch-norm', 'delayed-actor', 'entropy-per-action', 'normalised-values', 'reported-ends'],
-    true,
-  ])
+  const first = ['batch-norm', 'delayed-actor', 'entropy-per-action', 'normalised-values', 'reported-ends']
+  assert.deepEqual(await planned('--preset', 'modern-1'), [[1, 2], first, true])
+  assert.deepEqual(await planned('--preset', 'modern'), [[1, 2], [...first, 'centred-values'].sort(), true])
 })

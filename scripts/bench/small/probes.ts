@@ -1,11 +1,12 @@
 /** Tasks for the ablation alone: each triggers a heuristic that none of the suite does. */
 import { boxSpace } from '../../../src/envs/spaces.ts'
 import type { BoxSpace } from '../../../src/envs/types.ts'
+import { sumOf } from '../../../src/util/numbers.ts'
 import { chance } from '../tasks/chance.ts'
 import { CONTROL } from './control.ts'
 import { dispatch } from './immediate.ts'
 import { maze, SPARSE } from './sparse.ts'
-import { changed, discrete, episodic, readings, type SmallTask } from './task.ts'
+import { changed, continuous, discrete, episodic, normal, readings, type SmallTask, times } from './task.ts'
 
 /** Dispatch, in which every instance gives one absurd value at its step 600, which no evaluation reaches. */
 function spiked(kind: 'reward' | 'observation'): SmallTask {
@@ -37,6 +38,24 @@ const SIDE = 8
 const IMAGE: BoxSpace = { ...boxSpace([SIDE, SIDE, 1], 0, 255), parts: [{ name: 'image', kind: 'picture', shape: [SIDE, SIDE, 1] }] }
 
 export const PROBES: Readonly<Record<string, SmallTask>> = {
+  /** Ten values drift, and each has an action that pushes it. Random actions are far worse than doing nothing. */
+  Linear: {
+    make: episodic(readings(10), continuous(10), (random) => {
+      const values = times(10, () => normal(random))
+      return {
+        look: () => values,
+        act(_first, _step, pushes) {
+          for (const [i, push] of pushes.entries()) values[i] = 0.95 * values[i]! + 0.5 * push + 0.1 * normal(random)
+          return -sumOf(values.map((value, i) => value ** 2 + 0.1 * pushes[i]! ** 2))
+        },
+      }
+    }),
+    maxEpisodeSteps: 50,
+    thousands: 40,
+    episodes: 32,
+    reference: (values) => values.map((value) => -1.45 * value),
+    idle: 0,
+  },
   /** Key, with a goal that even a curious policy seldom finds. */
   FarKey: {
     ...{ thousands: 60, episodes: 1, maxEpisodeSteps: 70, reference: 1, idle: 2 },

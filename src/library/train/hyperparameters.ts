@@ -25,6 +25,8 @@ export interface Hyperparameters {
   readonly bufferSize?: number
   /** Store observations, whole numbers up to 255, as bytes. */
   readonly byteObservations?: boolean
+  /** Move the last layer's bias to the level of the Q values, so that the weights learn only their differences. */
+  readonly centreValues?: boolean
   /** The time between checkpoints. */
   readonly checkpointSeconds?: number
   /** Epsilon of the clipped surrogate at the start of its linear schedule. */
@@ -84,6 +86,8 @@ export interface Hyperparameters {
   /** Steps of the schedule over which gamma rises to its value, where episodes are short. */
   readonly gammaWarmupSteps?: number
   readonly gradientSteps?: Value
+  /** End an n-step return before an exploring action, as Watkins's Q(lambda) does; off by default if another nStep is given. */
+  readonly greedyReturns?: boolean
   /** Hindsight experience replay (HER); on by default for goal-conditioned environments. */
   readonly hindsight?: boolean
   readonly horizonCounts?: Value
