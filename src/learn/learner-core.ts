@@ -250,6 +250,7 @@ export class LearnerCore {
     const { network, parameters } = this.#algorithm
     const { optimiser } = this.#algorithm.update
     network.add(parameters, delta)
+    this.#algorithm.mixed?.(delta)
     if (moments !== undefined) mixMoments(network, optimiser, moments)
     if (!this.#resetMoments) return
     for (const { data } of optimiser.moments) data.fill(0)

@@ -40,6 +40,21 @@ test('the bias of both networks settles at a fifth of reward / (1 - gamma), and 
   }
 })
 
+test("averaging moves the target network's bias too, and none of its weights", async () => {
+  const learner = await createLearner(defaultSettings('apex', { id: 'Toy/Tank', options: {} }, 1_000, {}, { layers: [8] }))
+  const { parameterCount, slices } = learner.description
+  const targetNow = () => {
+    const into = { parameters: new Float32Array(parameterCount), target: new Float32Array(parameterCount) }
+    learner.snapshot(into)
+    return into.target
+  }
+  const expected = targetNow()
+  expected[slices.find(({ name }) => name === 'value/bias')!.offset]! += 3
+  learner.mix(new Float32Array(parameterCount).fill(3))
+  assert.deepEqual(targetNow(), expected)
+  learner.dispose()
+})
+
 test('a network without the bias is not centred', async () => {
   assert.equal(CentredValues.of(await dueling(), ['critics/q1/bias']), null)
 })

@@ -90,6 +90,8 @@ export interface Algorithm {
   tune?(hyperparameters: LearnerSettings['algorithm']['hyperparameters']): void
   /** A new object with the statistics of the last update, under Stable-Baselines3's names (`train/policy_loss`, ...). */
   statistics(): Record<string, number>
+  /** Called after averaging with other peers has added `delta` [parameterCount] to the parameters. */
+  mixed?(delta: Float32Array): void
   /** Saves or restores all state other than parameters, target network, optimiser and episodes. `replay` includes the replay buffer. */
   state(fields: StateFields, replay: boolean): void
   dispose(): void

@@ -156,6 +156,10 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
     else this.sharing.update(errors)
   }
 
+  mixed(delta: Float32Array): void {
+    this.#centred?.followMix(delta, this.target)
+  }
+
   statistics(): Record<string, number> {
     const slots = this.sharing?.ownSlots ?? this.#replayed.slots
     const statistics = { 'replay/size': this.#replay.size, 'replay/sample_age': this.updates === 0 ? 0 : this.#replay.meanAge(slots) }

@@ -52,7 +52,7 @@ export class CentredValues {
     this.#discounts += meanOf(discounts)
     if (++this.#batches < PERIOD) return
     const canonical = this.#canonical
-    this.#network.read(parameters, canonical)
+    this.#network.read(target, canonical)
     const bias = meanOf(this.#offsets.map((offset) => canonical[offset]!))
     const shift = RATE * (centredBias(bias, this.#targets / PERIOD, this.#discounts / PERIOD) - bias)
     canonical.fill(0)
@@ -60,6 +60,16 @@ export class CentredValues {
     this.#network.add(parameters, canonical)
     this.#network.add(target, canonical)
     this.#batches = this.#targets = this.#discounts = 0
+  }
+
+  /**
+   * Repeats in the `target` network what averaging with other peers has added to the biases. `delta` has all parameters. A gap between the
+   * two networks' levels would be far larger than any TD error.
+   */
+  followMix(delta: Float32Array, target: Arena): void {
+    this.#canonical.fill(0)
+    for (const offset of this.#offsets) this.#canonical[offset] = delta[offset]!
+    this.#network.add(target, this.#canonical)
   }
 
   state(fields: StateFields): void {
