@@ -38,8 +38,9 @@ function has(value: unknown, placeholder: RegExp): boolean {
 }
 
 /**
- * What the instances with these options are used for. The default is a check. Instances whose options contain `{role}` are assumed to write
- * to paths of their own, so they may keep the new files that they write.
+ * Returns what the instances with these options are used for. The default role is `check`: an instance that only tests or inspects the
+ * environment. If the options contain `{role}`, each role is assumed to write to separate paths, so an evaluation may record its own logs
+ * and videos in new files.
  */
 export function useOf(options: Options): InstanceUse {
   return { role: 'check', ...(options[USE] as InstanceUse | undefined), ...(hasRole(options) && { keeps: 'new files' }) }

@@ -43,7 +43,7 @@ export interface LearnerSettings {
   readonly inEvalEnv?: true
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]
-  /** `opponent` has the same meaning as in `StatedEnvironment`. */
+  /** In a two-player game, returns are measured against `opponent`. If `opponent` is absent, they are measured against random play. */
   readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>>; readonly opponent?: string | undefined }
   /** Names of wrappers with their options, innermost first. */
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
@@ -75,11 +75,20 @@ export interface LearnerSettings {
   readonly memoryLimitBytes?: number | null | undefined
   /** The path of the file through which a callback's `set_attr` calls reach the training instances of a Python environment. */
   readonly attributesFile?: string
+  /**
+   * Protects the files that an environment writes, such as logs, from instances that do not train. With `yields`, such an instance stops
+   * instead of writing to a file that training writes. `note` is the path at which the first such conflict is recorded. `copies` is the
+   * folder into which a file is copied before such an instance empties the file.
+   */
   readonly files?: Pick<InstanceUse, 'yields' | 'note' | 'copies'>
-  /** True if the peer only follows the run. Its environments then count as checks, since a training peer may write the same files. */
+  /**
+   * True if the peer follows the run without training (`--observe`). Its environment instances then get the role `check` instead of
+   * `train`, to protect the log files that a training peer may write at the same paths.
+   */
   readonly observes?: boolean
   /** The number of peers that this peer expects to train with, itself included. If absent, it plans to train alone. */
   readonly members?: number
+  /** The names of the settings that the user gave explicitly. The automatic planning of workers and threads must not change them. */
   readonly chosen?: readonly Chosen[]
   /**
    * How the learner uses this machine's cores, as planned by the daemon's `Workers` port. If absent, environments are stepped as their

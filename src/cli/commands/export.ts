@@ -98,7 +98,8 @@ export const addExport: AddCommand = (program, { io }) => {
     const engine = needed
       ? await (await import('../../platform/node/modules/own-network.ts')).registerSavedNetwork(facts.network, network ?? null)
       : null
-    // An exported policy holds all that another format needs, so it is converted without loading its environment.
+    // `here` is the policy with the environment that it plays in on this machine. If the input is itself an exported file (`checkpoint` is
+    // null), that file holds all that another format needs, so the environment is not loaded.
     const here = swarm ?? (policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null)
     const { evaluation: ofMean, lacking } = await withProgress(io.err, (progress) =>
       exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null, episodes, progress }),

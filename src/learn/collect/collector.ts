@@ -32,6 +32,7 @@ import type { Signs } from './signs.ts'
 
 /** Counts steps and episodes: one call per step of all environments. */
 export interface EpisodeRecord {
+  /** Collects the symptoms of a run that does not learn, such as continuous actions that stay at their bounds. */
   readonly signs?: Signs
   record(rewards: Float32Array, terminated: Uint8Array, truncated: Uint8Array, team?: TeamStep, finalInfo?: FinalInfo): void
 }
@@ -72,8 +73,8 @@ export interface Turn {
 /** The part of collecting that differs between algorithms: how actions are chosen, and what is recorded with them. */
 export interface RolloutPolicy {
   /**
-   * Writes the actions of a step whose observations and masks are set. If external agents have already acted, the environment's `taken`
-   * replaces the policy's actions with theirs.
+   * Writes the actions of a step whose observations and masks are set. If the user's own program chooses the actions, the environment has a
+   * method `taken`. `act` calls that method to overwrite the policy's actions with those that the program really took.
    */
   act(step: ExperienceStep, turn: Turn): void
   /** Converts sampled `actions` to those that the environments receive. */

@@ -53,7 +53,8 @@ export function replicaRule(run: Run, { network }: PeerPorts, granted: Granted, 
       const { proof, ...shown } = decodeCredential(bytes, { run: run.id, author: peer, secret })
       trusted.note(peer, { ...shown, proved: proof === 'right' })
     }
-    // A `replica` must come from a trusted peer. A `requested replica` may come from any, if this peer has no means of trusting anybody.
+    // A replica must come from a trusted peer, with one exception. If this peer can trust nobody (it has neither the run's secret nor
+    // granted trust), it may copy the replica of the peer that the user chose (`requested replica`).
     return trusted.may(peer, 'give', isNamed ? 'requested replica' : 'replica')
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Stores the leases ("marks") on tab slots (places.ts) in IndexedDB, whose transactions are atomic across tabs. The alternatives do not
- * work: a write to localStorage reaches tabs in other processes late, and Web Locks need HTTPS. `openMarks` rejects if the browser provides
- * no storage.
+ * Each browser tab holds a lease ("mark") on a numbered slot ("place"), which gives the tab its peer identity and stored data (places.ts).
+ * This module stores the leases in IndexedDB, whose transactions are atomic across tabs. The alternatives do not work: a write to
+ * localStorage reaches tabs in other processes late, and Web Locks need HTTPS. `openMarks` rejects if the browser provides no storage.
  */
 import type { Mark, Marks } from './places.ts'
 

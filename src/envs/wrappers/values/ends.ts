@@ -12,6 +12,7 @@ import { LastObservations } from './last-observations.ts'
 import { watchedElements, writeSample } from './steps-left.ts'
 
 export interface EpisodeEnds {
+  /** The arrays that are saved and restored with the environment's state. */
   readonly memory: readonly StateArray[]
   /** Records one step, after which the rows' episodes have lasted `elapsed` steps. Returns whether the lengths of episodes have varied. */
   measure(out: VectorBuffers, elapsed: Int32Array): boolean
@@ -45,7 +46,10 @@ export class ReportedEnds implements EpisodeEnds {
   readonly #last: LastObservations
   #hasHinted = false
 
-  /** `horizon` receives the samples from which steps-left.ts estimates an episode's step from an observation. */
+  /**
+   * `horizon` accumulates statistics of observations and their step numbers. steps-left.ts uses those statistics to estimate, from an
+   * observation, how many steps of the episode have passed.
+   */
   constructor(inner: VectorEnvironment, horizon: RunningMoments, training: Training) {
     this.#inner = inner
     this.#horizon = horizon
@@ -53,7 +57,8 @@ export class ReportedEnds implements EpisodeEnds {
     this.#width = inner.observationSpace.low.length
     this.#watched = watchedElements(this.#width)
     this.#sample = new Float64Array(horizon.size)
-    // A position in a Sequence may hold another item at each step, so the range of its values says nothing.
+    // `#last` looks for an observation element that behaves like a step counter. The elements of a Sequence space are left out, because a
+    // position in a Sequence may hold a different item at each step.
     const sequences = spansOf(inner.observationSpace).filter(({ rows }) => rows?.isSequence)
     this.#last = new LastObservations(this.#watched.filter((at) => !sequences.some(({ from, size }) => at >= from && at < from + size)))
   }

@@ -1,9 +1,10 @@
 /**
  * Gives the policy a different learning rate from the value head's within one optimiser step. Shared layers count as the policy's.
  *
- * Two parts of a network for table observations (docs/networks.md) learn more slowly still. One is the ordinary dense head, for the outputs
- * that the table's rows also compute with their shared weights. The other is the layer that reads the table as a flat vector (its flat
- * copy).
+ * A table is an observation with one row for each thing, such as a job, and all its rows pass through the same layers (docs/networks.md).
+ * Each row may compute outputs of its own, which are added to those of the ordinary dense head. Two parts of such a network learn more
+ * slowly than the rest of the policy: the dense head's weights for those outputs (BESIDE_ROWS), and the layer that reads the whole table as
+ * a flat vector (FLAT_COPY).
  */
 import type { Arena, EngineNetwork } from '../../../engines/engine.ts'
 import type { DenseLayer } from '../../../engines/layout/layers.ts'
@@ -59,8 +60,10 @@ export class PolicyRate {
   }
 
   /**
-   * Runs `step`, and scales its change to the policy by `warmth` (below 1 during the critic's warm-up). If `adapted` is not null, the
-   * change is also scaled by that factor, or by `logStdRate` for the log standard deviation. Returns the result of `step`.
+   * Runs the optimiser step `step`, and scales the resulting change of the policy's parameters by `warmth`, which is below 1 during the
+   * critic's warm-up. `adapted` is the factor by which `adaptiveKl` adjusts the policy's learning rate, or null without `adaptiveKl`. If
+   * `adapted` is not null, the change is also scaled by `adapted`, or by `logStdRate` for the log standard deviation. Returns the result of
+   * `step`.
    */
   scaled(adapted: number | null, warmth: number, step: () => boolean): boolean {
     const factorOf = (owner: number) => {

@@ -95,8 +95,9 @@ export class Inbox {
   }
 
   /**
-   * Replaces the learner's raw change `due` with `sent`, the weighted and quantised change that was published. A synchronous group applies
-   * the mean of its members' deltas, so `sent` is multiplied by the number of `members`.
+   * Replaces the learner's raw change `due` with `sent`, the weighted and quantised change that was published. All members of a group make
+   * the same change, and each member publishes only 1 / `members` of that change. `sent` is therefore multiplied by `members`, to match the
+   * sum that peers outside the group receive. Without a group, `members` is 1.
    */
   takeOwn(due: Float32Array, sent: Float32Array, members: number): void {
     for (const sum of [this.replica, this.pending]) arrayMaths().axpy(sum, members, sent)
