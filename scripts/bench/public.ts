@@ -1,5 +1,6 @@
 /**
  * The defaults beside Stable-Baselines3 on 22 environments that other people wrote. `quarter` is Grapevine with a quarter of the steps.
+ * `--algo sac` or `--algo dqn` compares that algorithm of both libraries, on the environments whose actions both support.
  * Runs in public/stored.jsonl are not repeated; delete the rival's there to time it on your machine. It needs public/requirements.txt.
  */
 import { execFile } from 'node:child_process'
@@ -34,15 +35,16 @@ const SEEN = [
 /** Grapevine first ran on these after its recipe was fixed. */
 const UNSEEN = ['Pusher', 'Reservoir', 'FourRoom', 'HigherLower']
 
-interface PublicRun extends Run<'steps' | 'python'> {
+interface PublicRun extends Run<'algo' | 'steps' | 'python'> {
   readonly task: string
   readonly player: 'grapevine' | 'sb3' | 'random' | 'reference'
   /** The share of the steps that the player trains for. One that does not train has the same result with every seed. */
   readonly share: number
 }
 
-async function measure({ task, player, share, steps, seed, python }: PublicRun): Promise<Result> {
-  const words = [task, player, Math.round(share * steps), share === 0 ? 1 : seed].map(String)
+async function measure({ task, player, algo, share, steps, seed, python }: PublicRun): Promise<Result> {
+  const ofAlgorithm = share === 0 || algo === 'ppo' ? [] : [algo]
+  const words = [task, player, Math.round(share * steps), share === 0 ? 1 : seed, ...ofAlgorithm].map(String)
   const lines = readFileSync(join(import.meta.dirname, 'public/stored.jsonl'), 'utf8')
     .trimEnd()
     .split('\n')
@@ -55,12 +57,12 @@ async function measure({ task, player, share, steps, seed, python }: PublicRun):
     env,
   })
   const { missing, ...figures } = JSON.parse(stdout.split('\n').findLast((line) => line.startsWith('{'))!)
-  if (missing !== undefined) console.error(`${task} is left out, because it cannot be made: ${missing}`)
+  if (missing !== undefined) console.error(`${task} is left out, because ${missing}`)
   return { figures }
 }
 
 export const study: Study<PublicRun> = {
-  setup: { steps: 100_000, python: 'python3', player: 'grapevine', share: 1 },
+  setup: { algo: 'ppo', steps: 100_000, python: 'python3', player: 'grapevine', share: 1 },
   tasks: Object.fromEntries([...SEEN, ...UNSEEN].map((task) => [task, { task }])),
   sides: {
     sb3: { player: 'sb3' },

@@ -19,26 +19,30 @@ async function dueling() {
   return engine.build(duelingNetwork({ torso: [], head: [] }, observationSpace, actionSpace), 1)
 }
 
-test('the bias of both networks settles at a fifth of reward / (1 - gamma), and no other parameter moves', async () => {
-  const network = await dueling()
-  const [online, target] = [network.allocate(), network.allocate()]
-  const centred = CentredValues.of(network, ['value/bias'])!
-  const at = network.slices.find(({ name }) => name === 'value/bias')!.offset
-  const values = new Float32Array(network.parameterCount)
-  for (let update = 0; update < 2_000; update++) {
-    network.read(target, values)
-    centred.follow(Float32Array.of(1 + 0.99 * values[at]!), Float32Array.of(0.99), online, target)
-  }
-  for (const arena of [online, target]) {
-    network.read(arena, values)
-    assertClose(
-      values,
-      values.map((_, i) => (i === at ? 20 : 0)),
-      1e-2,
-      1e-3,
-    )
-  }
-})
+for (const [lengthsVary, bias, where] of [
+  [false, 20, 'a fifth of reward / (1 - gamma)'],
+  [true, 2, '2 where episodes can end early'],
+] as const)
+  test(`the bias of both networks settles at ${where}, and no other parameter moves`, async () => {
+    const network = await dueling()
+    const [online, target] = [network.allocate(), network.allocate()]
+    const centred = CentredValues.of(network, ['value/bias'])!
+    const at = network.slices.find(({ name }) => name === 'value/bias')!.offset
+    const values = new Float32Array(network.parameterCount)
+    for (let update = 0; update < 2_000; update++) {
+      network.read(target, values)
+      centred.follow(Float32Array.of(1 + 0.99 * values[at]!), Float32Array.of(0.99), lengthsVary, online, target)
+    }
+    for (const arena of [online, target]) {
+      network.read(arena, values)
+      assertClose(
+        values,
+        values.map((_, i) => (i === at ? bias : 0)),
+        1e-2,
+        1e-3,
+      )
+    }
+  })
 
 test("averaging moves the target network's bias too, and none of its weights", async () => {
   const learner = await createLearner(defaultSettings('apex', { id: 'Toy/Tank', options: {} }, 1_000, {}, { layers: [8] }))

@@ -1,4 +1,6 @@
-"""Stable-Baselines3 as a careful user sets it up: PPO's defaults, 8 environments, VecNormalize, actions from -1 to 1, and masks."""
+"""
+Stable-Baselines3 as a careful user sets it up: its defaults, VecNormalize, and actions from -1 to 1. PPO has 8 environments and masks.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +12,7 @@ import numpy as np
 import torch
 from environments import Env, make, mask_of
 from sb3_contrib import MaskablePPO
-from stable_baselines3 import PPO
+from stable_baselines3 import DQN, PPO, SAC
 from stable_baselines3.common.vec_env import DummyVecEnv, VecNormalize
 
 ENVIRONMENTS = 8
@@ -45,7 +47,7 @@ class Prepared(gym.ObservationWrapper[Any, Any, Any]):
         return self.mask
 
 
-def train(name: str, steps: int, seed: int) -> Callable[[Any], Any]:
+def train(name: str, steps: int, seed: int, algo: str) -> Callable[[Any], Any]:
     torch.set_num_threads(1)
     # Both only cost time with so small a network.
     torch.distributions.Distribution.set_default_validate_args(False)
@@ -53,9 +55,10 @@ def train(name: str, steps: int, seed: int) -> Callable[[Any], Any]:
     env = Prepared(make(name))
     env.reset()
     is_one_hot = isinstance(env.env.observation_space, gym.spaces.Discrete)
-    vector = VecNormalize(DummyVecEnv([lambda: Prepared(make(name))] * ENVIRONMENTS), norm_obs=not is_one_hot)
-    algorithm = PPO if env.mask is None else MaskablePPO
-    model = algorithm("MlpPolicy", vector, n_steps=ROLLOUT // ENVIRONMENTS, seed=seed, device="cpu").learn(steps)
+    count, options = (ENVIRONMENTS, {"n_steps": ROLLOUT // ENVIRONMENTS}) if algo == "ppo" else (1, {})
+    vector = VecNormalize(DummyVecEnv([lambda: Prepared(make(name))] * count), norm_obs=not is_one_hot)
+    algorithms: dict[str, Any] = {"ppo": PPO if env.mask is None else MaskablePPO, "sac": SAC, "dqn": DQN}
+    model = algorithms[algo]("MlpPolicy", vector, seed=seed, device="cpu", **options).learn(steps)
 
     def act(observation: Any) -> Any:
         normalised = vector.normalize_obs(env.observation(observation))

@@ -1,7 +1,7 @@
 """
 One run of the public suite on one core, judged with greedy actions in a plain Gymnasium loop. Its last line is JSON. Linux only.
 
-    python run.py NAME grapevine|sb3|random|reference STEPS SEED
+    python run.py NAME grapevine|sb3|random|reference STEPS SEED [ppo|sac|dqn]
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ def play(env: Env, act: Callable[[Any], Any]) -> dict[str, float]:
     return {"greedy": float(f"{np.mean(returns):.5g}"), "error": float(f"{np.std(returns) / len(returns) ** 0.5:.2g}")}
 
 
-def measure(env: Env, name: str, side: str, steps: int, seed: int) -> dict[str, Any]:
+def measure(env: Env, name: str, side: str, steps: int, seed: int, algo: str) -> dict[str, Any]:
     if side == "reference":
         reference = SUITE[name][1]
         return play(env, reference) if callable(reference) else {"greedy": reference}
@@ -58,24 +58,34 @@ def measure(env: Env, name: str, side: str, steps: int, seed: int) -> dict[str, 
     if side == "sb3":
         import rival
 
-        act = rival.train(name, steps, seed)
+        act = rival.train(name, steps, seed, algo)
         return {"cpuSeconds": cpu_seconds(), **play(env, act)}
     import grapevine
 
     with tempfile.TemporaryDirectory() as folder:
-        policy = grapevine.train(functools.partial(make, name), steps, seed=seed, cores=1, data_dir=folder, eval_every=0, verbose=False)
+        maker = functools.partial(make, name)
+        policy = grapevine.train(maker, steps, algo=algo, seed=seed, cores=1, data_dir=folder, eval_every=0, verbose=False)
     return {"cpuSeconds": cpu_seconds(), **play(env, lambda seen: policy.predict(seen, deterministic=True)[0])}
 
 
-def main(name: str, side: str, steps: str, seed: str) -> dict[str, Any]:
+def suits(env: Env, algo: str) -> bool:
+    """Whether both libraries can train `algo` on `env`. Stable-Baselines3's DQN has no action masks."""
+    if algo == "dqn":
+        return isinstance(env.action_space, gym.spaces.Discrete) and mask_of(env.reset()[0]) is None
+    return algo == "ppo" or isinstance(env.action_space, gym.spaces.Box)
+
+
+def main(name: str, side: str, steps: str, seed: str, algo: str = "ppo") -> dict[str, Any]:
     # A worker that outlives its parent becomes a child of this process, so that its CPU time counts.
     ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     warnings.simplefilter("ignore")
     try:
         env = make_judged(name)
     except (ImportError, gym.error.Error) as error:
-        return {"missing": str(error)}
-    return measure(env, name, side, int(steps), int(seed))
+        return {"missing": f"it cannot be made: {error}"}
+    if not suits(env, algo):
+        return {"missing": f"its actions do not suit {algo}"}
+    return measure(env, name, side, int(steps), int(seed), algo)
 
 
 if __name__ == "__main__":

@@ -58,6 +58,7 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
   readonly #replayed: ReplayBatch<Actions>
   readonly #feed: ReplayFeed
   readonly #centred: CentredValues | null
+  readonly #values: TrainingVector['values']
   /** The updates that the collected steps call for (`updatesPerStep`) and that have not been made yet. */
   #due = 0
   /** The updates that other peers' steps have called for since this peer's last rollout. */
@@ -82,6 +83,7 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
     const capacity = requireCapacity(settings.algorithm.id, own.replayCapacity, rows, nStep)
     this.#replay = new PrioritisedReplay({ ...shapeOf(format), capacity, alpha, hindsight: this.#goals })
     this.#feed = new ReplayFeed({ ...parts, replay: this.#replay })
+    this.#values = parts.environment.values
     this.#centred = own.centreValues ? CentredValues.of(network, parts.biases) : null
     this.demonstrated = DemonstratedRows.of(settings, batch, { ...own, nStep, gamma, countsSteps: units?.countsSteps === true })
     this.#replayed = this.demonstrated?.rest ?? batch
@@ -145,7 +147,8 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
   /** Counts an update that was made towards `targets`, whose discounts were `discounts`. */
   protected countUpdate(targets: Float32Array, discounts: Float32Array): void {
     this.updates++
-    this.#centred?.follow(targets, discounts, this.parameters, this.target)
+    // Without the wrapper normaliseValues, nothing watches the lengths of episodes, so they may vary.
+    this.#centred?.follow(targets, discounts, this.#values?.lengthsVary ?? true, this.parameters, this.target)
   }
 
   /** Updates the replay priorities from the batch's TD errors. */

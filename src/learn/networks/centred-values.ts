@@ -23,6 +23,12 @@ const LEVEL_SHARE = 0.2
 /** The least mean of 1 - discount by which the level is computed. It limits the shifts where gamma is 1. */
 const LEAST_LEAK = 1e-3
 
+/**
+ * The largest bias where the lengths of episodes vary, in standard deviations of the return. There the level is compared with the value of
+ * ending an episode. Overestimated values would raise it above a goal's reward, and the policy would then avoid the goal.
+ */
+const MOST_BESIDE_ENDS = 2
+
 const FIELD = 'centredValues'
 
 export class CentredValues {
@@ -46,15 +52,20 @@ export class CentredValues {
     this.#canonical = new Float32Array(network.parameterCount)
   }
 
-  /** Counts the `targets` and `discounts`, [n] each, of an update that was made, and shifts the biases if a shift is due. */
-  follow(targets: Float32Array, discounts: Float32Array, parameters: Arena, target: Arena): void {
+  /**
+   * Counts the `targets` and `discounts`, [n] each, of an update that was made, and shifts the biases if a shift is due.
+   * `lengthsVary` says whether episodes have had different lengths.
+   */
+  follow(targets: Float32Array, discounts: Float32Array, lengthsVary: boolean, parameters: Arena, target: Arena): void {
     this.#targets += meanOf(targets)
     this.#discounts += meanOf(discounts)
     if (++this.#batches < PERIOD) return
     const canonical = this.#canonical
     this.#network.read(target, canonical)
     const bias = meanOf(this.#offsets.map((offset) => canonical[offset]!))
-    const shift = RATE * (centredBias(bias, this.#targets / PERIOD, this.#discounts / PERIOD) - bias)
+    const most = lengthsVary ? MOST_BESIDE_ENDS : Number.POSITIVE_INFINITY
+    const goal = Math.max(-most, Math.min(most, centredBias(bias, this.#targets / PERIOD, this.#discounts / PERIOD)))
+    const shift = RATE * (goal - bias)
     canonical.fill(0)
     for (const offset of this.#offsets) canonical[offset] = shift
     this.#network.add(parameters, canonical)
