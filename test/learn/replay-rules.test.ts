@@ -19,9 +19,9 @@ async function dueling() {
   return engine.build(duelingNetwork({ torso: [], head: [] }, observationSpace, actionSpace), 1)
 }
 
-for (const [lengthsVary, bias, where] of [
+for (const [hasTerminated, bias, where] of [
   [false, 20, 'a fifth of reward / (1 - gamma)'],
-  [true, 2, '2 where episodes can end early'],
+  [true, 2, '2 where episodes terminate'],
 ] as const)
   test(`the bias of both networks settles at ${where}, and no other parameter moves`, async () => {
     const network = await dueling()
@@ -31,7 +31,7 @@ for (const [lengthsVary, bias, where] of [
     const values = new Float32Array(network.parameterCount)
     for (let update = 0; update < 2_000; update++) {
       network.read(target, values)
-      centred.follow(Float32Array.of(1 + 0.99 * values[at]!), Float32Array.of(0.99), lengthsVary, online, target)
+      centred.follow(Float32Array.of(1 + 0.99 * values[at]!), Float32Array.of(0.99), hasTerminated, online, target)
     }
     for (const arena of [online, target]) {
       network.read(arena, values)

@@ -147,8 +147,8 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
   /** Counts an update that was made towards `targets`, whose discounts were `discounts`. */
   protected countUpdate(targets: Float32Array, discounts: Float32Array): void {
     this.updates++
-    // Without the wrapper normaliseValues, nothing watches the lengths of episodes, so they may vary.
-    this.#centred?.follow(targets, discounts, this.#values?.lengthsVary ?? true, this.parameters, this.target)
+    // Without the wrapper normaliseValues, nothing counts terminations, so they are assumed.
+    this.#centred?.follow(targets, discounts, this.#values?.hasTerminated ?? true, this.parameters, this.target)
   }
 
   /** Updates the replay priorities from the batch's TD errors. */

@@ -24,8 +24,8 @@ const LEVEL_SHARE = 0.2
 const LEAST_LEAK = 1e-3
 
 /**
- * The largest bias where the lengths of episodes vary, in standard deviations of the return. There the level is compared with the value of
- * ending an episode. Overestimated values would raise it above a goal's reward, and the policy would then avoid the goal.
+ * The largest bias once an episode has terminated, in standard deviations of the return. The level is then compared with the value 0 of an
+ * ended episode. Overestimated values would raise the level above a goal's reward, and the policy would avoid the goal.
  */
 const MOST_BESIDE_ENDS = 2
 
@@ -54,16 +54,16 @@ export class CentredValues {
 
   /**
    * Counts the `targets` and `discounts`, [n] each, of an update that was made, and shifts the biases if a shift is due.
-   * `lengthsVary` says whether episodes have had different lengths.
+   * `hasTerminated` says whether any episode has terminated.
    */
-  follow(targets: Float32Array, discounts: Float32Array, lengthsVary: boolean, parameters: Arena, target: Arena): void {
+  follow(targets: Float32Array, discounts: Float32Array, hasTerminated: boolean, parameters: Arena, target: Arena): void {
     this.#targets += meanOf(targets)
     this.#discounts += meanOf(discounts)
     if (++this.#batches < PERIOD) return
     const canonical = this.#canonical
     this.#network.read(target, canonical)
     const bias = meanOf(this.#offsets.map((offset) => canonical[offset]!))
-    const most = lengthsVary ? MOST_BESIDE_ENDS : Number.POSITIVE_INFINITY
+    const most = hasTerminated ? MOST_BESIDE_ENDS : Number.POSITIVE_INFINITY
     const goal = Math.max(-most, Math.min(most, centredBias(bias, this.#targets / PERIOD, this.#discounts / PERIOD)))
     const shift = RATE * (goal - bias)
     canonical.fill(0)
