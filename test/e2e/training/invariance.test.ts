@@ -17,14 +17,7 @@ const UNITS: Record<string, Changes> = {
 const LEARNERS = {
   ppo: (changes: Changes) => tankScore('ppo', changes, 40_000),
   apex: (changes: Changes) => tankScore('apex', changes, 8_000, { batchSize: 32, targetPeriod: 50 }, { layers: [24, 24] }),
-  sac: (changes: Changes) =>
-    tankScore(
-      'sac',
-      { ...changes, continuous: true },
-      4_000,
-      { learningStarts: 400, batchSize: 32, targetShare: 0.05 },
-      { layers: [24, 24] },
-    ),
+  sac: (changes: Changes) => tankScore('sac', { ...changes, continuous: true }, 8_000, { learningStarts: 400 }, { layers: [24, 24] }),
 }
 
 for (const [algorithm, learn] of Object.entries(LEARNERS)) {
