@@ -6,18 +6,27 @@ import { type Changes, GOOD_SCORE, tankScore } from '../../support/tank.ts'
 /** Scores within this distance are the same: it is under a tenth of what there is to learn. */
 const SAME = 0.02
 
+/** An end that no observation announces is noise in the critic's targets. SAC's centred critics lose more to that noise than the others. */
+const COST_OF_HIDDEN_END = { ppo: SAME, apex: SAME, sac: 0.05 }
+
 const UNITS: Record<string, Changes> = {
   'rewards times 1e-4': { rewardScale: 1e-4 },
   'rewards times 1e4': { rewardScale: 1e4 },
   'a constant added to rewards': { rewardOffset: 1_000 },
-  'a constant taken from rewards, in episodes that terminate': { rewardOffset: -1_000, terminates: true },
   'observations scaled and shifted': { observationScale: 1_000, observationOffset: -50_000 },
 }
 
 const LEARNERS = {
   ppo: (changes: Changes) => tankScore('ppo', changes, 40_000),
   apex: (changes: Changes) => tankScore('apex', changes, 8_000, { batchSize: 32, targetPeriod: 50 }, { layers: [24, 24] }),
-  sac: (changes: Changes) => tankScore('sac', { ...changes, continuous: true }, 8_000, { learningStarts: 400 }, { layers: [24, 24] }),
+  sac: (changes: Changes) =>
+    tankScore(
+      'sac',
+      { ...changes, continuous: true },
+      4_000,
+      { learningStarts: 400, batchSize: 32, targetShare: 0.05 },
+      { layers: [24, 24] },
+    ),
 }
 
 for (const [algorithm, learn] of Object.entries(LEARNERS)) {
@@ -34,6 +43,13 @@ for (const [algorithm, learn] of Object.entries(LEARNERS)) {
         assert.ok(Math.abs(score - usual) < SAME, `score ${score} against ${usual}`)
         assert.equal(absurd, undefined)
       })
+
+    test('a constant taken from rewards, in episodes that terminate', async () => {
+      const [plain, shifted] = [await learn({ terminates: true }), await learn({ rewardOffset: -1_000, terminates: true })]
+      assert.ok(Math.abs(shifted.score - plain.score) < SAME, `score ${shifted.score} against ${plain.score}`)
+      assert.ok(usual - shifted.score < COST_OF_HIDDEN_END[algorithm as keyof typeof LEARNERS], `score ${shifted.score} against ${usual}`)
+      assert.equal(shifted.absurd, undefined)
+    })
 
     for (const [kind, changes] of Object.entries({ reward: { absurdRewardAt: 300 }, observation: { absurdObservationAt: 300 } }))
       test(`one absurd ${kind}`, async () => {

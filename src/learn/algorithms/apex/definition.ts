@@ -8,7 +8,7 @@ import presets from './presets.json' with { type: 'json' }
 export const apex: AlgorithmDefinition<Hyperparameters> = {
   id: 'apex',
   aliases: ['dqn'],
-  about: 'Ape-X (distributed DQN): off-policy, double dueling Q-learning with prioritised replay and one epsilon per environment.',
+  about: 'Ape-X (distributed DQN): off-policy, double dueling Q-learning with n-step returns and one epsilon per environment.',
   hyperparameters: HYPERPARAMETERS,
   conversions: CONVERSIONS,
   sb3: SB3,
