@@ -10,6 +10,9 @@ import type { Row, Study } from './runner/study.ts'
 
 const THRESHOLD = -5
 
+/** The gain depends on the return that is asked for, so two easier thresholds stand beside the main one. */
+const OTHER_THRESHOLDS = { secondsToEasy: -8, secondsToMiddle: -6 }
+
 /** The seconds between two points of the picture. */
 const PLOTTED_SECONDS = 16
 
@@ -24,11 +27,12 @@ export const study: Study<RaceRun> = {
     ...{ times: SWARM_STEPS, flags: { 'set.maxStepsPerSecond': '100' } },
   },
   sides: { one: { peers: 1, times: 1 }, gossip: { address: LISTEN, flags: { listen: LISTEN } }, group: { flags: { listen: LISTEN } } },
-  seeds: { first: 1, count: 3 },
+  seeds: { first: 1_190, count: 3 },
   figure: { name: 'seconds', better: 'lower' },
   async measure(run) {
     const result = await measureRace(run)
-    return { ...result, figures: { seconds: secondsTo(THRESHOLD, result), ...result.figures } }
+    const others = Object.entries(OTHER_THRESHOLDS).map(([name, threshold]) => [name, secondsTo(threshold, result)])
+    return { ...result, figures: { seconds: secondsTo(THRESHOLD, result), ...Object.fromEntries(others), ...result.figures } }
   },
   overall: (rows) => ({
     text: '',

@@ -1,7 +1,8 @@
 /**
- * The defaults beside Stable-Baselines3 on 22 environments that other people wrote. `quarter` is Grapevine with a quarter of the steps.
+ * The defaults beside Stable-Baselines3 on 26 environments that other people wrote.
  * `--algo sac` or `--algo dqn` compares that algorithm of both libraries, on the environments whose actions both support.
- * Runs in public/stored.jsonl are not repeated; delete the rival's there to time it on your machine. It needs public/requirements.txt.
+ * Runs in public/stored.jsonl are not repeated, and have no CPU time. Delete the rival's runs there to time it on your machine.
+ * It needs public/requirements.txt.
  */
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -31,20 +32,27 @@ const SEEN = [
   'LavaGap',
   'Swimmer',
   'Aircraft',
+  'Pusher',
+  'Reservoir',
+  'FourRoom',
+  'HigherLower',
 ]
 /** Grapevine first ran on these after its recipe was fixed. */
-const UNSEEN = ['Pusher', 'Reservoir', 'FourRoom', 'HigherLower']
+const UNSEEN = ['Blackjack', 'Obstacles', 'Motorboat', 'Resources']
+
+/** Added to Grapevine's seeds, because lower seeds had a part in choosing its defaults. The rival's stored runs keep their seeds. */
+const UNUSED_SEEDS = 1_180
 
 interface PublicRun extends Run<'algo' | 'steps' | 'python'> {
   readonly task: string
   readonly player: 'grapevine' | 'sb3' | 'random' | 'reference'
-  /** The share of the steps that the player trains for. One that does not train has the same result with every seed. */
-  readonly share: number
 }
 
-async function measure({ task, player, algo, share, steps, seed, python }: PublicRun): Promise<Result> {
-  const ofAlgorithm = share === 0 || algo === 'ppo' ? [] : [algo]
-  const words = [task, player, Math.round(share * steps), share === 0 ? 1 : seed, ...ofAlgorithm].map(String)
+async function measure({ task, player, algo, steps, seed, python }: PublicRun): Promise<Result> {
+  const isTrained = player === 'grapevine' || player === 'sb3'
+  const ownSeed = player === 'grapevine' ? UNUSED_SEEDS + seed : seed
+  const training = isTrained ? [steps, ownSeed, ...(algo === 'ppo' ? [] : [algo])] : [0, 1]
+  const words = [task, player, ...training].map(String)
   const lines = readFileSync(join(import.meta.dirname, 'public/stored.jsonl'), 'utf8')
     .trimEnd()
     .split('\n')
@@ -62,14 +70,13 @@ async function measure({ task, player, algo, share, steps, seed, python }: Publi
 }
 
 export const study: Study<PublicRun> = {
-  setup: { algo: 'ppo', steps: 100_000, python: 'python3', player: 'grapevine', share: 1 },
+  setup: { algo: 'ppo', steps: 100_000, python: 'python3', player: 'grapevine' },
   tasks: Object.fromEntries([...SEEN, ...UNSEEN].map((task) => [task, { task }])),
   sides: {
     sb3: { player: 'sb3' },
     grapevine: {},
-    quarter: { share: 0.25 },
-    random: { player: 'random', share: 0 },
-    reference: { player: 'reference', share: 0 },
+    random: { player: 'random' },
+    reference: { player: 'reference' },
   },
   seeds: { first: 1, count: 3 },
   figure: { name: 'greedy', better: 'higher' },

@@ -35,10 +35,10 @@ class JobShop(gym.Env[Any, Any]):
         return {"action_mask": observation["action_mask"].astype(np.int8), "jobs": observation["real_obs"].astype(np.float32)}
 
 
-def lava_gap() -> Env:
+def grid_image(name: str) -> Env:
     from minigrid.wrappers import ImgObsWrapper
 
-    return ImgObsWrapper(gym.make("MiniGrid-LavaGapS6-v0"))
+    return ImgObsWrapper(gym.make(name))
 
 
 def flappy() -> Env:
@@ -57,6 +57,11 @@ def summed(name: str, **arguments: Any) -> Env:
 
 def flap_near_lower_pipe(o: Any) -> int:
     return int(o[9] > (o[2] if o[0] > 0.02 else o[5]) - 0.07)
+
+
+def steer_to_target(o: Any) -> Any:
+    error = (o[3] - o[1] + np.pi) % (2 * np.pi) - np.pi
+    return np.clip([-2 * error], -1, 1)
 
 
 def best_allowed(o: Any, scores: Any) -> int:
@@ -79,7 +84,7 @@ SUITE: dict[str, tuple[str | Callable[[], Env], float | Callable[[Any], Any]]] =
     "VMPacking": ("or_gymnasium:VMPacking-v0", lambda o: int(np.argmax(o["action_mask"]))),
     "LaneKeeping": ("highway_env:lane-keeping-v0", lambda o: np.clip([0.1, 1, 0, 0] @ (o["reference_state"] - o["state"]), -1, 1)),
     "Forex": ("gym_anytrading:forex-v0", lambda o: int(o[-1, 1] < 0)),
-    "LavaGap": (lava_gap, 1),
+    "LavaGap": (lambda: grid_image("MiniGrid-LavaGapS6-v0"), 1),
     "Swimmer": ("Swimmer-v5", 360),
     "Aircraft": ("jsbgym:C172-HeadingControlTask-Shaping.STANDARD-NoFG-v0", 300),
     "InvNetwork": ("gym_invmgmt:GymInvMgmt/MultiEchelon-v0", lambda _: np.full(11, 5.0)),
@@ -87,6 +92,10 @@ SUITE: dict[str, tuple[str | Callable[[], Env], float | Callable[[Any], Any]]] =
     "Reservoir": (lambda: summed("water-reservoir-v0", normalized_action=True), lambda o: np.minimum(1, 50 / np.maximum(o, 1))),
     "FourRoom": (lambda: summed("four-room-v0"), 15),
     "HigherLower": ("popgym:popgym-HigherLowerEasy-v0", lambda card: int(card > 6)),
+    "Blackjack": ("Blackjack-v1", lambda o: int(o[0] < (18 if o[2] else 13 if 2 <= o[1] <= 6 else 17))),
+    "Obstacles": (lambda: grid_image("MiniGrid-Dynamic-Obstacles-6x6-v0"), 1),
+    "Motorboat": ("gym_sailing:Motorboat-v0", steer_to_target),
+    "Resources": (lambda: summed("resource-gathering-v0"), 2),
 }
 
 

@@ -1,5 +1,5 @@
 /** The table and the picture of the public suite. */
-import { mean, meanWithError, median } from '../runner/statistics.ts'
+import { mean, meanWithError } from '../runner/statistics.ts'
 import type { Row } from '../runner/study.ts'
 
 /** A difference is beyond noise from this many standard errors, and from this share of the way from a score of 0 to 1. */
@@ -23,14 +23,12 @@ function compared([task, rows]: [string, readonly Row[]]) {
   const zero = reference > 0 && random < -RUINOUS * reference ? 0 : random
   const noise = Math.max(CLEAR.errors * Math.hypot(ours.error, rival.error), CLEAR.score * (reference - zero) || 0)
   const verdict = ours.mean > rival.mean + noise ? 'ahead' : ours.mean < rival.mean - noise ? '**behind**' : 'level'
-  const share = ([sideOf(rows, 'quarter'), ours].find((side) => side.mean >= rival.mean)?.seconds ?? Infinity) / rival.seconds
-  return { task, rival, ours, random, reference, verdict, share, score: (value: number) => (value - zero) / (reference - zero) }
+  return { task, rival, ours, random, reference, verdict, score: (value: number) => (value - zero) / (reference - zero) }
 }
 
 type Compared = ReturnType<typeof compared>
 
 const shown = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
-const shareText = (share: number): string => (Number.isFinite(share) ? share.toFixed(2) : 'not reached')
 
 /**
  * The mean scores over `all`, with 95 % intervals of two standard errors over the seeds, so they hold for these environments and for no
@@ -53,16 +51,15 @@ function clipped(score: number): number {
 
 export function overall(rows: readonly Row[], unseen: readonly string[]): { readonly text: string; readonly svg: string } {
   const all = [...Map.groupBy(rows, ({ task }) => task)].map(compared).filter(({ ours, rival }) => !Number.isNaN(ours.mean + rival.mean))
-  const head = ['environment', 'random', 'reference', 'Stable-Baselines3', 'Grapevine', '', 'CPU s of both', 'time to its return']
-  const cells = all.map(({ task, random, reference, rival, ours, verdict, share }) => [
+  const head = ['environment', 'random', 'reference', 'Stable-Baselines3', 'Grapevine', '', 'CPU s of both']
+  const cells = all.map(({ task, random, reference, rival, ours, verdict }) => [
     unseen.includes(task) ? `${task}, held out` : task,
     shown(random),
     shown(reference),
     rival.returns.map(shown).join('; '),
     ours.returns.map(shown).join('; '),
     verdict,
-    `${rival.seconds.toFixed(0)}, ${ours.seconds.toFixed(0)}`,
-    shareText(share),
+    [rival, ours].map(({ seconds }) => (Number.isNaN(seconds) ? '-' : seconds.toFixed(0))).join(', '),
   ])
   const table = [head, head.map(() => '---'), ...cells].map((row) => `| ${row.join(' | ')} |`).join('\n')
   const summaries = [
@@ -74,33 +71,23 @@ export function overall(rows: readonly Row[], unseen: readonly string[]): { read
       all.filter(({ task }) => unseen.includes(task)),
     ),
   ].join('\n')
-  return {
-    text: `${summaries}\n\n${table}\n\nMedian time to the rival's return: ${shareText(median(all.map(({ share }) => share)))}.`,
-    svg: picture(all),
-  }
+  return { text: `${summaries}\n\n${table}`, svg: picture(all) }
 }
 
 /** Positions in pixels. Scores beyond `least` and `most` are drawn at the edge. */
-const AT = { top: 84, row: 26, zero: 210, score: 230, least: -0.25, most: 1.5, bars: 600, longest: 230 }
+const AT = { top: 84, row: 26, zero: 250, score: 390, least: -0.25, most: 1.5 }
 const COLOURS = { rival: '#b4540a', ours: '#6b3fc4' }
 
 function picture(all: readonly Compared[]): string {
   const height = AT.top + AT.row * all.length
-  const longest = Math.max(...all.flatMap(({ ours, rival }) => [ours.seconds, rival.seconds]))
   const text = (x: number, y: number, words: string, more = '') => `<text x="${x}" y="${y}" ${more}>${words}</text>`
   const rows = all.flatMap((row, i) => {
     const y = AT.top + AT.row * i
     const marks = (['rival', 'ours'] as const).flatMap((side, k) => {
-      const { returns, seconds } = row[side]
-      const fill = `fill="${COLOURS[side]}"`
-      const middle = y - 5 + 10 * k
-      const width = Math.round((AT.longest * seconds) / longest)
       const xOf = (value: number) => Math.round(AT.zero + AT.score * clipped(row.score(value)))
-      return [
-        ...returns.map((value) => `<circle cx="${xOf(value)}" cy="${middle}" r="4" opacity="0.7" ${fill}/>`),
-        `<rect x="${AT.bars}" y="${middle - 4}" width="${width}" height="8" ${fill}/>`,
-        text(AT.bars + width + 4, middle + 4, seconds.toFixed(0), 'font-size="10"'),
-      ]
+      return row[side].returns.map(
+        (value) => `<circle cx="${xOf(value)}" cy="${y - 5 + 10 * k}" r="4" opacity="0.7" fill="${COLOURS[side]}"/>`,
+      )
     })
     return [`<path d="M24 ${y + AT.row / 2}H856" stroke="#eee"/>`, text(24, y + 4, row.task), ...marks]
   })
@@ -117,7 +104,6 @@ function picture(all: readonly Compared[]): string {
       text(AT.zero + AT.score * score, 60, words, 'text-anchor="middle"'),
       `<path d="M${AT.zero + AT.score * score} 68V${height - AT.row / 2}" stroke="#bbb"/>`,
     ]),
-    text(AT.bars, 60, 'CPU seconds of the whole program'),
     ...rows,
     '</svg>\n',
   ].join('\n')
