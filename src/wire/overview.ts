@@ -7,6 +7,15 @@ export const MAX_OVERVIEW_BYTES = 1_024
 const positive = z.number().check(z.positive())
 
 /** The `--until` of the run's creator. `incarnation` rises at each restart of the creator, so the latest command wins. */
+export interface Budget {
+  readonly incarnation: number
+  readonly kind: string
+  readonly steps?: number | undefined
+  readonly total?: number | undefined
+  readonly minutes?: number | undefined
+}
+
+// `Budget` is not inferred from this schema, because the package's published types must not need zod.
 const budgetSchema = z.object({
   incarnation: z.number(),
   kind: z.string(),
@@ -35,7 +44,6 @@ const schema = z.object({
   ended: z.optional(z.string().check(z.regex(/^[\w .+-]{1,64}$/))),
 })
 
-export type Budget = z.infer<typeof budgetSchema>
 export type Overview = z.infer<typeof schema>
 
 export const encodeOverview = (overview: Overview): Uint8Array => new TextEncoder().encode(JSON.stringify(overview))
