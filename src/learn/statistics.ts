@@ -105,12 +105,12 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     unit: 'epochs',
   },
   'train/loss': {
-    meaning: 'of ppo the whole loss; of apex the weighted Huber loss of its errors',
+    meaning: 'of ppo the whole loss; of apex the loss of its errors, squared or Huber',
     unit: '1',
     cleanRl: 'losses/td_loss (DQN)',
   },
   'losses/q_values': {
-    meaning: 'mean Q value over the actions of the last batch; grows without bound where learning diverges',
+    meaning: 'mean Q value over the actions of the last batch, in normalised units where rewards are normalised; grows without bound where learning diverges',
     unit: 'return',
     cleanRl: 'losses/q_values',
   },

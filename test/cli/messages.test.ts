@@ -135,7 +135,7 @@ describe('one sentence for each wrong value', () => {
     ['start --set env.maxEpisodeSteps=0', 'Option "maxEpisodeSteps" of CartPole-v1 must be an integer of at least 1, or null for none.'],
     [
       'start --algo apex --env Pendulum-v1',
-      'apex chooses among a number of actions, and those of this environment are continuous; use an actor-critic algorithm such as a2c.',
+      'DQN (apex) chooses among a number of actions, and those of this environment are continuous; use ppo, or sac for continuous actions.',
     ],
     [
       'start --partner matching --strategy broadcast',

@@ -107,6 +107,6 @@ test('Ape-X refuses several choices at once in one sentence', () => {
   assert.throws(() => duelingNetwork({ torso: [], head: [] }, OBSERVED, SPACE), {
     code: 'action_space',
     message:
-      'apex chooses among a number of actions, and those of this environment are multi-discrete or mixed; use an actor-critic algorithm such as a2c.',
+      'DQN (apex) chooses among a number of actions, and those of this environment are multi-discrete or mixed; use ppo, or sac for continuous actions.',
   })
 })

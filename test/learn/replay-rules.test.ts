@@ -71,9 +71,12 @@ registerEnv('Toy/Endless', () => ({
   close() {},
 }))
 
-/** For each transition of an untrained policy: the sum of the discounts of the steps after its first, and what those steps earned. */
-async function returnsOf(greedyReturns: boolean) {
-  const hyperparameters = { gamma: 0.5, greedyReturns, environments: 1, epsilonBase: 0.9, epsilonExponent: 0 }
+/**
+ * For each transition of a policy that hardly changes: the sum of the discounts of the steps after its first, and what those steps earned.
+ */
+async function returnsOf(greedyReturns: boolean, learningStarts = 64) {
+  const rates = { learningRate: 1e-9, finalLearningRate: 1e-9, learningStarts }
+  const hyperparameters = { gamma: 0.5, greedyReturns, environments: 1, epsilonBase: 0.9, epsilonExponent: 0, ...rates }
   const settings = defaultSettings('apex', { id: 'Toy/Endless', options: {} }, 1_000, hyperparameters, { layers: [8] })
   const learner = await createLearner({ ...settings, experienceShare: 1 })
   while (learner.steps < 400) learner.update()
@@ -90,4 +93,8 @@ test('after its first action, a greedy return has only greedy ones', async () =>
   assert.ok(isOfOneAction(greedy) && !isOfOneAction(plain))
   assert.deepEqual(new Set(greedy.map(({ rest }) => rest)), new Set([0, 0.5, 0.75, 0.875]))
   assert.deepEqual(new Set(plain.map(({ rest }) => rest)), new Set([0.875]))
+})
+
+test('before the first update no action counts as greedy, so every return has one step', async () => {
+  assert.deepEqual(new Set((await returnsOf(true, 500)).map(({ rest }) => rest)), new Set([0]))
 })

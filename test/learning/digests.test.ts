@@ -36,7 +36,7 @@ const RUNS = [
   ['a2c', 'CartPole-v1', 4_000, '96845125b16b', 'learning/ training/algorithms'],
   ['a3c', 'CartPole-v1', 4_000, 'bcb37295f8e8', 'learning/ training/algorithms'],
   ['impala', 'CartPole-v1', 4_000, 'f487ae193a4d', 'learning/ training/algorithms'],
-  ['apex', 'Small/Dispatch', 1_600, '188b2d3d452d', 'training/apex training/invariance'],
+  ['apex', 'Small/Dispatch', 1_600, '965967c9ee42', 'training/apex training/invariance'],
   ['sac', 'Small/Arm', 1_200, '863e002f4ff8', 'learning/sac training/invariance'],
 ] as const
 

@@ -465,7 +465,7 @@ test('an algorithm that cannot act in a task, or run on an engine, is refused be
     ],
     [
       { algo: 'apex', env: 'Pendulum-v1' },
-      'apex chooses among a number of actions, and those of this environment are continuous; use an actor-critic algorithm such as a2c.',
+      'DQN (apex) chooses among a number of actions, and those of this environment are continuous; use ppo, or sac for continuous actions.',
     ],
     [
       { algo: 'sac', env: 'Pendulum-v1', engine: 'tfjs' },

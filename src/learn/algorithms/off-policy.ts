@@ -122,7 +122,7 @@ export abstract class OffPolicy<Settings extends ValuesOf<typeof OFF_POLICY>> im
       source.publish(parameters, this.updates)
       const experience = source.take()
       if (experience === null) break
-      this.#feed.take(experience)
+      this.#feed.take(experience, this.updates === 0)
       source.release()
       if (episodes.steps - this.#emptyAtSteps < learningStarts || !replay.ready) break
       this.#due += experience.rewards.length * updatesPerStep + this.#dueFromOthers

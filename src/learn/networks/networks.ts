@@ -133,6 +133,6 @@ export function requireDiscrete(space: Space): number {
   throw new GrapevineError(
     'action_space',
     'local',
-    `apex chooses among a number of actions, and those of this environment ${are}; use an actor-critic algorithm such as a2c.`,
+    `DQN (apex) chooses among a number of actions, and those of this environment ${are}; use ppo, or sac for continuous actions.`,
   )
 }

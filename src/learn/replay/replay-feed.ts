@@ -65,7 +65,9 @@ export class ReplayFeed {
     })
   }
 
-  take({ firstRow, fresh, shape, steps, actions: taken, finalObservations, finalMasks, finalQ }: Experience): void {
+  /** `isWarmUp` is true before the first update. The greedy action is then arbitrary, so every action counts as exploring. */
+  take(experience: Experience, isWarmUp = false): void {
+    const { firstRow, fresh, shape, steps, actions: taken, finalObservations, finalMasks, finalQ } = experience
     const transitions = this.#transitions
     const { hindsight } = this.#replay
     const count = shape.environments
@@ -86,7 +88,7 @@ export class ReplayFeed {
         hindsight?.follow(firstRow + i, this.#replay.pushed - 1)
         this.#replay.act(slot, actions, i)
         transitions.follow(firstRow + i, slot, bestQ[i] ?? 0)
-        const explores = this.#greedyReturns && actionQ[i]! < bestQ[i]!
+        const explores = this.#greedyReturns && (isWarmUp || actionQ[i]! < bestQ[i]!)
         if (explores || held[i] !== 0 || (terminated[i] === 1 && this.#units?.countsSteps)) transitions.cut(firstRow + i, bestQ[i] ?? 0)
         if (held[i] === 0) transitions.act(firstRow + i, actions[i]!, actionQ[i] ?? 0)
         const recent = this.#recentSlots[firstRow + i]!

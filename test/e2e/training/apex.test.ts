@@ -217,7 +217,7 @@ test('what cannot work is refused in a sentence', async () => {
   await assert.rejects(createLearner(settings('Toy/Target')), { code: 'action_space' })
   assert.throws(() => presetNetwork('apex', { torso: [], head: [] }, 'Toy/Target', {}), {
     code: 'action_space',
-    message: /^apex chooses among a number of actions/,
+    message: /^DQN \(apex\) chooses among a number of actions/,
   })
   const actorCritic = toySettings('Toy/Choice').network
   await assert.rejects(createLearner(settings('Toy/Choice', {}, { network: actorCritic })), {
