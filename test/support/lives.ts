@@ -146,7 +146,7 @@ async function live({ seed, way, nodes: count, steps, seconds, isTrained, flags:
   await runSimulation({ ...plan.settings, ...(initial && { initial }) }, hooks)
   return {
     ...end,
-   
+
     events,
     best,
     initial,

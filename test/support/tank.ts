@@ -127,8 +127,16 @@ export async function greedyReturn(
 }
 
 /** Trains on the changed tank. The score is the greedy return for each usual step, in the usual rewards: near 0.02 without pumping, and 0.25 at best. */
-export async function tankScore(algorithm: string, changes: Changes, steps: number, hyperparameters = {}, choices: Partial<Task> = {}) {
-  const settings = defaultSettings(algorithm, { id: 'Toy/Tank', options: { ...changes } }, steps, hyperparameters, choices)
+export async function tankScore(
+  algorithm: string,
+  changes: Changes,
+  steps: number,
+  hyperparameters = {},
+  choices: Partial<Task> = {},
+  seed?: number,
+) {
+  const usual = defaultSettings(algorithm, { id: 'Toy/Tank', options: { ...changes } }, steps, hyperparameters, choices)
+  const settings = seed === undefined ? usual : { ...usual, actorSeed: seed }
   const learner = await trained(settings)
   const { rewardScale: _, rewardOffset: __, absurdRewardAt: ___, absurdObservationAt: ____, ...kept } = changes
   const score = (await greedyReturn(learner, settings, kept)) / (changes.length ?? 200)

@@ -16,17 +16,13 @@ const UNITS: Record<string, Changes> = {
   'observations scaled and shifted': { observationScale: 1_000, observationOffset: -50_000 },
 }
 
+const SMALL = { layers: [24, 24] }
+
 const LEARNERS = {
-  ppo: (changes: Changes) => tankScore('ppo', changes, 40_000),
-  apex: (changes: Changes) => tankScore('apex', changes, 8_000, { batchSize: 32, targetPeriod: 50 }, { layers: [24, 24] }),
-  sac: (changes: Changes) =>
-    tankScore(
-      'sac',
-      { ...changes, continuous: true },
-      4_000,
-      { learningStarts: 400, batchSize: 32, targetShare: 0.05 },
-      { layers: [24, 24] },
-    ),
+  ppo: (changes: Changes, seed?: number) => tankScore('ppo', changes, 40_000, {}, {}, seed),
+  apex: (changes: Changes, seed?: number) => tankScore('apex', changes, 8_000, { batchSize: 32, targetPeriod: 50 }, SMALL, seed),
+  sac: (changes: Changes, seed?: number) =>
+    tankScore('sac', { ...changes, continuous: true }, 4_000, { learningStarts: 400, batchSize: 32, targetShare: 0.05 }, SMALL, seed),
 }
 
 for (const [algorithm, learn] of Object.entries(LEARNERS)) {
@@ -45,10 +41,16 @@ for (const [algorithm, learn] of Object.entries(LEARNERS)) {
       })
 
     test('a constant taken from rewards, in episodes that terminate', async () => {
-      const [plain, shifted] = [await learn({ terminates: true }), await learn({ rewardOffset: -1_000, terminates: true })]
-      assert.ok(Math.abs(shifted.score - plain.score) < SAME, `score ${shifted.score} against ${plain.score}`)
-      assert.ok(usual - shifted.score < COST_OF_HIDDEN_END[algorithm as keyof typeof LEARNERS], `score ${shifted.score} against ${usual}`)
-      assert.equal(shifted.absurd, undefined)
+      // With such an end, the seeds' scores differ by more than `SAME`.
+      const medianScore = async (changes: Changes) => {
+        const runs = []
+        for (const seed of [1, 2, 3, 4, 5]) runs.push(await learn({ ...changes, terminates: true }, seed))
+        assert.ok(runs.every(({ absurd }) => absurd === undefined))
+        return runs.map(({ score }) => score).sort((a, b) => a - b)[2]!
+      }
+      const [plain, shifted] = [await medianScore({}), await medianScore({ rewardOffset: -1_000 })]
+      assert.ok(Math.abs(shifted - plain) < SAME, `score ${shifted} against ${plain}`)
+      assert.ok(usual - shifted < COST_OF_HIDDEN_END[algorithm as keyof typeof LEARNERS], `score ${shifted} against ${usual}`)
     })
 
     for (const [kind, changes] of Object.entries({ reward: { absurdRewardAt: 300 }, observation: { absurdObservationAt: 300 } }))
