@@ -69,10 +69,10 @@ def measure(env: Env, name: str, side: str, steps: int, seed: int, algo: str) ->
 
 
 def suits(env: Env, algo: str) -> bool:
-    """Whether both libraries can train `algo` on `env`. Stable-Baselines3's DQN has no action masks."""
+    """Whether both libraries can train `algo` on `env`. Stable-Baselines3's DQN has no action masks, and our SAC no integer actions."""
     if algo == "dqn":
         return isinstance(env.action_space, gym.spaces.Discrete) and mask_of(env.reset()[0]) is None
-    return algo == "ppo" or isinstance(env.action_space, gym.spaces.Box)
+    return algo == "ppo" or (isinstance(env.action_space, gym.spaces.Box) and env.action_space.dtype.kind == "f")
 
 
 def main(name: str, side: str, steps: str, seed: str, algo: str = "ppo") -> dict[str, Any]:
