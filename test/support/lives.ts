@@ -15,7 +15,7 @@ const ENV = `${import.meta.dirname}/sorter.ts`
  * Virtual seconds without faults at the end. Ape-X needs longer to reach the floor, with or without faults. A guest takes nobody's replica
  * after a long sleep, and its bounded pieces halve the distance only every 16 s.
  */
-const calmSeconds = ({ way, flags }: Pick<Life, 'way' | 'flags'>) => (Number(flags?.guests) > 0 ? 45 : way === 'replay' ? 35 : 25)
+const calmSeconds = (way: Life['way'], flags: Life['flags']) => (Number(flags?.guests) > 0 ? 45 : way === 'replay' ? 35 : 25)
 
 /**
  * Peers that average in pairs drift apart between their rounds, and a round may leave one of them out. So they are judged where they are closest
@@ -132,7 +132,7 @@ async function live({ seed, way, nodes: count, steps, seconds, isTrained, flags:
     const now = nodes[0]!.clock.now() / 1_000
     if (now >= 5 * best.length && nodes.every(({ peer }) => peer))
       while (now >= 5 * best.length) best.push(Math.max(...nodes.map((node) => evaluate(replicaOf(node), 0))))
-    const left = seconds + calmSeconds({ way, flags: more }) - now
+    const left = seconds + calmSeconds(way, more) - now
     if (left > (way === 'pairwise' ? PAIRWISE_SECONDS : 0) || over.signal.aborted) return
     const state = stateOf(nodes)
     if (end === undefined || state.apart < end.apart) end = state
