@@ -110,7 +110,8 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     cleanRl: 'losses/td_loss (DQN)',
   },
   'losses/q_values': {
-    meaning: 'mean Q value over the actions of the last batch, in normalised units where rewards are normalised; grows without bound where learning diverges',
+    meaning:
+      'mean Q value over the actions of the last batch, in normalised units where rewards are normalised; grows without bound where learning diverges',
     unit: 'return',
     cleanRl: 'losses/q_values',
   },
