@@ -39,6 +39,8 @@ function summary(title: string, all: readonly Compared[]): string {
     const each = all.map((row) => meanWithError(row[side].returns.map((value) => clipped(row.score(value)))))
     const error = Math.hypot(...each.map((task) => task.error)) / all.length
     const centre = mean(each.map((task) => task.mean))
+    // A single seed has no standard error.
+    if (Number.isNaN(error)) return centre.toFixed(2)
     return `${centre.toFixed(2)} [${(centre - 2 * error).toFixed(2)}, ${(centre + 2 * error).toFixed(2)}]`
   }
   const counts = ['ahead', 'level', '**behind**'].map((wanted) => all.filter(({ verdict }) => verdict === wanted).length)
