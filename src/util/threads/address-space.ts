@@ -11,7 +11,7 @@ const HEADROOM_BYTES = 512 * 1_048_576
 const limitBytes = globalThis.process?.platform === 'linux' ? numberIn('limits', /^Max address space +(\d+)/m) : null
 
 /** Bytes that may still be reserved; infinite without a limit. */
-export function spareAddresses(): number {
+export function spareAddressBytes(): number {
   return limitBytes === null
     ? Number.POSITIVE_INFINITY
     : limitBytes - HEADROOM_BYTES - 1_024 * (numberIn('status', /^VmSize:\s+(\d+)/m) ?? 0)

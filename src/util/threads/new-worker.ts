@@ -3,7 +3,7 @@
 import { Worker, type WorkerOptions } from 'node:worker_threads'
 import { GrapevineError, messageOf } from '../errors.ts'
 import { ownFile } from '../own-files.ts'
-import { overAddressLimit, spareAddresses } from './address-space.ts'
+import { overAddressLimit, spareAddressBytes } from './address-space.ts'
 
 const SOURCE_WORKER = 'platform/node/entries/source-worker.cjs'
 
@@ -21,11 +21,12 @@ let starting = 0
  * `address_space` or `thread_limit`.
  */
 export function newWorker(entry: URL, options: WorkerOptions): Worker {
-  const spare = spareAddresses()
+  const spare = spareAddressBytes()
   if (!Number.isFinite(spare)) return start(entry, options)
   if (spare < (starting + 1) * THREAD_BYTES) throw overAddressLimit('another thread')
+  const worker = start(entry, { ...options, resourceLimits: { codeRangeSizeMb: LIMITED_CODE_MIB } })
   starting++
-  return start(entry, { ...options, resourceLimits: { codeRangeSizeMb: LIMITED_CODE_MIB } }).once('online', () => starting--)
+  return worker.once('online', () => starting--)
 }
 
 function start(entry: URL, given: WorkerOptions): Worker {

@@ -5,7 +5,7 @@
  */
 
 import { GrapevineError } from '../../../util/errors.ts'
-import { overAddressLimit, spareAddresses } from '../../../util/threads/address-space.ts'
+import { overAddressLimit, spareAddressBytes } from '../../../util/threads/address-space.ts'
 import { BLOCK_ALIGNMENT, GROWTH_PAGES, MEMORY_MAXIMUM_PAGES, RESERVED_BYTES } from './limits.ts'
 
 const PAGE_BYTES = 65_536
@@ -22,7 +22,7 @@ const LEAST_PAGES = 256
 
 /** Creates a shared WebAssembly memory. Throws GrapevineError `address_space` if `ulimit -v` leaves no room for it. */
 export function createMemory(use: keyof typeof SHARES = 'networks'): WebAssembly.Memory {
-  const spare = spareAddresses() / PAGE_BYTES
+  const spare = spareAddressBytes() / PAGE_BYTES
   const pages = Number.isFinite(spare) ? Math.max(LEAST_PAGES, Math.floor(SHARES[use] * spare)) : spare
   try {
     return new WebAssembly.Memory({ initial: 1, maximum: Math.min(pages, MEMORY_MAXIMUM_PAGES), shared: true })

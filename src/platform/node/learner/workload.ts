@@ -16,7 +16,7 @@ import type { Circumstances } from '../../../learn/machine/summary.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import { flag } from '../../../util/advice.ts'
-import { spareAddresses } from '../../../util/threads/address-space.ts'
+import { spareAddressBytes } from '../../../util/threads/address-space.ts'
 import { defaultMemoryLimit } from '../memory-watchdog.ts'
 import { spareFiles, spareThreads } from '../system/spare.ts'
 import { measuredModule } from '../threads/preflight.ts'
@@ -126,7 +126,7 @@ function whyNoShards(settings: LearnerSettings): string | null {
   if (search) return `${flag('search')}, whose candidates take turns; more peers would use more`
   if (!ENGINES[engine].threads) return `the engine ${engine}, which has no shards`
   if (chosen?.includes('actors') && !sourceOf(environment.id).inPython) return without(flag('actors'))
-  return Number.isFinite(spareAddresses()) ? without('ulimit -v') : null
+  return Number.isFinite(spareAddressBytes()) ? without('ulimit -v') : null
 }
 
 /**
