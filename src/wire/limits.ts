@@ -75,11 +75,11 @@ export const MAX_REQUEST_BYTES = 256
 export const RANGE_BYTES = 64_512
 
 /**
- * The most bytes of a frame that a pairwise exchange requests at once (1 MiB), and the size of the response. Ranges are large because
- * opening a stream costs both sides about as much as sending 64 KiB. That is safe, since only the current exchange partner may request
- * them.
+ * The most bytes of a frame that a pairwise exchange requests at once (1 MiB). Ranges are large because opening a stream costs both sides
+ * about as much as sending 64 KiB. That is safe, since only the current exchange partner may request them.
  */
 export const EXCHANGE_RANGE_BYTES = 1_048_576
+/** The largest response to such a request, with its header. */
 export const MAX_EXCHANGE_RESPONSE_BYTES = EXCHANGE_RANGE_BYTES + 64
 
 /** A download counts as progressing while PROGRESS_BYTES arrive every PROGRESS_MS, which is 64 KiB/s. The final piece may be smaller. */

@@ -15,5 +15,9 @@ export const MAX_LAYER_FLOATS = 4 * 1_048_576
 /** The largest number of observation parts with their own layers: enough for a dozen cameras with other sensor values between them. */
 export const MAX_NETWORK_PARTS = 32
 
-/** The most ranges of one head's outputs to which the rows of a table add per-row outputs. Each range costs a pass over its table. */
+/**
+ * A table is an observation of shape [rows, columns] whose rows share weights (tables.ts). Each row can produce its own outputs, such as the
+ * logit for choosing that row, and those fill one range of a head's outputs. This is the most such ranges in a head, since each costs a pass
+ * over its table.
+ */
 export const MAX_ROW_OUTPUTS = 4

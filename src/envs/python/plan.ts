@@ -84,6 +84,7 @@ export type BridgeRequest =
 
 export type BridgeNotice =
   | { readonly kind: 'failed'; readonly code: string; readonly message: string; readonly data: Readonly<Record<string, unknown>> }
+  // A Python process failed and is restarted, so training continues.
   | { readonly kind: 'lost'; readonly message: string }
   | { readonly kind: 'row'; readonly lane: number; readonly notice: RowNotice }
   | { readonly kind: 'answer'; readonly value: BridgeAnswer }

@@ -6,9 +6,11 @@ import * as z from 'zod'
 
 const statisticsSchema = z.record(z.string(), z.number().nullable())
 
+// These parts describe a hyperparameter search. A `member` is one of its candidates, and `values` are that candidate's hyperparameters.
 const values = z.record(z.string(), z.number())
 const member = { peer: z.string(), member: z.number() }
 const memberPoint = z.object({ seconds: z.number(), steps: z.number(), score: z.number().nullable(), values })
+/** One candidate's copy of another's weights. ports/search.ts explains the reasons. */
 const copy = z.object({
   ...member,
   seconds: z.number(),
@@ -46,11 +48,14 @@ export const recordLine = z.discriminatedUnion('kind', [
     kind: z.literal('peer'),
     id: z.string(),
     name: z.string().optional(),
+    // Each point holds the recording peer's uptime in seconds, and the other peer's steps and mean return.
     points: z.array(z.tuple([z.number(), z.number(), z.number()])),
   }),
   z.object({
     kind: z.literal('search'),
+    // The scale `horizon` is the logarithm of 1 - value, as suits gamma.
     space: z.record(z.string(), z.object({ low: z.number(), high: z.number(), scale: z.enum(['linear', 'log', 'horizon']) })),
+    // `since` is the uptime in seconds at which the recording peer first learned of the candidate.
     members: z.array(
       z.object({ ...member, since: z.number(), name: z.string().optional(), active: z.boolean(), points: z.array(memberPoint) }),
     ),

@@ -53,7 +53,7 @@ export interface Author {
   pace: Pace | null
   /** The message number of the last batch of experience accepted from the peer. */
   experience: Order | null
-  /** The message number of the last list of returns accepted from the peer. */
+  /** The message numbers of the peer's last accepted reports of its episodes' returns and successes, which decide `solved` (solved.ts). */
   returns: Order | null
   successes: Order | null
   pending: PendingFrame | null
@@ -67,8 +67,8 @@ export interface Author {
   /** Whether the peer has downloaded our weights. */
   served: boolean
   /**
-   * The message number of the peer's last heartbeat that was sent to us directly, and that gossip may deliver again. Null if there has been
-   * none.
+   * The message number of the peer's last heartbeat that arrived outside gossip, over a relayed connection. Gossip may deliver that
+   * heartbeat again. Null if there has been none.
    */
   relayed: Order | null
   /** The last pairwise averaging exchange that the peer proposed, or null if there has been none. */

@@ -20,9 +20,10 @@ export async function readTrainConfig(path: string, env: string, beside: Omit<Be
 }
 
 /**
- * Returns a fault for each setting of the file that `train` cannot take from it. These are the flags that `train` lacks, and a data folder
- * or environment option that the call does not also give. The caller itself creates the folder and evaluates in the environment, so it must
- * know both. `options` are the `--set` values of the call's environment.
+ * Returns a fault for each setting that `train` cannot take from the file. Some flags do not exist in `train`. The data folder and the
+ * environment's arguments must also be given in the call, because the caller itself creates the folder and evaluates in the environment.
+ * The two options that Grapevine reads, and does not pass to the environment, are exempt. `options` are the `--set` values of the call's
+ * environment.
  */
 export function configFaults({ path, flags, set }: TrainConfig, options: readonly string[], hasFolder: boolean): Fault[] {
   const own = earlyAssignments([options])

@@ -1,7 +1,7 @@
 /**
  * Dials with retries. On a busy machine a deadline can pass, so that a libp2p peer drops the handshake, or disconnects before it has
- * received our identity. Such a peer is dialled up to DIAL_ATTEMPTS times, and then the error is `timeout`. Every other result of `dial` is
- * passed on unchanged.
+ * received our identity. Such a peer is dialled up to DIAL_ATTEMPTS times, and then the error is `timeout`. An address that falls silent
+ * during the handshake is dialled once more. Every other result of `dial` is passed on unchanged.
  */
 import type { NetworkErrorCode, PeerId } from '../../ports/network.ts'
 import { readAddress } from '../../util/addresses/address.ts'

@@ -31,14 +31,14 @@ import { type Committed, Unsettled } from './unsettled.ts'
 
 /**
  * How a proposed exchange ended, besides `done`:
- * - `busy`: the partner is in another exchange.
+ * - `busy`: this peer or the partner is in another exchange.
  * - `absent`: the partner is unreachable, or did not reach this round in time.
  * - `crossed`: the partner made its own proposal, which replaced ours.
  * - `failed`: the partner aborted, or its frame was rejected.
  * - `unsettled`: the commit was sent, but the reply was lost.
  * - `slow`: the partner is slow, so the exchange continues in the background.
  */
-export type Proposal = 'done' | 'busy' | 'absent' | 'crossed' | 'failed' | 'unsettled' | 'slow'
+export type ProposalOutcome = 'done' | 'busy' | 'absent' | 'crossed' | 'failed' | 'unsettled' | 'slow'
 
 export interface ProposalOptions {
   /** True if the partner rule pairs the two peers in this round, so that each waits for the other. */
@@ -114,7 +114,7 @@ export class Exchanges {
   /**
    * Proposes an exchange to `partner`, after the one in progress. Resolves when it is over for this peer, or continues in the background.
    */
-  async propose(partner: PeerId, { paired = false, mayGoAside = false }: ProposalOptions = {}): Promise<Proposal> {
+  async propose(partner: PeerId, { paired = false, mayGoAside = false }: ProposalOptions = {}): Promise<ProposalOutcome> {
     const draw = this.#context.epoch()
     const aside = mayGoAside && !paired && this.#times.isSlow(partner)
     if (!aside) while (this.#slots.current !== null) await this.#slots.current.ended.promise
@@ -129,7 +129,7 @@ export class Exchanges {
     return 'slow'
   }
 
-  async #conduct(exchange: Exchange): Promise<Proposal> {
+  async #conduct(exchange: Exchange): Promise<ProposalOutcome> {
     try {
       const ended = await this.#initiate(exchange)
       if (ended === 'done') this.#counts.exchanges++
@@ -142,7 +142,7 @@ export class Exchanges {
     }
   }
 
-  async #initiate(exchange: Exchange): Promise<Proposal> {
+  async #initiate(exchange: Exchange): Promise<ProposalOutcome> {
     const { draw, paired } = exchange
     exchange.making = this.#context.ownFrame(draw)
     const own = await exchange.making
@@ -197,12 +197,12 @@ export class Exchanges {
   }
 
   /** Waits for the partner's proposal that replaced ours to finish. */
-  async #crossed({ partner }: Exchange): Promise<Proposal> {
+  async #crossed({ partner }: Exchange): Promise<ProposalOutcome> {
     await this.#slots.with(partner)?.ended.promise
     return 'crossed'
   }
 
-  async #commit(exchange: Exchange, own: OwnFrame, theirs: Theirs, untilMs: number): Promise<Proposal> {
+  async #commit(exchange: Exchange, own: OwnFrame, theirs: Theirs, untilMs: number): Promise<ProposalOutcome> {
     const { partner, id } = exchange
     const { factor, norm, half, incarnation } = theirs
     const apply = async (agreed: number) => void (await applyHalf(this.#context, agreed, own, theirs))
