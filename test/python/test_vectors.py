@@ -79,6 +79,22 @@ class Frames(unittest.TestCase):
                 with self.subTest(kind, **arguments):
                     self.assertTrue(transitions(opened(VectorTask(make), kind=kind, **arguments)) == expected)
 
+    def test_discrete_observations_of_every_integer_dtype_are_one_hot(self):
+        write_observations = bridge("vectors.batched").write_observations
+        for dtype in np.uint8, np.uint16, np.uint32, np.uint64, np.int8:
+            top = min(np.iinfo(dtype).max, 2**50)
+            cells = gym.spaces.MultiDiscrete([2, 3], dtype=dtype, start=[top - 2, 1])
+            observations = bridge("observations").Observations(gym.spaces.Dict(a=cells, b=gym.spaces.Tuple([gym.spaces.Discrete(2, start=5)])))
+            good, below = np.array([top - 1, 3], dtype), np.array([top - 1, 0], dtype)
+            with self.subTest(dtype):
+                out = np.zeros((2, 7), np.uint8)
+                reasons = write_observations(observations, {"a": np.stack([good, below]), "b": (np.array([5, 6], dtype),)}, out)
+                self.assertEqual((out[0].tolist(), list(reasons)), ([0, 1, 0, 0, 1, 1, 0], [1]))
+                for value in good, good.tolist(), [good[0], 3]:
+                    out[:] = 0
+                    observations.writer(out)(0, {"a": value, "b": (dtype(6),)})
+                    self.assertEqual(out[0].tolist(), [0, 1, 0, 0, 1, 0, 1])
+
     def test_an_instance_is_copied_for_any_number_of_rows(self):
         expected = transitions(opened(SINGLE, 5, masks="info"))
         for kind in (kind for kind in KINDS if kind in ("Disabled", "wrapped NextStep", "sb3")):

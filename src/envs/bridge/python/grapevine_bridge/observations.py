@@ -145,9 +145,10 @@ class OneHotPart:
 
     def __init__(self, space, counts, start):
         self.space = space
-        self.counts = numpy.asarray(counts).reshape(-1)
+        # Sums of unsigned integers would be uint64, and NumPy makes floats of uint64 plus int64.
+        self.counts = numpy.asarray(counts).reshape(-1).astype(numpy.int64)
         self.start = numpy.asarray(start).reshape(-1)
-        self.size = int(self.counts.sum())
+        self.size = sum(numpy.asarray(counts).reshape(-1).tolist())
         if self.size > ONE_HOT_MAX:
             raise refuse("observation", space, "long", size=self.size, limit=ONE_HOT_MAX)
 
@@ -156,17 +157,23 @@ class OneHotPart:
         axes = {"axes": [*self.space.shape, int(self.counts[0])]} if is_board else {}
         return {"kind": "vector", "shape": [self.size], **axes, "low": 0, "high": 1}
 
+    def places(self, values):
+        """How far `values` [..., choices] lie above `start`. Integers of every dtype are subtracted as int64, which is exact even if they wrap."""
+        if values.dtype.kind in "biu":
+            return values.astype(numpy.int64, copy=False) - self.start.astype(numpy.int64, copy=False)
+        return values - self.start
+
     def writer(self, array):
         space, counts, start, shape = self.space, self.counts, self.start, self.space.shape
         firsts = numpy.cumsum(counts) - counts
         if len(counts) > 1:
 
             def write(row, value):
-                chosen = numpy.asarray(value).reshape(-1) - start
-                if chosen.shape != counts.shape or (chosen < 0).any() or (chosen >= counts).any():
+                chosen = self.places(numpy.asarray(value).reshape(-1))
+                if chosen.shape != counts.shape or not ((chosen >= 0) & (chosen < counts)).all():
                     raise wrong(space, value)
                 array[row] = 0
-                array[row, firsts + chosen] = 1
+                array[row, firsts + chosen.astype(int, copy=False)] = 1
 
             return write
         count, first = int(counts[0]), int(start[0])
@@ -182,7 +189,7 @@ class OneHotPart:
 
     def write_all(self, values, out):
         """As of BoxPart."""
-        chosen = values.reshape(len(out), -1) - self.start
+        chosen = self.places(values.reshape(len(out), -1))
         inside = (chosen >= 0) & (chosen < self.counts)
         out[:] = 0
         out[numpy.arange(len(out))[:, None], self.counts.cumsum() - self.counts + numpy.where(inside, chosen, 0).astype(int)] = 1
