@@ -34,7 +34,7 @@ export async function readPartnerGraph(partner: string, note: GraphNote): Promis
   })
   const read = readGraph(text)
   if ('fault' in read) throw refused(file, read.fault)
-  const weights = read.weighted ? '; the third column is read as weights, which averaging does not use' : ''
+  const weights = read.weighted ? '; one column is read as weights, which averaging does not use' : ''
   note(`The graph ${file} has ${sizeOfGraph(read.graph)}${weights}.`, read.weighted === true)
   return nameOfGraph(read.graph)
 }

@@ -1,4 +1,7 @@
-/** Writes CSV lines (RFC 4180) that are safe from formula injection in spreadsheets. */
+/** The conventions of CSV files (RFC 4180). The lines written here are safe from formula injection in spreadsheets. */
+
+/** Matches Excel's first line, which names the separator. */
+export const SEPARATOR_LINE = /^"?sep=(.)"?[ ,;\t]*$/i
 
 const NUMBER = /^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i
 

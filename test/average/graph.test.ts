@@ -85,3 +85,57 @@ test('third numbers that can be weights or neighbours are refused with both ways
     'its third numbers can be weights (2 edges) or neighbours (4 edges); leave weights out, as in "0 1", or write neighbours after a colon, as in "0: 1 2"',
   )
 })
+
+test('a table is read as spreadsheets save it', () => {
+  const ring = ['0;1;2,5', '1;2;3,5', '2;3;4', '3;4;1,5', '4;0;2,5']
+  const table = (header: string, row: (from: string, to: string, weight: string) => string) =>
+    [header, ...ring.map((line) => row(...(line.split(';') as [string, string, string])))].join('\n')
+  const texts = [
+    table('source;target;weight', (a, b, w) => `${a};${b};${w}`),
+    table('\ufeffsep=;\r\nSource;Target;Weight;\r', (a, b, w) => `${a};${b};${w};\r`),
+    table('sep=|\nsource|target|weight', (a, b, w) => `${a}|${b}|${w}`),
+    table('"source","target","weight"', (a, b, w) => `"${a}","${b}","${w}"`),
+    table('weight\tlabel\ttarget\tsource', (a, b, w) => `${w}\ta b\t${b}\t${a}`),
+    table(',from,to,weight,note,colour', (a, b, w) => `7,${a},${b},"${w}","a ""b"",\n# 9,9",#f00`),
+    table('#;source;target;weight', (a, b, w) => `7;${a},00;${b},00;${w}`),
+    table('Links from peer to peer;;\n;;\nsource;target;weight', (a, b) => `${a};${b};\n;;`),
+    table('source target weight', (a, b, w) => `${a}  ${b} ${w} # a comment`),
+    table('source,target,weight', (a, b) => `${a},${b} {'weight': 1, 'a': 2}`),
+    table('', (a, b, w) => `${a};${b};${w}`),
+    table('#\tsource and target', (a, b, w) => `${a}\t${b}\t${w}\t`),
+    table('', (a, b, w) => `"${a}","${b}","${w}",`),
+    table('', (a, b) => `${a},${b},9,`),
+  ]
+  for (const text of texts) assert.deepEqual([read(text), 'weighted' in readGraph(text)], ['graph:0-1 1-2 2-3 3-4 0-4', true], text)
+})
+
+test('lists of neighbours keep their meaning, whatever separates them', () => {
+  for (const text of ['0;1,2,3', '0: 1 2,3', '0,1,2,3\n1,0,,', 'from;to\n0;1,2,3', '0,"1,2,3"', '0\t1, 2, 3', '0 1 2,3\n1'])
+    assert.equal(read(text), 'graph:0-1 0-2 0-3', text)
+})
+
+test('a table whose cells could belong to other columns is refused', () => {
+  const refused = {
+    'source,target,weight\n0,1,2,5': /^line 2 has 4 cells and the header has 3/,
+    'weight,source,target,note\n2,1,0,1,': /^line 2 has 5 cells/,
+    'id source target weight\n0 1 2': /^line 2 has 3 cells/,
+    'source;target;weight\n0;;2': /^line 2 has no peer in the column "target"/,
+    'source;target;weight\n0;1,5;2': /^line 2 has "1,5"/,
+    'source;target;weight\n0;1.000;2': /^line 2 has "1.000"/,
+    'source,target,note\n0,1,"a\n1,2,b': /^line 2 opens a quote/,
+    'source,target,target\n0,1,2': /^line 1 names several columns/,
+    'von;nach\n0;1': /name the columns of an edge's peers source and target$/,
+    '0;1;2,3;4': /^line 1 has "2,3", which can be a weight or two neighbours/,
+    '0 1 2,3\n1 2 3,4': /^line 1 ends with a weight or with two neighbours/,
+  }
+  for (const [text, fault] of Object.entries(refused)) assert.match(read(text), fault)
+})
+
+test('a very long line is refused in linear time', () => {
+  const began = performance.now()
+  for (const start of ['', '0 1 ', 'source,target,weight\n0,'])
+    for (const part of ['1', ' ', ',', '"', '#', '{', '1.', '1;'])
+      assert.ok('fault' in readGraph(`${start}${part.repeat(100_000)}\u2028x\nx`), start + part)
+  // Quadratic time would take minutes.
+  assert.ok(performance.now() - began < 10_000)
+})

@@ -121,10 +121,7 @@ test("a graph's size is said, and that its weights are not used", async () => {
   writeFileSync(graph, '0 1 3\n1 2 3\n2 3 1\n3 0 2\n')
   const { out, err } = await dryRun('--strategy pairwise', '--partner', `graph:${graph}`)
   assert.equal(parse(out).manifest.averaging.partner, 'graph:0-1 1-2 2-3 0-3')
-  assert.equal(
-    err,
-    `warning: The graph ${graph} has 4 peers and 4 edges; the third column is read as weights, which averaging does not use.\n`,
-  )
+  assert.equal(err, `warning: The graph ${graph} has 4 peers and 4 edges; one column is read as weights, which averaging does not use.\n`)
 })
 
 test('--cooperation gossip is kept in the file, and replaces a group that the file has', async () => {

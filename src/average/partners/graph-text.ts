@@ -3,8 +3,10 @@
  *   adjacency list   each line has a peer and its neighbours: `0 1`, `0-1`, `0 1 2` or `0: 1 2`
  *   weighted edges   each line has an edge and its weight, as networkx writes them: `0 1 3`, `0 1 0.5` or `0 1 {'weight': 3}`
  * A line of three integers fits both forms. The form that makes sense for the whole file is used, and the file is rejected if both do.
+ * graph-table.ts first turns a spreadsheet's table into such lines.
  */
 import { MAX_GRAPH_EDGES } from '../limits.ts'
+import { DECIMAL_COMMA, edgeLines, type Line, noPeer, WEIGHTED_EDGE } from './graph-table.ts'
 
 export interface Graph {
   /** The number of peers in the graph. They are numbered from 0 to `peers` - 1. */
@@ -15,29 +17,41 @@ export interface Graph {
 /** `weighted` is set if the text has edge weights, which are ignored. `fault` is a clause to be inserted into an error message. */
 export type ReadGraph = { readonly graph: Graph; readonly weighted?: true } | { readonly fault: string }
 
-interface Line {
-  /** The line number, starting at 1. */
-  readonly number: number
-  readonly text: string
+export function readGraph(text: string): ReadGraph {
+  const table = edgeLines(text)
+  if ('fault' in table) return table
+  const { lines, hasWeights } = table
+  if (lines.length > 1 && !/\d/.test(lines[0]!.text) && /[\s,;]/.test(lines[0]!.text))
+    return { fault: `${noPeer(lines[0]!.number, lines[0]!.text)}; in a header, name the columns of an edge's peers source and target` }
+  const read = lines.some(hasCommaAfterSpaces) ? commasOrWeights(lines) : graphOrWeights(lines)
+  return hasWeights === true && 'graph' in read ? { ...read, weighted: true } : read
 }
 
-/** Matches two peers followed by a weight or by a networkx attribute dictionary. */
-const WEIGHTED_EDGE = /^(\d+)[\s,;]+(\d+)[\s,;]+(-?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?|\{.*\})$/i
+/** Whether the line is like `0 1 2,5`, whose comma may be a decimal comma or a separator. */
+function hasCommaAfterSpaces({ text }: Line): boolean {
+  return DECIMAL_COMMA.test(/^\d+ +\d+ +(\S+)$/.exec(text)?.[1] ?? '')
+}
 
-/** Matches the header line of an edge list written by pandas or Gephi. */
-const HEADER = /^(?:source|from)[\s,;]+(?:target|to)([\s,;]+weight)?$/i
+/** Chooses between the two readings of lines like `0 1 2,5`. */
+function commasOrWeights(lines: readonly Line[]): ReadGraph {
+  const neighbours = graphOf(lines)
+  const pointed = lines.map((line) => (hasCommaAfterSpaces(line) ? { ...line, text: line.text.replace(',', '.') } : line))
+  if (!pointed.every(({ text }) => WEIGHTED_EDGE.test(text))) return neighbours
+  const weighted = graphOrWeights(pointed)
+  if ('fault' in neighbours || 'fault' in weighted) return 'fault' in neighbours ? weighted : neighbours
+  const { number } = lines.find(hasCommaAfterSpaces)!
+  return {
+    fault: `line ${number} ends with a weight or with two neighbours; write a weight with a point, as in "0 1 2.5", or neighbours after a colon, as in "0: 1 2 5"`,
+  }
+}
 
-export function readGraph(text: string): ReadGraph {
-  const all = text.split('\n').map((line, i) => ({ number: i + 1, text: line.replace(/#.*$/, '').trim() }))
-  const written = all.filter((line) => line.text !== '')
-  const header = HEADER.exec(written[0]?.text ?? '')
-  const lines = header === null ? written : written.slice(1)
+function graphOrWeights(lines: readonly Line[]): ReadGraph {
   const weights = lines.map((line) => WEIGHTED_EDGE.exec(line.text)?.[3])
   const weighted = (): ReadGraph => {
     const read = graphOf(lines.map((line) => ({ ...line, text: line.text.replace(WEIGHTED_EDGE, '$1 $2') })))
     return 'fault' in read || weights.every((weight) => weight === undefined || weight === '{}') ? read : { ...read, weighted: true }
   }
-  if (header?.[1] !== undefined || weights.some((weight) => weight !== undefined && !/^\d+$/.test(weight))) return weighted()
+  if (weights.some((weight) => weight !== undefined && !/^\d+$/.test(weight))) return weighted()
   return lines.length === 0 || weights.includes(undefined) ? graphOf(lines) : eitherForm(lines, graphOf(lines), weighted())
 }
 
@@ -63,14 +77,14 @@ function graphOf(lines: readonly Line[]): ReadGraph {
   for (const { number, text } of lines) {
     const numbers = text.split(/[\s,;:-]+/).filter((word) => word !== '')
     const wrong = numbers.find((word) => !/^\d{1,4}$/.test(word))
-    if (wrong !== undefined) return { fault: `line ${number} has "${wrong.slice(0, 20)}", which is no number of a peer` }
+    if (wrong !== undefined) return { fault: noPeer(number, wrong) }
     const [from = 0, ...others] = numbers.map(Number)
     for (const to of others) {
       if (to === from) return { fault: `line ${number} joins peer ${from} with itself` }
       const edge = [Math.min(from, to), Math.max(from, to)] as const
       edges.set(edge.join('-'), edge)
+      if (edges.size > MAX_GRAPH_EDGES) return { fault: `it has more than ${MAX_GRAPH_EDGES} edges` }
     }
-    if (edges.size > MAX_GRAPH_EDGES) return { fault: `it has more than ${MAX_GRAPH_EDGES} edges` }
   }
   const graph = { peers: 1 + Math.max(0, ...[...edges.values()].flat()), edges: [...edges.values()] }
   if (edges.size === 0) return { fault: 'it joins no peers' }
