@@ -5,15 +5,17 @@
 
 import { stat } from 'node:fs/promises'
 import { readTextFile } from '../platform/node/text-file.ts'
-import { type Host, isLocal, readEntry } from '../settings/machines/hosts.ts'
+import { addHosts, type Host, isLocal, readEntry } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
+import { SEPARATOR_LINE } from '../util/csv.ts'
 import { messageOf, usageError } from '../util/errors.ts'
 
 /**
  * Matches one entry, up to the next comma. A comma inside a field's value does not count if it is in quotes, or if it lies in a path before
- * that path's last slash, as in `python=/opt/a,b/python`. Nor does a comma in the brackets of a range.
+ * that path's last slash, as in `python=/opt/a,b/python`. Nor does a comma in the brackets of a range. The lookbehind
+ * starts a path only at a field's own `=`, which keeps the time linear.
  */
-const ENTRY = /(?:\[[^[\]]*\]|="[^"]*"|='[^']*'|=[^\s:]*[/\\]|[^,])+/g
+const ENTRY = /(?:\[[^[\]]*\]|="[^"]*"|='[^']*'|=(?<=\s\w+=)[^\s:]*[/\\]|[^,])+/g
 
 /** The titles that a spreadsheet or a scheduler gives a column of hosts. */
 const HEADER = /^"?((host|node)[ _]?(names?|list)|hosts?|nodes|machines|servers|name|ip|(ip[ _]?)?address)"?$|^\[[a-z_]+\]$/i
@@ -39,7 +41,9 @@ async function readHostsFile(path: string): Promise<Host[]> {
     throw refusal(`Cannot read the hosts in ${path} (${flag('hosts')}): ${messageOf(error)}.`)
   })
   let isFirst = true
-  return text.split('\n').flatMap((line, i) => {
+  const hosts = new Map<string, Host>()
+  for (const [i, line] of text.split('\n').entries()) {
+    if (i === 0 && SEPARATOR_LINE.test(line)) continue
     const faulty = (fault: string) => refusal(`Line ${i + 1} of ${path} (${flag('hosts')}) ${fault}.`)
     const entries =
       line
@@ -54,14 +58,16 @@ async function readHostsFile(path: string): Promise<Host[]> {
         `has ${first}, which may be a header or a host; put # before a header, and write a host of that name as ${first.replace(/["[\]]/g, '')}:1`,
       )
     isFirst &&= first === ''
-    return entries.flatMap((entry) => {
-      if (entry.trim() === '') return []
+    for (const entry of entries) {
+      if (entry.trim() === '') continue
       // CSV exports put a value in quotes.
       const read = readEntry(entry.trim().replace(/^(["'])(.*?)\1/, '$2'))
       if ('fault' in read) throw faulty(read.fault)
       const odd = read.value.find(({ name }) => /[\s;"“”‘’]|^'|'$|^\d+$/.test(name))
       if (odd !== undefined) throw faulty(`has "${odd.name}", which is no host's name; write hosts as a,b:4`)
-      return read.value
-    })
-  })
+      const fault = addHosts(hosts, read.value)
+      if (fault !== null) throw faulty(fault)
+    }
+  }
+  return [...hosts.values()]
 }

@@ -81,6 +81,12 @@ export const MAX_CORES = 4_096
 /** The most hosts of `--hosts`. The launcher keeps an ssh process for each, and a larger range is more likely a typing error. */
 export const MAX_HOSTS = 1_024
 
+/** The most characters in a host's name, once its ranges are expanded. A DNS name has at most 253, to which a user and a port may be added. */
+export const MAX_HOST_NAME_LENGTH = 512
+
+/** The most characters of a refused value that a message repeats. The longest valid values, addresses through a relay, fit. */
+export const MAX_SHOWN_LENGTH = 500
+
 /**
  * The most peers on one host of `--hosts`. Each peer takes about 200 MB, and a larger number in HOST:PEERS was more likely meant as a port.
  */

@@ -2,8 +2,10 @@
  * Helpers for reading the values of settings and of a simulation's options. A reader returns the value or a fault, which is the rest of a
  * sentence that begins with the name of the flag or field.
  */
+
 import * as z from 'zod'
 import { nearest } from '../util/nearest.ts'
+import { MAX_SHOWN_LENGTH } from './limits.ts'
 
 export type Read<T> = { readonly value: T } | { readonly fault: string; readonly code?: string }
 
@@ -21,6 +23,7 @@ export function field<T>(read: (value: unknown) => Read<T>) {
 }
 
 export function shown(value: unknown): string {
+  if (typeof value === 'string' && value.length > MAX_SHOWN_LENGTH) return `"${value.slice(0, MAX_SHOWN_LENGTH)}..."`
   // Numbers do not go through JSON.stringify, which would write NaN and infinity as null.
   return typeof value === 'string' ? `"${value}"` : typeof value === 'number' ? String(value) : JSON.stringify(value)
 }

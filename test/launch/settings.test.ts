@@ -72,7 +72,7 @@ test('commas in a hosts file separate hosts, and a line that can name no host is
     writeFileSync(path, text)
     return settingsOf(await withHostsFiles({ hosts: path }))
   }
-  assert.equal(hostsList((await read(`"a","b:2"\r\n'c':3 python="my python"\n`)).hosts!), 'a,b:2,c:3 python="my python"')
+  assert.equal(hostsList((await read(`sep=,\r\n"a","b:2"\r\n'c':3 python="my python"\n`)).hosts!), 'a,b:2,c:3 python="my python"')
   await assert.rejects(read('"a\n'), { message: /which is no host's name/ })
   const local = await read('localhost,localhost\n')
   assert.deepEqual([local.hosts?.map(({ name, peers }) => [name, peers]), local.listen], [[['localhost', 2]], ['/ip4/127.0.0.1/tcp/0']])
@@ -174,4 +174,23 @@ test('advice leaves out the hosts that were given back, however they were named'
     { name: 'd', peers: 3, python: '/a, b/python', cores: 2 },
   ]
   assert.deepEqual(readHosts(hostsList(odd)), { value: odd })
+})
+
+test('hosts are counted as they are read, and long text is refused in linear time', async (context) => {
+  const path = join(new FakeHosts(context).root, 'hosts')
+  const refusals = async (text: string, inline = text) => {
+    writeFileSync(path, text)
+    const inFile = await withHostsFiles({ hosts: path }).then(JSON.stringify, (error: Error) => error.message)
+    return [inFile, (readHosts(inline) as { fault: string }).fault] as const
+  }
+  const began = performance.now()
+  const many = Array<string>(50_000).fill('n[1-1024]:64')
+  const [inFile, inline] = await refusals(many.join('\n'), many.join())
+  assert.match(inFile, /^Line 5 .* more than 256 peers on "n1"/)
+  assert.match(inline, /more than 256 peers on "n1"/)
+  const long = (part: string) => part.repeat(200_000)
+  const texts = [long('='), long('[1]'), long('['), `a${long(' ')}b`, `n[${long('1')}]`, `[::${long(':')}]`, `n[1-1024] ${long('a')}=`]
+  for (const text of texts) for (const message of await refusals(text)) assert.match(message, /^(Line 1 .*)?has .{1,1500}$/)
+  // Quadratic time would take minutes.
+  assert.ok(performance.now() - began < 10_000)
 })

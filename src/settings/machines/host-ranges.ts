@@ -2,7 +2,7 @@
  * Expands Slurm's host lists, such as `node[01-04,07],rack[1-2]gpu[1-8]`. A range is counted before it is expanded, so even a huge range is
  * refused at once.
  */
-import { MAX_HOSTS } from '../limits.ts'
+import { MAX_HOST_NAME_LENGTH, MAX_HOSTS } from '../limits.ts'
 import { type Read, shown } from '../values.ts'
 
 const EXAMPLE = 'write a range as node[01-04,07]'
@@ -19,15 +19,20 @@ export function splitHostList(text: string): string[] {
 
 /** All names that `pattern` stands for, in Slurm's order. Text outside the brackets, such as `user@` or `:4`, is part of every name. */
 export function expandRanges(pattern: string): Read<readonly string[]> {
-  if (IPV6.test(pattern)) return { value: [pattern] }
+  if (IPV6.test(pattern)) return pattern.length > MAX_HOST_NAME_LENGTH ? tooLong(pattern) : { value: [pattern] }
   let names = ['']
   for (const [i, part] of pattern.split(/\[([^[\]]*)\]/).entries()) {
     if (/[[\]]/.test(part)) return { fault: `has an unmatched bracket in ${shown(pattern)}; ${EXAMPLE}` }
     const endings = i % 2 === 0 ? { value: [part] } : numbersIn(part, pattern, Math.floor(MAX_HOSTS / names.length))
     if ('fault' in endings) return endings
+    if (names.at(-1)!.length + Math.max(...endings.value.map(({ length }) => length)) > MAX_HOST_NAME_LENGTH) return tooLong(pattern)
     names = names.flatMap((name) => endings.value.map((ending) => name + ending))
   }
   return { value: names }
+}
+
+function tooLong(pattern: string): { readonly fault: string } {
+  return { fault: `has a name of more than ${MAX_HOST_NAME_LENGTH} characters in ${shown(pattern)}; write hosts as a,b:4` }
 }
 
 /**
@@ -40,6 +45,7 @@ function numbersIn(list: string, pattern: string, most: number): Read<readonly s
     const refusal = (why: string) => ({ fault: `has ${shown(range)} in ${shown(pattern)}, which ${why}` })
     const [, from, to] = /^(\d+)(?:-(\d+))?$/.exec(range.trim()) ?? []
     if (from === undefined) return refusal(`is neither a number nor a range; ${EXAMPLE}`)
+    if (Math.max(from.length, to?.length ?? 0) > MAX_HOST_NAME_LENGTH) return tooLong(pattern)
     const [first, last] = [BigInt(from), BigInt(to ?? from)]
     if (last < first) return refusal(`is a range that runs backwards; write ${to}-${from}`)
     if (last - first >= most - numbers.length) return refusal(`makes more than ${MAX_HOSTS} hosts; give a smaller range`)

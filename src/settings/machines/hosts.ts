@@ -25,9 +25,10 @@ const LOCALHOST = 'localhost'
 
 const SSH_PORT = 22
 
-const FIELDS = ['python', 'node', 'cores']
+const FIELDS = ['python', 'node', 'cores'] as const
 
-const BEFORE_FIELD = /\s+(?=\w+=)/
+/** Matches the spaces before a field. The lookbehind keeps the time linear on a long run of spaces. */
+const BEFORE_FIELD = /(?<!\s)\s+(?=\w+=)/
 
 export const HOSTS_GO_WITH_START = byCaller({
   shell: '--hosts goes with start; to add hosts to a run that you have joined, give it with start --resume.',
@@ -88,14 +89,24 @@ export function readHosts(value: unknown): Read<readonly Host[]> {
   for (const entry of entries) {
     const read = readEntry(entry)
     if ('fault' in read) return read
-    for (const host of read.value) {
-      const merged = added(host, hosts.get(host.name))
-      if ('fault' in merged) return merged
-      hosts.set(host.name, merged.value)
-      if (hosts.size > MAX_HOSTS) return { fault: `names more than ${MAX_HOSTS} hosts, from ${shown(host.name)} on; name fewer` }
-    }
+    const fault = addHosts(hosts, read.value)
+    if (fault !== null) return { fault }
   }
   return hosts.size === 0 ? { fault: 'names no host; write them as a,b:4' } : { value: [...hosts.values()] }
+}
+
+/**
+ * Adds one entry's hosts to `hosts`, by name. Returns a fault as soon as a limit is passed, so that no further entry needs to be expanded,
+ * and otherwise null.
+ */
+export function addHosts(hosts: Map<string, Host>, more: readonly Host[]): string | null {
+  for (const host of more) {
+    const merged = added(host, hosts.get(host.name))
+    if ('fault' in merged) return merged.fault
+    hosts.set(host.name, merged.value)
+    if (hosts.size > MAX_HOSTS) return `names more than ${MAX_HOSTS} hosts, from ${shown(host.name)} on; name fewer`
+  }
+  return null
 }
 
 /** Formats `hosts` as a text that `readHosts` reads back unchanged. */
@@ -114,7 +125,7 @@ export function hostsList(hosts: readonly Host[]): string {
 
 function added(host: Host, before: Host | undefined): Read<Host> {
   const merged = { ...host, ...before, peers: host.peers + (before?.peers ?? 0) }
-  if (JSON.stringify({ ...merged, ...host, peers: merged.peers }) !== JSON.stringify(merged))
+  if (FIELDS.some((field) => host[field] !== undefined && host[field] !== merged[field]))
     return { fault: `names ${shown(host.name)} twice with different settings; keep one of the entries` }
   if (merged.peers > MAX_PEERS_PER_HOST) return { fault: `asks for more than ${MAX_PEERS_PER_HOST} peers on ${shown(host.name)}` }
   return { value: merged }
@@ -123,17 +134,23 @@ function added(host: Host, before: Host | undefined): Read<Host> {
 /** The hosts of one entry: several if its name has ranges. */
 export function readEntry(entry: unknown): Read<readonly Host[]> {
   const target: unknown = typeof entry === 'string' ? entry.trim().split(BEFORE_FIELD)[0] : Object(entry).name
-  if (typeof target !== 'string') return readEach([entry])
-  const names = expandRanges(target)
+  const names = typeof target === 'string' ? expandRanges(target) : { value: [target] }
   if ('fault' in names) return names
-  return readEach(
-    names.value.map((name) => (typeof entry === 'string' ? name + entry.trim().slice(target.length) : { ...Object(entry), name })),
-  )
+  const [name, ...others] = names.value
+  const first = readHost(typeof entry === 'string' ? name + entry.trim().slice(String(target).length) : withName(entry, name))
+  if ('fault' in first) return first
+  const hosts = [first.value]
+  // The fields are the same for all names, and may be long, so they are read only once.
+  for (const other of others) {
+    const read = readHost(typeof entry === 'string' ? other : { name: other, peers: first.value.peers })
+    if ('fault' in read) return read
+    hosts.push({ ...first.value, ...read.value })
+  }
+  return { value: hosts }
 }
 
-function readEach(entries: readonly unknown[]): Read<readonly Host[]> {
-  const all = entries.map(readHost)
-  return all.find((read) => 'fault' in read) ?? { value: all.flatMap((read) => ('value' in read ? read.value : [])) }
+function withName(entry: unknown, name: unknown): unknown {
+  return typeof name === 'string' ? { ...Object(entry), name } : entry
 }
 
 export function readHost(entry: unknown): Read<Host> {
@@ -153,7 +170,8 @@ export function readHost(entry: unknown): Read<Host> {
     return { fault: `has ${shown(entry)}, whose number of peers ${count.fault}; for a port of ssh write ssh://${name}:PORT` }
   const host: Record<string, unknown> = { name, peers: count.value }
   for (const [field, value] of Object.entries(fields)) {
-    if (!FIELDS.includes(field)) return { fault: `has ${shown(field)} for ${shown(name)}; a host takes ${FIELDS.join('=, ')}=` }
+    if (!FIELDS.some((known) => known === field))
+      return { fault: `has ${shown(field)} for ${shown(name)}; a host takes ${FIELDS.join('=, ')}=` }
     const read = field === 'cores' ? wholeNumber(value, 1, MAX_CORES) : readCommand(value)
     if ('fault' in read) return { fault: `has ${field}= for ${shown(name)}, which ${read.fault}` }
     host[field] = read.value
