@@ -75,7 +75,8 @@ export function plural(amount: number, word: string): string {
 }
 
 /**
- * Replaces each run of control characters with one space. Text from other peers could otherwise move the terminal's cursor or forge lines.
+ * Makes `text` fit one line or one cell of a table, by replacing each run of unprintable characters with one space. `Output` escapes other
+ * control characters itself, but cannot tell a line break that would forge a line from one of ours.
  */
 export function terminalSafe(text: string): string {
   return text.replace(/\p{C}+/gu, ' ')

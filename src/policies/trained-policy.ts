@@ -8,6 +8,7 @@ import { greedyCategorical, sampleCategorical, sampleGaussian } from '../learn/m
 import { forbid } from '../learn/maths/masks.ts'
 import { ForwardPass } from '../learn/networks/forward.ts'
 import type { ActionStage, PolicyFacts, PolicyFile } from '../ports/policy.ts'
+import { withVisibleControls } from '../util/control-characters.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { tanh } from '../util/maths.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
@@ -67,7 +68,7 @@ export function warnOnce(policy: FlatPolicy, message: string): void {
   if (given.has(message)) return
   warned.set(policy, given.add(message))
   // biome-ignore lint/suspicious/noConsole: a policy that acts alone has no events, and browsers have no other place for a warning
-  console.warn(`Grapevine: ${message}`)
+  console.warn(`Grapevine: ${withVisibleControls(message)}`)
 }
 
 export function warnOfMask(policy: FlatPolicy): void {

@@ -2,13 +2,16 @@
  * The interface to the process's output and signals, which the library and tests replace. Writing never blocks. Output that a slow reader
  * has not consumed is buffered up to a limit, and then dropped and counted. A closed pipe is reported once.
  */
+
 import type { SshOptions } from '../launch/ssh.ts'
+import { drawn, type Look } from '../util/control-characters.ts'
 import { MAX_UNREAD_BYTES } from './limits.ts'
 
 const TERMINATING = ['SIGTERM', 'SIGUSR1', 'SIGUSR2'] as const
 
 export interface Output {
-  write(text: string): void
+  /** Control characters in `text`, apart from line feeds and tabs, are shown as escapes. Only `look` colours or erases anything. */
+  write(text: string, look?: Look): void
   readonly isTerminal: boolean
   /** Width of the terminal, as it is now. */
   readonly columns: number
@@ -38,6 +41,11 @@ export interface Context {
   readonly version: string
 }
 
+/** `colour` if `out` is a terminal whose user has not asked for plain text, and otherwise undefined. */
+export function colourOn({ out, env }: Io, colour: Look['colour']): Look['colour'] {
+  return out.isTerminal && (env.NO_COLOR ?? '') === '' ? colour : undefined
+}
+
 /** ssh prompts directly on the terminal. A user is assumed to be present if stderr is a terminal. */
 export function sshOptions({ env, err }: Io): SshOptions {
   return { command: env.GRAPEVINE_SSH, interactive: err.isTerminal }
@@ -50,9 +58,9 @@ export function sshOptions({ env, err }: Io): SshOptions {
 export function processIo(takeOver: () => void): Io {
   let dropped = 0
   const output = (stream: NodeJS.WriteStream): Output => ({
-    write(text) {
+    write(text, look) {
       if (stream.destroyed || stream.errored !== null) return
-      if (stream.writableLength <= MAX_UNREAD_BYTES) stream.write(text)
+      if (stream.writableLength <= MAX_UNREAD_BYTES) stream.write(drawn(text, look))
       else if (stream === process.stdout) dropped++
     },
     isTerminal: stream.isTTY === true && process.env.TERM !== 'dumb',

@@ -8,10 +8,11 @@ import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { namesIn } from '../observe/search/text.ts'
 import { hostsText } from '../observe/terminal/hosts-text.ts'
 import { Sparkline } from '../observe/terminal/sparkline.ts'
-import { eventLine, type LiveStatus, liveLine, liveStatus, paint, plainLine, solvedLine } from '../observe/terminal/terminal.ts'
+import { eventLine, type LiveStatus, liveLine, liveStatus, plainLine, solvedLine } from '../observe/terminal/terminal.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { HostRow } from '../ports/hosts.ts'
-import type { Io } from './io.ts'
+import type { Look } from '../util/control-characters.ts'
+import { colourOn, type Io } from './io.ts'
 import { LIVE_PERIOD_MS, LIVE_ROWS, NAME_WAIT_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
 import { withProgram } from './program-words.ts'
 
@@ -60,11 +61,8 @@ export function jsonPresenter(io: Io): Presenter {
   }
 }
 
-const CLEAR_LINE = '\r\u001b[2K'
-const CLEAR_LINE_ABOVE = '\u001b[1A\u001b[2K'
-
 export function textPresenter(io: Io, clock: Clock, options: TextOptions): Presenter {
-  const { good, bad, dim } = paint(io.out.isTerminal && (io.env.NO_COLOR ?? '') === '')
+  const dim = colourOn(io, 'dim')
   const curve = new Sparkline(SPARKLINE_WIDTH)
   let live = ''
   let cancel = () => {}
@@ -73,12 +71,12 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   /** The peers' states in the last printed table. Without a terminal, the table is printed again only when they change. */
   let shownStates = ''
 
-  const clear = () => CLEAR_LINE + CLEAR_LINE_ABOVE.repeat(live.split('\n').length - 1)
+  const liveLines = () => live.split('\n').length
   /** Writes above the live line. */
-  const print = (text: string, output = io.out) => {
-    if (live !== '') io.out.write(clear())
-    output.write(text)
-    if (live !== '') io.out.write(dim(live))
+  const print = (text: string, colour?: Look['colour'], output = io.out) => {
+    if (live !== '') io.out.write('', { erase: liveLines() })
+    output.write(text, { colour: colourOn(io, colour) })
+    if (live !== '') io.out.write(live, { colour: dim })
   }
   const nameOf = (peer: string) => {
     const status = options.status()
@@ -113,10 +111,10 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
       const table = launched.length === 0 ? [] : hostsText(status, launched, io.out.isTerminal ? LIVE_ROWS : undefined)
       if (io.out.isTerminal) {
         if (status.returnMean !== null) curve.add(status.returnMean)
-        const cleared = clear()
+        const erase = liveLines()
         const width = io.out.columns - 1
         live = [...table.map((line) => line.slice(0, width)), liveLine(progress, String(curve), width)].join('\n')
-        io.out.write(cleared + dim(live))
+        io.out.write(live, { erase, colour: dim })
       } else {
         const states = String(table.map((line) => line.split(/ {2,}/, 2)))
         if (states !== shownStates) for (const line of table) io.out.write(`${line}\n`)
@@ -157,14 +155,14 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     event(event) {
       switch (event.event) {
         case 'solved':
-          print(`${good(solvedLine(event, options.status()?.environment ?? '', options.afterwards))}\n`)
+          print(`${solvedLine(event, options.status()?.environment ?? '', options.afterwards)}\n`, 'good')
           break
         case 'warning':
         case 'error':
-          print(`${bad(withProgram(eventLine(event) ?? '', options.program))}\n`)
+          print(`${withProgram(eventLine(event) ?? '', options.program)}\n`, 'bad')
           break
         case 'host':
-          if (event.state === 'failed' || event.state === 'disconnected') print(`${bad(eventLine(event) ?? '')}\n`)
+          if (event.state === 'failed' || event.state === 'disconnected') print(`${eventLine(event) ?? ''}\n`, 'bad')
           else if (!options.quiet && (event.state !== 'copying' || io.out.isTerminal)) print(`${eventLine(event)}\n`)
           break
         case 'stats':
@@ -185,7 +183,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
           showLine(event)
       }
     },
-    log: (line) => print(line, io.err),
+    log: (line) => print(line, undefined, io.err),
     close: endProgress,
   }
 }

@@ -2,16 +2,15 @@
  * Shows what a user's code prints. It goes to stderr, so that stdout keeps only the events that programs parse. It is limited to a few
  * lines a second, because a line in every step would slow training down and be unreadable.
  */
+
 import { isatty } from 'node:tty'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import { drawn, withVisibleControls } from './control-characters.ts'
 
 /** The lines shown per second by all threads together: enough to follow, but too few to slow training. */
 export const PRINTED_LINES_PER_SECOND = 10
 
 const SECOND_MS = 1_000
-
-/** The escape sequence that clears a terminal's live status line, which is soon redrawn. */
-const CLEAR_LINE = '\r\u001b[2K'
 
 /**
  * Indices of a rate limiter's counters: the start time of the current second, the number of texts in that second, and the number of texts
@@ -28,8 +27,10 @@ setEnvironmentData(SHARED, shared)
 const limited = lineLimit(() => process.uptime() * SECOND_MS, shared)
 
 let show = (text: string): void => {
-  const shown = limited(text)
-  if (shown !== null) process.stderr.write((isatty(1) && isatty(2) ? CLEAR_LINE : '') + shown)
+  // The user's code keeps its own colours and progress bars. Grapevine's remarks on that code may quote any text.
+  const shown = limited(text.startsWith('grapevine: ') ? withVisibleControls(text) : text)
+  // A terminal's live status line is erased, and soon redrawn.
+  if (shown !== null) process.stderr.write(drawn('', { erase: isatty(1) && isatty(2) ? 1 : 0 }) + shown)
 }
 
 /** Redirects this thread's printed text to `to`, so that another thread can show it. */

@@ -4,6 +4,7 @@ import { run } from '../../src/cli/main.ts'
 import type { PeerDaemon } from '../../src/daemon/contract.ts'
 import type { PeerEvent, PeerStatus } from '../../src/observe/events.ts'
 import type { Io } from '../../src/session/io.ts'
+import { drawn, type Look } from '../../src/util/control-characters.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import type { Outcome } from './spawn.ts'
 
@@ -25,8 +26,8 @@ export function fakeIo(
   const written = { out: '', err: '' }
   const listeners = new Set<(why: Leave) => void>()
   const output = (name: 'out' | 'err') => ({
-    write: (text: string) => {
-      written[name] += text
+    write: (text: string, look?: Look) => {
+      written[name] += drawn(text, look)
     },
     isTerminal: options.terminal === true,
     columns: options.columns ?? 80,

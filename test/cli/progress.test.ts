@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withProgress } from '../../src/session/results/progress.ts'
+import { drawn, type Look } from '../../src/util/control-characters.ts'
 
 /** What an evaluation writes whose steps end at these times. */
 async function written(isTerminal: boolean, timesMs: readonly number[]): Promise<string> {
   let text = ''
   let nowMs = 0
-  const write = (more: string) => {
-    text += more
+  const write = (more: string, look?: Look) => {
+    text += drawn(more, look)
   }
   await withProgress(
     { isTerminal, columns: 44, write },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { addressLines } from '../../src/observe/terminal/addresses-text.ts'
-import { eventLine, greeting, liveLine, paint, plainLine, solvedLine } from '../../src/observe/terminal/terminal.ts'
+import { eventLine, greeting, liveLine, plainLine, solvedLine } from '../../src/observe/terminal/terminal.ts'
 
 const ID = '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
 const HERE = `/ip4/127.0.0.1/tcp/4001/p2p/${ID}`
@@ -135,11 +135,6 @@ test('events a person wants to know of', () => {
     null,
     null,
   ])
-})
-
-test('colours only where they are wanted', () => {
-  assert.equal(paint(false).good('x'), 'x')
-  assert.equal(paint(true).good('x'), '\u001b[32mx\u001b[0m')
 })
 
 test("with others, the line has the swarm's steps and the names of three of them", () => {

@@ -66,3 +66,15 @@ test('bash reads every word back', { skip: process.platform === 'win32' }, () =>
     assert.deepEqual(read.split('\n').slice(0, -1), words)
   }
 })
+
+test('a word with control characters is printable, and the shell reads it back', { skip: process.platform === 'win32' }, () => {
+  const word = "a\u001b[2J'\t\r\u007f\u009b1"
+  for (const [shell, text] of [
+    ['sh', word],
+    ['bash', `${word}\n`],
+  ] as const) {
+    assert.doesNotMatch(quoted(text, 'sh'), /\p{Cc}/u)
+    assert.equal(execFileSync(shell, ['-c', `printf %s ${quoted(text, 'sh')}`], { encoding: 'utf8' }), text)
+  }
+  assert.equal(quoted('a\u001bb', 'powershell'), "('a' + [char]27 + 'b')")
+})

@@ -52,9 +52,6 @@ async function showLastSummary(folder: string, io: Io): Promise<void> {
   if (summary?.reason) io.out.write(`${withProgram(summary.lines.map(terminalSafe).join('\n'), programOf(io))}\n`)
 }
 
-/** Moves the cursor to the top left and clears from there, so that the screen does not flicker. */
-const HOME = '\u001b[H\u001b[J'
-
 /**
  * Returns the function that prints a status. With `--watch`, a status fills the screen of a terminal, and is one line in a file or pipe.
  */
@@ -63,7 +60,7 @@ function printer(io: Io, json: boolean, isWatching: boolean): (status: PeerStatu
   return (status) => {
     if (json) io.out.write(`${JSON.stringify(status)}\n`)
     else if (!isWatching) io.out.write(`${statusText(status).join('\n')}\n`)
-    else if (io.out.isTerminal) io.out.write(`${HOME}${watch.lines(status, io.out.columns).join('\n')}\n`)
+    else if (io.out.isTerminal) io.out.write(`${watch.lines(status, io.out.columns).join('\n')}\n`, { erase: 'screen' })
     else io.out.write(`${plainLine(liveStatus(status))}\n`)
   }
 }

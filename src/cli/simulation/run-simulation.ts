@@ -8,12 +8,11 @@ import { plural, terminalSafe } from '../../observe/format.ts'
 import { type SimulationReport, simulationPage } from '../../observe/reports/simulation-page.ts'
 import { SearchHistory } from '../../observe/search/history.ts'
 import { type AttackersNoticed, simulationLine, simulationTable } from '../../observe/terminal/simulation-text.ts'
-import { paint } from '../../observe/terminal/terminal.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { ownEnvironment } from '../../platform/node/modules/own-environment.ts'
 import { readTextFile } from '../../platform/node/text-file.ts'
 import { DONE } from '../../session/exit.ts'
-import type { Context, Io } from '../../session/io.ts'
+import { type Context, colourOn, type Io } from '../../session/io.ts'
 import { LIVE_PERIOD_MS, PLAIN_PERIOD_MS } from '../../session/limits.ts'
 import { graphNote, withPartnerGraph } from '../../session/partner-graph.ts'
 import { surveyedSimulation } from '../../session/simulation.ts'
@@ -37,8 +36,6 @@ export interface PrintOptions {
   /** The address at which to serve a live dashboard, or null for no dashboard. */
   readonly http: string | null
 }
-
-const CLEAR_LINE = '\r\u001b[2K'
 
 export async function simulateInForeground(flags: SimulateFlags, options: PrintOptions, { io, version }: Context): Promise<number> {
   const { json, report } = options
@@ -77,7 +74,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
       for (const warning of warnings) io.out.write(`${JSON.stringify({ event: 'warning', ...warning, seconds: summary.virtualSeconds })}\n`)
       io.out.write(`${JSON.stringify({ ...summary, ...(settings.scenario.length > 0 && { faults: result.faults, missedFaults }) })}\n`)
     } else {
-      if (io.out.isTerminal) io.out.write(CLEAR_LINE)
+      if (io.out.isTerminal) io.out.write('', { erase: 1 })
       const table = simulationTable(summary, result.curves, systemClock.now() - startedAtMs, noticed.soFar(), searches(settings))
       io.out.write(`${table.join('\n')}\n`)
       for (const { message } of warnings) io.err.write(`warning: ${terminalSafe(message)}\n`)
@@ -163,7 +160,6 @@ function attackersNoticed({ hostile, nodes }: SimulateSettings) {
 /** Returns a hook that shows a progress bar on a terminal, and elsewhere prints a plain line now and then. */
 function progressShown(settings: SimulateSettings, io: Io, startedAtMs: number): NonNullable<SimulationHooks['onRound']> {
   let shownAtMs = startedAtMs
-  const { dim } = paint(io.out.isTerminal && (io.env.NO_COLOR ?? '') === '')
   return (round, curves) => {
     const nowMs = systemClock.now()
     if (nowMs - shownAtMs < (io.out.isTerminal ? LIVE_PERIOD_MS : PLAIN_PERIOD_MS)) return
@@ -178,7 +174,8 @@ function progressShown(settings: SimulateSettings, io: Io, startedAtMs: number):
       columns: io.out.columns,
       bar: io.out.isTerminal,
     })
-    io.out.write(io.out.isTerminal ? CLEAR_LINE + dim(line) : `${line}\n`)
+    if (io.out.isTerminal) io.out.write(line, { erase: 1, colour: colourOn(io, 'dim') })
+    else io.out.write(`${line}\n`)
   }
 }
 

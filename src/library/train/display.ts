@@ -6,9 +6,8 @@
 import { bounded, compact, count, duration, mean, percent, terminalSafeLines } from '../../observe/format.ts'
 import { PLAIN_PERIOD_MS } from '../../session/limits.ts'
 import type { Ready } from '../../session/train/events.ts'
+import { drawn } from '../../util/control-characters.ts'
 import type { Statistics } from './options.ts'
-
-const CLEAR_LINE = '\r\u001b[2K'
 
 /** The largest width of the progress bar without its text, in characters. */
 const BAR_WIDTH = 20
@@ -43,7 +42,7 @@ export class Display {
     if (!this.#isVerbose) return
     const made = totalLeft === null || this.steps === null ? now.steps - this.#firstSteps : this.steps - totalLeft
     this.#live = progressLine(now, made, this.steps, this.#isTerminal ? (process.stderr.columns || 80) - 1 : undefined)
-    if (this.#isTerminal) process.stderr.write(CLEAR_LINE + this.#live)
+    if (this.#isTerminal) process.stderr.write(drawn(this.#live, { erase: 1 }))
     else if (now.seconds - this.#printedAtSeconds >= PLAIN_PERIOD_MS / 1_000) {
       this.#printedAtSeconds = now.seconds
       this.close()
@@ -66,7 +65,7 @@ export class Display {
 
   #print(text: string): void {
     const isBelow = this.#isTerminal && this.#live !== ''
-    process.stderr.write(`${isBelow ? CLEAR_LINE : ''}${terminalSafeLines(text)}\n${isBelow ? this.#live : ''}`)
+    process.stderr.write(drawn(`${terminalSafeLines(text)}\n${isBelow ? this.#live : ''}`, { erase: isBelow ? 1 : 0 }))
   }
 }
 

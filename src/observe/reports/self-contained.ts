@@ -2,6 +2,8 @@
  * Builds a self-contained HTML page, which holds its styles, scripts and data and loads nothing. Pure functions only. Untrusted text must
  * go through `escaped`, or into `data`, which the script reads as JSON and shows as text.
  */
+import { withVisibleControls } from '../../util/control-characters.ts'
+
 /** The contents of the files that a page embeds, in order. */
 export interface PageParts {
   readonly styles: readonly string[]
@@ -31,7 +33,7 @@ export function selfContainedPage({ title, generator, body, data }: PageContent,
 </head>
 <body>
 ${body}
-<script type="application/json" id="data">${JSON.stringify(data).replaceAll('<', '\\u003c')}</script>
+<script type="application/json" id="data">${withVisibleControls(JSON.stringify(data)).replaceAll('<', '\\u003c')}</script>
 ${parts.scripts.map((script) => `<script>${script}</script>`).join('\n')}
 </body>
 </html>
@@ -44,5 +46,10 @@ export function tileList(tiles: readonly (readonly [string, string])[]): string 
 }
 
 export function escaped(text: string): string {
-  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;').replaceAll("'", '&#39;')
+  return withVisibleControls(text)
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;')
+    .replaceAll('"', '&quot;')
+    .replaceAll("'", '&#39;')
 }

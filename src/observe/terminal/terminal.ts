@@ -3,6 +3,7 @@
  */
 
 import { renderUnicodeCompact } from 'uqr'
+import { isLoopback } from '../../util/addresses/address.ts'
 import type { PeerEvent, PeerStatus } from '../events.ts'
 import {
   bounded,
@@ -19,22 +20,10 @@ import {
 } from '../format.ts'
 import { MAX_INFOS_IN_LINE, MAX_NAMES_IN_LINE } from '../limits.ts'
 import { copyText, latestScore, spaceText } from '../search/text.ts'
-import { bestAddress, isLoopback } from './addresses-text.ts'
+import { bestAddress } from './addresses-text.ts'
 import { infoTexts, successText } from './info-text.ts'
 
 type EventNamed<Name extends PeerEvent['event']> = Extract<PeerEvent, { event: Name }>
-
-/** Functions that colour text with escape sequences, or leave it unchanged if colours are off (NO_COLOR). */
-export interface Paint {
-  readonly good: (text: string) => string
-  readonly bad: (text: string) => string
-  readonly dim: (text: string) => string
-}
-
-export function paint(colours: boolean): Paint {
-  const wrap = (code: number) => (text: string) => (colours ? `\u001b[${code}m${text}\u001b[0m` : text)
-  return { good: wrap(32), bad: wrap(33), dim: wrap(2) }
-}
 
 export interface Greeting
   extends Pick<PeerStatus, 'environment' | 'algorithm' | 'choice' | 'graph' | 'search'>,

@@ -2,8 +2,10 @@
  * The Log port over pino. It writes either one short text line per message, or pino's JSON with an ISO timestamp. The caller may redirect
  * the lines from stderr, so that a terminal can keep its live status line below them.
  */
+
 import { pino } from 'pino'
 import type { Log } from '../../ports/log.ts'
+import { withVisibleControls } from '../../util/control-characters.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
@@ -17,7 +19,7 @@ export interface LogOptions {
 }
 
 export function systemLog(options: LogOptions): Log {
-  const out = options.write ?? ((line: string) => process.stderr.write(line))
+  const out = options.write ?? ((line: string) => process.stderr.write(withVisibleControls(line)))
   const write = options.json ? out : (line: string) => out(textLine(line))
   const logger = pino(
     {

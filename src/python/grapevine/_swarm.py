@@ -19,6 +19,7 @@ from ._line import LEAVING_SECONDS, Line, engine
 from ._moments import SharedMoments, take
 from ._parameters import Parameters, listed, log
 from ._loop.refused import Refused
+from ._terminal import visible
 
 __all__ = ["Refused", "SharedMoments", "Swarm", "join", "start"]
 
@@ -344,7 +345,7 @@ class Swarm:
         if error is not None and error["code"] == "program":
             line.close()
             self._over, self._due = error["message"], math.inf
-            raise Refused(error["message"])
+            raise Refused(visible(error["message"]))
         why = error["message"] if error is not None else self._over or line.why(LAST_WORDS_SECONDS)
         line.close(LAST_WORDS_SECONDS)
         self._retry(why, had_run)
@@ -356,7 +357,7 @@ class Swarm:
         then = "" if self._over is not None else ", and finds its swarm again through another one"
         # The first that does not come to its run says what is in the way.
         if had_run or self._pause == 2 * RESTART_SECONDS:
-            warnings.warn(f"Grapevine's daemon has ended ({why}); training continues alone{then}.", stacklevel=5)
+            warnings.warn(f"Grapevine's daemon has ended ({visible(why)}); training continues alone{then}.", stacklevel=5)
 
     def _start(self, goes_on: bool, resumes: bool) -> Line:
         if self._data_dir is not None:
@@ -484,7 +485,7 @@ class Swarm:
             log.warning("Grapevine: %s.", event["message"])
         # Where no folder is named, nobody means to go on with what an earlier loop left in the usual one.
         elif event["event"] == "warning" and (self._named or event["code"] != "run_left"):
-            warnings.warn(f"Grapevine: {event['message']}", stacklevel=5)
+            warnings.warn(f"Grapevine: {visible(event['message'])}", stacklevel=5)
 
 
 def start(parameters: Any, **options: Any) -> Swarm:

@@ -13,8 +13,6 @@ const TERMINAL_DELAY_MS = 1_000
 /** The interval between progress lines in a log or a notebook, where they are not erased, in milliseconds. */
 const LOG_PERIOD_MS = 10_000
 
-const CLEAR_LINE = '\r\u001b[2K'
-
 /**
  * Runs `work` with a progress callback. An evaluation blocks its thread, so the callback reads the clock instead of using a timer. `now` is
  * for tests.
@@ -35,9 +33,10 @@ export async function withProgress<T>(
       const done = `${count(played)} of ${plural(episodes, 'episode')}, ${plural(steps, 'step')}, ${duration(ms / 1_000)}`
       const line = `evaluating${what === undefined ? '' : ` ${terminalSafe(what)}`}: ${done}`
       isDrawn = err.isTerminal
-      err.write(isDrawn ? CLEAR_LINE + line.slice(0, err.columns - 1) : `${line}\n`)
+      if (isDrawn) err.write(line.slice(0, err.columns - 1), { erase: 1 })
+      else err.write(`${line}\n`)
     })
   } finally {
-    if (isDrawn) err.write(CLEAR_LINE)
+    if (isDrawn) err.write('', { erase: 1 })
   }
 }

@@ -17,7 +17,7 @@ const SPECIAL_IN_QUOTES = /["“”„$`%!&|<>^]|\\\\|\\$|^$/
 export function quoted(word: string, shell: Shell = userShell()): string {
   if (shell === 'sh') return BARE_IN_SH.test(word) ? word : forSh(word)
   if (BARE_ON_WINDOWS.test(word)) return word
-  if (!SPECIAL_IN_QUOTES.test(word)) return `"${word}"`
+  if (!SPECIAL_IN_QUOTES.test(word) && !/\p{Cc}/u.test(word)) return `"${word}"`
   if (shell === 'git-bash') return forSh(word)
   if (shell === 'cmd') return forCmd(word)
   return forPowerShell(shell === 'powershell' ? word : forCmd(word))
@@ -30,13 +30,21 @@ export function quotedProgram(path: string, shell: Shell): string {
   return isPowerShell && word !== path ? `& ${word}` : word
 }
 
+/**
+ * Control characters cannot be printed, so printf makes them, which works in every sh. A line feed needs `$'\n'`, because `$(...)` drops
+ * it.
+ */
 function forSh(word: string): string {
-  return `'${word.replaceAll("'", "'\\''")}'`
+  const octal = (control: string) => [...new TextEncoder().encode(control)].map((byte) => `\\${byte.toString(8)}`).join('')
+  const made = (control: string) => (control === '\n' ? String.raw`'$'\n''` : `'"$(printf '${octal(control)}')"'`)
+  return `'${word.replaceAll("'", "'\\''").replace(/\p{Cc}/gu, made)}'`
 }
 
-/** Typographic quotes are doubled too, because PowerShell also ends a string at them. */
+/** Typographic quotes are doubled too, because PowerShell also ends a string at them. Control characters are given by their codes. */
 function forPowerShell(word: string): string {
-  return `'${word.replace(/['‘’‚‛]/g, '$&$&')}'`
+  const text = `'${word.replace(/['‘’‚‛]/g, '$&$&')}'`
+  const spelled = text.replace(/\p{Cc}/gu, (control) => `' + [char]${control.charCodeAt(0)} + '`)
+  return spelled === text ? text : `(${spelled})`
 }
 
 /**

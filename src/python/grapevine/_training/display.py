@@ -6,6 +6,7 @@ import sys
 import warnings
 from typing import Any
 
+from .._terminal import visible
 from .command import Message, log
 from .statistics import Statistics
 
@@ -65,7 +66,7 @@ class Display:
 
     def line(self, text: str) -> None:
         if self._verbose:
-            self.printed(text)
+            self.printed(visible(text))
 
     def printed(self, text: str) -> None:
         """What the environment prints is shown in any case."""

@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
+from .._terminal import visible
+
 BAD_USAGE = 2
 
 # Codes with that exit code where the environment is at fault, not the call.
@@ -21,7 +23,7 @@ class TrainingError(RuntimeError):
     """Training, evaluation or an export failed. `code` is the daemon's; the message has the traceback of an environment that raised."""
 
     def __init__(self, message: str, code: str = "failed") -> None:
-        super().__init__(message)
+        super().__init__(visible(message))
         self.code = code
 
 
@@ -37,7 +39,7 @@ class Raised(NamedTuple):
 
 
 def error_of(code: str, sentence: str, exit_code: int, raised: Raised | None) -> Exception:
-    text = with_class_names(sentence)
+    text = visible(with_class_names(sentence))
     if raised is not None:
         return raised.error(text, code)
     if code == "keyword":
