@@ -12,7 +12,7 @@ import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { METRIC_FILES, type MetricFile } from '../observe/metrics/metric-files.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
-import { type AddressUse, multiaddrOf, readAddress } from '../util/addresses/address.ts'
+import { type AddressUse, multiaddrOf, readAddress, withLoopbackIp } from '../util/addresses/address.ts'
 import { snakeCase } from '../util/advice.ts'
 import { CODEC_FORMS, readCodecName } from '../wire/codec-names.ts'
 import { MAX_ADDRESSES_GIVEN, MAX_MAX_MEMORY_BYTES, MAX_NAME_LENGTH, MAX_NESTING, MIN_MAX_MEMORY_BYTES } from './limits.ts'
@@ -89,7 +89,7 @@ function address(text: unknown, use: AddressUse): Read<string> {
   const verdict = readAddress(text, use)
   if ('fault' in verdict) return { fault: `has no valid address in ${shown(text)}: ${verdict.fault}`, code: 'malformed' }
   // A socket cannot listen on a host name, so replace localhost with its address.
-  return { value: multiaddrOf(verdict).replace(use === 'listen' ? /^\/dns\/localhost\// : /^$/, '/ip4/127.0.0.1/') }
+  return { value: use === 'listen' ? withLoopbackIp(multiaddrOf(verdict)) : multiaddrOf(verdict) }
 }
 
 /** Reads one address or a list of addresses. */

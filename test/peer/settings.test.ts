@@ -552,3 +552,12 @@ test("what --set env.NAME says is the environment's; what it does not take is to
   assert.throws(() => resolve(['env.length=1000', 'gama=1']), { message: /"length" of CartPole-v1 must be from 0\.01[\s\S]*"gama"/ })
   assert.throws(() => resolve(['env.size=3'], 'Pendulum-v1'), { message: 'Pendulum-v1 has no option "size"; it has none.' })
 })
+
+test('localhost is loopback in every spelling, and grants no trust beside another address', () => {
+  for (const address of ['localhost:4001', 'LOCALHOST:4001', '/dns4/localhost/tcp/4001', '[::1]:4001', '127.0.0.2:4001']) {
+    const { trust, listen } = resolve({ flags: { listen: address, announce: address } })
+    assert.deepEqual([trust, listen[0]!.startsWith('/ip')], [true, true], address)
+    assert.equal(resolve({ flags: { lan: true, announce: address } }).trust, false)
+  }
+  assert.equal(resolve({ flags: { announce: 'localhost.test:4001' } }).trust, false)
+})

@@ -137,6 +137,16 @@ test('loopback grants trust only in a run that has never reached beyond this mac
   for (const run of ['old', 'damaged']) assert.equal(await grantedTrust(resumed, run, storage), false)
 })
 
+test('a peer elsewhere gains no trust by announcing loopback, or through a relay on this machine', () => {
+  const addresses = ['/dns4/localhost/tcp/1', '/ip4/127.0.0.1/tcp/1']
+  const reached = ['/dns4/localhost/tcp/1', '/ip4/192.0.2.1/tcp/1', '/dns4/localhost/tcp/1/p2p/relay/p2p-circuit']
+  const trusted = new TrustedPeers(new Authors(), 'all', { peers: () => reached.map((id) => ({ id, addresses, observed: id })) })
+  assert.deepEqual(
+    reached.filter((id) => trusted.has(id)),
+    [reached[0]],
+  )
+})
+
 test('a peer on loopback that comes to dial another machine trusts it only with a proof', () => {
   const peers = () => ['127.0.0.1', '192.0.2.1'].map((id) => ({ id, addresses: [], observed: `/ip4/${id}/tcp/1` }))
   const trusted = new TrustedPeers(new Authors(), 'all', { peers })

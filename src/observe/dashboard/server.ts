@@ -9,6 +9,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createRequire } from 'node:module'
 import { isIPv6 } from 'node:net'
 import { renderSVG } from 'uqr'
+import { isLoopbackIp } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { parsedJson } from '../../util/json.ts'
@@ -67,7 +68,7 @@ export async function serveDashboard(observed: Observed, address: HttpAddress, t
   const bound = server.address()
   const port = bound !== null && typeof bound === 'object' ? bound.port : address.port
   const host = address.host === '0.0.0.0' || address.host === '::' ? '127.0.0.1' : address.host
-  const routes = new Routes(observed, files, { open: !isLoopback(address.host), token })
+  const routes = new Routes(observed, files, { open: !isLoopbackIp(address.host), token })
   server.on('request', (request, response) => void routes.answer(request, response))
   let closing: Promise<void> | null = null
   return {
@@ -250,10 +251,6 @@ export function cannotServe(error: NodeJS.ErrnoException, { host, port }: HttpAd
   const why = error.code === 'EADDRINUSE' ? 'another program listens there' : error.message
   const message = `Cannot serve the dashboard on ${authority(host, port)}: ${why}; choose another address with ${flag('http', 'ADDR:PORT')}, or ${flag('no-http', true)}.`
   return new GrapevineError('http_address', 'local', message)
-}
-
-function isLoopback(host: string): boolean {
-  return host === '::1' || host.startsWith('127.')
 }
 
 function authority(host: string, port: number): string {

@@ -1,4 +1,5 @@
 /** Chooses which addresses to show the user. A machine with several interfaces has a dozen, and one is enough. */
+import { isLoopback } from '../../util/addresses/address.ts'
 
 /** Up to this many addresses are all listed, because one address and the note about the rest would take as many lines. */
 const MAX_LISTED = 2
@@ -15,8 +16,4 @@ export function addressLines(addresses: readonly string[]): readonly string[] {
   const relayed = addresses.filter((address) => address.includes('/p2p-circuit'))
   const shown = new Set([addresses, relayed].flatMap((some) => bestAddress(some) ?? []))
   return [...shown, `and ${addresses.length - shown.size} more, which --json lists`]
-}
-
-export function isLoopback(address: string): boolean {
-  return /^\/ip4\/127\.|^\/ip6\/::1\/|^\/dns[46]?\/localhost\//.test(address)
 }

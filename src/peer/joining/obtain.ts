@@ -249,7 +249,7 @@ function leadsNowhere(error: unknown, addresses: readonly string[]): unknown {
 
 export function isThisMachine(address: string): boolean {
   const read = readAddress(address, 'dial')
-  return 'target' in read && (isLoopback(read.target) || read.target.startsWith('/dns/localhost/'))
+  return 'target' in read && isLoopback(read.target)
 }
 
 function isSelf(error: unknown): boolean {

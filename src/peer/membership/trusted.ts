@@ -7,7 +7,7 @@
 import { needsTrust } from '../../cooperation/manifest.ts'
 import type { TrustScope } from '../../observe/events.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
-import { isLoopback } from '../../util/addresses/address.ts'
+import { isLoopback, isRelayed } from '../../util/addresses/address.ts'
 import type { Credential } from '../../wire/credential.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
 import type { Authors } from './authors.ts'
@@ -157,7 +157,8 @@ export class TrustedPeers {
 
   #isElsewhere(peer: PeerId): boolean {
     const { observed, relayed } = this.#loopbackOf?.peers().find(({ id }) => id === peer) ?? {}
-    return relayed === true || (observed !== undefined && !isLoopback(observed))
+    // A relay on this machine may forward for a peer anywhere.
+    return relayed === true || (observed !== undefined && (isRelayed(observed) || !isLoopback(observed)))
   }
 
   #trustOf(peer: PeerId): KnownCredential | undefined {

@@ -3,7 +3,7 @@
  * variables of a scheduler (torchrun, SLURM or Kubernetes). No host name is looked up.
  */
 
-import { isLoopback, readAddress } from '../../util/addresses/address.ts'
+import { isLoopback, readAddress, withLoopbackIp } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import type { Faults } from '../faults.ts'
 import type { GivenSettings } from '../flags.ts'
@@ -36,7 +36,7 @@ export function rendezvousOf(given: GivenSettings, variables: Variables, faults:
   const text = given.rendezvous === 'auto' ? scheduled(variables) : given.rendezvous
   if (text === null)
     return refuse('auto found no scheduler: neither MASTER_ADDR, SLURM_JOB_NODELIST nor JOB_COMPLETION_INDEX is set; give HOST:PORT.')
-  const read = readAddress(text.replace(/^localhost:/i, '127.0.0.1:'), 'dial')
+  const read = readAddress(text, 'dial')
   if ('fault' in read) return refuse(`needs HOST:PORT or auto, and "${text}" is no address: ${read.fault}`)
   if (read.peer !== null) return refuse('needs HOST:PORT without a peer id, since any of the processes may take the address.')
   const lan = !isLoopback(read.target)
@@ -44,8 +44,9 @@ export function rendezvousOf(given: GivenSettings, variables: Variables, faults:
     return refuse(
       `${text} lets anybody on that network into the run; create a key with grapevine keygen, and add ${flag('swarm-key', 'FILE')}.`,
     )
-  const [, , host, , port] = read.target.split('/')
-  return { host: host!, port: Number(port), address: read.target, seeded: given.seed !== undefined, lan }
+  const address = withLoopbackIp(read.target)
+  const [, , host, , port] = address.split('/')
+  return { host: host!, port: Number(port), address, seeded: given.seed !== undefined, lan }
 }
 
 /** HOST:PORT of the first machine of the scheduler's job, or null outside a job. */

@@ -2,11 +2,13 @@
  * Wraps libp2p's TCP transport, and adds the following:
  * - It counts the bytes of all sockets in both directions. The count includes handshakes, encryption and multiplexing, but not TCP and IP
  *   headers.
+ * - The name `localhost` leads only to this machine.
  * - A failed dial reports how many bytes it received.
  * - Public addresses are all dialled from one local port. A NAT then shows the same external port to all peers, which hole punching needs.
  * - All writes to a socket in one turn of the event loop become one system call, because libp2p writes each length, header and tag
  *   separately.
  */
+
 import { once } from 'node:events'
 import { createServer, type Socket } from 'node:net'
 import process from 'node:process'
@@ -14,10 +16,12 @@ import type { Connection, DialTransportOptions, MultiaddrConnection, Transport, 
 import { type TCPComponents, tcp } from '@libp2p/tcp'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { NetworkCounters } from '../../ports/network.ts'
+import { isLoopback } from '../../util/addresses/address.ts'
 import { networkOf } from '../../util/addresses/address-range.ts'
 import { messageOf } from '../../util/errors.ts'
 import { makeInbound, type SocketConnection, socketConnectionOf } from '../libp2p-internals.ts'
 import { LISTEN_BACKLOG, SOCKET_SILENCE_MS, STREAM_WINDOW_BYTES } from '../limits.ts'
+import { lookUpLoopback } from './loopback-lookup.ts'
 import { type HttpHandler, sharePort } from './shared-port.ts'
 
 /** A failed dial. `heard` is the number of bytes received from the other side, or null if no TCP connection was made. */
@@ -85,8 +89,9 @@ export class CountedTcp {
       options.onSocket?.()
     })
     const localPort = isPublic(address) ? await this.#localPort() : 0
+    const resolving = isLoopback(address.toString()) ? { lookup: lookUpLoopback } : {}
     try {
-      if (localPort === 0) return await inner.dial(address, { ...options, upgrader })
+      if (localPort === 0) return await inner.dial(address, { ...options, ...resolving, upgrader })
       return await inner.dial(address, { ...options, upgrader, localPort } as DialTransportOptions).catch((error: unknown) => {
         // This pair of local and remote ports is in use, or was recently. Any other local port works too, except for hole punching.
         if (socket !== undefined || !isTaken(error)) throw error

@@ -47,10 +47,27 @@ export function multiaddrOf({ target, peer }: Pick<Address, 'target' | 'peer'>):
   return peer === null ? target : `${target}/p2p/${peer}`
 }
 
-/** Whether the address is reachable only from this machine. */
+/**
+ * Whether the multiaddr is reachable only from this machine. The name `localhost` counts, because it is never dialled anywhere else
+ * (swarm/streams/loopback-lookup.ts). Other names do not count, whatever they resolve to.
+ */
 export function isLoopback(address: string): boolean {
-  return /^\/ip4\/127\.|^\/ip6\/::1\//.test(address)
+  const [, kind, host = ''] = address.split('/', 3)
+  return kind === 'ip4' || kind === 'ip6' ? isLoopbackIp(host) : LOCALHOST.test(address)
 }
+
+/** Whether an IP address is in 127.0.0.0/8, also as IPv6 maps it, or is ::1 in any spelling. */
+export function isLoopbackIp(host: string): boolean {
+  if (!host.includes(':')) return /^127(\.\d{1,3}){3}$/.test(host)
+  return /^(0,){10}(0,0,0,0,0,1$|255,255,127,)/.test(ipBytes('ip6', host)?.join() ?? '')
+}
+
+/** Replaces the name `localhost` in a multiaddr by its IP address, for a socket that listens. */
+export function withLoopbackIp(address: string): string {
+  return address.replace(LOCALHOST, address.startsWith('/dns6/') ? '/ip6/::1/' : '/ip4/127.0.0.1/')
+}
+
+const LOCALHOST = /^\/dns[46]?\/localhost\.?\//i
 
 const CIRCUIT = '/p2p-circuit'
 
