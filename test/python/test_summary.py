@@ -9,6 +9,14 @@ import gymnasium as gym
 import numpy as np
 
 
+class ControlCharacters(unittest.TestCase):
+    def test_logs_and_errors_show_them_as_escapes(self):
+        with self.assertLogs("grapevine") as logs:
+            logging.getLogger("grapevine").warning("in %s", "100%\x1b[2J\x9b\n")
+        self.assertEqual(logs.records[0].getMessage(), "in 100%\\u001b[2J\\u009b\n")
+        self.assertEqual(str(grapevine.TrainingError("a\x7f")), "a\\u007f")
+
+
 class Largest(gym.Env):
     """Name the largest of the first `count` numbers."""
 

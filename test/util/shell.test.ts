@@ -68,7 +68,7 @@ test('bash reads every word back', { skip: process.platform === 'win32' }, () =>
 })
 
 test('a word with control characters is printable, and the shell reads it back', { skip: process.platform === 'win32' }, () => {
-  const word = "a\u001b[2J'\t\r\u007f\u009b1"
+  const word = 'a\u001b[2J\'"%s\\n!\n\t\r\u007f\u009b1'
   for (const [shell, text] of [
     ['sh', word],
     ['bash', `${word}\n`],

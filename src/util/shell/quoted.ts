@@ -31,13 +31,14 @@ export function quotedProgram(path: string, shell: Shell): string {
 }
 
 /**
- * Control characters cannot be printed, so printf makes them, which works in every sh. A line feed needs `$'\n'`, because `$(...)` drops
- * it.
+ * Control characters cannot be printed, so printf makes a word that has any, which works in every sh. `$(...)` drops line feeds at the end,
+ * so those are written as `$'\n'`, which an older dash lacks.
  */
 function forSh(word: string): string {
-  const octal = (control: string) => [...new TextEncoder().encode(control)].map((byte) => `\\${byte.toString(8)}`).join('')
-  const made = (control: string) => (control === '\n' ? String.raw`'$'\n''` : `'"$(printf '${octal(control)}')"'`)
-  return `'${word.replaceAll("'", "'\\''").replace(/\p{Cc}/gu, made)}'`
+  if (!/\p{Cc}/u.test(word)) return `'${word.replaceAll("'", "'\\''")}'`
+  const octal = (letter: string) => [...new TextEncoder().encode(letter)].map((byte) => `\\0${byte.toString(8).padStart(3, '0')}`).join('')
+  const start = word.replace(/(?<!\n)\n+$/, '')
+  return `"$(printf %b '${start.replace(/[\p{Cc}\\'!]/gu, octal)}')"${String.raw`$'\n'`.repeat(word.length - start.length)}`
 }
 
 /** Typographic quotes are doubled too, because PowerShell also ends a string at them. Control characters are given by their codes. */
