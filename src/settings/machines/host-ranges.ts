@@ -21,14 +21,22 @@ export function splitHostList(text: string): string[] {
 export function expandRanges(pattern: string): Read<readonly string[]> {
   if (IPV6.test(pattern)) return pattern.length > MAX_HOST_NAME_LENGTH ? tooLong(pattern) : { value: [pattern] }
   let names = ['']
+  // Text that all names share is appended once, and not part by part to every name.
+  let shared = ''
+  let longest = 0
   for (const [i, part] of pattern.split(/\[([^[\]]*)\]/).entries()) {
     if (/[[\]]/.test(part)) return { fault: `has an unmatched bracket in ${shown(pattern)}; ${EXAMPLE}` }
     const endings = i % 2 === 0 ? { value: [part] } : numbersIn(part, pattern, Math.floor(MAX_HOSTS / names.length))
     if ('fault' in endings) return endings
-    if (names.at(-1)!.length + Math.max(...endings.value.map(({ length }) => length)) > MAX_HOST_NAME_LENGTH) return tooLong(pattern)
-    names = names.flatMap((name) => endings.value.map((ending) => name + ending))
+    longest += Math.max(...endings.value.map(({ length }) => length))
+    if (longest > MAX_HOST_NAME_LENGTH) return tooLong(pattern)
+    if (endings.value.length === 1) shared += endings.value[0]
+    else {
+      names = names.flatMap((name) => endings.value.map((ending) => name + shared + ending))
+      shared = ''
+    }
   }
-  return { value: names }
+  return { value: names.map((name) => name + shared) }
 }
 
 function tooLong(pattern: string): { readonly fault: string } {
