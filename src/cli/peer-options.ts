@@ -52,6 +52,7 @@ const SECTIONS: Readonly<Record<string, readonly FlagName[]>> = {
   'Other machines': [
     'hosts',
     'requirements',
+    'env-vars',
     'detach',
     'rendezvous',
     'lan',

@@ -34,6 +34,11 @@ export interface PeerDaemon {
   readonly attributesName?: string | undefined
   /** The number of `set_attr` and `env_method` calls seen so far. The status's returns leave out episodes from before the last change. */
   readonly attributeCalls?: number | undefined
+  /**
+   * For a launcher: resolves once `peers` have compared their environments with the run's, or after a few seconds. A `note` event says what
+   * was not compared.
+   */
+  untilCompared?(peers: readonly string[]): Promise<void>
   /** The dashboard, or null if there is none. */
   readonly dashboard: Dashboard | null
   /** The link that lets a browser join, including a private swarm's key. Absent or null if browsers cannot join. */

@@ -65,6 +65,7 @@ import { concludeBriefly, identityInUse, isFolderLost, learnerIsWell, watchUntil
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import type { Running } from './running.ts'
+import { type SampleWatch, watchSample } from './sample/watch.ts'
 import { mindingFiles } from './shared-files.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { Summariser } from './summary.ts'
@@ -96,6 +97,7 @@ class Daemon implements PeerDaemon {
   #ports: Opened['ports'] | null = null
   #summariser: Summariser | null = null
   #curriculum: CurriculumWatch | null = null
+  #sample: SampleWatch | null = null
 
   readonly #emit = (event: PeerEvent) => {
     // Once another daemon has taken over the data folder, every write fails. An error event has already said so, so drop the warnings.
@@ -131,6 +133,10 @@ class Daemon implements PeerDaemon {
 
   get invitation(): string | null {
     return this.#invite === null || this.#ports?.network.addresses().length === 0 ? null : this.#invite()
+  }
+
+  async untilCompared(peers: readonly string[]): Promise<void> {
+    await this.#sample?.untilCompared(peers)
   }
 
   on(listener: (event: PeerEvent) => void): () => void {
@@ -335,10 +341,13 @@ class Daemon implements PeerDaemon {
     const deadline = await loadDeadline(storage, run.id, systemClock)
     signal.throwIfAborted()
     peer.evaluations?.keepBestIn(keeper)
+    this.#sample = watchSample(running)
+    this.#sample?.start()
     await peer.start()
     keeper.start()
     watchSwarm(running, knownAddresses.length)
-    const stop = (reason: string) => void this.#summariser!.examiner.examine().then(() => this.#end(reason, true))
+    const settled = () => this.#summariser!.examiner.examine().then(() => this.#sample?.settled())
+    const stop = (reason: string) => void settled().then(() => this.#end(reason, true))
     const concluding = () => {
       if (peer.evaluations?.obstacle === null) this.#overrides.doing?.('Evaluating the final policy.')
       void this.#summariser!.examiner.examine()

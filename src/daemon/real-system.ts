@@ -15,7 +15,12 @@ export function mayBeRealSystem(
   { id, options }: Pick<LearnerSettings['environment'], 'id' | 'options'>,
   algorithm: LearnerSettings['algorithm'],
 ): boolean {
-  return (trainedInstances(id, algorithm).instances === 1 && !algorithm.freeInstances) || hasIndex(options)
+  return mayBeRealInstances(algorithm.freeInstances ? undefined : trainedInstances(id, algorithm).instances, options)
+}
+
+/** Like `mayBeRealSystem`, before there is a run. `instances` is undefined if Grapevine chooses their number. */
+export function mayBeRealInstances(instances: number | undefined, options: LearnerSettings['environment']['options']): boolean {
+  return instances === 1 || hasIndex(options)
 }
 
 /** Whether the user has asked for fewer instances of a custom environment than usual, as licences or memory may demand. */

@@ -115,14 +115,19 @@ export function paddingIn(space: BoxSpace, observation: Float32Array): (element:
 }
 
 /**
- * A uniformly random action among those that `mask` allows. An infinite bound is replaced so that the range is at least 2 wide; an
- * unbounded dimension is sampled from [-1, 1].
+ * The range from which random values of a continuous action are drawn. An infinite bound is replaced so that the range is at least 2 wide;
+ * an unbounded dimension is sampled from [-1, 1].
  */
+export function sampledRange({ low, high }: Pick<BoxSpace, 'low' | 'high'>, element: number): readonly [low: number, high: number] {
+  const [least, most] = [low[element]!, high[element]!]
+  return [Number.isFinite(least) ? least : Math.min(most, 1) - 2, Number.isFinite(most) ? most : Math.max(least, -1) + 2]
+}
+
+/** A uniformly random action among those that `mask` allows. */
 export function sampleAction(space: Space, random: Pick<Random, 'uniform'>, mask?: Uint8Array): number | Float32Array {
   if (space.kind === 'discrete') return sampleChoice(space.n, random, mask)
-  const numbers = space.low.map((bound, i) => {
-    const low = Number.isFinite(bound) ? bound : Math.min(space.high[i]!, 1) - 2
-    const high = Number.isFinite(space.high[i]!) ? space.high[i]! : Math.max(bound, -1) + 2
+  const numbers = space.low.map((_, i) => {
+    const [low, high] = sampledRange(space, i)
     return low + (high - low) * random.uniform()
   })
   if (space.kind === 'box') return numbers

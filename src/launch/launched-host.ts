@@ -35,6 +35,7 @@ import type { Link, Ssh } from './ssh.ts'
 import type { Task } from './task.ts'
 import type { SourceFile } from './tree.ts'
 import { Tunnel } from './tunnel.ts'
+import { differingVariables } from './variables.ts'
 
 /** What all hosts of one data folder share. */
 export interface HostContext {
@@ -128,14 +129,16 @@ export class LaunchedHost {
         await this.#check(link, task)
       }
       const there = packages === null || isLocal(host) ? {} : await link.call('versions', this.#python ?? POSIX_PYTHON, packages.modules)
-      this.warnings = hostWarnings(host.name, differences((await packages?.versions) ?? {}, there), await link.call('surviveLogout'))
+      const variables = await differingVariables(task.variables.named, (names, salt) => link.call('variableDigests', names, salt))
+      const versions = differences((await packages?.versions) ?? {}, there)
+      this.warnings = hostWarnings(host.name, versions, await link.call('surviveLogout'), variables)
       return true
     })
   }
 
   async #check(link: Link, task: Task): Promise<void> {
     this.#setAll('checking')
-    const install = () => link.call('install', task.layout, task.needsCheck ? this.#flags(task, 0) : null)
+    const install = () => link.call('install', task.layout, task.needsCheck ? this.#flags(task, 0) : null, task.variables.forwarded)
     await install().catch((error: unknown) => {
       if (!task.isPythonGuessed || task.packages === null || this.#python !== task.python) throw error
       this.#python = POSIX_PYTHON

@@ -24,6 +24,7 @@ import { systemClock } from '../platform/node/clock.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
 import type { DataFolder } from '../platform/node/data-folder.ts'
 import { lockHolder } from '../platform/node/lock.ts'
+import { tooLargeText } from '../platform/node/modules/listed-folders.ts'
 import { ProgramLink } from '../platform/node/program/link.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { type HostPeer, type HostRow, hasEnded } from '../ports/hosts.ts'
@@ -76,6 +77,8 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
   /** Whether this launcher must stop the folder's peers when it ends. True from the first usable host until the launcher detaches. */
   #ownsPeers = false
   #steps = 0
+  /** Settles once the launched peers have said whether their environments are this one's, or have taken too long for that. */
+  #compared: Promise<void> | undefined
   /** Adds an event to the run's record. */
   #record: (event: PeerEvent) => void = () => undefined
   #starting: Promise<void> | null = null
@@ -143,7 +146,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
   /** For `--detach`: waits until all launched peers are training, then stops only this peer. */
   async handOver(): Promise<void> {
     const peers = await untilTraining(this.#hosts, this.#watch, this.#leaving.signal).catch(() => [])
-    const [message] = await Promise.all([apartWarning(this.#hosts), this.#watch.settled()])
+    const [message] = await Promise.all([apartWarning(this.#hosts), this.#watch.settled(), this.#compared])
     if (peers.every(hasEnded) || this.#stopping !== null) return
     if (message !== null) this.#emit({ event: 'warning', code: 'hosts_apart', message })
     this.#ownsPeers = false
@@ -193,6 +196,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
 
     this.#ownsPeers = true
     for (const warning of warnings) this.#emit(warning)
+    for (const path of task.tooLarge) this.#emit({ event: 'warning', code: 'folder_not_copied', message: tooLargeText(path) })
     if (held === null && (await lockHolder(folder)) !== null) await stopDaemon(folder)
     const joining = await this.#startDaemon(folder)
     await this.#watch.open(
@@ -231,6 +235,8 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     await Promise.all(replacing)
     if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
     this.#link?.say({ launched: true })
+    const fresh = this.#hosts.flatMap(({ rows, wasAdopted }) => (wasAdopted ? [] : rows.flatMap(({ id }) => id ?? [])))
+    if (fresh.length > 0) this.#compared = this.daemon?.untilCompared?.(fresh)
     // The wait rejects if the launcher stops first, which is not an error.
     if (this.#settings.observe) this.#endWithPeers(folder).catch(() => undefined)
   }

@@ -9,6 +9,7 @@ import type { FileChoice } from '../envs/files/used.ts'
 import { withFileArguments } from '../envs/python/tasks/arguments.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
+import { listedFolders } from '../platform/node/modules/listed-folders.ts'
 import { slashed } from './tree.ts'
 
 export interface Shipped {
@@ -18,6 +19,8 @@ export interface Shipped {
    * environment's folder.
    */
   readonly places: ReadonlyMap<string, string>
+  /** The folders that the environment lists, and that are too large to be copied unasked. */
+  readonly tooLarge: readonly string[]
   /** The options, with paths that work in the copy. */
   readonly options: LoadedEnvironment['options']
   readonly inPython: boolean
@@ -36,7 +39,8 @@ export function shipped({ id, options, module }: LoadedEnvironment, files: FileC
   // The pickles of the training and the evaluation environment may have the same name, and are copied into the same folder.
   const prefix = module?.idSuffix && spec.files?.pickle?.() ? 'eval-' : ''
   const placeOf = (name: string): string => resolve(listing!.folder, name === listing!.named ? prefix + name : name)
-  const places = new Map([...(listing?.paths ?? [])].map(([name, path]) => [placeOf(name), path]))
+  const { paths: inFolders, tooLarge } = listedFolders(spec.files?.used(options) ?? null, files, excluded)
+  const places = new Map([...inFolders, ...(listing?.paths ?? [])].map(([name, path]) => [placeOf(name), path]))
   const passed = inPython
     ? withFileArguments(options, (path) => {
         places.set(resolve(path), resolve(path))
@@ -45,7 +49,7 @@ export function shipped({ id, options, module }: LoadedEnvironment, files: FileC
     : options
   const byId = module === undefined || namedSource(module.file)?.kind === 'python-id'
   return {
-    ...{ listing, places, options: passed, inPython },
+    ...{ listing, places, tooLarge, options: passed, inPython },
     importRoots: byId && listing?.named != null ? [listing.folder] : [],
     packages: () => spec.files?.packages?.(options),
     name(isCopy) {

@@ -33,6 +33,7 @@ import { type Versions, versionsIn } from './setup/versions.ts'
 import { fromCwd, type Shipped, shipped } from './shipped.ts'
 import { subpathImportsOf } from './subpath-imports.ts'
 import { commonFolder, type SourceFile, slashed } from './tree.ts'
+import { type TaskVariables, taskVariables } from './variables.ts'
 
 type Options = Readonly<Record<string, unknown>>
 
@@ -40,6 +41,10 @@ export interface Task {
   /** The files to copy: their paths on this machine, by their names in the copy. */
   readonly paths: ReadonlyMap<string, string>
   readonly layout: Layout
+  /** The values of `--env-vars`, and the other variables that the sources among `paths` name. */
+  readonly variables: TaskVariables
+  /** The listed folders that are not copied, because they are too large. */
+  readonly tooLarge: readonly string[]
   /** Whether hosts must check the environment first, because they may lack something that it needs. */
   readonly needsCheck: boolean
   /** The launcher's Python interpreter. A host that lacks this interpreter uses its default Python. */
@@ -105,6 +110,8 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   return {
     paths: new Map([...places].map(([place, path]) => [nameOf(place), path])),
     layout: { cwd: nameOf(cwd), importRoots: both.flatMap((one) => one.importRoots.map(nameOf)), caller: namedCaller() },
+    variables: taskVariables(settings.envVars, places.values()),
+    tooLarge: hasRemote(settings.hosts) ? [...new Set(both.flatMap((one) => one.tooLarge))] : [],
     needsCheck: both.some((one) => one.name(true) !== undefined) || network !== null,
     python: given ?? ownPython(),
     isPythonGuessed: given === null,

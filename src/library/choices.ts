@@ -52,6 +52,8 @@ export interface PeerFlags {
   readonly hosts?: string | readonly string[]
   /** Install these Python packages, and Node, on the hosts. */
   readonly requirements?: string
+  /** Give the hosts this machine's values of these variables: A,B. */
+  readonly envVars?: string
   /** A hyperparameter, or env.OPTION; repeatable. */
   readonly set?: Readonly<Record<string, unknown>> | readonly string[]
   /** Also compare this file or folder with other peers'; repeatable. */

@@ -116,6 +116,8 @@ export type PeerEvent =
   | SearchEvent
   /** Sent once, when the system has agreed to keep this machine from idle sleep while the peer trains. */
   | { readonly event: 'awake'; readonly message: string }
+  /** A fact that the user should know, and that is no fault. */
+  | { readonly event: 'note'; readonly code: string; readonly message: string }
   /**
    * Sent after behaviour cloning, before the first update of a run with `--demonstrations`. `demonstrated` is the demonstrations' mean
    * return (NaN if they have no rewards), and `returnMean` is the cloned policy's greedy return (null if it was not evaluated).

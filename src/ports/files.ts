@@ -75,8 +75,11 @@ export interface InstanceUse {
   readonly role: 'train' | 'eval' | 'check'
   /** Allows instances that do not train to keep their own logs and videos, in files or in folders that they newly create. */
   readonly keeps?: 'new files' | 'new folders'
-  /** If true, the instances stop instead of writing to a file that the training instances also write. */
-  readonly yields?: boolean
+  /**
+   * If true, the instances stop instead of writing to a file that the training instances also write. With `emptying`, they may append to
+   * such a file, and stop only instead of emptying, replacing or removing it.
+   */
+  readonly yields?: boolean | 'emptying'
   /** The path of a file in which a worker process records the first file that both it and training write. */
   readonly note?: string
   /** The folder into which a file is copied before a check or an evaluation empties it. */

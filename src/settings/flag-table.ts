@@ -103,6 +103,13 @@ export const LOCAL_FLAGS = {
     startOnly: true,
     combined: true,
   },
+  'env-vars': {
+    value: '<names>',
+    type: 'variables',
+    help: "give the hosts this machine's values of these variables: A,B",
+    startOnly: true,
+    combined: true,
+  },
   set: { value: '<key=value>', type: 'set', help: 'a hyperparameter, or env.OPTION; repeatable', inherited: 'adapted', combined: true },
   include: { value: '<path>', type: 'paths', help: "also compare this file or folder with other peers'; repeatable", inherited: 'adapted' },
   exclude: { value: '<path>', type: 'paths', help: 'do not compare this file or folder; repeatable', inherited: 'adapted' },
@@ -246,7 +253,7 @@ export const COMMAND_FLAGS: Flags = {
 export const FLAGS: Flags = { ...RUN_FLAGS, ...LOCAL_FLAGS, ...COMMAND_FLAGS }
 
 /** Types whose value is a list. */
-const LISTS: readonly Flag['type'][] = ['paths', 'listen', 'announce', 'metrics']
+const LISTS: readonly Flag['type'][] = ['paths', 'variables', 'listen', 'announce', 'metrics']
 
 /** Types whose flags may be given more than once. */
 export const REPEATABLE: readonly Flag['type'][] = ['paths', 'listen', 'announce', 'set', 'search', 'hosts', 'until']

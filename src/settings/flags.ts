@@ -26,6 +26,7 @@ import {
   readPartner,
   readPaths,
   readShare,
+  readVariables,
   yesOrNo,
 } from './readers.ts'
 import { readSearch } from './search/read.ts'
@@ -80,6 +81,7 @@ const READERS = {
   folder: text('a folder'),
   module: text('the file of a module'),
   paths: readPaths,
+  variables: readVariables,
   environment: readEnvironment,
   evalEnvironment: readEvalEnvironment,
   algorithm: readAlgorithm,

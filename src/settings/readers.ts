@@ -69,6 +69,13 @@ export function readPaths(value: unknown): Read<readonly string[]> {
   return { fault: `must be a file or folder, or a list of them, not ${shown(value)}` }
 }
 
+/** The message never repeats what was given, because a user who wrote NAME=VALUE may have typed a secret. */
+export function readVariables(value: unknown): Read<readonly string[]> {
+  const names = [value].flat().flatMap((one: unknown) => (typeof one === 'string' ? one.split(',').map((name) => name.trim()) : ['']))
+  if (names.every((name) => /^[A-Za-z_]\w*$/.test(name))) return { value: [...new Set(names)] }
+  return { fault: 'must be names of variables, such as MARKET_FEE,DATA_URL, without their values; set the variables before you start' }
+}
+
 export function readName(value: unknown): Read<string> {
   // Refuse numbers, because YAML may have changed what was written, as with 007 or 1e3.
   if (typeof value === 'number') return { fault: `must be text, and this is the number ${value}; write it in quotes` }

@@ -30,7 +30,7 @@ import {
   MAX_MIN_PERIOD_MS,
   MAX_STEPS_PER_SECOND,
 } from './limits.ts'
-import { type Host, hasRemote, REQUIREMENTS_NEED_HOSTS, refuseWithHosts } from './machines/hosts.ts'
+import { type Host, hasRemote, REQUIREMENTS_NEED_HOSTS, refuseWithHosts, VARIABLES_NEED_HOSTS } from './machines/hosts.ts'
 import { plannedPeersOf, shareOfMachine } from './machines/ranks.ts'
 import { type Rendezvous, rendezvousOf, type Variables } from './machines/rendezvous.ts'
 import { chooseRun, isRunDigits, type RunChoice } from './run-choice.ts'
@@ -67,6 +67,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly localPeers?: number
   /** The requirements file that hosts install. */
   readonly requirements?: string
+  /** The names of the variables whose values hosts get. The values are never a setting. */
+  readonly envVars?: readonly string[]
   readonly cores: number
   /** The settings that the user gave explicitly, and that automatic tuning for this machine must therefore not change. */
   readonly chosen: readonly Chosen[]
@@ -182,6 +184,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const hosts = given.hosts?.map((host) => (given.cores === undefined ? host : { cores: given.cores, ...host }))
   if (hosts !== undefined) refuseWithHosts(sources.command, given, isAgents || (sources.program != null && !sources.program.script), faults)
   if (given.requirements !== undefined && !hasRemote(hosts)) faults.add('usage', REQUIREMENTS_NEED_HOSTS)
+  if (given['env-vars']?.length && hosts === undefined) faults.add('usage', VARIABLES_NEED_HOSTS)
   const { cores, localPeers } = shareOfMachine(given, sources.variables ?? {}, sources.cores ?? 1)
   // Actor threads cannot run a custom model. They are also of no use to an observer, which does not learn, or with agents, which are the
   // user's own programs that step their environments themselves.
@@ -256,6 +259,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       ...(plannedPeers === null ? {} : { plannedPeers }),
       ...(localPeers > 1 && { localPeers }),
       ...(given.requirements === undefined ? {} : { requirements: given.requirements }),
+      ...(given['env-vars'] === undefined ? {} : { envVars: given['env-vars'] }),
       listen,
       mdns: lan && given['no-mdns'] !== true,
       engine,

@@ -30,7 +30,7 @@ export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'ob
 
 /** The flags that are also keyword arguments of `Policy.evaluate`. LOOP_KEYWORDS lists those of `Swarm`. */
 const POLICY_KEYWORDS = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent']
-const LOOP_KEYWORDS = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'include']
+const LOOP_KEYWORDS = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'env-vars', 'include']
 
 /** The `--set` names whose Python keyword is not simply the name in snake case. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([

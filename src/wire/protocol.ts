@@ -49,6 +49,16 @@ export function overviewProtocol(run: string): string {
   return `/grapevine/overview/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
+/** Asks a peer for the run's sample of its environment's behaviour: see daemon/sample/exchange.ts. */
+export function sampleProtocol(run: string): string {
+  return `/grapevine/sample/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
+/** Gossip topic of what peers found when they played the run's sample: see sample-report.ts. */
+export function sampleTopic(run: string): string {
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/sample`
+}
+
 /** Asks a neighbour to forward the parameter changes of certain peers: see forwarding.ts. */
 export function forwardingProtocol(run: string): string {
   return `/grapevine/forwarding/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`

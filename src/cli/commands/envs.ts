@@ -1,5 +1,6 @@
 /** `grapevine envs`: lists the built-in environments. With `--check`, it reports a custom environment's problems and gives advice. */
 
+import { Option } from 'commander'
 import type { FileChoice } from '../../envs/files/used.ts'
 import { rounded } from '../../envs/module/advice.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
@@ -13,6 +14,9 @@ import { flagWords } from '../../util/shell/command.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { CHECK_STAGE_MS } from '../limits.ts'
 import { collected } from '../peer-options.ts'
+
+/** The most files that the check prints. A listed folder may have thousands. */
+const SHOWN_FILES_MAX = 400
 
 /** The flags that `--check` shares with `start`. */
 interface Given extends FileChoice {
@@ -28,8 +32,14 @@ export const addEnvs: AddCommand = (program, { io }, finish) => {
     .option('--set <env.name=value>', 'an environment option for --check; also environments=N', collected, [])
     .option('--include <path>', "add this file or folder to the environment's files", collected, [])
     .option('--exclude <path>', 'remove this file or folder from that list', collected, [])
+    .addOption(new Option('--compare <file>').hideHelp())
     .addHelpText('after', examples('grapevine envs', 'grapevine envs --json', 'grapevine envs --check ./my-env.ts'))
-  command.action(async ({ json, check, ...given }: Given & { json?: boolean; check?: string }) => {
+  command.action(async ({ json, check, compare, ...given }: Given & { json?: boolean; check?: string; compare?: string }) => {
+    if (compare !== undefined) {
+      const { comparedCopy } = await import('../compared-copy.ts')
+      io.out.write(`${JSON.stringify(comparedCopy(compare))}\n`)
+      return
+    }
     if (check !== undefined) {
       const program = programOf(io)
       finish(await checkTask(check, given, json === true, program, (line) => io.out.write(`${line}\n`)))
@@ -68,11 +78,11 @@ async function checkTask(
   program: string,
   print: (line: string) => void,
 ): Promise<number> {
-  const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }, { checkedFiles }] = await Promise.all([
+  const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }, { checkedForPeers }] = await Promise.all([
     import('../../platform/node/threads/preflight.ts'),
     import('../../settings/assignments.ts'),
     import('../../platform/node/modules/own-environment.ts'),
-    import('../checked-files.ts'),
+    import('../checked-for-peers.ts'),
   ])
   const { DEFAULT_ALGORITHM } = await import('../../learn/algorithms/registry.ts')
   const { underOurNames } = await import('../../settings/hyperparameters.ts')
@@ -80,9 +90,11 @@ async function checkTask(
   if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
     throw usageError(`environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`)
   const preflight = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
-  const { id, problems, players, seen, advice = [], isRemote } = await preflight
-  const files =
-    problems.length > 0 ? [] : await checkedFiles(env, earlyOptions([sets]), { include, exclude }, isRemote).catch(beforeTraining)
+  const { id, problems, players, seen, advice: ofTraining = [], isRemote } = await preflight
+  const known = { isRemote, instances: environments as number | undefined }
+  const { files = [], notes = [] } =
+    problems.length > 0 ? {} : await checkedForPeers(env, earlyOptions([sets]), { include, exclude }, known).catch(beforeTraining)
+  const advice = [...ofTraining, ...notes]
   const command = [program, 'start', ...flagWords({ env, set: sets, include, exclude })].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE
   if (json) {
@@ -98,9 +110,14 @@ async function checkTask(
   for (const word of advice) print(`Note: ${word}`)
   // A single file needs no list, because the first line has already named it.
   if (files.length > 1 || include.length + exclude.length > 0)
-    print(`Peers compare these files (--include and --exclude correct the list): ${files.join(', ') || 'none'}.`)
+    print(`Peers compare these files (--include and --exclude correct the list): ${shownFiles(files)}.`)
   print(`  ${command}`)
   return code
+}
+
+function shownFiles(files: readonly string[]): string {
+  const more = files.length - SHOWN_FILES_MAX
+  return (files.slice(0, SHOWN_FILES_MAX).join(', ') || 'none') + (more > 0 ? `, and ${more} more, which --json lists` : '')
 }
 
 function seenLine({ stepMs, episodes, returnMean, lengthMean }: NonNullable<Preflight['seen']>, isGame: boolean): string {

@@ -21,6 +21,11 @@ const MARKER = /^(pyvenv\.cfg|conda-meta|.+\.dist-info|identity\.key)$/
 /** Files that file managers create in folders. */
 const FILE_MANAGER_FILES = ['.DS_Store', 'Thumbs.db']
 
+interface Search {
+  readonly depth?: number | undefined
+  readonly wanted?: (path: string) => boolean
+}
+
 /** Decides which folders to skip during one listing, and caches the answer for each folder. */
 export class SkippedFolders {
   readonly #known = new Map<string, boolean>()
@@ -40,22 +45,31 @@ export class SkippedFolders {
   /** Returns `path` if it is a file, otherwise all files below it that are not skipped. Throws `usage` if there are too many. */
   filesAt(path: string): string[] {
     if (!statSync(path).isDirectory()) return [path]
+    const files = this.filesWithin(path, INCLUDED_FILES_MAX)
+    if (files !== null) return files
+    const message = `${path} holds more than ${INCLUDED_FILES_MAX} files, too many to compare between peers; name a smaller folder with ${flag('include')}.`
+    throw usageError(message, { path })
+  }
+
+  /**
+   * The `wanted` files below the folder `path` that are not skipped, or null if there are more than `most`. With a `depth` of 1, subfolders
+   * are left out.
+   */
+  filesWithin(path: string, most: number, { depth = Number.POSITIVE_INFINITY, wanted }: Search = {}): string[] | null {
     const files: string[] = []
-    const folders = [path]
+    const folders = [{ folder: path, level: 1 }]
     // Symbolic links may form a cycle.
     const seen = new Set([realpathSync(path)])
-    for (const folder of folders) {
+    for (const { folder, level } of folders) {
       for (const entry of readdirSync(folder).sort()) {
         const inner = join(folder, entry)
         const found = statSync(inner, { throwIfNoEntry: false })
-        if (found?.isFile() && !FILE_MANAGER_FILES.includes(entry)) files.push(inner)
-        if (!found?.isDirectory() || this.#skips(inner) || seen.has(realpathSync(inner))) continue
+        if (found?.isFile() && !FILE_MANAGER_FILES.includes(entry) && wanted?.(inner) !== false) files.push(inner)
+        if (files.length > most) return null
+        if (!found?.isDirectory() || level >= depth || this.#skips(inner) || seen.has(realpathSync(inner))) continue
         seen.add(realpathSync(inner))
-        folders.push(inner)
+        folders.push({ folder: inner, level: level + 1 })
       }
-      if (files.length <= INCLUDED_FILES_MAX) continue
-      const message = `${path} holds more than ${INCLUDED_FILES_MAX} files, too many to compare between peers; name a smaller folder with ${flag('include')}.`
-      throw usageError(message, { path })
     }
     return files
   }

@@ -44,3 +44,10 @@ export const TRACKING_ATTEMPTS = 3
  * byte-order mark.
  */
 export const EARLIER_FORMS = 5
+
+/**
+ * The most files and bytes of a folder that counts whole because the environment lists it. Copying and hashing that much takes about a
+ * minute, and a larger data set should move only if its user asks.
+ */
+export const LISTED_FILES_MAX = 20_000
+export const LISTED_BYTES_MAX = 1_073_741_824

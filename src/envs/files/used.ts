@@ -19,6 +19,10 @@ export interface UsedFiles {
   readonly modules: readonly { readonly path: string; readonly name?: string }[]
   /** Files anywhere that were opened for reading and not written. A folder stands for all its contents. */
   readonly opened: readonly string[]
+  /** Folders whose entries were listed, and in which nothing was written or created. */
+  readonly listed?: readonly string[]
+  /** When the observation began, in milliseconds since 1970. A file that has changed since then may be the environment's output. */
+  readonly watchedAtMs?: number
 }
 
 /** How an environment's registry entry reports the environment's files. */

@@ -5,6 +5,8 @@
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { CHECK_PROBLEMS_MAX, CHECK_STEPS } from '../limits.ts'
+import { firstDifference, type Played } from '../sample/compare.ts'
+import type { Frame } from '../sample/play.ts'
 import { choicesOf, randomActions, whyOutside } from '../spaces.ts'
 import { isOver } from '../trials/variant.ts'
 import type { Environment, ResetResult } from '../types.ts'
@@ -33,7 +35,7 @@ export function checkEnvironment(factory: () => Environment, steps = CHECK_STEPS
     problems.add('saveState() and restoreState() belong together: offer both or neither.')
   const first = play(environment, steps, problems)
   const isPlayable = problems.found.length === 0
-  if (isPlayable && !same(first, play(environment, steps, problems)))
+  if (isPlayable && differ(first, play(environment, steps, problems)))
     problems.add(
       seeding === undefined
         ? 'After reset({ seed }) with the same seed the episodes differ; keep all chance in a stream that reset seeds.'
@@ -44,7 +46,7 @@ export function checkEnvironment(factory: () => Environment, steps = CHECK_STEPS
   problems.attempt('close()', () => environment.close())
   const other = isPlayable ? problems.attempt('The factory, called again,', factory) : undefined
   if (other === undefined) return problems.found
-  if (!same(first, play(other, steps, problems)))
+  if (differ(first, play(other, steps, problems)))
     problems.add(`Two environments with the same seed differ; ${seeding ?? 'share no state between them and use no Math.random'}.`)
   if (saved !== undefined && problems.found.length === 0 && problems.attempt(SAVING, () => goesOnAsSaved(other, saved)) === false)
     problems.add('After restoreState() the environment does not continue as the saved one does; save everything that matters.')
@@ -76,20 +78,21 @@ class Problems {
 }
 
 /** Plays `steps` random steps, resetting as needed. Returns all observations and rewards, for comparison with another play. */
-function play(environment: Environment, steps: number, problems: Problems): number[] {
+function play(environment: Environment, steps: number, problems: Problems): Played {
   const random = seededRandom(SEED, 'check')
-  const seen: number[] = []
+  const seen = { episodes: [] as { readonly frames: Frame[] }[] }
   let last: Float32Array | undefined
   let mask: unknown
-  const see = (where: string, { observation, info, team }: ResetResult): void => {
+  const see = (where: string, { observation, info, team }: ResetResult, results: Frame = {}): void => {
     checkObservation(where, environment, observation, team?.present, last, problems)
-    seen.push(...observation)
-    if (environment.players === 2) seen.push(info.player as number)
+    const player = environment.players === 2 && { player: [info.player as number] }
+    seen.episodes.at(-1)!.frames.push({ observation: Array.from(observation), ...results, ...player })
     last = observation
     mask = info.actionMask
   }
   const begin = (seed?: number): boolean => {
     const begun = problems.attempt('reset()', () => environment.reset(seed === undefined ? {} : { seed }))
+    seen.episodes.push({ frames: [] })
     if (begun !== undefined) see('reset()', begun)
     return begun !== undefined
   }
@@ -105,8 +108,7 @@ function play(environment: Environment, steps: number, problems: Problems): numb
     }
     if (typeof action !== 'number' && action.some((value, k) => value !== (before as Float32Array)[k]))
       problems.add('step() changed the array of the action; copy it first.')
-    see('step()', result)
-    seen.push(result.reward)
+    see('step()', result, { reward: [result.reward], ended: [Number(result.terminated || result.truncated)] })
     if ((result.terminated || result.truncated) && !begin()) return seen
   }
   return seen
@@ -161,10 +163,16 @@ function playFromSaved(environment: Environment, steps: number): Saved | undefin
 function goesOnAsSaved(environment: Environment, { state, steps }: Saved): boolean {
   environment.reset({ seed: SEED + 1 })
   environment.restoreState!(state)
-  return steps.every(({ action, observation, reward }) => {
+  const again: (typeof steps)[number][] = []
+  for (const { action } of steps) {
     const result = environment.step(action)
-    return same(result.observation, observation) && result.reward === reward
+    again.push({ action, observation: result.observation.slice(), reward: result.reward })
+    if (isOver(result)) break
+  }
+  const played = (all: typeof steps) => ({
+    episodes: [{ frames: all.map(({ observation, reward }) => ({ observation: Array.from(observation), reward: [reward] })) }],
   })
+  return again.length === steps.length && !differ(played(steps), played(again))
 }
 
 function checkPicture(environment: Environment, problems: Problems): void {
@@ -174,6 +182,6 @@ function checkPicture(environment: Environment, problems: Problems): void {
     problems.add('render() must return a frame: { left, right, bottom, top, background, shapes } with left < right and bottom < top.')
 }
 
-function same(a: ArrayLike<number>, b: ArrayLike<number>): boolean {
-  return a.length === b.length && Array.prototype.every.call(a, (value: number, i: number) => Object.is(value, b[i]))
+function differ(one: Played, other: Played): boolean {
+  return firstDifference(one, other) !== null
 }

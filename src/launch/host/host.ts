@@ -24,6 +24,7 @@ import { survival } from '../setup/logout.ts'
 import { versionsIn } from '../setup/versions.ts'
 import type { TreeFile } from '../tree.ts'
 import { type Carry, Tunnel } from '../tunnel.ts'
+import { type Variables, variableDigests } from '../variables.ts'
 import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
 import { lastRecorded } from './recorded.ts'
 import { logChunk, type Packed, packed, peersIn } from './results.ts'
@@ -91,6 +92,8 @@ export class HostAgent {
 
   readonly versions = versionsIn
 
+  readonly variableDigests = variableDigests
+
   /** Arranges for peers started from now on to survive the ssh logout. Resolves with what the user must still do for that, or null. */
   async surviveLogout(): Promise<string | null> {
     const { before, remedy } = await survival()
@@ -110,16 +113,16 @@ export class HostAgent {
 
   /**
    * Installs the copied files, after checking that a peer with the settings `flags` can create its environment from them. Throws that
-   * peer's error if the check fails. If `flags` is null, the check is skipped.
+   * peer's error if the check fails. If `flags` is null, the check is skipped. The check and the peers get `variables` in their environment.
    */
-  install(layout: Layout, flags: object | null): Promise<void> {
-    return this.#track(this.#install(layout, flags))
+  install(layout: Layout, flags: object | null, variables: Variables = {}): Promise<void> {
+    return this.#track(this.#install(layout, flags, { ...process.env, ...variables }))
   }
 
-  async #install(layout: Layout, flags: object | null): Promise<void> {
-    const draft = commandIn(await this.#trees.assemble().catch(this.#cannotCopy), layout)
+  async #install(layout: Layout, flags: object | null, env: NodeJS.ProcessEnv): Promise<void> {
+    const draft = commandIn(await this.#trees.assemble().catch(this.#cannotCopy), layout, env)
     if (flags !== null) await check(draft, await this.#trees.scratch('settings.json', JSON.stringify(flags)), this.#closing.signal)
-    this.#command = commandIn(await this.#trees.commit().catch(this.#cannotCopy), layout)
+    this.#command = commandIn(await this.#trees.commit().catch(this.#cannotCopy), layout, env)
   }
 
   /** The first of `addresses` that accepts a TCP connection from this host, or null if none does. */
@@ -259,8 +262,8 @@ export class HostAgent {
   }
 }
 
-function commandIn([grapevine, environment]: readonly string[], { cwd, importRoots, caller }: Layout): Command {
-  const { PYTHONPATH } = process.env
+function commandIn([grapevine, environment]: readonly string[], { cwd, importRoots, caller }: Layout, env: NodeJS.ProcessEnv): Command {
+  const { PYTHONPATH } = env
   const program = join(grapevine!, 'lib/cli/grapevine.cjs')
   // A custom training loop imports the Python package that the launcher sent. That package starts its daemon with the command in the
   // environment variable GRAPEVINE.
@@ -271,7 +274,7 @@ function commandIn([grapevine, environment]: readonly string[], { cwd, importRoo
   return {
     program,
     cwd: resolve(environment!, cwd),
-    env: { ...process.env, GRAPEVINE, [CALLER_VARIABLE]: caller, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
+    env: { ...env, GRAPEVINE, [CALLER_VARIABLE]: caller, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
   }
 }
 

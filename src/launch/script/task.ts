@@ -17,6 +17,7 @@ import { readRequirements } from '../setup/requirements.ts'
 import { versionsIn } from '../setup/versions.ts'
 import { inheritedFlags, type Task } from '../task.ts'
 import { commonFolder, pathsBelow, slashed, sourceFiles } from '../tree.ts'
+import { taskVariables } from '../variables.ts'
 
 export async function scriptTask(settings: PeerSettings, script: ProgramScript): Promise<Task> {
   const { hosts = [], requirements } = settings
@@ -39,6 +40,8 @@ export async function scriptTask(settings: PeerSettings, script: ProgramScript):
   return {
     paths: new Map(files.map((path) => [nameOf(path), path])),
     layout: { cwd: nameOf(cwd), importRoots: script.importRoots.map(nameOf), caller: caller() },
+    variables: taskVariables(settings.envVars, script.sources),
+    tooLarge: [],
     needsCheck: false,
     python: defaultPython(),
     isPythonGuessed: false,

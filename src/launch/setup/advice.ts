@@ -1,21 +1,28 @@
-/** The warnings and advice for the user about a host's Python, packages and logins. */
+/** The warnings and advice for the user about a host's Python, packages, variables and logins. */
 import { terminalSafe } from '../../observe/format.ts'
 import { flag } from '../../util/advice.ts'
+import { type DifferingVariable, variablesText } from '../variables.ts'
 
 export interface HostWarning {
-  readonly code: 'host_versions' | 'host_logout'
+  readonly code: 'host_versions' | 'host_variables' | 'host_logout'
   readonly message: string
 }
 
 /**
  * The warnings about the host `name`. `versions` describes how the host's package versions differ. `remedy` says how to stop systemd from
- * killing the peers at logout. Each is null if there is no problem.
+ * killing the peers at logout. Each is null if there is no problem. `variables` are those that the environment's source names, and that differ on the host.
  */
-export function hostWarnings(name: string, versions: string | null, remedy: string | null): HostWarning[] {
+export function hostWarnings(
+  name: string,
+  versions: string | null,
+  remedy: string | null,
+  variables: readonly DifferingVariable[] = [],
+): HostWarning[] {
   const differs = `Host ${name} has other versions, so its environment may behave differently: ${terminalSafe(versions ?? '')}. Pin packages in ${flag('requirements', 'FILE')}, or name another Python with python= in a hosts file.`
   const ends = `Host ${name} ends a user's processes at logout (KillUserProcesses), so its peers may stop with the launcher; ${remedy}.`
   return [
     ...(versions === null ? [] : [{ code: 'host_versions', message: differs } as const]),
+    ...(variables.length === 0 ? [] : [{ code: 'host_variables', message: variablesText(name, variables) } as const]),
     ...(remedy === null ? [] : [{ code: 'host_logout', message: ends } as const]),
   ]
 }

@@ -160,6 +160,7 @@ export class RunRecord {
           : ''
       case 'listening':
       case 'awake':
+      case 'note':
       case 'cloned':
       case 'checkpoint':
       case 'score':

@@ -203,6 +203,8 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
     case 'awake':
     case 'cloned':
       return event.message
+    case 'note':
+      return terminalSafe(event.message)
     case 'warning':
       return `warning: ${terminalSafe(event.message)}${event.traceback === undefined ? '' : `\n${terminalSafeLines(event.traceback)}`}`
     case 'error':

@@ -247,3 +247,6 @@ export const SYSTEM_PROGRAM_MS = 5_000
  * return a licence.
  */
 export const CLOSING_MS = 10_000
+
+/** The time for one play of a run's sample, in milliseconds. A slow simulator may take a minute to import, and another to start. */
+export const SAMPLE_PLAY_MS = 180_000

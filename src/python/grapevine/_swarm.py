@@ -111,6 +111,7 @@ class Swarm:
         hosts: str | os.PathLike[str] | Sequence[str] | None = None,
         requirements: str | os.PathLike[str] | None = None,
         include: Sequence[str | os.PathLike[str]] = (),
+        env_vars: str | Sequence[str] = (),
         lan: bool = False,
         rendezvous: str | None = None,
         swarm_key: str | os.PathLike[str] | None = None,
@@ -128,6 +129,7 @@ class Swarm:
         hosts: machines that run this script too, reached by ssh: ["a", "b:4"], or a file of such entries. They stop when this peer is closed
         requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
         include: files and folders that hosts need beside the script, its modules, and the files that these name
+        env_vars: the names of environment variables whose values here the hosts get
         lan: lets other machines of the local network find this one
         rendezvous: "HOST:PORT" or "auto", the same in every process of a job: one creates or continues the run, the others join it
         swarm_key: the file of a private swarm's key, which a rendezvous beyond this machine needs
@@ -150,6 +152,7 @@ class Swarm:
             self._flags += ["--swarm-key", os.fspath(swarm_key)]
         self._first = ["join", join] if join else ["start"]
         self._flags += [*_hosts.flags_of("hosts", hosts or None), *_hosts.flags_of("requirements", requirements), *_hosts.flags_of("include", include)]
+        self._flags += _hosts.flags_of("env-vars", env_vars)
         job = _launched.take_job()
         if job is not None:
             self._first, self._flags, data_dir = job.words, [], job.data_dir

@@ -34,7 +34,7 @@ import { summaryOfPolicy } from './summary.ts'
 type Say = (event: SessionEvent | PeerEvent) => void
 
 /** The events that are also sent as text in a `line` event. */
-const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'cloned', 'copy']
+const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'note', 'cloned', 'copy']
 
 /** Trains, and resolves with the exit code. `onWinner` gets the best candidate of a hyperparameter search. */
 export async function trainSession(request: TrainRequest, context: Context, onWinner?: (policy: SavedPolicy) => void): Promise<number> {

@@ -36,6 +36,8 @@ export const HOSTS_GO_WITH_START = byCaller({
   typescript: 'hosts does not go with join; to add hosts to a run that you have joined, give it with the dataDir of that run.',
 })
 
+export const VARIABLES_NEED_HOSTS = `${flag('env-vars')} gives variables to the peers of ${flag('hosts')}, and no host is named; leave it out, since this peer has your variables already.`
+
 export const REQUIREMENTS_NEED_HOSTS = `${flag('requirements')} installs packages on the other machines of ${flag('hosts')}, and no other machine is named; leave it out, and install them here with pip.`
 
 export function isLocal({ name }: Pick<Host, 'name'>): boolean {

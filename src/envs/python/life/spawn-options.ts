@@ -7,10 +7,19 @@ import { oneThreadEach } from '../blas.ts'
 import { CLOSE_TIMEOUT_MS } from './limits.ts'
 import { HAS_WARDENS } from './warden.ts'
 
-/** `oneThread` limits NumPy and PyTorch to one thread, unless the user has chosen a number. */
-export function spawnOptions(mark: string, oneThread = false) {
+/**
+ * Up to `count` hash seeds that differ from the workers' usual one. There are none if the user has fixed PYTHONHASHSEED, because the user's
+ * own programs then have that seed too.
+ */
+export function otherHashSeeds(count: number): number[] {
+  return /^\d+$/.test(process.env.PYTHONHASHSEED ?? '') ? [] : Array.from({ length: count }, (_, i) => i + 1)
+}
+
+/** `oneThread` limits NumPy and PyTorch to one thread, unless the user has chosen a number. `hashSeed` replaces the usual hash seed. */
+export function spawnOptions(mark: string, oneThread = false, hashSeed?: number) {
   const threads = oneThread ? oneThreadEach(process.env) : {}
   // With a random hash seed, the order of a set of strings would differ between two runs with the same --seed.
-  const env = { PYTHONHASHSEED: '0', ...process.env, ...threads, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
+  const hashing = { PYTHONHASHSEED: String(hashSeed ?? process.env.PYTHONHASHSEED ?? 0) }
+  const env = { ...process.env, ...hashing, ...threads, [mark]: '1', GRAPEVINE_CLOSE_SECONDS: String(CLOSE_TIMEOUT_MS / 1_000) }
   return { env, detached: HAS_WARDENS, windowsHide: true }
 }

@@ -1,6 +1,6 @@
 /**
  * Starts a Python worker process: by forking a process that has already imported Gymnasium (template.ts) if possible, otherwise as a child
- * of this thread. Forks have one NumPy thread, so a worker that may use several is never forked.
+ * of this thread. Forks have one NumPy thread and the template's hash seed, so a worker that needs otherwise is never forked.
  */
 import { spawn } from 'node:child_process'
 import type { EventEmitter } from 'node:events'
@@ -36,7 +36,7 @@ export interface Started {
  * descriptors `inherited` as its descriptors 3, 4 and so on. A process that cannot start emits `error`.
  */
 export async function startWorker(
-  { python, processes, firstEnvironment, separateRandom }: BridgeOptions,
+  { python, processes, firstEnvironment, separateRandom, hashSeed }: BridgeOptions,
   step: StepCost | null,
   inherited: readonly number[],
 ): Promise<Started> {
@@ -45,17 +45,17 @@ export async function startWorker(
   const oneThread = processes > 1 || firstEnvironment !== undefined || separateRandom || (step !== null && step.cpuMs < THREADED_STEP_MS)
   const mark = newMark()
   // Await even without a fork: resuming here lets the caller attach its listeners before a failed spawn emits its error.
-  const forked = await (oneThread ? forkWorker(python, mark) : null)
-  const { process, pipe } = forked ?? spawnWorker(python, mark, oneThread, inherited)
+  const forked = await (oneThread && hashSeed === undefined ? forkWorker(python, mark) : null)
+  const { process, pipe } = forked ?? spawnWorker(python, spawnOptions(mark, oneThread, hashSeed), inherited)
   if (pipe !== null) closeSync(pipe.readEnd)
   return { process, requests: pipe?.writeEnd ?? null, warden: new Warden(mark, process.pid) }
 }
 
-function spawnWorker(python: string, mark: string, oneThread: boolean, inherited: readonly number[]) {
+function spawnWorker(python: string, options: ReturnType<typeof spawnOptions>, inherited: readonly number[]) {
   const pipe = makePipe()
   const process = spawn(python, [SCRIPT], {
     stdio: [pipe?.readEnd ?? 'pipe', 'pipe', 'pipe', ...inherited],
-    ...spawnOptions(mark, oneThread),
+    ...options,
   })
   return { process: process as WorkerProcess, pipe }
 }

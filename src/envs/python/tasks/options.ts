@@ -35,6 +35,8 @@ export interface BridgeOptions {
    * option.
    */
   readonly separateRandom: boolean
+  /** The PYTHONHASHSEED of the workers, if it is not the usual one. */
+  readonly hashSeed?: number
   /**
    * True with the option `trialEpisodes`, which joins several episodes into one trial for meta-RL. Each instance then keeps what its
    * `reset` draws (such as a maze's layout) for all episodes of a trial.
@@ -55,6 +57,9 @@ export const DRAWING = 'rgb_array'
 /** The option name for `separateRandom`. It contains a space, so it cannot clash with a keyword argument. */
 export const SEPARATE_RANDOM = 'separate random'
 
+/** The option name for `hashSeed`. It contains a space, so it cannot clash with a keyword argument. */
+export const HASH_SEED = 'hash seed'
+
 /** A JSON value. */
 export type Argument = string | number | boolean | null | readonly Argument[] | { readonly [name: string]: Argument }
 
@@ -64,7 +69,7 @@ export type Argument = string | number | boolean | null | readonly Argument[] | 
  */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
   const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
-  const { [SEPARATE_RANDOM]: separateRandom, [FIRST_ENVIRONMENT]: firstEnvironment, ...given } = withoutTrials(rest)
+  const { [SEPARATE_RANDOM]: separateRandom, [FIRST_ENVIRONMENT]: firstEnvironment, [HASH_SEED]: hashSeed, ...given } = withoutTrials(rest)
   if (!isCommand(python)) throw wrongOption(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))
     throw wrongOption(id, name, 'cannot be a range: an environment in Python is made once; let its reset() draw the number')
@@ -77,6 +82,7 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
     startTimeoutMs: whole(id, 'startTimeoutMs', startTimeoutMs, 2 ** 31 - 1),
     stepTimeoutMs: whole(id, 'stepTimeoutMs', stepTimeoutMs, 2 ** 31 - 1),
     separateRandom: separateRandom === true,
+    ...(typeof hashSeed === 'number' && { hashSeed }),
     keepsVariant: hasTrials(options),
     ...(ATTRIBUTES_FILE in options && { attributesFile: String(options[ATTRIBUTES_FILE]) }),
     use: useOf(options),

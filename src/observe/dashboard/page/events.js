@@ -87,6 +87,7 @@ function describe(event) {
     case 'refused':
       return `${peerLabel(event.peer)}: ${event.code}`
     case 'awake':
+    case 'note':
     case 'cloned':
     case 'host':
     case 'warning':

@@ -38,8 +38,9 @@ const id = registerModule(file, exported, '1', false)
 for (let attempt = 0; attempt < TRACKING_ATTEMPTS; attempt++)
   if (await (isRemote ? createsAndResetsAsync(attempt) : createsAndResets(attempt))) break
 const named = realpathSync(file)
-const read = opened().filter((path) => !isGrapevines(path))
-const value: UsedFiles = { named, folder: dirname(named), modules: modulesOf(file).map((path) => ({ path })), opened: read }
+const seen = opened()
+const read = seen.opened.filter((path) => !isGrapevines(path))
+const value: UsedFiles = { ...seen, named, folder: dirname(named), modules: modulesOf(file).map((path) => ({ path })), opened: read }
 respond(link, { id: OPENING, value })
 // Exit explicitly, because the environment may have left timers that would keep the thread alive.
 process.exit()

@@ -1,10 +1,11 @@
 /**
- * Records which files this thread reads and imports. It patches functions of `node:fs` permanently, so use it only in a dedicated thread.
+ * Records which files this thread reads and imports, and which folders it lists. It patches functions of `node:fs` permanently, so use it only in a dedicated thread.
  */
 import fs from 'node:fs'
 import nodeModule from 'node:module'
-import { resolve } from 'node:path'
+import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import type { UsedFiles } from '../../../envs/files/used.ts'
 
 /** Given the arguments of an `fs` call, returns the file that it opens and whether it writes to that file. */
 type Use = (...args: unknown[]) => readonly [file: unknown, writes: boolean]
@@ -20,7 +21,7 @@ const opens: Use = (file, flags) => {
   ]
 }
 
-/** The functions to patch. Each is patched in its callback, synchronous and promise forms. */
+/** The functions that open a file. */
 const USES: Readonly<Record<string, Use>> = {
   open: opens,
   readFile: reads,
@@ -33,10 +34,21 @@ const USES: Readonly<Record<string, Use>> = {
   copyFile: writesSecond,
 }
 
+/** The functions that list a folder. `glob` calls `readdir` out of sight, so the fixed beginning of its pattern counts as the folder. */
+const LISTINGS: Readonly<Record<string, (...args: unknown[]) => readonly unknown[]>> = {
+  readdir: (folder) => [folder],
+  opendir: (folder) => [folder],
+  glob: (patterns, options) =>
+    [patterns].flat().map((pattern) => resolve(pathOf(Object(options).cwd) ?? '', dirname(String(pattern).replace(/[*?[{(].*/s, '_')))),
+}
+
 /**
- * Starts recording. The returned function lists the files that have been read since, except those that were also written or have changed.
+ * Starts recording. The returned function gives the files that have been read since, except those that were also written or have changed,
+ * and the folders that have been listed, except those that were written in.
  */
-export function watchOpened(): () => string[] {
+export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed' | 'watchedAtMs'>> {
+  const watchedAtMs = Date.now()
+  const listed = new Set<string>()
   const read = new Map<string, string | null>()
   const written = new Set<string>()
   const note = (file: unknown, isWritten: boolean) => {
@@ -45,21 +57,11 @@ export function watchOpened(): () => string[] {
     if (isWritten) written.add(path)
     else if (!read.has(path)) read.set(path, stateOf(path))
   }
-  for (const [name, use] of Object.entries(USES)) {
-    for (const [owner, key] of [
-      [fs, name],
-      [fs, `${name}Sync`],
-      [fs.promises, name],
-    ] as const) {
-      const original: unknown = Reflect.get(owner, key)
-      if (typeof original !== 'function') continue
-      const apply = (target: typeof original, self: unknown, args: unknown[]) => {
-        note(...use(...args))
-        return Reflect.apply(target, self, args)
-      }
-      Reflect.set(owner, key, new Proxy(original, { apply }))
-    }
-  }
+  for (const [name, use] of Object.entries(USES)) beforeCalls(name, (args) => note(...use(...args)))
+  for (const [name, folders] of Object.entries(LISTINGS))
+    beforeCalls(name, (args) => {
+      for (const path of folders(...args).flatMap((folder) => pathOf(folder) ?? [])) listed.add(path)
+    })
   nodeModule.syncBuiltinESMExports()
   nodeModule.registerHooks?.({
     resolve(specifier, context, nextResolve) {
@@ -68,7 +70,30 @@ export function watchOpened(): () => string[] {
       return found
     },
   })
-  return () => [...read].filter(([path, state]) => state !== null && !written.has(path) && state === stateOf(path)).map(([path]) => path)
+  // The working folder always stays, because an environment may keep its data there beside its log.
+  const isUnwritten = (folder: string) => folder === process.cwd() || ![...written].some((path) => path.startsWith(folder + sep))
+  return () => ({
+    opened: [...read].filter(([path, state]) => state !== null && !written.has(path) && state === stateOf(path)).map(([path]) => path),
+    listed: [...listed].filter(isUnwritten),
+    watchedAtMs,
+  })
+}
+
+/** Calls `listener` before each call of the `fs` function `name`, in its callback, synchronous and promise forms. */
+function beforeCalls(name: string, listener: (args: unknown[]) => void): void {
+  for (const [owner, key] of [
+    [fs, name],
+    [fs, `${name}Sync`],
+    [fs.promises, name],
+  ] as const) {
+    const original: unknown = Reflect.get(owner, key)
+    if (typeof original !== 'function') continue
+    const apply = (target: typeof original, self: unknown, args: unknown[]) => {
+      listener(args)
+      return Reflect.apply(target, self, args)
+    }
+    Reflect.set(owner, key, new Proxy(original, { apply }))
+  }
 }
 
 /** The absolute path of a file argument, or null for a descriptor or a handle. */

@@ -1,7 +1,8 @@
-"""Whether the workers' copies play as the user's environment does. The bridge's life/rehearsal.py plays them."""
+"""Whether the workers' copies play as the user's environment does. The bridge's life/rehearsal.py plays them, and the daemon's code compares the plays."""
 
 from __future__ import annotations
 
+import json
 import pickle
 import sys
 from collections.abc import Sequence
@@ -10,13 +11,13 @@ from typing import Any
 
 import numpy as np
 
+from .command import Message, answer
 from .display import Display
 from .environment import OF_DAEMON, SAME_BUILT_IN, Environment
 from .pickling import Original
 from .values import bridge
 
-# Workers compute with one thread, so sums may be rounded differently.
-TOLERANCE = 1e-5
+FLOAT32_MAX = float(np.finfo(np.float32).max)
 
 # Where Gymnasium has the environments of SAME_BUILT_IN.
 BUILT_IN_PACKAGE = "gymnasium.envs.classic_control"
@@ -48,11 +49,12 @@ class CopyCheck:
         if self._environment.source in SAME_BUILT_IN and own and not isinstance(own, str):
             copy = self._play(self._lengths(), unchanged=True)
         skipped = next((one for one in (own, copy) if isinstance(one, str)), None)
-        if not skipped and own and copy and (difference := _difference(own, copy)):
+        if not skipped and own and copy and _bytes_of(own) != _bytes_of(copy):
             again = self._play(self._lengths())
-            if isinstance(again, str) or _difference(own, again):
+            compared = {} if isinstance(again, str) else _compared(own=own, again=again, copy=copy)
+            if not compared.get("repeats"):
                 skipped = again if isinstance(again, str) else "it does not repeat itself with the same seed"
-            else:
+            elif difference := compared["difference"] or (copy.failure and f"only the copy {copy.failure}"):
                 display.warn(
                     f"The workers' copy of {name} differs from yours: with the same seed and actions, {difference}. Training and evaluate() use the copy. "
                     "Something that this process changed did not reach the workers, such as a value in an installed package or an attribute that "
@@ -99,21 +101,31 @@ def _of_id(source: str) -> Original | None:
     return Original(lambda **arguments: tasks.by_id(gymnasium, env_id, None).make(arguments, None), [], False)
 
 
+def _episodes(played: Any) -> dict[str, Any]:
+    """A play in the form that the daemon compares (`Played` in envs/sample/compare.ts). A value that is not a finite 32-bit float is left out."""
+    episodes: list[dict[str, Any]] = []
+    for step in _all_steps(played):
+        if "reward" not in step:
+            episodes.append({"frames": []})
+        numbers = {name: values.astype(float).tolist() for name, values in step.items()}
+        episodes[-1]["frames"].append({name: [value if abs(value) <= FLOAT32_MAX else None for value in values] for name, values in numbers.items()})
+    return {"episodes": episodes}
+
+
 def _all_steps(played: Any) -> Sequence[dict[str, Any]]:
     return [*played.steps, *(step for episode in played.episodes for step in episode)]
 
 
-def _difference(own: Any, copy: Any) -> str | None:
-    """The first, in words."""
-    episode = step = 0
-    for ours, theirs in zip(_all_steps(own), _all_steps(copy)):
-        episode, step = (episode, step + 1) if "reward" in ours else (episode + 1, 0)
-        where = f"in step {step} of episode {episode}" if step else f"in episode {episode}"
-        for name, here in ours.items():
-            there = theirs.get(name, np.zeros(0))
-            if here.size != there.size:
-                return f"{name} {where} has {here.size} values here and {there.size} there"
-            if here.tobytes() != there.tobytes():
-                for at in np.flatnonzero(~np.isclose(here, there, TOLERANCE, TOLERANCE, equal_nan=True)):
-                    return f"{name}{f'[{at}]' if here.size > 1 else ''} {where} is {here[at]} here and {there[at]} there"
-    return f"only the copy {copy.failure}" if copy.failure else None
+def _bytes_of(played: Any) -> list[bytes]:
+    return [values.tobytes() for step in _all_steps(played) for values in step.values()]
+
+
+def _compared(**plays: Any) -> Message:
+    """Asks the comparison that peers use among themselves (cli/compared-copy.ts)."""
+
+    def words(folder: Path) -> list[str]:
+        (folder / "plays").write_text(json.dumps({name: _episodes(played) for name, played in plays.items()}))
+        return ["envs", f"--compare={folder / 'plays'}"]
+
+    said, _, _ = answer(words)
+    return said

@@ -61,6 +61,7 @@ def train(
     keep: str | None = None,
     hosts: str | os.PathLike[str] | Sequence[str] | None = None,
     requirements: str | os.PathLike[str] | None = None,
+    env_vars: str | Sequence[str] | None = None,
     join: str | Sequence[str] | None = None,
     lan: bool = False,
     rendezvous: str | None = None,
@@ -99,6 +100,7 @@ def train(
     keep: the policy to return: the "last", or the "best" by evaluations. By default the last, unless it is clearly worse. `policy.summary` says whether the run worked
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
     requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
+    env_vars: the names of environment variables whose values here the hosts get
     join: the invite token or address of a run to take part in, which then decides algorithm, seed and hyperparameters
     lan: accept peers from other machines
     rendezvous: "HOST:PORT" or "auto", where processes that run the same script meet; across machines it needs `swarm_key`
@@ -127,6 +129,7 @@ def train(
     if needs_end and config is None:
         raise TypeError('train() needs an end: steps=100_000, until="solved", or a callback that returns False.')
     named = {"algo": algo, "seed": seed, "until": until, "hosts": hosts or None, "requirements": requirements, "lan": lan or None, "rendezvous": rendezvous}
+    named["env_vars"] = env_vars or None
     given = {name: value for name, value in {**named, "swarm_key": swarm_key, "search": None if search is False else search}.items() if value is not None}
     request: Message = {
         "steps": None if steps is None else _whole("steps", steps),

@@ -1,4 +1,4 @@
-"""Finds the files of a custom environment: its local modules, and what it reads below its folder while it is created and first reset.
+"""Finds the files of a custom environment: its local modules, and what it reads and lists while it is created and first reset.
 
 Paths are reported, not contents; the Node side drops what never counts (virtual environments, data folders) and digests the rest.
 """
@@ -27,6 +27,8 @@ OPENED_FILES_MAX = 20_000
 NATIVE_FORMATS = (".xml", ".mjcf", ".urdf", ".sdf", ".h5", ".hdf5", ".nc", ".parquet", ".feather", ".onnx")
 
 INSTALLED = re.compile(r"[/\\](site|dist)-packages([/\\]|$)")
+# Code that lists folders to find modules or packages, or to remove those folders.
+NOT_FOR_DATA = re.compile(r"importlib|pkgutil|pkg_resources|shutil")
 OVERWRITING = os.O_WRONLY | os.O_APPEND | os.O_TRUNC
 
 
@@ -41,6 +43,7 @@ class FileWatch:
         self._modules = modules
         self._read: dict[str, tuple[int, int] | None] = {}
         self._written: set[str] = set()
+        self._listed: set[str] = set()
         # An environment that draws its first level must open the same one on every peer.
         random.seed(0)
         with contextlib.suppress(ImportError):
@@ -49,14 +52,15 @@ class FileWatch:
 
     def report(self, task: dict[str, str]) -> dict[str, Any] | None:
         """The files of the requested task; None for an environment that is installed as a package."""
-        read = dict(self._read)
+        read, folders = dict(self._read), self._unwritten(self._listed)
         place = locate(task)
         if place is None:
             return None
         named, folder = place
         modules = self._imported(folder)
         opened = {path for path, state in read.items() if state and path not in self._written and state == state_of(path)}
-        opened = {path for path in opened if is_below(path, folder) and not INSTALLED.search(path[len(folder) :])}
+        homes = [folder, *(one for one in folders if is_below(os.path.join(one, ""), os.getcwd()))]
+        opened = {path for path in opened if any(is_below(path, home) and not INSTALLED.search(path[len(home) :]) for home in homes)}
         # The caller's notes are in a temporary folder, which may lie below the environment's.
         opened = {path for path in opened if not (caller.VARIABLE in os.environ and is_below(path, os.environ[caller.VARIABLE]))}
         sources = [named, *modules]
@@ -71,7 +75,8 @@ class FileWatch:
             opened = {path if os.path.dirname(path) == folder else os.path.dirname(path) for path in opened}
         listed = [{"path": path} if name is None else {"path": path, "name": name} for path, name in modules.items()]
         name = {"name": os.path.basename(named)} if named in pickled.folders else {}
-        return {"named": named, **name, "folder": folder, "modules": listed, "opened": sorted(opened)}
+        of_folders = {"listed": folders[:OPENED_FILES_MAX], "watchedAtMs": self._began_ns / 1e6}
+        return {"named": named, **name, "folder": folder, "modules": listed, "opened": sorted(opened), **of_folders}
 
     def outputs(self) -> list[str]:
         """The arguments that are no input files: the environment has written there, or there was no file before it was created."""
@@ -86,6 +91,11 @@ class FileWatch:
             self._note(arguments[0], False)
         elif event == "os.rename":
             self._note(arguments[1], True)
+        elif event in ("os.listdir", "os.scandir") and not isinstance(arguments[0], int):
+            # Frame 1 is the caller of the audited function.
+            with contextlib.suppress(TypeError, ValueError, OSError):
+                if not NOT_FOR_DATA.search(sys._getframe(1).f_globals.get("__name__", "")):
+                    self._listed.add(os.path.abspath(os.fsdecode(arguments[0] or ".")))
 
     def _note(self, file: Any, writes: bool) -> None:
         # A descriptor is no path, and what a hook raises would fail the environment's own call.
@@ -97,6 +107,10 @@ class FileWatch:
             # Whether a module has cached bytecode must make no difference.
             source = importlib.util.source_from_cache(path) if path.endswith(".pyc") else path
             self._read.setdefault(source, state_of(source))
+
+    def _unwritten(self, folders: set[str]) -> list[str]:
+        """The working folder always stays, because an environment may keep its data there beside its log."""
+        return sorted(one for one in folders if one == os.getcwd() or not any(is_below(path, one) for path in self._written))
 
     def _is_untouched(self, path: str) -> bool:
         return path not in self._written and not self._began_ns <= os.stat(path).st_mtime_ns <= time.time_ns()

@@ -1,6 +1,6 @@
 """
 Plays a few seeded steps in a fork, which leaves this process and its instances as they were. `grapevine.train` does so with the user's environment, the
-describing worker with its copy, and python/grapevine/_training/check.py compares them. An environment that is slow, writes files, or reaches for a
+describing worker with its copy, and python/grapevine/_training/check.py has them compared. An environment that is slow, writes files, or reaches for a
 socket or another process is not played.
 """
 
@@ -177,7 +177,7 @@ class _Player:
         world = self._world
         if self._seen is None:
             self._seen, self._seed = world.reset(self._seed, None), None
-            return {"first observation": _numbers(self._seen[0])}
+            return {"observation": _numbers(self._seen[0])}
         actions = random_actions(world, self._form, self._seen[0], self._seen[1], self._random)
         if isinstance(world, SharedWorld):
             observations, reward, terminated, truncated, infos = world.step(actions)
@@ -208,7 +208,7 @@ class _VectorPlayer:
         batch = self._batch
         if self._is_first:
             self._is_first = False
-            return {"first observation": _numbers(batch.observations)}
+            return {"observation": _numbers(batch.observations)}
         batch.step(batch.random_actions(self._random))
         given = {"observation": batch.observations, "reward": batch.rewards, "terminated": batch.terminated, "truncated": batch.truncated}
         return {name: _numbers(values) for name, values in given.items()}

@@ -82,8 +82,9 @@ class Guard(threading.local):
         claim, exists = _claim_on(path), os.path.exists(path)
         # Training's claims end with its workers, before the run's policies are compared.
         may_be_from_training = exists and self._use.get("keeps") != "new files" and not place("own", path).exists()
-        if claim or (may_be_from_training and self._use.get("yields") and path not in self._begun):
-            self._share(path)
+        yields = change == "empty" if self._use.get("yields") == "emptying" else bool(self._use.get("yields"))
+        if claim or (may_be_from_training and yields and path not in self._begun):
+            self._share(path, yields)
         if not exists:
             self._begun.add(path)
             with contextlib.suppress(OSError), ledger.locked():
@@ -92,12 +93,12 @@ class Guard(threading.local):
             self._copy(path, claim.copies if claim else self._copies)
             self._begun.add(path)
 
-    def _share(self, path: str) -> None:
+    def _share(self, path: str, yields: bool) -> None:
         clash = f"writes {path}, as training does; to keep the files apart, put {{role}} in an argument that names the path"
         if "note" in self._use and not os.path.exists(self._use["note"]):
             with contextlib.suppress(OSError):
                 Path(self._use["note"]).write_bytes(os.fsencode(path))
-        if self._use.get("yields"):
+        if yields:
             self._refuse(clash)
             raise Leave
         if not self._has_shared and "note" not in self._use and self._use["role"] == "eval":

@@ -1,0 +1,52 @@
+/**
+ * Passes a run's sample between peers. A request is one byte, which is ignored. The answer is the sample, one byte while the run's creator
+ * is still recording, or empty if the peer has none. Peers up to version 0.8.0 do not answer.
+ */
+import { decodeSample, type RunSample } from '../../envs/sample/format.ts'
+import { SAMPLE_BYTES_MAX } from '../../envs/sample/limits.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { within } from '../../util/deadline.ts'
+import { sampleProtocol } from '../../wire/protocol.ts'
+import type { Running } from '../running.ts'
+import { HOLD_MS, TRANSFER_MS } from './limits.ts'
+
+type Context = Pick<Running, 'peer' | 'ports'>
+
+const LATER = new Uint8Array(1)
+
+/** `encoded` is called for each request. It resolves with this peer's sample, or with null if the peer has none and is recording none. */
+export function serveSample({ peer, ports: { network, clock } }: Context, encoded: () => Promise<Uint8Array | null>): void {
+  network.serve(sampleProtocol(peer.run.id), 1, async () => {
+    let answer: Uint8Array = LATER
+    const known = encoded().then((bytes) => {
+      answer = bytes ?? new Uint8Array()
+    })
+    await within(clock, HOLD_MS, known)
+    return answer
+  })
+}
+
+/**
+ * Asks the neighbours in turn, and resolves with the first well-formed sample, or with null if none has one. A sample is believed from the
+ * peers from which this one would take a replica. The peers in `refused` are not asked, and one whose answer is malformed is added to them.
+ */
+export async function fetchSample(
+  { peer, ports: { network } }: Context,
+  refused: Set<PeerId>,
+  signal: AbortSignal,
+): Promise<{ readonly sample: RunSample; readonly from: PeerId } | null> {
+  const { source, id: run } = peer.run
+  const believed = network.peers().flatMap(({ id }) => (id === source || peer.trusted.may(id, 'give', 'requested replica') ? id : []))
+  const options = { maxResponseBytes: SAMPLE_BYTES_MAX, timeoutMs: HOLD_MS + TRANSFER_MS, workMs: HOLD_MS, signal }
+  for (const from of believed.filter((id) => !refused.has(id)).sort((a, b) => Number(b === source) - Number(a === source))) {
+    let answer: Uint8Array
+    // A neighbour that does not answer has no sample, as far as this peer can tell.
+    do answer = await network.request(from, sampleProtocol(run), LATER, options).catch(() => new Uint8Array())
+    while (answer.length === LATER.length && peer.trusted.has(from))
+    if (answer.length <= LATER.length) continue
+    const sample = decodeSample(answer)
+    if (sample !== null) return { sample, from }
+    refused.add(from)
+  }
+  return null
+}

@@ -1,0 +1,75 @@
+/**
+ * Gossips what each peer found when it played the run's sample, so that a difference is also named where the run was started. A report
+ * is its author's claim. It causes at most one warning there, and changes nothing else.
+ */
+import { type Difference, differenceText } from '../../envs/sample/compare.ts'
+import type { RunSample } from '../../envs/sample/format.ts'
+import { plural } from '../../observe/format.ts'
+import type { PeerId, Verdict } from '../../ports/network.ts'
+import { Gcra } from '../../util/gcra.ts'
+import { sampleTopic } from '../../wire/protocol.ts'
+import { decodeSampleReport, encodeSampleReport, MAX_SAMPLE_REPORT_BYTES, type SampleReport } from '../../wire/sample-report.ts'
+import type { Running } from '../running.ts'
+import { PAUSES_MS, PLAIN_REPORTS, REPORT_RATE, REPORTERS_MAX } from './limits.ts'
+
+type Context = Pick<Running, 'peer' | 'ports'>
+
+export function reportOf(sample: RunSample, found: Difference | 'same' | 'unplayable', files: number): SampleReport {
+  if (typeof found === 'string') return { played: found === 'same', files }
+  const { episode, step, element, actual } = found
+  const field = Object.keys(sample.episodes[episode]!.frames[step]!).indexOf(found.field)
+  return { played: true, difference: { episode, step, field, element, actual }, files }
+}
+
+/** The clauses that say how the author of `report` differs. A place that `sample` does not have is left out. */
+export function reportedClauses(sample: RunSample, { difference, files }: SampleReport): string[] {
+  const ofFiles = files === 0 ? [] : [`the folders that it lists differ in ${plural(files, 'file')}`]
+  if (difference === undefined) return ofFiles
+  const [field, values] = Object.entries(sample.episodes[difference.episode]?.frames[difference.step] ?? {})[difference.field] ?? []
+  const expected = difference.element === null ? values?.length : values?.[difference.element]
+  if (field === undefined || typeof expected !== 'number') return ofFiles
+  const clause = differenceText({ ...difference, field, expected }, sample, 'there', 'where the run was created')
+  return [`with the same seed and actions, ${clause}`, ...ofFiles]
+}
+
+function differs({ difference, files }: SampleReport): boolean {
+  return difference !== undefined || files > 0
+}
+
+/** Publishes this peer's report, and repeats it. Rejects when `signal` aborts. `onSent` is called after each time. */
+export async function publishReport(
+  { peer, ports }: Context,
+  report: SampleReport,
+  signal: AbortSignal,
+  onSent: () => void,
+): Promise<void> {
+  for (let sent = 0; differs(report) || sent < PLAIN_REPORTS; sent++) {
+    await ports.network.publish(sampleTopic(peer.run.id), encodeSampleReport(report))
+    onSent()
+    await ports.clock.sleep(Math.min(PAUSES_MS.last, PAUSES_MS.first * 2 ** sent), signal)
+  }
+}
+
+/** Passes on other peers' reports, and keeps the newest of each. `onDiffers` is called with the first of a peer that has a difference. */
+export function hearReports(
+  { peer, ports: { network, clock } }: Context,
+  onDiffers: (author: PeerId, report: SampleReport) => void,
+): ReadonlyMap<PeerId, SampleReport> {
+  const reports = new Map<PeerId, SampleReport>()
+  const accused = new Set<PeerId>()
+  const rate = new Gcra(REPORT_RATE)
+  network.subscribe(sampleTopic(peer.run.id), MAX_SAMPLE_REPORT_BYTES, (author, bytes): Verdict => {
+    const report = decodeSampleReport(bytes)
+    if (report === null) return 'reject'
+    // Guests cannot crowd out the reports of trusted peers.
+    if (!peer.trusted.has(author) && (rate.take(clock.now()) > 0 || (reports.size >= REPORTERS_MAX && !reports.has(author))))
+      return 'ignore'
+    reports.set(author, report)
+    if (differs(report) && !accused.has(author)) {
+      accused.add(author)
+      onDiffers(author, report)
+    }
+    return 'accept'
+  })
+  return reports
+}

@@ -1,0 +1,240 @@
+/**
+ * Makes sure that a peer's environment is the run's. The creator records a sample of the environment's behaviour (envs/sample), and every
+ * peer that joins or resumes plays that sample in a further instance, beside training. A difference is a warning here and on the creator.
+ * Nothing in this file ends a run or delays its first step.
+ */
+import { resolve } from 'node:path'
+import { fileClauses, fileDifference } from '../../envs/files/difference.ts'
+import type { UsedFiles } from '../../envs/files/used.ts'
+import { asTrained } from '../../envs/module/one-agent.ts'
+import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
+import { optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { COPIES_FOLDER } from '../../envs/role.ts'
+import { differenceText } from '../../envs/sample/compare.ts'
+import { encodeSample, type RunSample } from '../../envs/sample/format.ts'
+import { causesText, coverageText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
+import { checkSample, type PlayApart, recordSample } from '../../envs/sample/trials.ts'
+import { sourceOf } from '../../envs/source.ts'
+import { learnerSettings } from '../../peer/run/run.ts'
+import { listedFolders } from '../../platform/node/modules/listed-folders.ts'
+import { likelyVariables } from '../../platform/node/modules/variables.ts'
+import { listedDigests, samplePlayer } from '../../platform/node/threads/sample-thread.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { loadSample, saveSample } from '../../store/sample.ts'
+import { within } from '../../util/deadline.ts'
+import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { listed } from '../../util/listed.ts'
+import { type Manifest, requireOwn } from '../../wire/manifest.ts'
+import type { SampleReport } from '../../wire/sample-report.ts'
+import { areInstancesScarce, mayBeRealSystem, REAL_SYSTEM } from '../real-system.ts'
+import type { Running } from '../running.ts'
+import { fetchSample, serveSample } from './exchange.ts'
+import { CLOCK_TICK_MS, FIRST_STEP_MS, PAUSES_MS, SETTLE_MS } from './limits.ts'
+import { hearReports, publishReport, reportedClauses, reportOf } from './reports.ts'
+
+/** The interval at which a launcher looks whether its peers have reported, in milliseconds. */
+const LOOK_MS = 50
+
+/** Returns null for an environment that is built in, or that the user's own program steps. */
+export function watchSample(running: Running): SampleWatch | null {
+  const { manifest, environment } = running.peer.run
+  if (manifest.program || environment === null) return null
+  const { kind } = sourceOf(environment.id)
+  return kind === 'builtin' || kind === 'program' ? null : new SampleWatch(running, requireOwn(manifest))
+}
+
+export class SampleWatch {
+  readonly #running: Running
+  readonly #stated: Manifest['environment']
+  readonly #stopping = new AbortController()
+  /** Resolved once the sample is needed: by another peer, or because this one ends. */
+  readonly #wanted = Promise.withResolvers<void>()
+  /** Resolved once this peer has done what it can for now. */
+  readonly #done = Promise.withResolvers<void>()
+  /** The run's sample as far as this peer has it. It is pending only while the sample is loaded or recorded. */
+  #sample: Promise<RunSample | null> = Promise.resolve(null)
+  /** Why the run's creator has no sample. */
+  #whyNone = 'no sample of its behaviour was recorded'
+  #isAlone: boolean
+  #reports: ReadonlyMap<PeerId, SampleReport> = new Map()
+
+  constructor(running: Running, manifest: Manifest) {
+    this.#running = running
+    this.#stated = manifest.environment
+    const { hosts, rendezvous } = running.settings
+    this.#isAlone = !running.peer.run.joined && hosts === undefined && rendezvous === undefined
+  }
+
+  /** Call this before other peers can join. */
+  start(): void {
+    const { peer, ports, settings, closers } = this.#running
+    const { manifest, joined, id } = peer.run
+    const learner = learnerSettings(manifest, settings, ports.network.id, joined)
+    const mayBeReal = mayBeRealSystem(learner.environment, learner.algorithm)
+    if (mayBeReal) this.#whyNone = `${REAL_SYSTEM}, so it gets no actions for a comparison`
+    const stored = mayBeReal ? this.#sample : loadSample(ports.storage, id).catch(() => null)
+    const records = !mayBeReal && !joined
+    this.#sample = stored.then((sample) => sample ?? (records ? this.#record(areInstancesScarce(learner)) : null))
+    serveSample(this.#running, async () => {
+      this.#isAlone = false
+      this.#wanted.resolve()
+      const sample = await this.#sample
+      return sample && encodeSample(sample)
+    })
+    this.#reports = hearReports(this.#running, (author, report) => void (joined || this.#warnOfPeer(author, report)))
+    const plays = !mayBeReal && !(joined && settings.observe)
+    const work = stored
+      .then((sample): unknown => (sample === null && !joined ? this.#sample : plays && this.#check(sample)))
+      .catch(
+        (error: unknown) => this.#stopping.signal.aborted || ports.log.warn('the sample was not played', { message: messageOf(error) }),
+      )
+      .finally(this.#done.resolve)
+    closers.push(async () => {
+      this.#stopping.abort()
+      this.#wanted.resolve()
+      await work
+    })
+  }
+
+  /** Call this when the peer has reached its goal, so that even a short run keeps its sample and reports a difference. */
+  settled(): Promise<void> {
+    this.#wanted.resolve()
+    return within(this.#running.ports.clock, SETTLE_MS, this.#done.promise)
+  }
+
+  /**
+   * For a launcher: waits up to SETTLE_MS until the launched `peers` have reported, and says in one line what could not be compared. Never
+   * rejects.
+   */
+  async untilCompared(peers: readonly PeerId[]): Promise<void> {
+    const { ports, emit, peer } = this.#running
+    const { signal } = this.#stopping
+    const { id } = this.#stated
+    let sample: RunSample | null | undefined
+    void this.#sample.then((known) => {
+      sample = known
+    })
+    const isWaiting = () => sample === undefined || (sample !== null && peers.some((one) => !this.#reports.has(one)))
+    for (const endMs = ports.clock.now() + SETTLE_MS; isWaiting() && ports.clock.now() < endMs && !signal.aborted; )
+      await ports.clock.sleep(LOOK_MS, signal).catch(() => undefined)
+    if (signal.aborted) return
+    const names = peer.membership.names()
+    const missing = peers.filter((one) => this.#reports.get(one)?.played !== true)
+    const why = missing.some((one) => this.#reports.has(one))
+      ? 'was not compared with this machine, because a further instance could not be played there'
+      : 'is not compared with this machine yet; a peer that finds a difference warns in its log'
+    const ofPeers = missing.length === 0 ? null : `How ${id} behaves on ${listed(missing.map((one) => names.get(one) ?? one))} ${why}.`
+    const message = sample === null ? uncomparedText(id, this.#whyNone) : ((sample && coverageText(id, sample)) ?? ofPeers)
+    if (message !== null) emit({ event: 'note', code: 'not_compared', message })
+  }
+
+  /** Never rejects. If instances are scarce, a peer alone opens no further one until the sample is wanted. */
+  async #record(isScarce: boolean): Promise<RunSample | null> {
+    const { warn } = this.#running
+    const { id } = this.#stated
+    await (isScarce && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
+    try {
+      const { play, byHashSeed } = await recordSample(this.#player(), sourceOf(id).inPython ? otherHashSeeds(1) : [])
+      if (byHashSeed !== null) warn('hash_order', hashOrderText(id, byHashSeed, play))
+      const sample = { ...play, listed: await this.#listed() }
+      if (await this.#save(sample)) return sample
+      this.#whyNone = 'a sample of its actions and observations would be too large'
+    } catch (error) {
+      this.#whyNone = `a further instance could not be played (${messageOf(error).replace(/\.$/, '')})`
+    }
+    return null
+  }
+
+  /** Plays the `stored` sample, or that of a neighbour, and reports the result until the peer stops. */
+  async #check(stored: RunSample | null): Promise<void> {
+    const { peer, ports } = this.#running
+    const { signal } = this.#stopping
+    const refused = new Set<PeerId>()
+    for (let round = 0, known = stored; ; round++, known = null) {
+      const { sample, from } = known === null ? ((await fetchSample(this.#running, refused, signal)) ?? {}) : { sample: known, from: null }
+      const report = sample && (await this.#compare(sample))
+      if (sample && report) {
+        if (from) await this.#save(sample)
+        this.#sample = Promise.resolve(sample)
+        return peer.run.joined ? publishReport(this.#running, report, signal, this.#done.resolve) : undefined
+      }
+      if (from) refused.add(from)
+      this.#done.resolve()
+      await ports.clock.sleep(Math.min(PAUSES_MS.last, PAUSES_MS.first * 2 ** round), signal)
+    }
+  }
+
+  /** Plays `sample`, and warns of a difference. Resolves with null if the sample's actions do not fit the environment. */
+  async #compare(sample: RunSample): Promise<SampleReport | null> {
+    const { peer, ports, warn } = this.#running
+    const { signal } = this.#stopping
+    await this.#afterFirstStep()
+    const ticked = ports.clock.sleep(CLOCK_TICK_MS, signal).catch(() => undefined)
+    const found = await checkSample(this.#player(), sample, () => ticked).catch((error: unknown) =>
+      error instanceof GrapevineError && error.code === 'bad_sample' ? null : ('unplayable' as const),
+    )
+    signal.throwIfAborted()
+    if (found === null) return null
+    const files = fileDifference(sample.listed, sample.listed.length === 0 ? [] : await this.#listed())
+    const [other, advice] = peer.run.joined ? ['where the run was created', TRAINS_ON] : ['when the run was created', resumedAdvice()]
+    const ofPlay = typeof found === 'string' ? [] : [`with the same seed and actions, ${differenceText(found, sample, 'here', other)}`]
+    const ofFiles = fileClauses(files).map((clause) => `in a folder that it lists, ${clause}`)
+    const self = peer.membership.names().get(ports.network.id) ?? ports.network.id
+    if (ofPlay.length + ofFiles.length > 0)
+      warn('environment_differs', this.#text(`this peer (${self})`, [...ofPlay, ...ofFiles], ofFiles.length > 0, advice))
+    return reportOf(sample, found, files.changed.length + files.missing.length + files.extra.length)
+  }
+
+  async #warnOfPeer(author: PeerId, report: SampleReport): Promise<void> {
+    const sample = await this.#sample
+    const clauses = sample === null ? [] : reportedClauses(sample, report)
+    if (clauses.length > 0) this.#running.warn('environment_differs', this.#text(`peer ${author}`, clauses, report.files > 0, TRAINS_ON))
+  }
+
+  #text(peer: string, clauses: readonly string[], isExplained: boolean, advice: string): string {
+    const { named, modules = [] } = this.#used() ?? {}
+    const causes = isExplained ? [] : [causesText(likelyVariables([named ?? [], ...modules.map(({ path }) => path)].flat()))]
+    return [`${this.#stated.id} differs on ${peer} from the run's environment: ${clauses.join('; ')}.`, ...causes, advice].join(' ')
+  }
+
+  /** Resolves at once unless the peer is alone. */
+  async #afterFirstStep(): Promise<void> {
+    if (!this.#isAlone) return
+    const { peer, ports } = this.#running
+    const { learner } = peer.run
+    const [stepped, before] = [Promise.withResolvers<void>(), learner.progress().steps]
+    const unsubscribe = learner.onProgress(({ steps }) => steps > before && stepped.resolve())
+    await within(ports.clock, FIRST_STEP_MS, Promise.race([stepped.promise, this.#wanted.promise]))
+    unsubscribe()
+  }
+
+  #player(): PlayApart {
+    const { settings, dataDir } = this.#running
+    const { id } = this.#stated
+    // A range for domain randomisation is each peer's own choice, so the sample is played with the run's ranges.
+    const options = asTrained(this.#stated, optionsHere(this.#stated, sourceOf(id).inPython ? settings.environmentOptions : {}))
+    // A peer alone gains less from the sample than it would lose by random episodes in the logs of its training.
+    const use = { role: 'check', yields: this.#isAlone || 'emptying', copies: resolve(dataDir, COPIES_FOLDER) } as const
+    return samplePlayer(settings.modules, { id, options, use }, this.#stopping.signal)
+  }
+
+  #used(): UsedFiles | null {
+    const { peer, settings } = this.#running
+    const isNew = 'newRun' in settings.run && !settings.continues
+    const options = isNew ? settings.run.newRun.environmentOptions : optionsHere(this.#stated, settings.environmentOptions)
+    return peer.run.environment?.files?.used(options) ?? null
+  }
+
+  #listed(): Promise<RunSample['listed']> {
+    return listedDigests(listedFolders(this.#used(), this.#running.settings, this.#stated.files?.excluded), this.#stopping.signal)
+  }
+
+  /** Resolves with false if the sample is too large. A sample that cannot be written still serves this process. */
+  async #save(sample: RunSample): Promise<boolean> {
+    const { peer, ports } = this.#running
+    const bytes = encodeSample(sample)
+    // A full or lost data folder is reported with the checkpoints.
+    if (bytes !== null) await saveSample(ports.storage, peer.run.id, bytes).catch(() => undefined)
+    return bytes !== null
+  }
+}

@@ -1,0 +1,36 @@
+/** The sentences about a run's sample, for the start of a run and for `envs --check`. */
+import { flag } from '../../util/advice.ts'
+import { listed } from '../../util/listed.ts'
+import { SHOWN_NAMES_MAX } from '../files/limits.ts'
+import { coverage, type Difference, differenceText, type Played } from './compare.ts'
+
+export function hashOrderText(id: string, difference: Difference, play: Played): string {
+  const clause = differenceText(difference, play, 'in one process', 'in another')
+  return `${id} depends on Python's hash seed, as through the order of a set of strings: with the same seed and actions, ${clause}. Training fixes PYTHONHASHSEED at 0 and your own programs do not, so the policy may fail in them. Use sorted() on the set, and avoid hash() of a string.`
+}
+
+/** What could explain a difference. `variables` are those that the environment's source seems to read. */
+export function causesText(variables: readonly string[]): string {
+  const named = variables.length === 0 ? '' : ` (its source names ${listed(variables.slice(0, SHOWN_NAMES_MAX))})`
+  return `The cause may be a variable${named}, a file that is not among the environment's files, a package's version, or a setting such as the locale or the time zone.`
+}
+
+export const TRAINS_ON = 'Training continues; if the difference is not meant, remove its cause and restart that peer.'
+
+export function resumedAdvice(): string {
+  return `Training continues; if the difference is meant, ${flag('init-from')} begins a new run with these weights.`
+}
+
+/** The line for an environment that peers cannot compare. `why` is a clause. */
+export function uncomparedText(id: string, why: string): string {
+  return `Peers cannot compare how ${id} behaves on their machines: ${why}.`
+}
+
+/** The line for a sample that has lost values because they did not repeat, or null if it has lost none. */
+export function coverageText(id: string, play: Played): string | null {
+  const covered = coverage(play)
+  if (covered === 'all') return null
+  return covered === 'none'
+    ? uncomparedText(id, 'it does not repeat itself with the same seed and actions')
+    : `Peers compare only a part of how ${id} behaves, because some of its values do not repeat with the same seed and actions.`
+}

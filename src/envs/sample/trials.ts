@@ -1,0 +1,57 @@
+/**
+ * Decides which plays are needed to record a run's sample, and to check an environment against that sample. Each play has a new instance
+ * in a new process or thread, so that nothing carries over from one play to the next.
+ */
+import { coverage, type Difference, firstDifference, repeated } from './compare.ts'
+import { CONFIRMING_PLAYS } from './limits.ts'
+import type { Play } from './play.ts'
+
+/**
+ * Plays `sample` again, or new random episodes if `sample` is null. A `hashSeed` replaces the usual PYTHONHASHSEED of Python's workers.
+ * Rejects if the environment cannot be created.
+ */
+export type PlayApart = (sample: Play | null, hashSeed?: number) => Promise<Play>
+
+export interface Recorded {
+  /** What repeats. */
+  readonly play: Play
+  /** Set if the environment repeats itself with one hash seed of Python, and differs with another. */
+  readonly byHashSeed: Difference | null
+}
+
+/** Plays new episodes, and then again with each of `hashSeeds`. Without hash seeds, the episodes are played twice in the usual way. */
+export async function recordSample(playApart: PlayApart, hashSeeds: readonly number[]): Promise<Recorded> {
+  const first = await playApart(null)
+  let play = first
+  for (const hashSeed of hashSeeds.length > 0 ? hashSeeds : [undefined]) {
+    const other = await playApart(first, hashSeed)
+    if (hashSeed === undefined || firstDifference(play, other) === null) {
+      play = repeated(play, other)
+      continue
+    }
+    // Either the hash seed or unseeded randomness made the difference. Only the effect of a hash seed repeats.
+    const usual = repeated(play, await playApart(first))
+    const byHashSeed = firstDifference(usual, other) && firstDifference(usual, repeated(other, await playApart(first, hashSeed)))
+    // All workers have the usual hash seed, so what depends on it can still be compared between peers.
+    return { play: byHashSeed === null ? repeated(usual, other) : usual, byHashSeed }
+  }
+  return { play, byHashSeed: null }
+}
+
+/**
+ * Plays `sample`, and resolves with the first difference that repeats here, with 'same', or with 'unplayable' if the plays have nothing to
+ * compare. `beforeLastPlay` can wait, so that an environment that reads the clock does not repeat.
+ */
+export async function checkSample(
+  playApart: PlayApart,
+  sample: Play,
+  beforeLastPlay: () => Promise<void>,
+): Promise<Difference | 'same' | 'unplayable'> {
+  let here = await playApart(sample)
+  if (coverage(here) === 'none') return 'unplayable'
+  for (let left = CONFIRMING_PLAYS; left > 0 && firstDifference(sample, here) !== null; left--) {
+    if (left === 1) await beforeLastPlay()
+    here = repeated(here, await playApart(sample))
+  }
+  return firstDifference(sample, here) ?? 'same'
+}

@@ -1,0 +1,82 @@
+/**
+ * Finds the files in the folders that an environment lists. An environment that draws one of `days/*.txt` at each reset opens only one file
+ * while it is watched, but needs them all. These files are copied to hosts, and compared through the run's sample. They stay out of the
+ * manifest, because peers of earlier releases do not see them, and would be refused for that.
+ */
+import { existsSync, statSync } from 'node:fs'
+import { extname, isAbsolute, relative, resolve, sep } from 'node:path'
+import { SkippedFolders } from '../../../envs/files/counted.ts'
+import { LISTED_BYTES_MAX, LISTED_FILES_MAX } from '../../../envs/files/limits.ts'
+import type { FileChoice, UsedFiles } from '../../../envs/files/used.ts'
+import { flag } from '../../../util/advice.ts'
+
+export interface ListedFolders {
+  /** The path of each file, by its name relative to the environment's folder. */
+  readonly paths: ReadonlyMap<string, string>
+  /** The names of the files in the folders from which the environment has read something. Any other folder may be one for its outputs. */
+  readonly read: readonly string[]
+  /** The paths of the folders that are left out because they exceed the limits. */
+  readonly tooLarge: readonly string[]
+}
+
+/** `excludedByRun` has the names that the run leaves out for every peer. */
+export function listedFolders(used: UsedFiles | null, choice: FileChoice, excludedByRun: readonly string[] = []): ListedFolders {
+  const found = { paths: new Map<string, string>(), read: [] as string[], tooLarge: [] as string[] }
+  if (used === null) return found
+  const roots = [used.folder, process.cwd()]
+  const placesOf = (typed: readonly string[]) => typed.flatMap((path) => roots.map((root) => resolve(root, path)))
+  // The user has decided about these paths, so they are not considered here.
+  const decided = [...placesOf([...choice.include, ...choice.exclude]), ...excludedByRun.map((name) => resolve(used.folder, name))]
+  const isDecided = (path: string) => decided.some((other) => contains(other, path))
+  const skipped = new SkippedFolders()
+  const isOwn = (path: string) => roots.some((root) => contains(root, path) && !skipped.hide(root, `${slashed(relative(root, path))}/*`))
+  const sources = new Set([used.named, ...used.modules.map(({ path }) => path)])
+  const data = used.opened.filter((path) => !sources.has(path))
+  const listed = (used.listed ?? []).filter((path) => isOwn(path) && !isDecided(path) && existsSync(path))
+
+  // The environment's own folder and the working folder also hold logs and other programs, so only files like those it read there count.
+  const isMixed = (folder: string) => [...roots, ...sources].some((path) => contains(folder, path))
+  for (const folder of listed.filter((one) => !listed.some((other) => other !== one && !isMixed(other) && contains(other, one)))) {
+    const kindOf = (path: string) => `${relative(folder, path).split(sep).length}${extname(path)}`
+    const read = data.filter((path) => contains(folder, path))
+    const kinds = new Set(read.map(kindOf))
+    if (isMixed(folder) && read.length === 0) continue
+    const depth = isMixed(folder) ? Math.max(...read.map((path) => relative(folder, path).split(sep).length)) : undefined
+    const wanted = (path: string) => !isDecided(path) && (depth === undefined || kinds.has(kindOf(path)))
+    let files: string[] | null
+    try {
+      files = skipped.filesWithin(folder, LISTED_FILES_MAX, { depth, wanted })
+    } catch {
+      // A folder with a part that cannot be read must not keep the run from starting. The sample shows whether a host lacks it.
+      continue
+    }
+    const states = files?.map((path) => statSync(path, { throwIfNoEntry: false })) ?? []
+    if (states.some((state) => state === undefined || (state.mtimeMs >= (used.watchedAtMs ?? 0) && state.mtimeMs <= Date.now()))) continue
+    if (files === null || states.reduce((sum, state) => sum + state!.size, 0) > LISTED_BYTES_MAX) {
+      found.tooLarge.push(folder)
+      continue
+    }
+    for (const path of files) {
+      const name = slashed(relative(used.folder, path)).normalize('NFC')
+      if (read.length > 0 && !found.paths.has(name)) found.read.push(name)
+      found.paths.set(name, path)
+    }
+  }
+  return found
+}
+
+/** The warning about one folder of `tooLarge`. */
+export function tooLargeText(folder: string): string {
+  const name = slashed(relative(process.cwd(), folder)) || '.'
+  const limits = `${LISTED_FILES_MAX.toLocaleString('en-US')} files or ${LISTED_BYTES_MAX / 2 ** 30} GiB`
+  return `The environment lists the folder ${name}, which has more than ${limits}, so hosts get only the files that it opened at its first reset. Add ${flag('include', name)} to copy and compare the whole folder, or ${flag('exclude', name)} if the environment does not need it there.`
+}
+
+function contains(folder: string, path: string): boolean {
+  const name = relative(folder, path)
+  return name !== '..' && !name.startsWith(`..${sep}`) && !isAbsolute(name)
+}
+
+function slashed(path: string): string {
+  return path.replaceAll(sep, '/')
+}

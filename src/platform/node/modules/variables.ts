@@ -1,0 +1,44 @@
+/**
+ * Finds the environment variables that a custom environment's source may read, in Python and in TypeScript. The source is only searched as
+ * text, so the result also has words that are no variable anywhere; callers keep those that are set on some machine.
+ */
+import { readFileSync } from 'node:fs'
+
+const SOURCE_FILE = /\.(py|[cm]?[jt]sx?)$/
+
+/** A source that matches this can read variables. A pickled environment's file lists the strings of its code, but not the code. */
+const READS_VARIABLES = /\b(environb?|getenvb?|process\.env|node:process|BaseSettings|expandvars|grapevine_bridge\.pickled)\b/
+
+/** The ways to name a variable: as a string, as in "$NAME", as a property of `env`, and by destructuring `env`. */
+const NAMING = [/["'`]([A-Za-z_]\w*)["'`]/g, /\$\{?([A-Za-z_]\w*)/g, /\benv\??\.([A-Za-z_]\w*)/g, /\{([^{}]*)\}\s*=\s*(?:process\.)?env\b/g]
+
+/** A name directly after `os.environ`, `os.getenv` or `process.env`. */
+const READING = /\b(?:(?:environ(?:\.get)?|getenv|process\.env)\s*[[(]\s*["'`]|process\.env\??\.)([A-Za-z_]\w*)/g
+
+/** Variables that are meant to differ between machines, or that Grapevine sets itself. */
+const OF_MACHINE =
+  /^(_|HOME|USER|USERNAME|USERPROFILE|LOGNAME|HOSTNAME|PATH|PYTHONPATH|PWD|OLDPWD|SHELL|SHLVL|TERM|TMP|TEMP|TMPDIR|DISPLAY|CUDA_VISIBLE_DEVICES|(SSH|XDG|GRAPEVINE)(_\w+)?)$/
+
+/** The sorted names in those of `paths` that are source files. A file that cannot be read names nothing. */
+export function namedVariables(paths: Iterable<string>): string[] {
+  const sources = [...paths].filter((path) => SOURCE_FILE.test(path)).map(textOf)
+  if (!sources.some((source) => READS_VARIABLES.test(source))) return []
+  // A name may stand in another file than the call that reads it, so all files are searched.
+  const found = sources.flatMap((source) => NAMING.flatMap((pattern) => [...source.matchAll(pattern)].map(([, names]) => names!)))
+  const names = new Set(found.flatMap((text) => text.match(/[A-Za-z_]\w*/g) ?? []))
+  return [...names].filter((name) => !OF_MACHINE.test(name)).sort()
+}
+
+/** Those of `namedVariables` that are set here, or that stand directly in a call that reads a variable. They are fit for a message. */
+export function likelyVariables(paths: readonly string[], env = process.env): string[] {
+  const read = new Set(paths.flatMap((path) => [...textOf(path).matchAll(READING)].map(([, name]) => name)))
+  return namedVariables(paths).filter((name) => read.has(name) || Object.hasOwn(env, name))
+}
+
+function textOf(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
+}

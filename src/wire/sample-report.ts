@@ -1,0 +1,31 @@
+/**
+ * What a peer found when it played the run's sample (envs/sample), as JSON on a gossip topic. A report has only codes and numbers: its
+ * receiver takes the field's name and the expected value from its own copy of the sample.
+ */
+import * as z from 'zod/mini'
+import { parsedJson } from '../util/json.ts'
+
+/** The largest report, in bytes. The longest valid one has about 170. */
+export const MAX_SAMPLE_REPORT_BYTES = 256
+
+const index = z.int().check(z.nonnegative())
+
+const schema = z.object({
+  /** False if the peer could not play the sample. */
+  played: z.boolean(),
+  /** The first difference. `field` counts the fields of the sample's frame, and `actual` is the sender's value. */
+  difference: z.optional(z.object({ episode: index, step: index, field: index, element: z.nullable(index), actual: z.number() })),
+  /** The number of entries that differ among the files of listed folders. */
+  files: index,
+})
+
+export type SampleReport = z.infer<typeof schema>
+
+export function encodeSampleReport(report: SampleReport): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(report))
+}
+
+/** Returns null for a malformed report. */
+export function decodeSampleReport(bytes: Uint8Array): SampleReport | null {
+  return schema.safeParse(parsedJson(bytes)).data ?? null
+}
