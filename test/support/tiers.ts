@@ -52,6 +52,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/averaging',
     // Hosts
     'e2e/hosts',
+    'e2e/sample',
     // Both libraries, and training loops
     'e2e/library/train',
     'e2e/custom-algorithm',

@@ -47,6 +47,7 @@ export async function checkSample(
   sample: Play,
   beforeLastPlay: () => Promise<void>,
 ): Promise<Difference | 'same' | 'unplayable'> {
+  if (coverage(sample) === 'none') return 'unplayable'
   let here = await playApart(sample)
   if (coverage(here) === 'none') return 'unplayable'
   for (let left = CONFIRMING_PLAYS; left > 0 && firstDifference(sample, here) !== null; left--) {
