@@ -13,6 +13,8 @@ const index = z.int().check(z.nonnegative())
 const schema = z.object({
   /** False if the peer could not play the sample. */
   played: z.boolean(),
+  /** Set while the peer plays the sample again, to confirm a difference. A further report follows. */
+  isConfirming: z.optional(z.literal(true)),
   /** The first difference. `field` counts the fields of the sample's frame, and `actual` is the sender's value. */
   difference: z.optional(z.object({ episode: index, step: index, field: index, element: z.nullable(index), actual: z.number() })),
   /** The number of entries that differ among the files of listed folders. */

@@ -133,7 +133,8 @@ test('an environment that reads the clock is not accused', async () => {
   const rules: Rules = { at: ({ x }) => [[x, second], 0] }
   const { play } = await recordSample(player(rules), [])
   second = 60
-  assert.equal(await checkSample(player(rules), play, async () => void second++), 'same')
+  const tick = () => new Promise(setImmediate).then(() => void second++)
+  assert.equal(await checkSample(player(rules), play, tick), 'same')
 })
 
 test('the hash seed is blamed only for what it repeats', async () => {

@@ -9,6 +9,9 @@ export const FIRST_STEP_MS = 2_000
  */
 export const SETTLE_MS = 4_000
 
+/** The longest of those waits once a first play has differed. The user of such a run needs the result more than the time. */
+export const CONFIRM_MS = 30_000
+
 /** The time between the first play that differed and the last, after which a clock's seconds have changed. */
 export const CLOCK_TICK_MS = 1_000
 

@@ -36,6 +36,13 @@ function differs({ difference, files }: SampleReport): boolean {
   return difference !== undefined || files > 0
 }
 
+/** Says that a report with a difference may follow, so that a launcher waits for it. Never rejects. */
+export async function publishSuspicion({ peer, ports }: Context): Promise<void> {
+  const report = encodeSampleReport({ played: true, isConfirming: true, files: 0 })
+  // Without this message, a launcher only stops waiting sooner.
+  await ports.network.publish(sampleTopic(peer.run.id), report).catch(() => undefined)
+}
+
 /** Publishes this peer's report, and repeats it. Rejects when `signal` aborts. `onSent` is called after each time. */
 export async function publishReport(
   { peer, ports }: Context,

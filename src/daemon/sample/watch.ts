@@ -3,22 +3,14 @@
  * peer that joins or resumes plays that sample in a further instance, beside training. A difference is a warning here and on the creator.
  * Nothing in this file ends a run or delays its first step.
  */
-import { resolve } from 'node:path'
 import { fileClauses, fileDifference } from '../../envs/files/difference.ts'
-import type { UsedFiles } from '../../envs/files/used.ts'
-import { asTrained } from '../../envs/module/one-agent.ts'
 import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
-import { optionsHere } from '../../envs/python/tasks/arguments.ts'
-import { COPIES_FOLDER } from '../../envs/role.ts'
 import { differenceText } from '../../envs/sample/compare.ts'
 import { encodeSample, type RunSample } from '../../envs/sample/format.ts'
-import { causesText, coverageText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
-import { checkSample, type PlayApart, recordSample } from '../../envs/sample/trials.ts'
+import { coverageText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
+import { checkSample, recordSample } from '../../envs/sample/trials.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { learnerSettings } from '../../peer/run/run.ts'
-import { listedFolders } from '../../platform/node/modules/listed-folders.ts'
-import { likelyVariables } from '../../platform/node/modules/variables.ts'
-import { listedDigests, samplePlayer } from '../../platform/node/threads/sample-thread.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { loadSample, saveSample } from '../../store/sample.ts'
 import { within } from '../../util/deadline.ts'
@@ -28,9 +20,10 @@ import { type Manifest, requireOwn } from '../../wire/manifest.ts'
 import type { SampleReport } from '../../wire/sample-report.ts'
 import { areInstancesScarce, mayBeRealSystem, REAL_SYSTEM } from '../real-system.ts'
 import type { Running } from '../running.ts'
+import { SampledEnvironment } from './environment.ts'
 import { fetchSample, serveSample } from './exchange.ts'
-import { CLOCK_TICK_MS, FIRST_STEP_MS, PAUSES_MS, SETTLE_MS } from './limits.ts'
-import { hearReports, publishReport, reportedClauses, reportOf } from './reports.ts'
+import { CLOCK_TICK_MS, CONFIRM_MS, FIRST_STEP_MS, PAUSES_MS, SETTLE_MS } from './limits.ts'
+import { hearReports, publishReport, publishSuspicion, reportedClauses, reportOf } from './reports.ts'
 
 /** The interval at which a launcher looks whether its peers have reported, in milliseconds. */
 const LOOK_MS = 50
@@ -45,7 +38,7 @@ export function watchSample(running: Running): SampleWatch | null {
 
 export class SampleWatch {
   readonly #running: Running
-  readonly #stated: Manifest['environment']
+  readonly #environment: SampledEnvironment
   readonly #stopping = new AbortController()
   /** Resolved once the sample is needed: by another peer, or because this one ends. */
   readonly #wanted = Promise.withResolvers<void>()
@@ -56,11 +49,13 @@ export class SampleWatch {
   /** Why the run's creator has no sample. */
   #whyNone = 'no sample of its behaviour was recorded'
   #isAlone: boolean
+  /** Whether this peer's first play of the sample differed. */
+  #isConfirming = false
   #reports: ReadonlyMap<PeerId, SampleReport> = new Map()
 
   constructor(running: Running, manifest: Manifest) {
     this.#running = running
-    this.#stated = manifest.environment
+    this.#environment = new SampledEnvironment(running, manifest, this.#stopping.signal)
     const { hosts, rendezvous } = running.settings
     this.#isAlone = !running.peer.run.joined && hosts === undefined && rendezvous === undefined
   }
@@ -97,25 +92,30 @@ export class SampleWatch {
   }
 
   /** Call this when the peer has reached its goal, so that even a short run keeps its sample and reports a difference. */
-  settled(): Promise<void> {
+  async settled(): Promise<void> {
+    const { clock } = this.#running.ports
     this.#wanted.resolve()
-    return within(this.#running.ports.clock, SETTLE_MS, this.#done.promise)
+    await within(clock, SETTLE_MS, this.#done.promise)
+    if (this.#isConfirming) await within(clock, CONFIRM_MS, this.#done.promise)
   }
 
   /**
-   * For a launcher: waits up to SETTLE_MS until the launched `peers` have reported, and says in one line what could not be compared. Never
+   * For a launcher: waits for a while until the launched `peers` have reported, and says in one line what could not be compared. Never
    * rejects.
    */
   async untilCompared(peers: readonly PeerId[]): Promise<void> {
     const { ports, emit, peer } = this.#running
     const { signal } = this.#stopping
-    const { id } = this.#stated
+    const { id } = this.#environment
     let sample: RunSample | null | undefined
     void this.#sample.then((known) => {
       sample = known
     })
-    const isWaiting = () => sample === undefined || (sample !== null && peers.some((one) => !this.#reports.has(one)))
-    for (const endMs = ports.clock.now() + SETTLE_MS; isWaiting() && ports.clock.now() < endMs && !signal.aborted; )
+    const patienceMs = () => {
+      if (peers.some((one) => this.#reports.get(one)?.isConfirming)) return CONFIRM_MS
+      return sample === undefined || (sample !== null && peers.some((one) => !this.#reports.has(one))) ? SETTLE_MS : 0
+    }
+    for (const beganMs = ports.clock.now(); ports.clock.now() - beganMs < patienceMs() && !signal.aborted; )
       await ports.clock.sleep(LOOK_MS, signal).catch(() => undefined)
     if (signal.aborted) return
     const names = peer.membership.names()
@@ -131,12 +131,15 @@ export class SampleWatch {
   /** Never rejects. If instances are scarce, a peer alone opens no further one until the sample is wanted. */
   async #record(isScarce: boolean): Promise<RunSample | null> {
     const { warn } = this.#running
-    const { id } = this.#stated
+    const { id } = this.#environment
     await (isScarce && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
     try {
-      const { play, byHashSeed } = await recordSample(this.#player(), sourceOf(id).inPython ? otherHashSeeds(1) : [])
+      const { play, byHashSeed } = await recordSample(
+        this.#environment.player(this.#isAlone),
+        sourceOf(id).inPython ? otherHashSeeds(1) : [],
+      )
       if (byHashSeed !== null) warn('hash_order', hashOrderText(id, byHashSeed, play))
-      const sample = { ...play, listed: await this.#listed() }
+      const sample = { ...play, listed: await this.#environment.listed() }
       if (await this.#save(sample)) return sample
       this.#whyNone = 'a sample of its actions and observations would be too large'
     } catch (error) {
@@ -169,32 +172,31 @@ export class SampleWatch {
     const { peer, ports, warn } = this.#running
     const { signal } = this.#stopping
     await this.#afterFirstStep()
-    const ticked = ports.clock.sleep(CLOCK_TICK_MS, signal).catch(() => undefined)
-    const found = await checkSample(this.#player(), sample, () => ticked).catch((error: unknown) =>
+    const onSuspicion = () => {
+      this.#isConfirming = true
+      void publishSuspicion(this.#running)
+      return ports.clock.sleep(CLOCK_TICK_MS, signal).catch(() => undefined)
+    }
+    const found = await checkSample(this.#environment.player(this.#isAlone), sample, onSuspicion).catch((error: unknown) =>
       error instanceof GrapevineError && error.code === 'bad_sample' ? null : ('unplayable' as const),
     )
     signal.throwIfAborted()
     if (found === null) return null
-    const files = fileDifference(sample.listed, sample.listed.length === 0 ? [] : await this.#listed())
+    const files = fileDifference(sample.listed, sample.listed.length === 0 ? [] : await this.#environment.listed())
     const [other, advice] = peer.run.joined ? ['where the run was created', TRAINS_ON] : ['when the run was created', resumedAdvice()]
     const ofPlay = typeof found === 'string' ? [] : [`with the same seed and actions, ${differenceText(found, sample, 'here', other)}`]
     const ofFiles = fileClauses(files).map((clause) => `in a folder that it lists, ${clause}`)
     const self = peer.membership.names().get(ports.network.id) ?? ports.network.id
     if (ofPlay.length + ofFiles.length > 0)
-      warn('environment_differs', this.#text(`this peer (${self})`, [...ofPlay, ...ofFiles], ofFiles.length > 0, advice))
+      warn('environment_differs', this.#environment.differsText(`this peer (${self})`, [...ofPlay, ...ofFiles], ofFiles.length > 0, advice))
     return reportOf(sample, found, files.changed.length + files.missing.length + files.extra.length)
   }
 
   async #warnOfPeer(author: PeerId, report: SampleReport): Promise<void> {
     const sample = await this.#sample
     const clauses = sample === null ? [] : reportedClauses(sample, report)
-    if (clauses.length > 0) this.#running.warn('environment_differs', this.#text(`peer ${author}`, clauses, report.files > 0, TRAINS_ON))
-  }
-
-  #text(peer: string, clauses: readonly string[], isExplained: boolean, advice: string): string {
-    const { named, modules = [] } = this.#used() ?? {}
-    const causes = isExplained ? [] : [causesText(likelyVariables([named ?? [], ...modules.map(({ path }) => path)].flat()))]
-    return [`${this.#stated.id} differs on ${peer} from the run's environment: ${clauses.join('; ')}.`, ...causes, advice].join(' ')
+    if (clauses.length > 0)
+      this.#running.warn('environment_differs', this.#environment.differsText(`peer ${author}`, clauses, report.files > 0, TRAINS_ON))
   }
 
   /** Resolves at once unless the peer is alone. */
@@ -206,27 +208,6 @@ export class SampleWatch {
     const unsubscribe = learner.onProgress(({ steps }) => steps > before && stepped.resolve())
     await within(ports.clock, FIRST_STEP_MS, Promise.race([stepped.promise, this.#wanted.promise]))
     unsubscribe()
-  }
-
-  #player(): PlayApart {
-    const { settings, dataDir } = this.#running
-    const { id } = this.#stated
-    // A range for domain randomisation is each peer's own choice, so the sample is played with the run's ranges.
-    const options = asTrained(this.#stated, optionsHere(this.#stated, sourceOf(id).inPython ? settings.environmentOptions : {}))
-    // A peer alone gains less from the sample than it would lose by random episodes in the logs of its training.
-    const use = { role: 'check', yields: this.#isAlone || 'emptying', copies: resolve(dataDir, COPIES_FOLDER) } as const
-    return samplePlayer(settings.modules, { id, options, use }, this.#stopping.signal)
-  }
-
-  #used(): UsedFiles | null {
-    const { peer, settings } = this.#running
-    const isNew = 'newRun' in settings.run && !settings.continues
-    const options = isNew ? settings.run.newRun.environmentOptions : optionsHere(this.#stated, settings.environmentOptions)
-    return peer.run.environment?.files?.used(options) ?? null
-  }
-
-  #listed(): Promise<RunSample['listed']> {
-    return listedDigests(listedFolders(this.#used(), this.#running.settings, this.#stated.files?.excluded), this.#stopping.signal)
   }
 
   /** Resolves with false if the sample is too large. A sample that cannot be written still serves this process. */

@@ -40,18 +40,21 @@ export async function recordSample(playApart: PlayApart, hashSeeds: readonly num
 
 /**
  * Plays `sample`, and resolves with the first difference that repeats here, with 'same', or with 'unplayable' if the plays have nothing to
- * compare. `beforeLastPlay` can wait, so that an environment that reads the clock does not repeat.
+ * compare. `onSuspicion` is called if the first play differs. The last play waits for the promise that it returns, so that an environment
+ * that reads the clock does not repeat.
  */
 export async function checkSample(
   playApart: PlayApart,
   sample: Play,
-  beforeLastPlay: () => Promise<void>,
+  onSuspicion: () => Promise<void>,
 ): Promise<Difference | 'same' | 'unplayable'> {
   if (coverage(sample) === 'none') return 'unplayable'
   let here = await playApart(sample)
   if (coverage(here) === 'none') return 'unplayable'
+  if (firstDifference(sample, here) === null) return 'same'
+  const later = onSuspicion()
   for (let left = CONFIRMING_PLAYS; left > 0 && firstDifference(sample, here) !== null; left--) {
-    if (left === 1) await beforeLastPlay()
+    if (left === 1) await later
     here = repeated(here, await playApart(sample))
   }
   return firstDifference(sample, here) ?? 'same'
