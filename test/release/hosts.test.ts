@@ -3,18 +3,20 @@
 import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { PeerResult } from '../../src/daemon/swarm-best.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
-import type { HostPeer, HostStatus } from '../../src/ports/hosts.ts'
+import { type HostPeer, type HostStatus, hasEnded } from '../../src/ports/hosts.ts'
 import { readInitialWeights } from '../../src/saved/initial-weights.ts'
 import { quoted } from '../../src/util/shell/quoted.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
+import { writeShop } from '../support/days.ts'
 import { eventually, FakeHosts, peersIn, processesIn } from '../support/hosts.ts'
 import { NatNetwork } from '../support/nat.ts'
 import { pathWithOnlyPython, writeRequirements } from '../support/wheels.ts'
@@ -281,4 +283,41 @@ test('a night on three hosts: one is killed and restarted, one is given back, an
   const [, exporting] = /Next: export the best policy: .*?(export .*)$/m.exec(morning)!
   await promisify(execFile)('sh', ['-c', `"$@" ${exporting}`, 'sh', program!, ...words], { cwd, env })
   assert.equal(JSON.parse(await grapevine('eval policy.safetensors --env ./signs.py --deterministic --json')).mean, 10)
+})
+
+/** Longer than the silence after which a peer counts as gone. */
+const OUTAGE_MS = 60_000
+
+test('three hosts learn every day of a listed folder, through an outage of a minute', { skip }, async (context) => {
+  const network = new NatNetwork()
+  const hosts = new FakeHosts(context)
+  context.after(() => network.remove())
+  const env = { ...process.env, GRAPEVINE_SSH: await startServers(context, network, hosts) }
+  const { before } = network.open()
+  const [cwd, outage] = [join(hosts.root, 'project'), join(hosts.root, 'outage')]
+  writeShop(cwd, outage)
+  const grapevine = async (...args: readonly string[]) =>
+    (await promisify(execFile)(before[0]!, [...before.slice(1), process.execPath, PROGRAM, ...args], { cwd, env })).stdout
+  const peers = async (): Promise<HostPeer[]> =>
+    JSON.parse(await grapevine('status', '--data-dir', 'run', '--json')).hosts.flatMap((host: HostStatus) => host.peers)
+  const settings = ['--cores', '1', '--set', 'maxStepsPerSecond=250', '--until', 'total=24k', '--data-dir', 'run']
+  const started = await grapevine('start', '--env', './shop.py', '--hosts', NAMES.join(), '--detach', ...settings)
+  assert.doesNotMatch(started, /warning|compared/)
+
+  writeFileSync(outage, '')
+  await sleep(OUTAGE_MS)
+  const waiting = await peers()
+  assert.deepEqual(
+    waiting.map(({ state }) => state),
+    ['running', 'running', 'running'],
+  )
+  rmSync(outage)
+  await eventually('the run ends', 2 * DEADLINE_MS, async () => (await peers()).every(hasEnded))
+  const ended = await peers()
+  assert.deepEqual(
+    ended.map(({ state }) => state),
+    ['stopped', 'stopped', 'stopped'],
+  )
+  assert.ok(waiting.reduce((sum, { steps }) => sum + steps, 0) < 12_000, 'most of the run came after the outage')
+  assert.match(await grapevine('eval', 'run', '--env', './shop.py', '--deterministic', '--episodes', '80'), /mean return 10\.0 /)
 })
