@@ -8,12 +8,14 @@ import { warnOfEnvironment } from './environment-warnings.ts'
 import { warnOfEngine, warnOfReplay, watchActors, watchReturns } from './learner-warnings.ts'
 import { watchLine } from './line-warning.ts'
 import { watchLearning } from './not-learning.ts'
+import { watchOutages } from './outage-warnings.ts'
 import { watchSize } from './outgrown.ts'
 import type { Running } from './running.ts'
 
 /** Starts the warnings about the learner. Call this as soon as the learner exists. */
 export function watchLearner(run: Run, { settings, closers, emit, warn }: Pick<Running, 'settings' | 'closers' | 'emit' | 'warn'>): void {
   closers.push(watchActors(run, settings.actors, emit))
+  closers.push(watchOutages(run, systemClock, warn))
   warnOfEngine(run, settings.deterministic, emit)
   warnOfReplay(run, emit)
   warnOfEnvironment(run, settings, warn)

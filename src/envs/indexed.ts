@@ -91,7 +91,7 @@ export const ONE_INSTANCE_HINT = `use one with ${assignment('environments', 1)},
 /** The error for an environment of which only one instance could be created. `how` completes the sentence "another instance ...". */
 export function besideOthers(id: string, how: string): GrapevineError {
   const message = `${id} could be created once, but another instance ${how}; if its instances cannot run side by side, ${ONE_INSTANCE_HINT}.`
-  return new GrapevineError('environment_failed', 'local', message, { id, besideOthers: true })
+  return new GrapevineError('environment_failed', 'local', message, { id, besideOthers: true, lastFault: `it ${how}` })
 }
 
 function mapText(value: unknown, change: (text: string) => unknown): unknown {

@@ -12,9 +12,9 @@ export const CHECK_STEPS = 500
 export const CHECK_PROBLEMS_MAX = 20
 
 /**
- * An environment is recreated after a fault (an exception, an invalid result or a hang). Training gives up on the environment after more
- * than this many faults without a good step in between (for hangs, without ENVIRONMENT_RECOVERED_STEPS good steps). Python worker processes
- * have the same limit.
+ * An environment is recreated after a fault (an exception, an invalid result or a hang). Training gives up on the environment, or waits
+ * for it (OUTAGE_MS), after more than this many faults without a good step in between (for hangs, without ENVIRONMENT_RECOVERED_STEPS good
+ * steps). Python worker processes have the same limit.
  */
 export const ENVIRONMENT_FAULTS_MAX = 5
 
@@ -29,6 +29,19 @@ export const BROKEN_EPISODES_MAX = 100
  * run.
  */
 export const ENVIRONMENT_RECOVERED_STEPS = 1_000
+
+/**
+ * How long an environment that has worked is waited for, in milliseconds. A quarter of an hour covers the restart of a licence server, a
+ * database or the machine that runs one.
+ */
+export const OUTAGE_MS = 900_000
+
+/**
+ * The pause before each attempt to make such an environment again is OUTAGE_PAUSE_SHARE of the time waited so far, within these bounds in
+ * milliseconds. So training resumes soon after a short outage, and a server that is starting is not flooded with requests.
+ */
+export const OUTAGE_PAUSE_MS = { least: 1_000, most: 60_000 }
+export const OUTAGE_PAUSE_SHARE = 0.25
 
 /**
  * If more than this share of about the last BROKEN_MEMORY_EPISODES episodes end in a fault, the faults are assumed to be caused by the

@@ -143,7 +143,7 @@ export function answer<Name extends CallName>(answers: Answers, name: Name, args
 }
 
 /** Adds `deltas` to the parameters of `snapshot`, in place. They are the averaging steps that the learner has not applied yet. */
-export function withWaiting(snapshot: Snapshot, deltas: readonly Float32Array[]): Snapshot {
+export function withWaiting<Copy extends Pick<Snapshot, 'parameters'>>(snapshot: Copy, deltas: readonly Float32Array[]): Copy {
   for (const delta of deltas) arrayMaths().axpy(snapshot.parameters, 1, delta)
   return snapshot
 }

@@ -4,11 +4,13 @@
  */
 
 import type { Engine } from '../engines/engine.ts'
+import type { Outage } from '../envs/outage/outage.ts'
+import { closeBroken } from '../envs/singles/patience.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { Normaliser, Replica } from '../ports/replica.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { type StepWatch, watchedEnvironments, workersEach } from './collect/environments.ts'
+import { created, type StepWatch, watchedEnvironments, workersEach } from './collect/environments.ts'
 import { evaluationEnvironments } from './evaluate/environments.ts'
 import { Evaluator } from './evaluate/evaluate.ts'
 import type { PlayedVector } from './evaluate/match.ts'
@@ -30,11 +32,52 @@ export interface LearnerParts {
   readonly watch: StepWatch | undefined
   /** Receives a message when an environment was recreated. */
   readonly tell: (message: string) => void
+  /** Absent if the environment is not waited for. */
+  readonly outage?: Outage | undefined
 }
 
-export function evaluatorInLearner({ settings, engine, watch, tell }: LearnerParts): Evaluator {
+/** Creates its environments when they are first needed. An evaluation that falls into an outage is played again when that is over. */
+export class InnerEvaluator {
+  readonly #parts: LearnerParts
+  #evaluator: Evaluator | null = null
+
+  constructor(parts: LearnerParts) {
+    this.#parts = parts
+  }
+
+  /** Calls `play`, and after an outage calls it again with a new evaluator. Passes on all other errors. */
+  use<Result>(play: (evaluator: Evaluator) => Result): Result {
+    const { outage } = this.#parts
+    const attempt = (): Result => {
+      try {
+        this.#evaluator ??= evaluatorInLearner(this.#parts)
+        return play(this.#evaluator)
+      } catch (error) {
+        if (outage?.covers(error)) closeBroken({ close: () => this.dispose() })
+        throw error
+      }
+    }
+    try {
+      return attempt()
+    } catch (error) {
+      if (outage === undefined) throw error
+      const result = outage.retry(error, attempt)
+      outage.stepped()
+      return result
+    }
+  }
+
+  dispose(): void {
+    const evaluator = this.#evaluator
+    this.#evaluator = null
+    evaluator?.dispose()
+  }
+}
+
+function evaluatorInLearner({ settings, engine, watch, tell, outage }: LearnerParts): Evaluator {
+  const faults = { first: 0, tell: (message: string) => outage?.isOn || tell(message) }
   const open = (played: LearnerSettings): PlayedVector => {
-    const made = evaluationEnvironments(played, { first: 0, tell }, workersEach(played))
+    const made = created(played.environment.id, () => evaluationEnvironments(played, faults, workersEach(played)))
     // A hung step is detected as in training, but evaluation steps are not counted.
     return watch === undefined ? made : watchedEnvironments(made, { begin: () => watch.begin(), end: () => watch.end(0) })
   }

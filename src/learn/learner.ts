@@ -9,7 +9,7 @@ import type { LearnerSettings } from '../ports/learner-settings.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
-import { makeEnvironments, type StepWatch, watchedEnvironments } from './collect/environments.ts'
+import { makeEnvironments, outageOf, type StepWatch, watchedEnvironments } from './collect/environments.ts'
 import type { TrainingVector } from './collect/lanes.ts'
 import { Faults } from './faults.ts'
 import { LearnerCore } from './learner-core.ts'
@@ -47,6 +47,7 @@ export async function createLearner(
   const environments: WrappedVector[] = []
   const faults = new Faults(before)
   const { tell, warn } = faults
+  const outage = outageOf(settings, watch?.waiting)
   let first = firstEnvironment
   const game = takesTurns(settings.environment.id, settings.environment.options)
     ? (await import('./games/self-play.ts')).selfPlay(firstEnvironment)
@@ -63,7 +64,7 @@ export async function createLearner(
     const own = makeEnvironments(
       settings,
       count,
-      { first, tell, warn, stepped: () => watch?.stepped() },
+      { first, tell, warn, outage, stepped: () => watch?.stepped() },
       again ? moments : undefined,
       running,
     )
@@ -102,7 +103,7 @@ export async function createLearner(
   }
   algorithm.episodes.isSelfPlay = game !== null
   if (link && link.rank > 0) return core
-  const parts = { settings, core, algorithm, engine: used, environments, watch, tell }
+  const parts = { settings, core, algorithm, engine: used, environments, watch, tell, outage }
   core.selfPlay = game?.begin(parts) ?? null
   core.population = settings.search === undefined ? null : new Population(parts)
   return core

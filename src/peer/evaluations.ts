@@ -111,10 +111,16 @@ export class Evaluations {
   get obstacle(): string | null {
     const { learner, budget, obstacle } = this.#options
     if (obstacle?.()) return obstacle()
+    if (this.#isAway) return 'its environment was failing'
     if (this.#failures > 0) return 'its last evaluation failed'
     if (this.inEvalEnv) return null
     if (learner.progress().steps < LEAST_JUDGED_STEPS) return 'the run has been too short for that'
     return budget?.final() ? null : 'its episodes take too long'
+  }
+
+  /** Whether the learner is waiting for the environment in which evaluations would play. */
+  get #isAway(): boolean {
+    return !this.inEvalEnv && this.#options.learner.progress().outage !== undefined
   }
 
   /** From now on, evaluations choose the best policy, and keep it in `store`. */
@@ -223,7 +229,7 @@ export class Evaluations {
   }
 
   #start(work: () => Promise<void>): void {
-    if (this.#options.obstacle?.()) return
+    if (this.#options.obstacle?.() || this.#isAway) return
     const { budget, everySteps, learner } = this.#options
     this.#running = (everySteps === null ? budget!.spend(work) : work())
       .then(() => {
@@ -328,6 +334,8 @@ export class Evaluations {
     const played = await this.#referee.evaluate(policy, plan, retryMs)
     const obstacle = this.#options.obstacle?.()
     if (obstacle) throw new Error(obstacle)
+    // Episodes that the outage cut short say nothing about the policy.
+    if (this.#isAway) throw new Error('The environment was failing.')
     budget?.timed(played.plan.episodes, played.ms, plan === ASKED ? undefined : played.plan.mostLength)
     if (this.inEvalEnv && plan !== ASKED && !hasCut(played)) {
       budget!.needed(played.plan.mostLength)
@@ -363,7 +371,7 @@ export class Evaluations {
   }
 
   #failed(error: unknown): void {
-    if (this.#stopped || this.#options.obstacle?.()) return
+    if (this.#stopped || this.#options.obstacle?.() || this.#isAway) return
     const isLast = ++this.#failures === MOST_FAILURES && this.#options.everySteps === null
     const message = `${messageOf(error)}${isLast ? ` After ${MOST_FAILURES} failures in a row, this peer trains on, and tries again at the end.` : ''}`
     this.#options.emit({ event: 'warning', code: 'evaluation_failed', message: this.#withAdvice(message) })

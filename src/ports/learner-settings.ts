@@ -86,6 +86,8 @@ export interface LearnerSettings {
    * `train`, to protect the log files that a training peer may write at the same paths.
    */
   readonly observes?: boolean
+  /** True if an environment that has worked and then keeps failing is waited for. Only a learner in a thread of its own can wait. */
+  readonly waitsOutOutages?: boolean
   /** The number of peers that this peer expects to train with, itself included. If absent, it plans to train alone. */
   readonly members?: number
   /** The names of the settings that the user gave explicitly. The automatic planning of workers and threads must not change them. */

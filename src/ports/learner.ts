@@ -66,6 +66,8 @@ export interface Progress extends TrainingInfo {
    * fault. Without actor threads, this is null until an environment fails.
    */
   readonly actors: { readonly restarts: number; readonly lastFault: string | null } | null
+  /** Present while the learner waits for an environment that keeps failing. It gives the cause, such as `it raised OSError`. */
+  readonly outage?: string
   /**
    * The number of rewards and observations that were replaced because their values were absurd, and a description of the last one. Absent
    * if there were none.

@@ -85,6 +85,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly averageGradients?: false
   /** The limit on environment steps per second, or null for none. */
   readonly maxStepsPerSecond: number | null
+  /** Set by a call of `train` without restarts: an environment that keeps failing then ends the run, and is not waited for. */
+  readonly endsAtOutage?: true
   readonly checkpointMs: number
   /** The file with a new run's initial weights. If null, they are drawn from the run's seed. */
   readonly initFrom: string | null

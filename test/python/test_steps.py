@@ -1,6 +1,7 @@
 """What `steps` and `total_steps` of `grapevine.train` count, over several calls and several peers."""
 
 import json
+import os
 import urllib.request
 
 import grapevine
@@ -27,11 +28,32 @@ class Breaks(Aim):
         return 0, float("nan") if Breaks.steps > 200 else 1.0, True, False, {}
 
 
+class Licensed(Aim):
+    """Once the folder `outage` exists, the next ten resets fail. Each leaves a file there."""
+
+    def __init__(self, outage):
+        self.outage = outage
+
+    def reset(self, seed=None, options=None):
+        if os.path.exists(self.outage) and (failed := len(os.listdir(self.outage))) < 10:
+            os.mkdir(os.path.join(self.outage, str(failed)))
+            raise RuntimeError("the licence server does not answer")
+        return 0, {}
+
+
 class Steps(InHome):
+    def test_with_restarts_a_short_outage_is_waited_out(self):
+        outage = self.folder / "outage"
+        call = {"n_envs": 1, "n_steps": 32, "max_steps_per_second": 200, "eval_every": 0, "restart_envs": True}
+        with self.assertLogs("grapevine", "WARNING") as logs:
+            policy = train(Licensed, 512, env_kwargs={"outage": str(outage)}, callback=lambda _: outage.mkdir(exist_ok=True), **call)
+        self.assertEqual(policy.facts["steps"], 512)
+        self.assertEqual([sum(words in line for line in logs.output) for words in ("now keeps failing", "works again")], [1, 1])
+
     def test_a_run_whose_environment_is_given_up_keeps_its_steps(self):
         folder = self.folder / "run"
         with self.assertRaisesRegex(grapevine.TrainingError, "is given up"):
-            train(Breaks, 10_000, n_envs=1, n_steps=32, max_steps_per_second=400, restart_envs=True, data_dir=folder)
+            train(Breaks, 10_000, n_envs=1, n_steps=32, max_steps_per_second=400, data_dir=folder)
         self.assertGreaterEqual(grapevine.load_policy(folder, env=Breaks).facts["steps"], 96)
 
     def test_sac_learns_on_from_the_replay_buffer_of_the_call_before(self):

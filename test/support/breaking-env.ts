@@ -1,4 +1,4 @@
-/** Good for as many steps as a trial before the run takes, and for the first rollouts; then every step throws. */
+/** Good for as many steps as a trial before the run takes, and for the first rollouts; then every third step throws, so no episode ends. */
 import type { Environment } from '../../src/envs/types.ts'
 
 const GOOD_STEPS = 3_000
@@ -13,8 +13,8 @@ export function make(): Environment {
     actionSpace: { kind: 'discrete', n: 2 },
     reset: () => ({ observation, info: {} }),
     step() {
-      if (++steps > GOOD_STEPS) throw new Error('the door is stuck')
-      return { observation, reward: 1, terminated: steps % 5 === 0, truncated: false, info: {} }
+      if (++steps > GOOD_STEPS && steps % 3 === 0) throw new Error('the door is stuck')
+      return { observation, reward: 1, terminated: steps <= GOOD_STEPS && steps % 5 === 0, truncated: false, info: {} }
     },
     close() {},
   }

@@ -49,6 +49,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'sim/long/faults',
     'e2e/threads/hand-over',
     'e2e/threads/aborted-start',
+    'e2e/threads/outage',
     'e2e/averaging',
     // Hosts
     'e2e/hosts',

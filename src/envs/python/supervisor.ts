@@ -281,13 +281,15 @@ export class Supervisor {
     if (this.#closed) throw new ChildFailure(reason)
     this.#fresh = true
     this.#lost = this.#begun
-    if (Atomics.exchange(words, GOOD_STEPS, 0) >= RECOVERED_STEPS) this.#failures = 0
+    const goodSteps = Atomics.exchange(words, GOOD_STEPS, 0)
+    if (goodSteps >= RECOVERED_STEPS) this.#failures = 0
     if (++this.#failures > FAILURES_MAX)
       throw new GrapevineError(
         'environment_failed',
         'local',
         `${id} is given up because its Python process failed ${this.#failures} times in a row, at last because it ${reason}; see what it does in "${options.python}" by hand. ${advice}`.trimEnd(),
-        { id, reason },
+        // The step that truncates the episodes after a restart is counted too, although no instance makes it.
+        { id, reason, lastFault: `its Python process ${reason}`, stillSteps: goodSteps > 1 },
       )
     this.#restarts++
     this.#owner.lost(

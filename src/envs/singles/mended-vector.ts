@@ -4,11 +4,10 @@
  * reward 0.
  */
 import { GrapevineError } from '../../util/errors.ts'
-import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
-import { allocateMovers } from '../buffers.ts'
 import { NUMBER_MAX } from '../limits.ts'
 import { isPromise } from '../module/promises.ts'
 import type { ActionMasks, BoxSpace, Movers, Space, TeamRows, VectorBuffers, VectorEnvironment } from '../types.ts'
+import { KeptRows } from './kept-rows.ts'
 import { closeBroken, Patience } from './patience.ts'
 
 /**
@@ -40,35 +39,31 @@ class MendedVector implements VectorEnvironment {
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
   /** The wrapper has its own arrays, because those of `inner` are lost when `inner` is replaced. */
-  readonly actionMasks?: ActionMasks
-  readonly team?: TeamRows
-  readonly movers?: Movers
+  readonly actionMasks: ActionMasks | undefined
+  readonly team: TeamRows | undefined
+  readonly movers: Movers | undefined
   inner: VectorEnvironment
   /** True if `inner` was recreated after a fault and has not made a step yet. */
   isNew = false
   readonly #make: () => VectorEnvironment
   readonly #tell: (message: string) => void
   readonly #patience: Patience
-  /** The last observations. They become the final observations of episodes that a fault truncates. */
-  readonly #lastObservations: Float32Array
+  readonly #kept: KeptRows
   #seed = 0
 
   constructor(make: () => VectorEnvironment, first: VectorEnvironment, name: string, tell: (message: string) => void) {
-    const { count, observationSpace, actionSpace, actionMasks } = first
+    const { count, observationSpace, actionSpace } = first
     this.count = count
     this.observationSpace = observationSpace
     this.actionSpace = actionSpace
-    if (actionMasks !== undefined) {
-      const { observations, finalObservations } = actionMasks
-      this.actionMasks = { observations: observations.slice(), finalObservations: finalObservations.slice() }
-    }
-    if (first.team !== undefined) this.team = teamRows(first.team.agents, count)
-    if (first.movers !== undefined) this.movers = allocateMovers(count)
+    this.#kept = new KeptRows(first)
+    this.actionMasks = this.#kept.actionMasks
+    this.team = this.#kept.team
+    this.movers = this.#kept.movers
     this.inner = first
     this.#make = make
     this.#tell = tell
     this.#patience = new Patience(name)
-    this.#lastObservations = new Float32Array(count * observationSpace.low.length)
   }
 
   reset(seed: number | null, observations: Float32Array): void {
@@ -91,23 +86,11 @@ class MendedVector implements VectorEnvironment {
       refusePromise(this.inner.step(actions, out), 'step()')
       this.isNew = false
       for (const reward of out.rewards) requireNumber('reward', reward)
-      this.#see(out.observations)
-      this.movers?.finalObservations.set(this.inner.movers!.finalObservations)
-      this.team?.absent.set(this.inner.team!.absent)
-      this.team?.over.set(this.inner.team!.over)
+      for (const value of out.observations) requireNumber('observation', value)
+      this.#kept.keepStep(this.inner, out.observations)
       this.#patience.stepped(out.terminated.includes(1) || out.truncated.includes(1))
     } catch (error) {
-      out.finalObservations.set(this.#lastObservations)
-      this.actionMasks?.finalObservations.set(this.actionMasks.observations)
-      this.movers?.finalObservations.set(this.movers.observations)
-      out.rewards.fill(0)
-      out.terminated.fill(0)
-      out.truncated.fill(1)
-      if (this.team !== undefined) {
-        this.team.absent.set(this.team.present.map((flag) => 1 - flag))
-        this.team.over.fill(1)
-        endAbsentSteps(this.team, out)
-      }
+      this.#kept.truncate(out)
       this.#recreate(error, out.observations)
     }
   }
@@ -118,13 +101,7 @@ class MendedVector implements VectorEnvironment {
 
   #see(observations: Float32Array): void {
     for (const value of observations) requireNumber('observation', value)
-    this.#lastObservations.set(observations)
-    this.team?.present.set(this.inner.team!.present)
-    this.movers?.observations.set(this.inner.movers!.observations)
-    const { actionMasks } = this.inner
-    if (actionMasks === undefined) return
-    this.actionMasks?.observations.set(actionMasks.observations)
-    this.actionMasks?.finalObservations.set(actionMasks.finalObservations)
+    this.#kept.keepCurrent(this.inner, observations)
   }
 
   /** Recreates `inner` and begins new episodes. Throws if the environment has failed too often. */
@@ -137,10 +114,7 @@ class MendedVector implements VectorEnvironment {
         this.inner = this.#make()
         this.isNew = true
         this.inner.reset(this.#patience.freshSeed(this.#seed), observations)
-        const { finalObservations } = this.actionMasks ?? {}
-        const last = finalObservations?.slice()
         this.#see(observations)
-        if (last !== undefined) finalObservations!.set(last)
         return
       } catch (next) {
         failure = next

@@ -43,13 +43,20 @@ export class Patience {
       return `${this.#name} was recreated: ${reason}.`
     const message = `${this.#name} is given up because it failed ${this.#inARow} times in a row, at last with "${reason}"; ${checking()}.`
     const thrown = !(error instanceof GrapevineError)
-    throw Object.assign(new GrapevineError('environment_failed', 'local', message, { reason, thrown }), thrown && { cause: error })
+    const stillSteps = this.#faultsSinceGoodStep <= ENVIRONMENT_FAULTS_MAX
+    const data = { reason, thrown, stillSteps, lastFault: `it ${thrown ? 'threw' : 'failed with'} "${reason}"` }
+    throw Object.assign(new GrapevineError('environment_failed', 'local', message, data), thrown && { cause: error })
   }
 
   /** A seed that is derived from `seed` and changes with each fault, so that the episode that led to a fault is not replayed. */
   freshSeed(seed: number): number {
-    return (seed + this.#faults * SEED_STRIDE) % SEEDS
+    return seedAfter(seed, this.#faults)
   }
+}
+
+/** The seed that replaces `seed` after this number of `faults`. */
+export function seedAfter(seed: number, faults: number): number {
+  return (seed + faults * SEED_STRIDE) % SEEDS
 }
 
 /** Whether `error` says that an environment failed or hung too often in a row, or returned too many rows. */

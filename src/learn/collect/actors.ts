@@ -5,6 +5,7 @@
 
 import type { Engine } from '../../engines/engine.ts'
 import type { WasmEngine } from '../../engines/wasm/wasm.ts'
+import type { Outage } from '../../envs/outage/outage.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -32,6 +33,8 @@ export interface ActorLife {
   /** How many times this actor was started before. */
   readonly restarts: number
   readonly stopped: boolean
+  /** Absent if the actor's environments are not waited for. */
+  readonly outage?: Outage | undefined
   /** A heartbeat, to be called as the environments step. A thread that stops calling it counts as hung. */
   beat(): void
   /** Reports that an environment was recreated, and why. */

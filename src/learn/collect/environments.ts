@@ -1,5 +1,7 @@
 /** Creates the wrapped environments that a learner's settings name. */
 
+import { awaitedVector } from '../../envs/outage/awaited-vector.ts'
+import { Outage, type Waiting } from '../../envs/outage/outage.ts'
 import { ATTRIBUTES_FILE, takesAttributes } from '../../envs/python/tasks/attributes.ts'
 import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
 import { usedFor } from '../../envs/role.ts'
@@ -15,16 +17,22 @@ import type { ActorLife } from './actors.ts'
 import { splitOf, type TrainingVector } from './lanes.ts'
 import type { Tempo } from './tempo.ts'
 
+/** The `Outage` for a thread's training environments. Undefined if they are not waited for, or are built in and so depend on nothing. */
+export function outageOf({ environment: { id }, waitsOutOutages }: LearnerSettings, waiting: Waiting | undefined): Outage | undefined {
+  const { kind } = sourceOf(id)
+  return waitsOutOutages && waiting && kind !== 'builtin' && kind !== 'program' ? new Outage(id, waiting) : undefined
+}
+
 /**
- * Creates `count` environments as one vector. With `faults`, instances that throw are recreated. If several workers step the vector, it is
- * split into lanes (sets of rows that step at their own pace), unless the run is deterministic or the environments save their state. If
- * `running` is given, that existing vector is wrapped and no environment is created. Throws the errors of the registry and the wrappers,
- * and `network_mismatch`.
+ * Creates `count` environments as one vector. With `faults`, instances that throw are recreated, and with its `outage` they are waited for
+ * if that does not help. If several workers step the vector, it is split into lanes (sets of rows that step at their own pace), unless the
+ * run is deterministic or the environments save their state. If `running` is given, that existing vector is wrapped and no environment is
+ * created. Throws the errors of the registry and the wrappers, and `network_mismatch`.
  */
 export function makeEnvironments(
   settings: LearnerSettings,
   count: number,
-  faults?: FaultTeller,
+  faults?: FaultTeller & { readonly outage?: Outage | undefined },
   moments?: WrappedVector['moments'],
   running?: VectorEnvironment,
 ): TrainingVector {
@@ -32,7 +40,8 @@ export function makeEnvironments(
   const { id } = environment
   const { input } = network
   const options = usedFor(id, trainingOptions(settings), { ...settings.files, role: settings.observes ? 'check' : 'train' })
-  const inner = running ?? created(id, () => makeVectorEnv(id, count, options, faults, workersEach(settings)))
+  const make = (teller?: FaultTeller) => created(id, () => makeVectorEnv(id, count, options, teller, workersEach(settings)))
+  const inner = running ?? (faults?.outage ? awaitedVector(make, faults, faults.outage) : make(faults))
   const training = { warn: faults?.warn ?? ((): void => undefined) }
   const made = {
     ...wrapFor(input, inner, wrappers, moments, training),
@@ -64,12 +73,13 @@ export function makeEnvironments(
  * Calls `make`, and reports an exception from a custom environment's constructor as `environment_failed`, so that it does not count as a
  * crash of the learner. Such an exception can also come late in a run, when a learner that hung is replaced.
  */
-function created<Made>(id: string, make: () => Made): Made {
+export function created<Made>(id: string, make: () => Made): Made {
   try {
     return make()
   } catch (error) {
     if (error instanceof GrapevineError || sourceOf(id).kind !== 'module') throw error
-    throw new GrapevineError('environment_failed', 'local', `${id} could not be created: it threw "${messageOf(error)}"; ${checking()}.`)
+    const lastFault = `it threw "${messageOf(error)}"`
+    throw new GrapevineError('environment_failed', 'local', `${id} could not be created: ${lastFault}; ${checking()}.`, { lastFault })
   }
 }
 
@@ -88,7 +98,8 @@ export function trainingOptions({ environment, attributesFile, modules }: Learne
 
 /** `makeEnvironments` for an actor thread: each step sends a heartbeat, and faults are reported through `life`. */
 export function livingEnvironments(settings: LearnerSettings, count: number, life: ActorLife, warn?: FaultTeller['warn']): TrainingVector {
-  const environment = makeEnvironments(settings, count, { first: 0, tell: (message) => life.tell(message), ...(warn && { warn }) })
+  const tell = (message: string) => life.tell(message)
+  const environment = makeEnvironments(settings, count, { first: 0, tell, outage: life.outage, ...(warn && { warn }) })
   return watchedEnvironments(environment, { begin: () => undefined, end: () => life.beat() })
 }
 
@@ -96,6 +107,8 @@ export function livingEnvironments(settings: LearnerSettings, count: number, lif
 export interface StepWatch {
   /** Slows a rollout down, or ends it early. Absent if neither can happen. */
   readonly tempo?: Tempo | undefined
+  /** Absent if this thread must not block while its environment is away. */
+  readonly waiting?: Waiting | undefined
   /** All environments begin a step or a reset. */
   begin(): void
   /** One environment has finished its step. Not called if all environments step as one vector. */

@@ -7,10 +7,10 @@
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Algorithm } from '../algorithms/algorithm.ts'
-import type { Evaluation, EvaluationOptions, Evaluator } from '../evaluate/evaluate.ts'
+import type { Evaluation, EvaluationOptions } from '../evaluate/evaluate.ts'
 import { Exploitability } from '../evaluate/exploitability.ts'
 import { requireOpponent } from '../evaluate/opponents.ts'
-import { evaluatorInLearner, type LearnerParts } from '../inner-evaluation.ts'
+import { InnerEvaluator, type LearnerParts } from '../inner-evaluation.ts'
 import { EPISODE_WINDOW, EVALUATION_EPISODES, MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { numberField, type StateFields } from '../state.ts'
 import { MOST_SCORED_MOVES, RATED_SHARE, RATING_GAMES, SCORED_SHARE } from './limits.ts'
@@ -32,7 +32,7 @@ export class SelfPlay {
   readonly #pool: Pool
   readonly #rival: Rival
   readonly #exploitability: Exploitability | null
-  #evaluator: Evaluator | null = null
+  readonly #evaluator: InnerEvaluator
   /** Steps at which the next games against the fixed opponent are due. */
   #dueSteps = 0
 
@@ -43,6 +43,7 @@ export class SelfPlay {
   constructor(parts: LearnerParts, rival: Rival) {
     requireOpponent(parts.settings.environment)
     this.#parts = parts
+    this.#evaluator = new InnerEvaluator(parts)
     this.#algorithm = parts.algorithm
     this.#pool = new Pool(this.#parameters())
     this.#rival = rival
@@ -82,7 +83,7 @@ export class SelfPlay {
   }
 
   dispose(): void {
-    this.#evaluator?.dispose()
+    this.#evaluator.dispose()
     this.#exploitability?.dispose()
   }
 
@@ -112,8 +113,8 @@ export class SelfPlay {
   #play(parameters: Float32Array, options: Omit<EvaluationOptions, 'deterministic' | 'seed'>, purpose: string): Evaluation {
     const { settings, core } = this.#parts
     const seed = seededRandom(settings.actorSeed, purpose, core.steps).below(MAX_ENVIRONMENT_SEED)
-    this.#evaluator ??= evaluatorInLearner(this.#parts)
-    return this.#evaluator.evaluate({ parameters, normalisers: core.normalisers().all }, { ...options, deterministic: false, seed })
+    const replica = { parameters, normalisers: core.normalisers().all }
+    return this.#evaluator.use((evaluator) => evaluator.evaluate(replica, { ...options, deterministic: false, seed }))
   }
 
   #parameters(): Float32Array {

@@ -7,17 +7,18 @@ import { momentKinds } from '../../engines/optimisers.ts'
 import type { CandidateState } from '../../ports/search.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
 import type { ActingReplica } from '../evaluate/episode-runner.ts'
-import type { Evaluation, Evaluator } from '../evaluate/evaluate.ts'
-import { evaluatorInLearner, type LearnerParts } from '../inner-evaluation.ts'
+import type { Evaluation } from '../evaluate/evaluate.ts'
+import { InnerEvaluator, type LearnerParts } from '../inner-evaluation.ts'
 import { readMoments } from '../networks/moments.ts'
 import { tuned } from './tuning.ts'
 
 export class Trainee {
   readonly #parts: LearnerParts
-  #evaluator: Evaluator | null = null
+  readonly #evaluator: InnerEvaluator
 
   constructor(parts: LearnerParts) {
     this.#parts = parts
+    this.#evaluator = new InnerEvaluator(parts)
   }
 
   /** A copy of the state of the candidate that is in the learner now. */
@@ -71,13 +72,16 @@ export class Trainee {
    * learning rate has taught. Off-policy candidates act greedily, because their exploration is among the searched values.
    */
   play(replica: ActingReplica, episodes: number, seed: number): Evaluation {
-    this.#evaluator ??= evaluatorInLearner(this.#parts)
-    const inOrder = this.#evaluator.describe().seeding === 'ordered'
-    const played = this.#evaluator.evaluate(replica, { episodes, seed, inOrder, deterministic: this.#parts.algorithm.target !== null })
-    return !inOrder && this.#evaluator.describe().seeding === 'ordered' ? this.play(replica, episodes, seed) : played
+    return this.#evaluator.use((evaluator) => {
+      const isOrdered = () => evaluator.describe().seeding === 'ordered'
+      const deterministic = this.#parts.algorithm.target !== null
+      const inOrder = isOrdered()
+      const played = evaluator.evaluate(replica, { episodes, seed, inOrder, deterministic })
+      return !inOrder && isOrdered() ? evaluator.evaluate(replica, { episodes, seed, inOrder: true, deterministic }) : played
+    })
   }
 
   dispose(): void {
-    this.#evaluator?.dispose()
+    this.#evaluator.dispose()
   }
 }

@@ -102,7 +102,10 @@ export interface OwnOptions {
   readonly join?: string | readonly string[]
   /** The number of worker processes for a Python environment. By default, as many are used as make training faster. */
   readonly processes?: number
-  /** By default, an exception of the environment is printed and ends only that episode. With false, the exception ends training. */
+  /**
+   * By default, an exception of the environment is printed and ends only that episode. With true, an environment that has worked and then
+   * keeps failing is also waited for, up to 15 minutes. With false, the exception ends training.
+   */
   readonly restartEnvs?: boolean
   /** False hides the progress bar and the dashboard's link. Warnings are always printed. */
   readonly verbose?: boolean
@@ -146,6 +149,7 @@ export function requestOf(options: TrainOptions): Omit<TrainRequest, 'env' | 'se
     threshold: null,
     join: joined === undefined ? null : ([plainValue('join', joined)].flat() as string[]),
     needsEnd: ends.every((end) => end === undefined),
+    restarts: restartEnvs === true,
     hasFolder: dataDir !== undefined,
     keywords: Object.fromEntries(
       Object.entries(settings).flatMap(([name, value]) => (isUnset(name, value) ? [] : [[name, plainValue(name, value)]])),

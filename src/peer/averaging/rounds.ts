@@ -79,7 +79,7 @@ export class Rounds {
     const progress = await (patienceMs === undefined
       ? learner.reach(updates, signal)
       : this.#reachInTime(updates, since.atMs + share * patienceMs, signal))
-    const isPaused = progress.holding
+    const isPaused = progress.holding || progress.outage !== undefined
     const paceMs = isPaused ? Math.max(leastMs, HOLDING_PERIOD_MS) : leastMs
     await clock.sleep(Math.max(0, since.atMs + share * paceMs - clock.now()), signal)
   }

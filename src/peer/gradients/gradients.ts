@@ -172,7 +172,8 @@ export class GradientAveraging extends Group {
     if (others) return this.#choice.against(this.#choice.factsWith(others)) === null
     const { view, driven, learner } = this.options
     const isFew = view().length > 1 && (!driven || view().length <= MAX_GROUP_PEERS)
-    return isFew && this.#times.iterationMs !== null && this.#choice.stopped === null && !learner.progress().holding
+    const { holding, outage } = learner.progress()
+    return isFew && this.#times.iterationMs !== null && this.#choice.stopped === null && !holding && outage === undefined
   }
 
   protected async prepare(isJoining: boolean): Promise<StateSummary | null> {

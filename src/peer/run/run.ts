@@ -158,6 +158,7 @@ export function learnerSettings(
     // hyperparameters.
     actors: manifest.search === undefined ? settings.actors : 0,
     ...(manifest.search && { search: { space: manifest.search, self, isCreator: !joined } }),
+    waitsOutOutages: settings.endsAtOutage !== true,
     maxStepsPerSecond: settings.maxStepsPerSecond,
     threshold: settings.threshold ?? thresholdOf(id, options),
     ...(manifest.averaging.moments === undefined ? {} : { moments: manifest.averaging.moments }),

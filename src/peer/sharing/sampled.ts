@@ -35,7 +35,8 @@ export class SampledSharing implements CooperationMode {
     while (!signal.aborted) {
       const startedAtMs = clock.now()
       // `reach` waits for this update count, but returns at once if training is paused. A paused peer only polls, and shares nothing.
-      const { holding: isPaused } = await learner.reach(this.#at + this.period, signal)
+      const { holding, outage } = await learner.reach(this.#at + this.period, signal)
+      const isPaused = holding || outage !== undefined
       // `minPeriodMs` is the least time between two rounds of parameter averaging.
       const paceMs = EXPERIENCE_PACE * minPeriodMs
       await clock.sleep(Math.max(0, startedAtMs + Math.max(paceMs, isPaused ? HOLDING_PERIOD_MS : 0) - clock.now()), signal)

@@ -127,8 +127,15 @@ export const PUBLISHED_BYTES_PER_MS = 20_000
 export const LEARNER_ANSWER_MS = 100
 
 /**
+ * Replaces LEARNER_ANSWER_MS for a state with the replay buffer while the learner waits for its environment. The thread then looks for that
+ * request only between its sleeps, and no other state could be saved. The peer's whole shutdown has 2 s.
+ */
+export const OUTAGE_ANSWER_MS = 1_000
+
+/**
  * The number of averaging steps, and their total size in bytes, that may be queued for the end of a long iteration without blocking the
- * caller. Beyond either limit, `mix` resolves only when the learner has applied the step.
+ * caller. Beyond either limit, `mix` resolves only when the learner has applied the step. While the learner waits for its environment,
+ * further steps are added up instead.
  */
 export const WAITING_MIXES = { count: 1_024, bytes: 33_554_432 }
 

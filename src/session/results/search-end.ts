@@ -105,8 +105,8 @@ export async function showResult(folder: string, settings: PeerSettings, advice:
     const result = await concludeSearch(folder, settings, io.err, json || quiet)
     io.out.write(json ? `${JSON.stringify(resultEvent(result))}\n` : (quiet ? '' : result.best.table) + resultLines(result, program))
   } catch (error) {
-    if (!(error instanceof GrapevineError)) throw error
-    const message = `The result of the search could not be written. ${error.message} Try again for ${advice}`
+    const why = error instanceof GrapevineError ? error.message : `Choosing the winner threw "${messageOf(error)}".`
+    const message = `The result of the search could not be written. ${why} Try again for ${advice}`
     if (json) io.out.write(`${JSON.stringify({ event: 'warning', code: 'search_result', message })}\n`)
     else io.err.write(`grapevine: ${terminalSafe(withProgram(message, program))}\n`)
   }

@@ -47,6 +47,8 @@ export interface TrainRequest {
   readonly hasFolder?: boolean
   /** True if no argument of the call ends the run, so that the settings file must give a limit. */
   readonly needsEnd?: boolean
+  /** True if the user asked for restarts. An environment that has worked is then waited for, as on the command line. */
+  readonly restarts?: boolean
   readonly keep?: 'last' | 'best'
   readonly keywords: Readonly<Record<string, unknown>>
 }

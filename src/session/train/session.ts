@@ -54,7 +54,8 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
       if (continued !== null && 'newRun' in settings.run) requireSameRun(continued, settings.run.newRun, settings)
       const message = continued === null ? null : endedSchedule(continued)
       const moreSteps = continued === null ? undefined : (steps ?? undefined)
-      const daemon = create(settings, { ...overrides, doing, moreSteps, keepsBest: request.keep === 'best' })
+      const own: PeerSettings = request.restarts ? settings : { ...settings, endsAtOutage: true }
+      const daemon = create(own, { ...overrides, doing, moreSteps, keepsBest: request.keep === 'best' })
       resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
       reporter = new Reporter(daemon, settings, request.join === null ? null : namedId(request, settings), say)

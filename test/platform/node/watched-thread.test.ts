@@ -16,7 +16,12 @@ test('a thread that was left tells nobody anything any more, not even that it is
     exited: exited.promise,
   }
   const told: string[] = []
-  const owner = { receive: () => told.push('reply'), lost: () => told.push('lost'), hung: () => told.push('hung') }
+  const owner = {
+    receive: () => told.push('reply'),
+    lost: () => told.push('lost'),
+    worked: new Int32Array(1),
+    hung: () => told.push('hung'),
+  }
   const learner = new WatchedThread(thread, presetSettings('a2c', 'CartPole-v1'), NO_FAULTS, 60_000, owner)
   const left = learner.leave(0)
   for (const kind of ['ready', 'done', 'progress', 'failed']) itsOwn.postMessage({ kind, error: {} })

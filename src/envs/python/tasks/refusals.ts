@@ -62,7 +62,12 @@ export function ending(status: number | null, signal: string | null, stderr: str
 export function refused(words: string, python: string, refusal: unknown): GrapevineError {
   const said = (refusal ?? {}) as Readonly<Record<string, unknown>>
   const fail = (code: string, message: string, data: Readonly<Record<string, unknown>> = {}) =>
-    new GrapevineError(code, 'local', message, { id: words, python, ...data })
+    new GrapevineError(code, 'local', message, {
+      id: words,
+      python,
+      ...(said.reason !== undefined && { lastFault: `it ${said.reason}` }),
+      ...data,
+    })
   const install = (what: unknown) => `install it with: ${pipInstall(python, what)}`
   const zoo =
     NOT_FOUND.includes(String(said.code)) && namedSource(words)?.kind === 'python-id'
@@ -154,6 +159,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
       return fail(
         'environment_failed',
         `${words} is given up because it failed ${said.times} times in a row without a whole episode, at last because it ${said.reason}; ${IN_USE.test(String(said.reason)) ? `its instances need the same address, so ${ONE_INSTANCE_HINT}` : 'correct the environment'}.`,
+        { stillSteps: said.stillSteps === true },
       )
     case 'rows':
       return tooManyRows(words, String(said.part), Number(said.rows), Number(said.limit))

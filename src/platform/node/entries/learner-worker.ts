@@ -26,6 +26,7 @@ import { IterationControl } from '../../../learn/iteration-control.ts'
 import { createLearner } from '../../../learn/learner.ts'
 import type { LearnerCore } from '../../../learn/learner-core.ts'
 import { PROGRESS_INTERVAL_MS } from '../../../learn/limits.ts'
+import { withNewEpisodes } from '../../../learn/state.ts'
 import { WorkTime } from '../../../learn/work-time.ts'
 import type { GroupAnswer, GroupOrder } from '../../../ports/group.ts'
 import type { Progress } from '../../../ports/learner.ts'
@@ -49,7 +50,8 @@ import { RolloutWatch } from '../learner/rollout-watch.ts'
 import { readPart, writePart } from '../learner/shared-part.ts'
 import { SharedStateWriter } from '../learner/shared-state.ts'
 import { ThreadTempo } from '../learner/thread-tempo.ts'
-import { LEARNER_NICENESS, PUBLISH_EVERY_MS, PUBLISHED_BYTES_PER_MS } from '../limits.ts'
+import { threadWaiting } from '../learner/waiting.ts'
+import { ACTOR_HANG_MS, LEARNER_NICENESS, PUBLISH_EVERY_MS, PUBLISHED_BYTES_PER_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
 import { lowerPriority } from '../priority.ts'
 import { follow } from '../shards/follower.ts'
@@ -67,6 +69,7 @@ const CHANGING: readonly ThreadCallName[] = ['mix', 'mergeNormalisers', 'raiseVe
 const RETURNING_STATE: readonly ThreadCallName[] = ['snapshot', 'saveState']
 
 type Message = Exclude<LearnerMessage, { kind: 'build' }>
+type CallMessage = Extract<Message, { kind: 'call' }>
 
 class LearnerThread {
   readonly #core: LearnerCore
@@ -213,10 +216,32 @@ class LearnerThread {
    * counts all these messages as unhandled, so `#drain` runs after the iteration and posts the answers.
    */
   #takeArrivals(): void {
-    drain(port, (message: Message) => {
-      if (message.kind === 'call' && ARRIVING.includes(message.call.name)) this.#handle(message)
+    for (const message of this.#takeCalls((call) => ARRIVING.includes(call.name))) this.#handle(message)
+  }
+
+  /** Returns the unhandled calls that are `wanted`, oldest first, and postpones all other messages. */
+  #takeCalls(wanted: (call: ThreadCall) => boolean): CallMessage[] {
+    const messages = this.#postponed.splice(0)
+    drain(port, (message: Message) => messages.push(message))
+    const taken: CallMessage[] = []
+    for (const message of messages) {
+      if (message.kind === 'call' && wanted(message.call)) taken.push(message)
       else this.#postponed.push(message)
-    })
+    }
+    return taken
+  }
+
+  /**
+   * Called while the thread waits for its environment in the middle of an iteration. It answers requests for the state with the replay
+   * buffer, which the published state lacks, and postpones all other messages. The state is that of a learner that begins new episodes.
+   */
+  saveWhileWaiting(): void {
+    const core = this.#core
+    if (core.member !== null || core.population !== null) return
+    for (const { id } of this.#takeCalls((call) => call.name === 'saveState' && call.args[0].replay)) {
+      const state = { ...withNewEpisodes(core.saveState({ replay: true }), 1), [LAST_MIX_FIELD]: Float64Array.of(this.#lastMix) }
+      post({ kind: 'answer', id, value: state, progress: null }, buffersOf(state))
+    }
   }
 
   #handle(message: Message): void {
@@ -228,8 +253,7 @@ class LearnerThread {
     const answered = this.#answered.splice(0)
     if (answered.some(({ name }) => !RETURNING_STATE.includes(name))) this.#publishState()
     for (const [i, { id, name, value }] of answered.entries()) {
-      // Transfer the buffers of a saved state instead of copying them again.
-      const handedOver = name === 'saveState' ? Object.values(value as LearnerState).map(({ buffer }) => buffer as ArrayBuffer) : []
+      const handedOver = name === 'saveState' ? buffersOf(value as LearnerState) : []
       post({ kind: 'answer', id, value, progress: i === 0 ? this.#progress() : null }, handedOver)
     }
   }
@@ -335,6 +359,11 @@ function post(reply: LearnerReply, handedOver: readonly ArrayBuffer[] = []): voi
   port.postMessage(reply, handedOver)
 }
 
+/** The buffers of a saved state, which are transferred instead of being copied again. */
+function buffersOf(state: LearnerState): ArrayBuffer[] {
+  return Object.values(state).map(({ buffer }) => buffer as ArrayBuffer)
+}
+
 function sharedVector(length: number): Float32Array {
   return new Float32Array(new SharedArrayBuffer(length * Float32Array.BYTES_PER_ELEMENT))
 }
@@ -346,7 +375,8 @@ try {
   // Nearly every run uses the kernels, so benchmark them while waiting for the settings.
   if (Atomics.load(mailbox, MESSAGES) === 0) rankKernels()
   Atomics.wait(mailbox, MESSAGES, 0)
-  const { settings, before, descriptions, shard } = receiveMessageOnPort(port)!.message as Extract<LearnerMessage, { kind: 'build' }>
+  const build = receiveMessageOnPort(port)!.message as Extract<LearnerMessage, { kind: 'build' }>
+  const { settings, before, worked, descriptions, shard } = build
   inheritDescriptions(descriptions)
   await registerOwn(settings)
   // Only custom environments are watched for hangs here.
@@ -355,7 +385,14 @@ try {
   watch.tempo = tempo
   watchCalls(() => watch.called())
   const link = shard && new SharedLink(shard)
-  const core = await createLearner(settings, undefined, actorThreads(settings.actors), watch, before, link)
+  let thread: LearnerThread | undefined
+  const tell = (cause: string | null) => post({ kind: 'outage', thread: `shard ${link?.rank ?? 0}`, cause })
+  watch.waiting = threadWaiting(worked, tell, () => thread?.saveWhileWaiting())
+  const actors = actorThreads(settings.actors, ACTOR_HANG_MS, {
+    worked,
+    tell: (actor, cause) => post({ kind: 'outage', thread: `actor ${actor}`, cause }),
+  })
+  const core = await createLearner(settings, undefined, actors, watch, before, link)
   const agents = await learningSide(settings, core)
   const { member } = core
   // A learner that can join a group, and has neither a search nor agents, applies the step rate limit within its rollouts. Other learners
@@ -367,7 +404,8 @@ try {
   post({ kind: 'ready', description: core.description, kernels: shareKernelRanking(), progress: core.progress(true, threadCpuMs()) })
   lowerPriority(LEARNER_NICENESS)
   if (link && link.rank > 0) await follow(core, link, watch, port)
-  await new LearnerThread(core, tempo, watch, agents, link).live()
+  thread = new LearnerThread(core, tempo, watch, agents, link)
+  await thread.live()
 } catch (error) {
   post({ kind: 'failed', error: plainError(error) })
 } finally {

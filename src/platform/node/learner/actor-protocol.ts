@@ -18,10 +18,12 @@ export interface ActorThreadData {
   /** How many times this actor was started before. */
   readonly restarts: number
   readonly life: Int32Array
+  /** The word of `Waiting.worked`. Absent if the actor must not wait for its environments. */
+  readonly worked?: Int32Array | undefined
 }
 
 /**
  * A message from an actor. `told` says that one of its environments was recreated. `error` says that the actor's loop threw, and restarts
- * with new environments.
+ * with new environments. `outage` is what the actor passed to `Waiting.tell`.
  */
-export type ActorFault = { readonly told: string } | { readonly error: PlainError }
+export type ActorFault = { readonly told: string } | { readonly error: PlainError } | { readonly outage: string | null }

@@ -16,9 +16,15 @@ import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { restoredError } from '../threads/thread-errors.ts'
 import { type ActorFault, type ActorThreadData, beatsWord, lifeWords, restsWord, STOP } from './actor-protocol.ts'
 
+/** Lets actors wait for their environments. The members are those of `Waiting`, but `tell` also gets the actor's index. */
+interface ActorOutages {
+  readonly worked: Int32Array
+  tell(actor: number, cause: string | null): void
+}
+
 /** Returns the means to start `count` actor threads. Tests pass a shorter `hangMs`. */
-export function actorThreads(count: number, hangMs = ACTOR_HANG_MS): ActorThreads {
-  return { count, start: (job) => new Pool(job, count, hangMs) }
+export function actorThreads(count: number, hangMs = ACTOR_HANG_MS, outages?: ActorOutages): ActorThreads {
+  return { count, start: (job) => new Pool(job, count, hangMs, outages) }
 }
 
 interface ThreadSlot {
@@ -36,13 +42,15 @@ class Pool implements RunningActors {
   lastFault: string | null = null
   readonly #job: ActorJob
   readonly #hangMs: number
+  readonly #outages: ActorOutages | undefined
   readonly #life: Int32Array
   readonly #slots: readonly ThreadSlot[]
   #watchedAtMs = performance.now()
   /** Set when an actor's environments keep failing. `supervise` then throws this error. */
   #failure: Error | null = null
 
-  constructor(job: ActorJob, count: number, hangMs: number) {
+  constructor(job: ActorJob, count: number, hangMs: number, outages: ActorOutages | undefined) {
+    this.#outages = outages
     this.#job = job
     this.#hangMs = stepPatienceMs(job.settings.environment.id, hangMs)
     this.#life = new Int32Array(new SharedArrayBuffer(lifeWords(count) * Int32Array.BYTES_PER_ELEMENT))
@@ -81,7 +89,7 @@ class Pool implements RunningActors {
 
   #start(index: number): void {
     const slot = this.#slots[index]!
-    const data: ActorThreadData = { job: this.#job, index, restarts: slot.restarts, life: this.#life }
+    const data: ActorThreadData = { job: this.#job, index, restarts: slot.restarts, life: this.#life, worked: this.#outages?.worked }
     shareKernelRanking()
     const worker = startWorker('actor-worker', { workerData: data, name: `actor ${index}` })
     slot.worker = worker
@@ -98,11 +106,16 @@ class Pool implements RunningActors {
     void worker.terminate()
     slot.worker = null
     slot.restarts++
+    this.#outages?.tell(index, null)
     slot.startAtMs = performance.now() + ACTOR_PAUSE_MS
     this.#count(index, reason)
   }
 
   #hear(index: number, fault: ActorFault): void {
+    if ('outage' in fault) {
+      this.#outages?.tell(index, fault.outage)
+      return
+    }
     if ('error' in fault) {
       if (['environment_failed', TOO_MANY_ROWS].includes(fault.error.code ?? '')) this.#failure ??= restoredError(fault.error)
       this.#count(index, fault.error.message)

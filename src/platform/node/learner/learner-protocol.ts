@@ -66,6 +66,8 @@ export type LearnerMessage =
       readonly kind: 'build'
       readonly settings: LearnerSettings
       readonly before: NonNullable<Progress['actors']>
+      /** The word of `Waiting.worked`. */
+      readonly worked: Int32Array
       readonly descriptions: ReturnType<typeof knownDescriptions>
       /** Absent if the learner has one shard. */
       readonly shard?: ShardData | undefined
@@ -90,5 +92,7 @@ export type LearnerReply =
   | { readonly kind: 'answer'; readonly id: number; readonly value: unknown; readonly progress: Progress | null }
   | { readonly kind: 'refused'; readonly id: number; readonly error: PlainError }
   | { readonly kind: 'progress'; readonly progress: Progress }
+  /** A shard or an actor, named by `thread`, has begun to wait for its environment, or has stopped waiting if `cause` is null. */
+  | { readonly kind: 'outage'; readonly thread: string; readonly cause: string | null }
   /** The last reply: the learner has failed permanently. */
   | { readonly kind: 'failed'; readonly error: PlainError }

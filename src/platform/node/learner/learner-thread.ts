@@ -7,6 +7,9 @@
  * A custom environment that hangs blocks the whole thread. A new thread then resumes from the last published state, with new episodes and
  * different random numbers, and receives the unanswered calls. The learner gives up on an environment that hangs repeatedly with fewer than
  * ENVIRONMENT_RECOVERED_STEPS steps in between. Even then, `saveState` returns the last published state, with new episodes.
+ *
+ * A thread that waits for its environment (envs/outage) stands in the middle of an iteration for minutes. Meanwhile `Progress.outage` is
+ * set, averaging steps are added to snapshots and saved states here, and `reach` and the UNAWAITED calls need no answer.
  */
 
 import { ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../../envs/limits.ts'
@@ -17,13 +20,13 @@ import { savedCounters, withNewEpisodes } from '../../../learn/state.ts'
 import type { AllReduce, GroupCall, GroupResult } from '../../../ports/group.ts'
 import type { Learner, LearnerDescription, Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
-import type { LearnerState } from '../../../ports/replica.ts'
-import { unlessAborted } from '../../../util/abort.ts'
+import type { LearnerState, SaveOptions } from '../../../ports/replica.ts'
+import { follow, unlessAborted } from '../../../util/abort.ts'
 import { checking } from '../../../util/advice.ts'
 import { within } from '../../../util/deadline.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { systemClock } from '../clock.ts'
-import { CLOSING_MS, LEARNER_HANG_MS, LEARNER_STOP_MS, WAITING_MIXES } from '../limits.ts'
+import { CLOSING_MS, LEARNER_ANSWER_MS, LEARNER_HANG_MS, LEARNER_STOP_MS, OUTAGE_ANSWER_MS, WAITING_MIXES } from '../limits.ts'
 import { ShardThreads } from '../shards/shard-threads.ts'
 import { shareKernelRanking } from '../threads/kernel-ranking.ts'
 import { restoredError } from '../threads/thread-errors.ts'
@@ -31,9 +34,13 @@ import { CURRENT, type LearnerReply, REDUCED, type ThreadCall } from './learner-
 import { OpenCalls } from './open-calls.ts'
 import { PromptState } from './prompt-state.ts'
 import { readPart, writePart } from './shared-part.ts'
+import { WaitingThreads } from './waiting.ts'
 import { type RaisedThread, raiseLearnerThread, type ThreadOwner } from './watched-thread.ts'
 
 type Ready = Extract<LearnerReply, { kind: 'ready' }>
+
+/** The calls that resolve with null during an outage, because pausing, resuming, curricula and the end of a run wait for them. */
+const UNAWAITED: readonly CallName[] = ['hold', 'run', 'release', 'raiseVersion', 'restartEpisodeWindow', 'transitions']
 
 /**
  * Starts a learner in its own thread. Resolves when the learner is built and paused. Rejects with the error that building threw, or with
@@ -65,7 +72,12 @@ class ThreadLearner extends CalledByName implements Learner {
   readonly #hangMs: number
   readonly #listeners = new Set<(progress: Progress) => void>()
   readonly #calls = new OpenCalls()
-  readonly #state = new PromptState(this.#calls, () => this.#thread.leader.catchUp())
+  readonly #state = new PromptState(
+    this.#calls,
+    () => this.#thread.leader.catchUp(),
+    () => this.#isAway,
+  )
+  readonly #waiting = new WaitingThreads()
   #thread: ShardThreads
   /** The last state of the follower shards (all but the leader) before their threads were replaced. The new threads restore that state. */
   #followers: LearnerState = {}
@@ -76,6 +88,8 @@ class ThreadLearner extends CalledByName implements Learner {
   #isSettling = false
   /** The final state and its progress. They are set once `settle` has abandoned an unfinished iteration, or `closeEnvironments` has run. */
   #settled: { readonly state: LearnerState; readonly progress: Progress } | null = null
+  /** The state with all averaging steps, if the learner failed during an outage. */
+  #abandoned: LearnerState | null = null
   /** The final snapshot. It is set once `closeEnvironments` has begun to end the threads, and is null before. */
   #closed: ReturnType<Learner['snapshot']> | null = null
   /** The latest call of each setter whose value is not part of a saved state, by name. A replacement thread gets these calls again. */
@@ -108,19 +122,58 @@ class ThreadLearner extends CalledByName implements Learner {
     this.#closed ?? this.#state.snapshot(this.#ready.description, this.#isTraining && this.#thread.leader.read(CURRENT) === 1)
   override readonly mix: Learner['mix'] = async (delta, moments) => {
     const room = Math.min(WAITING_MIXES.count, WAITING_MIXES.bytes / delta.byteLength)
-    if (!this.#isTraining || moments !== undefined || this.#calls.mixes().length >= room) return this.call('mix', [delta, moments])
+    const isFull = this.#calls.mixes().length >= room
+    if (!this.#isTraining || (!this.#isAway && (moments !== undefined || isFull)))
+      return this.#unlessAway(this.call('mix', [delta.slice(), moments]), () => undefined)
     requireMix(this.describe(), delta, moments)
-    this.call('mix', [delta.slice()]).catch((error: GrapevineError) => this.#crash(error))
+    // During an outage the optimiser's moments are not averaged, because no snapshot could include that.
+    if (isFull) this.#calls.gather(delta)
+    else this.call('mix', [delta.slice()]).catch((error: GrapevineError) => this.#crash(error))
   }
   override readonly saveState: Learner['saveState'] = (options, hurry) =>
-    (this.#settled ? Promise.resolve(structuredClone(this.#settled.state)) : this.#state.saveState(options, hurry)).then(
+    (this.#settled ? Promise.resolve(structuredClone(this.#settled.state)) : this.#currentState(options, hurry)).then(
       (state) => ({ ...state, ...this.#thread.followersState() }),
       (error: unknown) => {
-        const published = isEnvironmentGivenUp(error) ? this.#state.last() : null
+        const published = isEnvironmentGivenUp(error) ? (structuredClone(this.#abandoned) ?? this.#state.last()) : null
         if (published === null) throw error
         return withNewEpisodes(published, this.#restarts + 1)
       },
     )
+
+  /** Whether any of the learner's threads waits for its environment. */
+  get #isAway(): boolean {
+    return this.#waiting.cause !== undefined
+  }
+
+  /** Whether the thread answers a request for its state with the replay buffer even while it waits for its environment. */
+  get #savesWhileAway(): boolean {
+    return 'replay/size' in this.#progress.statistics && this.#settings.search === undefined
+  }
+
+  async #currentState(options: SaveOptions, hurry?: AbortSignal): Promise<LearnerState> {
+    if (options.replay && this.#savesWhileAway) return this.#state.saveState(options, hurry, this.#isAway ? OUTAGE_ANSWER_MS : undefined)
+    const either = new AbortController()
+    const releases = [this.#waiting.signal, ...(hurry ? [hurry] : [])].map((signal) => follow(signal, either))
+    try {
+      return await this.#state.saveState(options, either.signal)
+    } finally {
+      for (const release of releases) release()
+    }
+  }
+
+  /**
+   * Settles as `answer` does. But during an outage the thread has only LEARNER_ANSWER_MS, after which the result is `instead()`. The call
+   * stays queued, and takes effect when the environment is back.
+   */
+  async #unlessAway<T>(answer: Promise<T>, instead: () => T): Promise<T> {
+    const { signal } = this.#waiting
+    try {
+      return await unlessAborted(answer, signal)
+    } catch (error) {
+      if (error !== signal.reason) throw error
+      return Promise.race([answer, systemClock.sleep(LEARNER_ANSWER_MS).then(instead)])
+    }
+  }
 
   get #isTraining(): boolean {
     return this.#calls.over === null && !this.#progress.holding
@@ -130,7 +183,8 @@ class ThreadLearner extends CalledByName implements Learner {
     signal?.throwIfAborted()
     if (this.#closed) return this.#progress
     if (this.#isTraining && this.#progress.updates >= updates) return this.#progress
-    return this.#calls.make('reach', [updates], signal)
+    if (this.#isAway) return this.#progress
+    return this.#unlessAway(this.#calls.make('reach', [updates], signal), () => this.#progress)
   }
 
   async inGroup(call: GroupCall, allReduce?: AllReduce): Promise<GroupResult | null> {
@@ -164,7 +218,8 @@ class ThreadLearner extends CalledByName implements Learner {
       waitMs,
       this.hold().catch(() => undefined),
     )
-    const state = this.#progress.holding ? null : this.#state.last()
+    const answers = this.#progress.holding || (this.#isAway && this.#savesWhileAway)
+    const state = answers ? null : this.#state.toSave()
     if (state !== null) this.#settled = { state, progress: { ...this.#progress, steps: savedCounters(state).steps } }
   }
 
@@ -195,9 +250,16 @@ class ThreadLearner extends CalledByName implements Learner {
   protected override async call<Name extends CallName>(name: Name, args: CallArguments<Name>): Promise<CallAnswer<Name>> {
     if (this.#closed) return null as CallAnswer<Name>
     if (name === 'run' && this.#isSettling) return undefined as CallAnswer<Name>
-    const answer = await this.#calls.make(name, args)
-    this.#remember({ name, args } as ThreadCall)
-    return answer as CallAnswer<Name>
+    if (name === 'mix' || name === 'adopt') this.#postGathered()
+    const answer = this.#calls.make(name, args).then((value) => {
+      this.#remember({ name, args } as ThreadCall)
+      return value as CallAnswer<Name>
+    })
+    return UNAWAITED.includes(name) ? this.#unlessAway(answer, () => null as CallAnswer<Name>) : answer
+  }
+
+  #postGathered(): void {
+    this.#calls.postGathered().catch((error: GrapevineError) => this.#crash(error))
   }
 
   /** Remembers the calls that must be repeated to a replacement thread. */
@@ -223,6 +285,7 @@ class ThreadLearner extends CalledByName implements Learner {
       receive: (reply) => this.#receive(reply),
       lost: (error) => this.#crash(error),
       hung: () => this.#replace(),
+      worked: this.#waiting.worked,
     }
     const before = { restarts: this.#restarts, lastFault }
     const thread = new ShardThreads(raised, this.#settings, before, this.#hangMs, owner)
@@ -248,6 +311,8 @@ class ThreadLearner extends CalledByName implements Learner {
       return
     }
     this.#restarts++
+    this.#waiting.clear()
+    this.#postGathered()
     // A new thread cannot take over an iteration that has already made an all-reduce.
     if (this.#reducing !== null) this.#calls.answered(this.#reducing.id, null)
     this.#thread = this.#begin(
@@ -285,14 +350,21 @@ class ThreadLearner extends CalledByName implements Learner {
       this.#state.setShared(reply.shared)
       return
     }
-    this.#progress = reply.progress ?? this.#progress
+    if (reply.kind === 'outage') {
+      this.#waiting.note(reply.thread, reply.cause)
+      if (!this.#isAway) this.#postGathered()
+    }
+    const { outage: _, ...progress } = (reply.kind !== 'outage' && reply.progress) || this.#progress
+    const { cause } = this.#waiting
+    this.#progress = cause === undefined ? progress : { ...progress, outage: cause }
     if (reply.kind === 'answer') this.#calls.answered(reply.id, reply.value)
-    else for (const listener of [...this.#listeners]) listener(reply.progress)
+    else for (const listener of [...this.#listeners]) listener(this.#progress)
   }
 
   /** Fails the learner permanently. Does nothing if it was already stopped. */
   #crash(error: GrapevineError): void {
     if (this.#calls.over !== null) return
+    if (this.#isAway) this.#abandoned = this.#state.toSave()
     // Reject `failed` first, so that the cause is known by the time a pending call is rejected.
     this.#failure.reject(error)
     this.#calls.end(error)

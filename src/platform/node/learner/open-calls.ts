@@ -2,6 +2,8 @@
  * The calls that the learner thread has not answered yet. They are posted in order, and are queued while no thread is ready. A replacement
  * thread receives the calls that its predecessor did not answer.
  */
+
+import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
 import type { GrapevineError } from '../../../util/errors.ts'
 import type { AnswerOf, ArgumentsOf, LearnerMessage, ThreadCall, ThreadCallName } from './learner-protocol.ts'
 
@@ -16,6 +18,8 @@ export class OpenCalls {
   /** Posts to the current thread. Null while no thread is ready. */
   #post: ((message: LearnerMessage) => void) | null = null
   #nextId = 0
+  /** The sum of the averaging steps that were gathered instead of being posted, or null if there are none. */
+  #gathered: Float32Array | null = null
   /** The reason why no more calls are accepted, or null while they are. */
   over: GrapevineError | null = null
 
@@ -34,9 +38,27 @@ export class OpenCalls {
     return promise.finally(() => signal.removeEventListener('abort', abort)) as Promise<AnswerOf<Name>>
   }
 
-  /** The `mix` calls (averaging steps) that the thread has not answered yet, oldest first. */
+  /** The `mix` calls (averaging steps) that the thread has not answered yet, oldest first, and then the gathered ones. */
   mixes(): { readonly id: number; readonly delta: Float32Array }[] {
-    return [...this.#open].flatMap(([id, { call }]) => (call.name === 'mix' ? [{ id, delta: call.args[0] }] : []))
+    const posted = [...this.#open].flatMap(([id, { call }]) => (call.name === 'mix' ? [{ id, delta: call.args[0] }] : []))
+    return this.#gathered === null ? posted : [...posted, { id: Number.POSITIVE_INFINITY, delta: this.#gathered }]
+  }
+
+  get hasGathered(): boolean {
+    return this.#gathered !== null
+  }
+
+  /** Adds an averaging step to the gathered ones, which take the memory of one however many they are. */
+  gather(delta: Float32Array): void {
+    this.#gathered ??= new Float32Array(delta.length)
+    arrayMaths().axpy(this.#gathered, 1, delta)
+  }
+
+  /** Posts the gathered averaging steps as one `mix` call. Resolves when the thread has applied it, or at once if there are none. */
+  async postGathered(): Promise<void> {
+    const delta = this.#gathered
+    this.#gathered = null
+    if (delta !== null) await this.make('mix', [delta])
   }
 
   answered(id: number, value: unknown): void {

@@ -12,6 +12,7 @@ export class RolloutWatch implements StepWatch {
   /** Called after each vector step, with the number of environment steps that it made. */
   onSteps: (steps: number) => void = () => undefined
   tempo: StepWatch['tempo']
+  waiting: StepWatch['waiting']
   /** The total time spent in environment steps, in milliseconds. */
   steppingMs = 0
   readonly #mailbox: Int32Array | null

@@ -35,6 +35,8 @@ export interface ThreadOwner {
   receive(reply: Exclude<LearnerReply, Ready | Failed>): void
   lost(error: GrapevineError): void
   hung(): void
+  /** The word of `Waiting.worked`. */
+  readonly worked: Int32Array
 }
 
 /** A started thread that loads the learner's code and then waits for its settings. */
@@ -140,7 +142,7 @@ export class WatchedThread {
       lose(crashed(crash?.message ?? 'it ended by itself'))
     })
     this.#watch = this.#watchSteps(hangMs)
-    this.post({ kind: 'build', settings, before, descriptions: knownDescriptions(), shard }, shard?.ports)
+    this.post({ kind: 'build', settings, before, worked: owner.worked, descriptions: knownDescriptions(), shard }, shard?.ports)
   }
 
   post(message: LearnerMessage, handedOver: readonly MessagePort[] = []): void {

@@ -44,8 +44,11 @@ export class ShardThreads {
     }
     this.#threads = raised.map((thread, rank) => {
       const own: ThreadOwner = {
-        lost: owner.lost,
-        receive: (reply) => (rank === 0 ? owner.receive(reply) : reply.kind === 'shared' && this.#published.set(rank, reply.shared)),
+        ...owner,
+        receive: (reply) => {
+          if (rank === 0 || reply.kind === 'outage') owner.receive(reply)
+          else if (reply.kind === 'shared') this.#published.set(rank, reply.shared)
+        },
         hung: () => {
           this.#threads[rank]!.abandon()
           owner.hung()

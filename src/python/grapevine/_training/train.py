@@ -108,7 +108,8 @@ def train(
     search: tune hyperparameters while training: True, or ranges such as {"learning_rate": (1e-5, 1e-2)}. The best policy of all members is
         returned, and a file in the data folder has its settings
     processes: worker processes that share the environments, also in `evaluate`; by default as many as pay
-    restart_envs: an exception of the environment costs only its episode, as on the command line, instead of ending training
+    restart_envs: an exception of the environment costs only its episode, as on the command line, instead of ending training. An
+        environment that has worked and then keeps failing is waited for, up to 15 minutes
     verbose: show the progress bar and the dashboard's link
     settings: hyperparameters by Grapevine's, Stable-Baselines3's or CleanRL's names (`learning_rate`, `n_steps`, `layers=[64, 64]`), and other flags
         of `grapevine start` (`cores=4`, `init_from="run"`, `metrics="tensorboard"`)
@@ -138,6 +139,7 @@ def train(
         "join": [join] if isinstance(join, str) else _plain("join", join),
         "keep": keep or "last",
         "needsEnd": needs_end,
+        "restarts": bool(restart_envs),
         "hasFolder": data_dir is not None,
         "keywords": {name: _plain(name, value) for name, value in {**given, **settings}.items()},
     }

@@ -68,7 +68,7 @@ class Faults:
         self.in_a_row = 1 if step - self.at >= self.limits["recoveredSteps"] else self.in_a_row + 1
         self.at = step
         if self.barren > self.limits["barrenFaults"] or self.in_a_row > self.limits["brokenEpisodes"]:
-            raise Refusal("faults", times=self.in_a_row, reason=reason)
+            raise Refusal("faults", times=self.in_a_row, reason=reason, stillSteps=self.barren <= self.limits["barrenFaults"])
         self.seed = (self.seed + SEED_STRIDE) % 2**32
 
     @property
