@@ -6,7 +6,7 @@
 import { fileClauses, fileDifference } from '../../envs/files/difference.ts'
 import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
 import { differenceText } from '../../envs/sample/compare.ts'
-import { encodeSample, type RunSample } from '../../envs/sample/format.ts'
+import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
 import { coverageText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
 import { checkSample, recordSample } from '../../envs/sample/trials.ts'
 import { sourceOf } from '../../envs/source.ts'
@@ -67,9 +67,11 @@ export class SampleWatch {
     const learner = learnerSettings(manifest, settings, ports.network.id, joined)
     const mayBeReal = mayBeRealSystem(learner.environment, learner.algorithm)
     if (mayBeReal) this.#whyNone = `${REAL_SYSTEM}, so it gets no actions for a comparison`
-    const stored = mayBeReal ? this.#sample : loadSample(ports.storage, id).catch(() => null)
+    // A damaged or unreadable file counts as missing.
+    const stored = mayBeReal ? this.#sample : loadSample(ports.storage, id).then(decodeSample, () => null)
     const records = !mayBeReal && !joined
-    this.#sample = stored.then((sample) => sample ?? (records ? this.#record(areInstancesScarce(learner)) : null))
+    const isSparing = areInstancesScarce(learner) || settings.evalEvery === 0
+    this.#sample = stored.then((sample) => sample ?? (records ? this.#record(isSparing) : null))
     serveSample(this.#running, async () => {
       this.#isAlone = false
       this.#wanted.resolve()
@@ -128,11 +130,11 @@ export class SampleWatch {
     if (message !== null) emit({ event: 'note', code: 'not_compared', message })
   }
 
-  /** Never rejects. If instances are scarce, a peer alone opens no further one until the sample is wanted. */
-  async #record(isScarce: boolean): Promise<RunSample | null> {
+  /** Never rejects. If the user wants no further instance beside training (`isSparing`), a peer alone waits until the sample is wanted. */
+  async #record(isSparing: boolean): Promise<RunSample | null> {
     const { warn } = this.#running
     const { id } = this.#environment
-    await (isScarce && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
+    await (isSparing && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
     try {
       const { play, byHashSeed } = await recordSample(
         this.#environment.player(this.#isAlone),
