@@ -22,7 +22,7 @@ import { SETTLE_MS } from '../peer/limits.ts'
 import { defaultName, withNames } from '../peer/membership/names.ts'
 import { overviewFor } from '../peer/membership/overview.ts'
 import { Peer } from '../peer/peer.ts'
-import { attributesName, learnerSettings } from '../peer/run/run.ts'
+import { attributesName, learnerSettings, type PeerPorts } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { systemLog } from '../platform/node/log.ts'
@@ -64,6 +64,7 @@ import { type Opened, type Opener, openFolder, openPorts } from './process/openi
 import { concludeBriefly, identityInUse, isFolderLost, learnerIsWell, watchUntil, withContinuation } from './process/reasons-to-leave.ts'
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
+import { withRunEnvironment } from './run-environment.ts'
 import type { Running } from './running.ts'
 import { type SampleWatch, watchSample } from './sample/watch.ts'
 import { mindingFiles } from './shared-files.ts'
@@ -117,6 +118,10 @@ class Daemon implements PeerDaemon {
     this.#life = new Life(systemClock, this.#log)
     this.on((event) => this.#record.take(event))
     overrides.shown?.((event) => this.#record.take(event))
+  }
+
+  get settings(): PeerSettings {
+    return this.#settings
   }
 
   get finished(): Promise<{ readonly reason: string }> {
@@ -194,7 +199,7 @@ class Daemon implements PeerDaemon {
     if (ENGINES[given.engine].backends) configureNative(given)
     const planned = 'newRun' in given.run ? await withOwnNetwork(await withInitialPolicy(await withSurvey(given)), tryNetwork) : given
     const evalEnv = await EvalEnv.load(planned)
-    const settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
+    let settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
     const opener: Opener = {
       ...{ settings, life: this.#life, log: this.#log, warn: this.#warn, link: this.#overrides.link, signal },
@@ -215,9 +220,15 @@ class Daemon implements PeerDaemon {
     this.#ports = ports
     const { network } = ports
     const demonstrations = new Demonstrations({ settings, ports, signal, warn: this.#warn })
+    const withEnvironment: PeerPorts['withEnvironment'] = async (own, { environment }, _run, stored) => {
+      const loaded = await withRunEnvironment(own, environment, stored)
+      settings = { ...settings, modules: loaded.modules }
+      this.#settings = settings
+      return loaded
+    }
     const { run, joined, secret, trust } = await obtainRun({
       settings,
-      ports: { ...ports, workers: evalEnv.checking(ports.workers), withDemonstrations: demonstrations.forLearner },
+      ports: { ...ports, workers: evalEnv.checking(ports.workers), withDemonstrations: demonstrations.forLearner, withEnvironment },
       folder,
       readWeights: (path, warn) => bestInitialWeights(settings, { path, warn, fetchHosts: this.#overrides.fetchHosts }),
       timeTask,
@@ -235,7 +246,13 @@ class Daemon implements PeerDaemon {
     // from their heartbeats alone.
     this.#launched = (await launchedRows(storage, run.id)).filter(({ state }) => state !== 'frozen')
     const knownSteps = await loadSteps(storage, run.id)
-    const chosen = await evaluationOf(run, settings, network.id, await evalEnv.of(run, ports, this.#warn), this.#overrides.keepsBest)
+    const chosen = await evaluationOf(
+      run,
+      settings,
+      network.id,
+      await evalEnv.of(run, settings, ports, this.#warn),
+      this.#overrides.keepsBest,
+    )
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
     const name = (await loadRunAccess(storage, run.id)).name ?? defaultName(hostname(), network.id)

@@ -138,7 +138,8 @@ export class LaunchedHost {
 
   async #check(link: Link, task: Task): Promise<void> {
     this.#setAll('checking')
-    const install = () => link.call('install', task.layout, task.needsCheck ? this.#flags(task, 0) : null, task.variables.forwarded)
+    const flags = () => ({ ...this.#flags(task, 0), 'run-options': JSON.stringify(task.runOptions ?? {}) })
+    const install = () => link.call('install', task.layout, task.needsCheck ? flags() : null, task.variables.forwarded)
     await install().catch((error: unknown) => {
       if (!task.isPythonGuessed || task.packages === null || this.#python !== task.python) throw error
       this.#python = POSIX_PYTHON

@@ -18,6 +18,7 @@ import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
 import { createPeer } from '../daemon/daemon.ts'
 import { DaemonProxy } from '../daemon/proxy.ts'
 import { requireStartable } from '../daemon/refusals.ts'
+import { storedEnvironment, withRunEnvironment } from '../daemon/run-environment.ts'
 import { fetchSwarmPolicies } from '../daemon/swarm-policies.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { systemClock } from '../platform/node/clock.ts'
@@ -166,7 +167,9 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     )
     this.#held = held ?? undefined
     const before = await HostRecord.load(folder)
-    const { program } = this.#settings
+    const { program, run: choice, modules } = this.#settings
+    const stored = 'resume' in choice && modules.length > 0 ? await storedEnvironment(folder, choice.runDigits) : null
+    if (stored !== null) this.#settings = await withRunEnvironment(this.#settings, stored.environment, true)
     const task = await (program?.script ? scriptTask(this.#settings, program.script) : taskOf(this.#settings, folder))
     if (program !== null) await this.#follow(program)
     if (held === null) await requireStartable(this.#settings, folder)

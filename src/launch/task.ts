@@ -47,6 +47,8 @@ export interface Task {
   readonly tooLarge: readonly string[]
   /** Whether hosts must check the environment first, because they may lack something that it needs. */
   readonly needsCheck: boolean
+  /** The options of a JavaScript environment, for that check. A peer takes them from the run's manifest. */
+  readonly runOptions?: Options
   /** The launcher's Python interpreter. A host that lacks this interpreter uses its default Python. */
   readonly python: string | null
   /** True if the user did not name `python`. A host then also falls back to its default interpreter if the check fails. */
@@ -113,6 +115,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
     variables: taskVariables(settings.envVars, places.values()),
     tooLarge: hasRemote(settings.hosts) ? [...new Set(both.flatMap((one) => one.tooLarge))] : [],
     needsCheck: both.some((one) => one.name(true) !== undefined) || network !== null,
+    ...(!inPython && { runOptions: options }),
     python: given ?? ownPython(),
     isPythonGuessed: given === null,
     packages: modules === undefined ? null : { modules, versions: versionsIn(given ?? defaultPython(), modules) },

@@ -3,14 +3,15 @@
 import { randomInt } from 'node:crypto'
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { createPeer as createLoneDaemon } from '../daemon/daemon.ts'
+import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
 import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import { Launcher } from '../launch/launcher.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
 import { availableCores } from '../platform/node/cores.ts'
-import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
+import { ownEnvironment, untriedEnvironment } from '../platform/node/modules/own-environment.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
-import { earlyOptions } from '../settings/assignments.ts'
+import { earlyOptions, withAssigned } from '../settings/assignments.ts'
 import { resolveSettings } from '../settings/settings.ts'
 import { settingsOfAgent } from './agent.ts'
 
@@ -41,8 +42,12 @@ export function daemonOf({ join, ...flags }: Flags, task: AgentTask | null, own:
 /** Like `daemonOf`, but first loads the environment. A peer that joins or resumes a run names the environment only to load its code. */
 export async function loadedDaemon(flags: Flags): Promise<PeerDaemon> {
   const creates = flags.join === undefined && !flags.resume
-  const own = await ownEnvironment(flags.env, earlyOptions([flags.set]), creates)
-  return own === null ? daemonOf(flags, null) : daemonOf({ ...flags, env: creates ? own.id : undefined }, null, own.module)
+  const { env, dataDir: folder = flags['data-dir'] } = flags
+  const isContinued = creates && flags.continue === true && typeof env === 'string' && typeof folder === 'string'
+  const stored = isContinued ? await storedEnvironment(folder) : null
+  const given = stored === null ? flags : withAssigned(flags, continuedOptions(String(env), stored.environment, [flags.set]))
+  const own = await (creates ? ownEnvironment(env, earlyOptions([given.set], env)) : untriedEnvironment(env))
+  return own === null ? daemonOf(flags, null) : daemonOf({ ...given, env: creates ? own.id : undefined }, null, own.module)
 }
 
 export function networkOf({ network }: Flags): OwnModule | null {

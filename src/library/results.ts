@@ -7,7 +7,7 @@ import { writeSettings } from '../daemon/search-result.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { EVAL_ID_SUFFIX, namedSource } from '../envs/source.ts'
 import type { GameResults } from '../learn/evaluate/results.ts'
-import { awaitingIfNeeded, loadOwnModule } from '../platform/node/modules/own-module.ts'
+import { awaitingIfNeeded, loadPlayedModule } from '../platform/node/modules/own-module.ts'
 import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import type { EvaluationWarning } from '../ports/evaluator.ts'
 import type { InfoMetrics } from '../ports/info.ts'
@@ -105,7 +105,7 @@ export async function resultOf(job: Job, warn?: Warn): Promise<JobResult<Job>> {
 /** Loads the run's environments and any environment that the job names, and then runs the job. */
 export async function loadedResult({ env, evalEnv, set = {} }: Loading, job: Job, warn: Warn): Promise<JobResult<Job>> {
   const load = async (flag: string | undefined, sets: readonly unknown[], suffix?: string): Promise<string | undefined> =>
-    flag === undefined || namedSource(flag) === null ? flag : (await loadOwnModule(flag, earlyOptions(sets), {}, suffix)).id
+    flag === undefined || namedSource(flag) === null ? flag : loadPlayedModule(flag, earlyOptions(sets), suffix)
   const ofEvalEnv = Object.entries(set).flatMap(([name, value]) =>
     name.startsWith('evalEnv.') ? [[name.replace('evalEnv', 'env'), value]] : [],
   )

@@ -30,6 +30,8 @@ export interface OwnModule {
   readonly isRemote?: true
   /** Appended to the environment's id when it is registered. */
   readonly idSuffix?: string
+  /** The value of `--env`, while the module waits for the options of its run. Until it is loaded, `version` covers only its own file. */
+  readonly untried?: string
 }
 
 /** The engine that computes the networks. engines/capabilities.ts lists what each engine supports. */

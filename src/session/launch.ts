@@ -7,6 +7,7 @@ import { setPriority } from 'node:os'
 import type { DaemonOverrides } from '../daemon/contract.ts'
 import { checkEvalEnv } from '../daemon/eval-env/fit.ts'
 import { withInitialPolicy } from '../daemon/initial-policy.ts'
+import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
 import { withSurvey } from '../daemon/surveyed.ts'
 import { rankKernels } from '../engines/wasm/builds.ts'
 import { keepCopiesIn } from '../envs/python/file-copies.ts'
@@ -14,7 +15,8 @@ import { endTemplate, startTemplate } from '../envs/python/life/template.ts'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { timeDescribedTasks } from '../envs/python/tasks/description.ts'
-import { namedSource, sourceOf } from '../envs/source.ts'
+import { namedSource } from '../envs/source.ts'
+import { withoutTrials } from '../envs/trials/option.ts'
 import { withHostsFiles } from '../launch/hosts-file.ts'
 import { hasLaunched } from '../launch/record.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
@@ -23,16 +25,17 @@ import { systemClock } from '../platform/node/clock.ts'
 import { availableCores } from '../platform/node/cores.ts'
 import { defaultFolders } from '../platform/node/data-folder.ts'
 import { allowKernels, raiseAhead } from '../platform/node/learner/watched-thread.ts'
-import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
+import { ownEnvironment, untriedEnvironment } from '../platform/node/modules/own-environment.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
 import { endPreflight, loadSurveyAhead, tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
-import { earlyAssignments, earlyOptions, withSetParsed } from '../settings/assignments.ts'
+import { earlyAssignments, earlyOptions, withAssigned, withSetParsed } from '../settings/assignments.ts'
 import { told } from '../settings/faults.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
+import { parsedJson } from '../util/json.ts'
 import type { ConfigFile } from './config-file.ts'
 import { DONE } from './exit.ts'
 import type { PeerFlags } from './flags.ts'
@@ -76,12 +79,15 @@ async function resolveAndRun(
   if (flags.detach && !hasHosts) faults.push({ code: 'usage', message: DETACH_NEEDS_HOSTS })
   // With --detach, this process starts peers on --hosts and then exits, so it only observes. If it trained, it could reach the goal of
   // --until and stop those peers before it detaches.
-  const onLine: typeof typed = flags.detach && hasHosts ? { ...typed, observe: true } : typed
-  const env = onLine.env ?? inFile.env
-  const options = earlyOptions([inFile.set, onLine.set])
+  const asked: typeof typed = flags.detach && hasHosts ? { ...typed, observe: true } : typed
+  const env = asked.env ?? inFile.env
+  const dataDir = [asked['data-dir'], asked.resume, inFile['data-dir']].find((value) => typeof value === 'string')
+  const isContinued = (asked.continue ?? inFile.continue) === true && typeof env === 'string' && namedSource(env) !== null
+  const stored = isContinued && dataDir !== undefined ? await storedEnvironment(dataDir) : null
+  const onLine = stored === null ? asked : withAssigned(asked, continuedOptions(String(env), stored.environment, [inFile.set, asked.set]))
+  const options = earlyOptions([inFile.set, onLine.set], env)
   if (typeof env === 'string' && namedSource(env) !== null) doing('Loading and checking the environment.')
   timeDescribedTasks()
-  const dataDir = [onLine['data-dir'], onLine.resume, inFile['data-dir']].find((value) => typeof value === 'string')
   if (dataDir !== undefined) keepCopiesIn(dataDir)
   const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false
   if (typeof env === 'string' && namedSource(env)?.inPython) {
@@ -91,7 +97,11 @@ async function resolveAndRun(
     // which the workers are forked (the template) is still importing its packages.
     if (!flags.dryRun) await prepare(false)
   }
-  const own = await ownEnvironment(env, options, creates, { surveys: creates }).catch(told(faults, ['env']))
+  // A peer that joins or resumes does not know the run's options yet. Only a host's check is told them by its launcher.
+  const json = onLine['run-options'] ?? inFile['run-options']
+  const ofRun = typeof json === 'string' ? withoutTrials({ ...Object(parsedJson(json)), ...options }) : null
+  const loading = creates || ofRun !== null ? ownEnvironment(env, ofRun ?? options, creates, { surveys: creates }) : untriedEnvironment(env)
+  const own = await loading.catch(told(faults, ['env']))
   const network = onLine.network ?? inFile.network
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(onLine.program).catch(told(faults, ['program']))
@@ -118,8 +128,8 @@ async function resolveAndRun(
   // `withSurvey` tries the environment in another thread, so this thread prepares the daemon meanwhile. That cannot distort the step time,
   // which was measured when the environment was loaded. For a JavaScript module the kernels are not compiled yet, because the module may
   // compile WebAssembly too, which must not overlap with compiling the kernels (see MAY_COMPILE).
-  const load = (id: string) => (sourceOf(id).inPython ? prepare(creates && resolved.modules.length > 0) : loadDaemon())
-  const [surveyed] = await Promise.all([withSurvey(resolved).finally(endPreflight), !flags.dryRun && own !== null && load(own.id)])
+  const load = ({ file }: OwnModule) => (namedSource(file)?.inPython ? prepare(creates && resolved.modules.length > 0) : loadDaemon())
+  const [surveyed] = await Promise.all([withSurvey(resolved).finally(endPreflight), !flags.dryRun && own !== null && load(own.module)])
   if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed)
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
   // With --rendezvous, all machines run the same command, and one of them later becomes the run's creator. Only the creator times the

@@ -1,8 +1,8 @@
 /** Reads the values of `--set`. A reader that finds an invalid value adds a fault, and returns undefined or the default. */
 
-import { hasIndex } from '../envs/indexed.ts'
-import { LOCAL_OPTIONS, readArguments } from '../envs/python/tasks/arguments.ts'
+import { readArguments } from '../envs/python/tasks/arguments.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
+import { namedSource } from '../envs/source.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
@@ -17,15 +17,23 @@ export type Assigned = Readonly<Record<string, HyperValue>>
 class ParsedSet {
   readonly read: Read<Assigned>
 
-  constructor(written: unknown) {
-    this.read = readAssignments(written)
+  constructor(read: Read<Assigned>) {
+    this.read = read
   }
 }
 
 /** Returns flags, or the values of a settings file, with their `set` parsed. */
 export function withSetParsed<Values>(values: Values): Values {
   const { set } = Object(values) as { readonly set?: unknown }
-  return set === undefined ? values : { ...values, set: new ParsedSet(set) }
+  return set === undefined ? values : { ...values, set: new ParsedSet(readSet(set)) }
+}
+
+/** Returns flags whose `set` also has the values `added`. A `set` that cannot be parsed keeps its fault. */
+export function withAssigned<Flags extends Readonly<Record<string, unknown>>>(flags: Flags, added: Assigned): Flags {
+  const read = readSet(flags.set ?? {})
+  return Object.keys(added).length === 0 || !('value' in read)
+    ? flags
+    : { ...flags, set: new ParsedSet({ value: { ...added, ...read.value } }) }
 }
 
 export function readSet(set: unknown): Read<Assigned> {
@@ -86,30 +94,14 @@ export function environmentOptions(assigned: Assigned, inPython: boolean): Reado
 
 /**
  * The environment's options before the settings are validated, for checks that play single episodes. The option that joins several episodes
- * into a meta-learning trial is left out.
+ * into a meta-learning trial is left out. If `env` names a JavaScript module, the values are read as that module's run will read them.
  */
-export function earlyOptions(sets: readonly unknown[]): Readonly<Record<string, unknown>> {
-  return withoutTrials(environmentOptions(earlyAssignments(sets), true))
+export function earlyOptions(sets: readonly unknown[], env?: unknown): Readonly<Record<string, unknown>> {
+  return withoutTrials(environmentOptions(earlyAssignments(sets), typeof env !== 'string' || namedSource(env)?.kind !== 'module'))
 }
 
 /** Merges the `set` values of several sources; later ones win. A source that cannot be parsed is left out here, and reported elsewhere. */
 export function earlyAssignments(sets: readonly unknown[]): Assigned {
   const read = sets.map((set) => (set === undefined ? null : readSet(set)))
   return Object.assign({}, ...read.map((one) => (one !== null && 'value' in one ? one.value : {})))
-}
-
-/**
- * Whether a peer that joins or resumes a run may set `name`. That holds for local settings, and for environment options that are a range or
- * contain `{index+N}`, the placeholder for an instance's number. With `namesTask` (the user named the run's Python environment), all
- * environment options are allowed, because every peer must give them, and they are compared with the run's options.
- */
-export function isOwnAssignment(name: string, assigned: Assigned, namesTask: boolean): boolean {
-  if (OWN_ASSIGNMENTS.includes(name)) return true
-  return (
-    name.startsWith(ENVIRONMENT_PREFIX) &&
-    (namesTask ||
-      hasIndex(assigned[name]) ||
-      rangeIn(assigned[name]) !== null ||
-      LOCAL_OPTIONS.includes(name.slice(ENVIRONMENT_PREFIX.length)))
-  )
 }

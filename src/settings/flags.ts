@@ -80,6 +80,7 @@ const READERS = {
   file: text('a file'),
   folder: text('a folder'),
   module: text('the file of a module'),
+  json: text('JSON'),
   paths: readPaths,
   variables: readVariables,
   environment: readEnvironment,

@@ -3,12 +3,11 @@
  * chosen its settings.
  */
 
-import { namedSource } from '../envs/source.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
 import { assignedName, flag } from '../util/advice.ts'
 import type { Asked } from './asked.ts'
-import { type Assigned, isOwnAssignment, OWN_ASSIGNMENTS } from './assignments.ts'
+import { type Assigned, ENVIRONMENT_PREFIX, OWN_ASSIGNMENTS } from './assignments.ts'
 import type { Faults } from './faults.ts'
 import { type GivenSettings, NEW_RUN_NAMES } from './flags.ts'
 import type { JoinTarget } from './join-words.ts'
@@ -46,14 +45,14 @@ export function chooseRun(
   if (resumes && given.continue === true) {
     faults.add('usage', '--continue resumes the run of the data folder by itself; leave --resume out.')
   }
-  const namesTask = (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython)
+  const hasEnvironment = sources.program == null
   if (sources.command === 'join') {
     if (resumes) faults.add('usage', '--resume goes with start; grapevine start --resume finds the swarm by itself.')
     if (given.rendezvous !== undefined)
       faults.add('usage', `${flag('rendezvous')} goes with start, on every machine: it decides itself who joins.`)
-    return join(target, assigned, namesTask, faults)
+    return join(target, assigned, hasEnvironment, faults)
   }
-  if (resumes) return resume(given, assigned, namesTask, faults)
+  if (resumes) return resume(given, assigned, hasEnvironment, faults)
   const { program, randomSeed } = sources
   return program == null ? proposeRun(asked, randomSeed, faults) : proposeProgramRun(program.spec, given, assigned, randomSeed, faults)
 }
@@ -63,11 +62,11 @@ export function isRunDigits(text: string): boolean {
   return /^[0-9a-f]{8,64}$/.test(text)
 }
 
-function resume(given: GivenSettings, assigned: Assigned, namesTask: boolean, faults: Faults): RunChoice {
+function resume(given: GivenSettings, assigned: Assigned, hasEnvironment: boolean, faults: Faults): RunChoice {
   for (const name of NEW_RUN_NAMES) {
     if (name in given) faults.add('usage', `${flag(name)} is decided by the run that is resumed; leave it out.`)
   }
-  refuseForeign(assigned, 'is resumed', namesTask, faults)
+  refuseForeign(assigned, 'is resumed', hasEnvironment, faults)
   if (typeof given.resume === 'string' && isRunDigits(given.resume)) return { resume: true, runDigits: given.resume }
   const folder = given['data-dir']
   if (typeof given.resume === 'string' && folder !== undefined && folder !== given.resume) {
@@ -79,10 +78,13 @@ function resume(given: GivenSettings, assigned: Assigned, namesTask: boolean, fa
   return { resume: true }
 }
 
-/** Adds a fault for each `--set` value that the existing run decides. `what` completes "the run that ...", such as "you join". */
-function refuseForeign(assigned: Assigned, what: string, namesTask: boolean, faults: Faults): void {
+/**
+ * Adds a fault for each `--set` value that the existing run decides. `what` completes "the run that ...", such as "you join". Options of the
+ * environment are allowed, and are compared with the run's once its manifest is known.
+ */
+function refuseForeign(assigned: Assigned, what: string, hasEnvironment: boolean, faults: Faults): void {
   for (const name of Object.keys(assigned)) {
-    if (isOwnAssignment(name, assigned, namesTask)) continue
+    if (OWN_ASSIGNMENTS.includes(name) || (hasEnvironment && name.startsWith(ENVIRONMENT_PREFIX))) continue
     faults.add(
       'usage',
       `${assignedName(`"${name}"`)} is decided by the run that ${what}; only ${OWN_ASSIGNMENTS.slice(0, -1).join(', ')} and ${OWN_ASSIGNMENTS.at(-1)} are your own.`,
@@ -90,8 +92,8 @@ function refuseForeign(assigned: Assigned, what: string, namesTask: boolean, fau
   }
 }
 
-function join(target: JoinTarget, assigned: Assigned, namesTask: boolean, faults: Faults): RunChoice {
-  refuseForeign(assigned, 'you join', namesTask, faults)
+function join(target: JoinTarget, assigned: Assigned, hasEnvironment: boolean, faults: Faults): RunChoice {
+  refuseForeign(assigned, 'you join', hasEnvironment, faults)
   const { addresses, runId, secret } = target
   return { join: addresses, ...(runId === null ? {} : { runId }), ...(secret === null ? {} : { secret }) }
 }

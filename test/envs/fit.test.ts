@@ -116,7 +116,7 @@ async function evalEnvOf(settings: PeerSettings, warn: Warn): Promise<Environmen
   const [manifest, evalEnv] = [manifestOf(settings), await EvalEnv.load(settings)]
   await evalEnv.checking({ learner() {} } as never).learner(learnerSettings(manifest, settings, SELF, false))
   const ports = { storage: folderStorage(scratchFolder()), network: { id: SELF } }
-  return (await evalEnv.of({ id: 'a', manifest } as never, ports as never, warn))!
+  return (await evalEnv.of({ id: 'a', manifest } as never, settings, ports as never, warn))!
 }
 
 function assertInOrder({ id, options }: Environment, entry: string): void {

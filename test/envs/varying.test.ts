@@ -81,5 +81,5 @@ test('a founder puts a range into the manifest; who joins may have one of its ow
   const { environmentOptions } = resolve('join', ['env.length=0.9..1.2'])
   const manifest = { id: 'CartPole-v1', version: '1', options: { length, gravity: 5 } }
   assert.deepEqual(optionsHere(manifest, environmentOptions), { length: { drawnFrom: 0.9, drawnTo: 1.2 }, gravity: 5 })
-  assert.throws(() => resolve('join', ['env.length=0.9']), { message: /"env\.length" \(--set\) is decided by the run that you join/ })
+  assert.deepEqual(optionsHere(manifest, resolve('join', ['env.length=0.9']).environmentOptions), manifest.options)
 })

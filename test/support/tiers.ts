@@ -42,6 +42,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/cli/daemon',
     'e2e/invite',
     'e2e/resume',
+    'e2e/required-option',
     'e2e/stop-steps',
     'e2e/swarm',
     'e2e/swarm/gossip',

@@ -89,11 +89,12 @@ async function checkTask(
   const { environments } = underOurNames(DEFAULT_ALGORITHM, [earlyAssignments([sets])])
   if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
     throw usageError(`environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`)
-  const preflight = tryModule(env, true, CHECK_STAGE_MS, earlyOptions([sets]), environments as number | undefined).catch(beforeTraining)
+  const options = earlyOptions([sets], env)
+  const preflight = tryModule(env, true, CHECK_STAGE_MS, options, environments as number | undefined).catch(beforeTraining)
   const { id, problems, players, seen, advice: ofTraining = [], isRemote } = await preflight
   const known = { isRemote, instances: environments as number | undefined }
   const { files = [], notes = [] } =
-    problems.length > 0 ? {} : await checkedForPeers(env, earlyOptions([sets]), { include, exclude }, known).catch(beforeTraining)
+    problems.length > 0 ? {} : await checkedForPeers(env, options, { include, exclude }, known).catch(beforeTraining)
   const advice = [...ofTraining, ...notes]
   const command = [program, 'start', ...flagWords({ env, set: sets, include, exclude })].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE

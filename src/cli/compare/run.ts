@@ -42,7 +42,7 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   const jobs = wholeNumber(given.jobs ?? availableParallelism(), 1, MAX_JOBS)
   if ('fault' in jobs) throw usageError(`--jobs ${jobs.fault}.`)
   const env = String(given.env ?? DEFAULT_ENVIRONMENT)
-  const own = await ownEnvironment(env, earlyOptions([given.set]))
+  const own = await ownEnvironment(env, earlyOptions([given.set], env))
   const grid = gridOf(await withFiles(given, graphNote(io, { json: given.json === true })), {
     env,
     ...(own === null ? {} : { digest: own.module.version }),

@@ -70,8 +70,8 @@ export async function environmentChoice(
   }
   const options = typedOptions(assigned)
   if (env === undefined) return { options }
-  const { loadOwnModule } = await import('../../platform/node/modules/own-module.ts')
-  return { id: namedSource(env) !== null ? (await loadOwnModule(env, earlyOptions([set]))).id : env, options }
+  const { loadPlayedModule } = await import('../../platform/node/modules/own-module.ts')
+  return { id: namedSource(env) !== null ? await loadPlayedModule(env, earlyOptions([set])) : env, options }
 }
 
 /**

@@ -41,7 +41,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   const { json, report } = options
   const faults: Fault[] = []
   const address = pageAddress(options.http, faults)
-  const own = await ownEnvironment(flags.env, earlyOptions([flags.set])).catch(told(faults, ['env']))
+  const own = await ownEnvironment(flags.env, earlyOptions([flags.set], flags.env)).catch(told(faults, ['env']))
   const env = own === null ? flags.env : own.id
   const given = (await withPartnerGraph(flags, graphNote(io, options)).catch(told(faults, ['partner']))) ?? flags
   const asked = resolveSimulation({ ...given, env, scenario: await readScenarioFile(flags.scenario, faults) }, faults)

@@ -51,8 +51,13 @@ export class EvalEnv {
   }
 
   /** The evaluation environment that the user gave, or else the one that the data folder records for `run`. Null if there is neither. */
-  async of(run: Run, { storage, network }: PeerPorts, warn: (code: string, message: string) => void): Promise<LoadedEnvironment | null> {
-    const settings = await withRememberedEvalEnv(this.#settings, storage, run.id)
+  async of(
+    run: Run,
+    given: PeerSettings,
+    { storage, network }: PeerPorts,
+    warn: (code: string, message: string) => void,
+  ): Promise<LoadedEnvironment | null> {
+    const settings = await withRememberedEvalEnv(given, storage, run.id)
     if (!hasEvalEnv(settings)) return null
     const named = this.#named ?? (await loadEvalEnv(settings))
     if (await rememberEvalEnv(settings, named, storage, run.id)) warn('eval_env_changed', CHANGED)

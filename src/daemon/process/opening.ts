@@ -89,8 +89,9 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const link = opener.link ?? (await reachProgram(opener))
   const workers = threadWorkers(
     link === null || program === null
-      ? // A joiner connects first, because on a busy machine a loading thread would slow that down.
-        { early: !('join' in run) }
+      ? // A joiner connects first, because on a busy machine a loading thread would slow that down. An untried module is
+        // loaded first too, because it may compile WebAssembly, which must not overlap with compiling the kernels.
+        { early: !('join' in run) && settings.modules.every(({ untried }) => untried === undefined) }
       : { program: (spec) => new ProgramLearner(link, program, threshold, spec) },
   )
   life.closers.push(() => workers.stop())

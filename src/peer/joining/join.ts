@@ -76,11 +76,12 @@ export async function joinRun(
  */
 export async function buildRun(
   manifestBytes: Uint8Array,
-  settings: PeerSettings,
+  given: PeerSettings,
   ports: PeerPorts,
   { stored, joined }: { readonly stored: boolean; readonly joined: boolean } = { stored: false, joined: true },
 ): Promise<Run> {
   const manifest = decodeManifest(manifestBytes)
+  const settings = manifest.program ? given : ((await ports.withEnvironment?.(given, manifest, runId(manifestBytes), stored)) ?? given)
   const environment = checkCompatible(manifest, settings, stored)
   checkGoal(settings, environment)
   if (manifest.program || environment === null) return programRun(manifestBytes, manifest as ProgramManifest, ports, joined)

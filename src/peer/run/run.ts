@@ -42,6 +42,11 @@ export interface PeerPorts {
    * one. Absent if this peer cannot use demonstrations.
    */
   readonly withDemonstrations?: (settings: LearnerSettings, run: string | null) => Promise<LearnerSettings>
+  /**
+   * Prepares the environment of a run that this peer joins or resumes, and returns the settings with its module loaded. `stored` is true if
+   * the manifest comes from this machine's data folder. Absent if environments need no preparation.
+   */
+  readonly withEnvironment?: (settings: PeerSettings, manifest: Manifest, run: string, stored: boolean) => Promise<PeerSettings>
 }
 
 export interface Run {

@@ -58,7 +58,7 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
       const daemon = create(own, { ...overrides, doing, moreSteps, keepsBest: request.keep === 'best' })
       resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
-      reporter = new Reporter(daemon, settings, request.join === null ? null : namedId(request, settings), say)
+      reporter = new Reporter(daemon, settings, () => (request.join === null ? null : namedId(request, daemon.settings ?? settings)), say)
       return daemon
     }
   const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around, doing, concludes: true })
@@ -97,11 +97,11 @@ class Reporter {
   refusal: GrapevineError | null = null
   readonly #daemon: ReturnType<CreateDaemon>
   readonly #settings: PeerSettings
-  readonly #named: string | null
+  readonly #named: () => string | null
   readonly #say: Say
   #cancel = () => {}
 
-  constructor(daemon: ReturnType<CreateDaemon>, settings: PeerSettings, named: string | null, say: Say) {
+  constructor(daemon: ReturnType<CreateDaemon>, settings: PeerSettings, named: () => string | null, say: Say) {
     this.#daemon = daemon
     this.#settings = settings
     this.#named = named
@@ -125,8 +125,9 @@ class Reporter {
     const { dataDir, attributesName, dashboard, invitation = null, tabLink = null } = this.#daemon
     const { environment, algorithm, steps, search, choice, kernels, machine } = this.#daemon.status()
     const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
-    if (this.#named !== null && plain(this.#named) !== plain(environment)) {
-      const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${this.#named}; give the run's.`
+    const named = this.#named()
+    if (named !== null && plain(named) !== plain(environment)) {
+      const message = `Cannot take part in this run: it trains ${environment}, and the environment here is ${named}; give the run's.`
       this.refusal = new GrapevineError('cannot_join', 'local', message)
       void this.#daemon.stop('failed')
       return

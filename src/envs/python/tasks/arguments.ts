@@ -70,7 +70,7 @@ export function comparableOptions(trained: Options, id: string, options: Options
       (isDigest(trained[name]) && isOutput(String(value)) && digestOf(String(value)) !== null) ||
       (sourceOf(id).inPython
         ? Array.from({ length: EARLIER_FORMS }).some(isEarlier)
-        : sameButOffsets(readArguments(trained, false)[name], value))
+        : [false, true].some((asPython) => sameButOffsets(readArguments(trained, asPython)[name], value)))
     return [name, isSame ? trained[name] : value]
   })
   return Object.fromEntries(entries)
@@ -130,11 +130,16 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   if (own && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) {
     throw unnamed(`its environment ${id} is a custom one${stored ? ', and a run does not store its code' : " of the run's creator"}.`)
   }
-  const theirs = withoutLocalOptions(options)
-  const isTaken = (value: unknown) => (stored ? !isDigest(value) : !own && isHarmless(value as Argument))
-  const untyped = Object.keys(theirs).filter((name) => !GRAPEVINE_OPTIONS.includes(name) && !(name in typed) && !isTaken(theirs[name]))
+  const untyped = untypedOptions({ id, version, options }, typed, stored)
   if (untyped.length > 0)
     throw unnamed(`${untyped.join(' and ')} of ${id} must be given here: the arguments of a run are compared, and not followed.`)
+}
+
+/** The names of a Python environment's arguments that the user still has to type. The parameters are those of `requireNamed`. */
+export function untypedOptions({ id, version, options }: Stated, typed: Options, stored: boolean): string[] {
+  const theirs = withoutLocalOptions(options)
+  const isTaken = (value: unknown) => (stored ? !isDigest(value) : !isOwnTask(id, version) && isHarmless(value as Argument))
+  return Object.keys(theirs).filter((name) => !GRAPEVINE_OPTIONS.includes(name) && !(name in typed) && !isTaken(theirs[name]))
 }
 
 /**

@@ -29,22 +29,32 @@ export function chooseTask(
   options: Readonly<Record<string, unknown>>,
   idSuffix?: string,
 ): { readonly id: string; readonly module: OwnModule } {
-  const words = namedSource(env)?.kind === 'python-file' ? resolve(env) : env
-  const task = readTask(words)
-  if (task === null)
-    throw new GrapevineError(
-      'unknown_environment',
-      'local',
-      `"${env}" names nothing in Python; write gym:ID, as in gym:CartPole-v1, or gym:MODULE:ID.`,
-      { id: env },
-    )
-  const digest = 'file' in task ? digestOf(env, task.file) : null
+  const { task, digest } = findTask(env)
   const { maxEpisodeSteps: _, ...rest } = options
   const { id, release } = describe(task, readBridgeOptions(env, rest), env)
-  const found: PythonTask = 'file' in task || id === null ? task : { ...task, id }
+  return registered('file' in task || id === null ? task : { ...task, id }, digest ?? release, idSuffix)
+}
+
+/**
+ * Like `chooseTask`, but creates no instance. The result is the same for a file. For an id, it lacks what only Python knows: the id's
+ * newest version, and the release of its package.
+ */
+export function assumeTask(env: string, idSuffix?: string): ReturnType<typeof chooseTask> {
+  const { task, digest } = findTask(env)
+  return registered(task, digest, idSuffix)
+}
+
+function findTask(env: string): { readonly task: PythonTask; readonly digest: string | null } {
+  const task = readTask(namedSource(env)?.kind === 'python-file' ? resolve(env) : env)
+  if (task !== null) return { task, digest: 'file' in task ? digestOf(env, task.file) : null }
+  const message = `"${env}" names nothing in Python; write gym:ID, as in gym:CartPole-v1, or gym:MODULE:ID.`
+  throw new GrapevineError('unknown_environment', 'local', message, { id: env })
+}
+
+function registered(found: PythonTask, release: string | null | undefined, idSuffix?: string): ReturnType<typeof chooseTask> {
   const foundWords = wordsOf(found)
   const isKnown = !('file' in found || 'module' in found) && gymnasiumId(foundWords) !== null
-  const version = isKnown ? GYMNASIUM_VERSION : versionOf(found, digest ?? release ?? 'unknown')
+  const version = isKnown ? GYMNASIUM_VERSION : versionOf(found, release ?? 'unknown')
   const module = { file: 'file' in found ? found.file : foundWords, version, ...(idSuffix && { idSuffix }) }
   return { id: nameTask(module), module }
 }

@@ -6,7 +6,7 @@ import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { commandLine } from '../../../util/shell/command.ts'
 import { tryBeforeSurvey, tryModule } from '../threads/preflight.ts'
-import { loadOwnModule } from './own-module.ts'
+import { loadOwnModule, untriedModule } from './own-module.ts'
 
 /**
  * Loads and registers the module, or returns null if `env` does not name one. The environment is first created and reset once, in a thread
@@ -38,6 +38,15 @@ export async function ownEnvironment(
   const more = lentName(env) === null ? `; \`${commandLine(['envs'], { check: env })}\` lists all problems` : ''
   const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}${more}.`
   throw new GrapevineError('environment_module', 'local', message)
+}
+
+/**
+ * Like `ownEnvironment`, for a peer that joins or resumes a run. The module is only named, and has no id yet. daemon/run-environment.ts
+ * loads it once the run's options are known.
+ */
+export async function untriedEnvironment(env: unknown): Promise<{ readonly id?: string; readonly module: OwnModule } | null> {
+  if (typeof env !== 'string' || namedSource(env) === null) return null
+  return namedSource(env)?.kind === 'program' ? loadOwnModule(env) : { module: untriedModule(env) }
 }
 
 /** Rethrows `environment_failed` as `environment_module`. Before training has begun, a failing environment is a usage error. */

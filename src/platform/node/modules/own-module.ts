@@ -11,7 +11,7 @@ import { returnsPromises } from '../../../envs/module/promises.ts'
 import { moduleVersion } from '../../../envs/module/version.ts'
 import { asProgram } from '../../../envs/python/life/instances.ts'
 import { CLOSE_TIMEOUT_MS } from '../../../envs/python/life/limits.ts'
-import { chooseTask } from '../../../envs/python/tasks/choose.ts'
+import { assumeTask, chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { nameTask } from '../../../envs/python/tasks/names.ts'
 import { lentName, namedSource } from '../../../envs/source.ts'
 import type { EnvironmentSpec } from '../../../envs/types.ts'
@@ -61,6 +61,21 @@ export async function loadOwnModule(
   if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadOwnModule(file, options, tried, idSuffix) })
   const known = { earlierVersion, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
   return { id: registerModule(lentName(file) ?? file, exported, version, tried.masked, known, idSuffix), module }
+}
+
+/**
+ * Registers the module in which a saved policy is played, and returns its environment's id. A file gets no instance here, because the
+ * policy may still add its own options to `typed`.
+ */
+export async function loadPlayedModule(path: string, typed: Readonly<Record<string, unknown>>, idSuffix?: string): Promise<string> {
+  return (namedSource(path)?.kind === 'python-file' ? assumeTask(path, idSuffix) : await loadOwnModule(path, typed, {}, idSuffix)).id
+}
+
+/** Names the module `path` without running any of its code. Throws `environment_module` if its file cannot be read. */
+export function untriedModule(path: string): OwnModule {
+  if (namedSource(path)?.inPython) return { ...assumeTask(path).module, untried: path }
+  const file = lentName(path) === null ? resolve(path) : path
+  return { file, version: moduleVersion(lentName(path) === null ? digestOf(path, file) : '', []), untried: path }
 }
 
 /** Imports and registers, in this thread, a module that `loadOwnModule` has already read. */

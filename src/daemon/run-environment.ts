@@ -1,0 +1,77 @@
+/**
+ * Makes sure that a custom environment is first created with the options of its run. A peer that joins or resumes learns those options from
+ * the run's manifest, so it only names its module at first (`untriedEnvironment`), and loads the module here.
+ */
+
+import { isDeepStrictEqual } from 'node:util'
+import { sameButOffsets } from '../envs/indexed.ts'
+import type { Options } from '../envs/options.ts'
+import { comparableOptions, isDigest, optionsHere, untypedOptions } from '../envs/python/tasks/arguments.ts'
+import { isKnownTask } from '../envs/python/tasks/choose.ts'
+import { wordsOfVersion } from '../envs/python/tasks/names.ts'
+import { rangesOf } from '../envs/singles/varying.ts'
+import { namedSource, sourceOf } from '../envs/source.ts'
+import { withoutTrials } from '../envs/trials/option.ts'
+import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
+import { folderStorage } from '../platform/node/storage.ts'
+import type { StatedEnvironment } from '../ports/files.ts'
+import type { OwnModule } from '../ports/learner-settings.ts'
+import { type Assigned, earlyAssignments, environmentOptions } from '../settings/assignments.ts'
+import { environmentSet } from '../settings/printed.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import { loadCheckpoint } from '../store/checkpoints.ts'
+import { decodeManifest } from '../wire/manifest.ts'
+
+/**
+ * Returns the settings with their module loaded and tried, for a run whose manifest states the environment `run`. `stored` is true if the
+ * manifest comes from this machine's data folder. Throws as `ownEnvironment` does.
+ */
+export async function withRunEnvironment(settings: PeerSettings, run: StatedEnvironment, stored: boolean): Promise<PeerSettings> {
+  const [module] = settings.modules
+  if (module?.untried === undefined) return settings
+  const options = optionsToTry(module, run, settings.environmentOptions, stored)
+  const own = options === null ? null : await ownEnvironment(module.untried, withoutTrials(options), false)
+  return own === null ? settings : { ...settings, modules: [own.module] }
+}
+
+/** Null if the user's arguments for a Python environment are not the run's. The check of compatibility then says which ones to give. */
+function optionsToTry(module: OwnModule, run: StatedEnvironment, typed: Options, stored: boolean): Options | null {
+  const inPython = namedSource(module.file)?.inPython === true
+  if (inPython !== sourceOf(run.id).inPython) return typed
+  if (!inPython) return optionsHere(run, typed)
+  const given = comparableOptions(run.options, run.id, typed)
+  const differs = (name: string) => name in run.options && !(name in rangesOf(typed)) && !sameButOffsets(given[name], run.options[name])
+  if (untypedOptions(run, typed, stored).length > 0 || Object.keys(given).some(differs)) return null
+  // The arguments in another peer's manifest never reach custom Python code.
+  return stored || isKnownTask(module) ? optionsHere(run, typed) : typed
+}
+
+/** The run in the data folder `folder`, or null if there is none. `digits` is a prefix of the run's id. */
+export async function storedEnvironment(folder: string, digits?: string): Promise<{ id: string; environment: StatedEnvironment } | null> {
+  // A missing or damaged checkpoint is reported when the run is resumed.
+  const stored = await loadCheckpoint(folderStorage(folder), folder, digits).catch(() => null)
+  const manifest = stored && decodeManifest(stored.manifestBytes)
+  return stored === null || manifest === null || manifest.program ? null : { id: stored.facts.run, environment: manifest.environment }
+}
+
+/**
+ * The values of `--set` that give the custom environment `env` the options of the stored `run`, for a `--continue` that does not repeat
+ * them. `sets` holds what the user gave, which is left out. So is a file argument, of which a run stores only the digest.
+ */
+export function continuedOptions(env: string, run: StatedEnvironment, sets: readonly unknown[]): Assigned {
+  const source = namedSource(env)
+  if (source === null || source.inPython !== sourceOf(run.id).inPython) return {}
+  const fileOf = (words: string) => words.split(/[/\\]/).at(-1)
+  if (source.inPython && fileOf(env) !== fileOf(wordsOfVersion(run.version))) return {}
+  const given = earlyAssignments(sets)
+  const assignments = Object.entries(run.options).flatMap(([name, value]) => {
+    const assigned = earlyAssignments([environmentSet({ [name]: value }, source.inPython)])
+    const isReadBack = isDeepStrictEqual(environmentOptions(assigned, source.inPython), { [name]: value })
+    return isReadBack && !holdsDigest(value) ? Object.entries(assigned) : []
+  })
+  return Object.fromEntries(assignments.filter(([name]) => !(name in given)))
+}
+
+function holdsDigest(value: unknown): boolean {
+  return isDigest(value) || (typeof value === 'object' && value !== null && Object.values(value).some(holdsDigest))
+}
