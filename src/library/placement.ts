@@ -3,6 +3,7 @@
  * so can use what the program has registered. For a class, a function, a file, or a registered environment that returns promises, the peer
  * runs in a worker thread, "the library's thread" (thread/thread.ts).
  */
+
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { BACKEND_NAMES } from '../engines/capabilities.ts'
 import { refusedPromises, returnsPromises } from '../envs/module/promises.ts'
@@ -12,6 +13,7 @@ import { firstAction } from '../envs/singles/traits.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { earlyAssignments, earlyOptions } from '../settings/assignments.ts'
+import { evalEnvSet } from '../settings/eval-env.ts'
 import { within } from '../util/deadline.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { daemonOf, type Flags, networkOf } from './daemon.ts'
@@ -59,11 +61,15 @@ export class Placement {
   daemon(task: AgentTask | null): PeerDaemon {
     const flags = this.#flags
     if (this.#isInThread && task === null) return this.#inThread()
-    const registered = [flags.env, flags.evalEnv].filter((env): env is string => isId(env) && livesHere(env))
+    const environments = [
+      { env: flags.env, set: flags.set },
+      { env: flags.evalEnv, set: evalEnvSet(earlyAssignments([flags.set])) },
+    ]
+    const registered = environments.filter(({ env }) => isId(env) && livesHere(env))
     if (registered.length === 0 || task !== null || customPartOf(flags) !== undefined) return daemonOf(flags, task)
     const here = unlessPromised(() => daemonOf(flags, null))
     return new DeferredDaemon(async () => {
-      for (const id of registered) this.#isInThread ||= await isAsynchronous(id, earlyOptions([flags.set]))
+      for (const { env, set } of registered) this.#isInThread ||= await isAsynchronous(String(env), earlyOptions([set]))
       return here === null || this.#isInThread ? this.#inThread() : here
     })
   }

@@ -18,6 +18,7 @@ import { engineFor, evaluatePolicy } from '../saved/evaluate-policy.ts'
 import { type ExportFormat, exportPolicy, formatOf } from '../saved/export-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../saved/played-environment.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions, typedOptions } from '../settings/assignments.ts'
+import { evalEnvSet } from '../settings/eval-env.ts'
 import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
 import { usageError } from '../util/errors.ts'
@@ -106,11 +107,8 @@ export async function resultOf(job: Job, warn?: Warn): Promise<JobResult<Job>> {
 export async function loadedResult({ env, evalEnv, set = {} }: Loading, job: Job, warn: Warn): Promise<JobResult<Job>> {
   const load = async (flag: string | undefined, sets: readonly unknown[], suffix?: string): Promise<string | undefined> =>
     flag === undefined || namedSource(flag) === null ? flag : loadPlayedModule(flag, earlyOptions(sets), suffix)
-  const ofEvalEnv = Object.entries(set).flatMap(([name, value]) =>
-    name.startsWith('evalEnv.') ? [[name.replace('evalEnv', 'env'), value]] : [],
-  )
   await load(env, [set])
-  await load(evalEnv, [Object.fromEntries(ofEvalEnv)], EVAL_ID_SUFFIX)
+  await load(evalEnv, [evalEnvSet(set)], EVAL_ID_SUFFIX)
   const other = job.kind === 'evaluate' ? await load(job.choice.env, [job.choice.set]) : undefined
   return awaitingIfNeeded(() => resultOf(job.kind === 'evaluate' && other ? { ...job, choice: { ...job.choice, env: other } } : job, warn))
 }

@@ -21,6 +21,12 @@ export function hasEvalEnv({ evalEnv, evalEnvOptions }: EvalEnvSettings): boolea
   return evalEnv !== undefined || evalEnvOptions !== undefined
 }
 
+/** The values of `evalEnv.NAME`, renamed to `env.NAME`, as they apply to the evaluation environment. */
+export function evalEnvSet(assigned: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
+  const own = Object.entries(assigned).filter(([name]) => name.startsWith(EVAL_ENV_PREFIX))
+  return Object.fromEntries(own.map(([name, value]) => [name.replace(EVAL_ENV_PREFIX, 'env.'), value]))
+}
+
 export function withoutEvalEnv(assigned: Assigned = {}): Assigned {
   return Object.fromEntries(Object.entries(assigned).filter(([name]) => !name.startsWith(EVAL_ENV_PREFIX)))
 }
