@@ -59,6 +59,7 @@ import { openControl, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
 import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
+import { PeerIndices, whileChecking } from './peer-indices.ts'
 import { Life } from './process/life.ts'
 import { type Opened, type Opener, openFolder, openPorts } from './process/opening.ts'
 import { concludeBriefly, identityInUse, isFolderLost, learnerIsWell, watchUntil, withContinuation } from './process/reasons-to-leave.ts'
@@ -197,7 +198,10 @@ class Daemon implements PeerDaemon {
   async #start(signal: AbortSignal): Promise<void> {
     const given = this.#settings
     if (ENGINES[given.engine].backends) configureNative(given)
-    const planned = 'newRun' in given.run ? await withOwnNetwork(await withInitialPolicy(await withSurvey(given)), tryNetwork) : given
+    const planned =
+      'newRun' in given.run
+        ? await withOwnNetwork(await withInitialPolicy(await whileChecking(given, () => withSurvey(given))), tryNetwork)
+        : given
     const evalEnv = await EvalEnv.load(planned)
     let settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
@@ -214,14 +218,18 @@ class Daemon implements PeerDaemon {
     const storage = folderStorage(folder, undefined, verify)
     void watchFolder(owned, storage, this.#warn, () => resumeCommand(settings, folder, this.#peer?.run.manifest ?? null))
     this.#life.closers.push(() => this.#record.flush())
+    const indices = new PeerIndices(settings, storage, signal, this.#warn)
+    this.#life.closers.push(() => indices.claim.release())
+    await indices.beforeRun()
     const bans = await Bans.load(storage, systemClock)
     const swarmKey = await swarmKeyOf(settings.swarmKey)
     const { ports, tabs, link } = await openPorts(opener, storage, bans, swarmKey)
     this.#ports = ports
     const { network } = ports
     const demonstrations = new Demonstrations({ settings, ports, signal, warn: this.#warn })
-    const withEnvironment: PeerPorts['withEnvironment'] = async (own, { environment }, _run, stored) => {
-      const loaded = await withRunEnvironment(own, environment, stored)
+    const withEnvironment: PeerPorts['withEnvironment'] = async (own, manifest, id, stored) => {
+      await indices.enter(id, manifest)
+      const loaded = await withRunEnvironment(own, manifest.environment, stored)
       settings = { ...settings, modules: loaded.modules }
       this.#settings = settings
       return loaded
@@ -235,6 +243,7 @@ class Daemon implements PeerDaemon {
       signal,
       warn: this.#warn,
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
+    if (!run.manifest.program) await indices.settle(run.id, run.manifest)
     const cloned = await demonstrations.clone(run)
     signal.throwIfAborted()
     const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn }

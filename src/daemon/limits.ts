@@ -145,3 +145,18 @@ export const SNAPSHOT_REST_MS = 100
  * expects an acknowledgement.
  */
 export const BUSY_LAG_MS = 100
+
+/**
+ * The numbers of `{index}` that one peer reserves. A peer rarely has this many instances, and one that trains with more takes several
+ * blocks.
+ */
+export const INDEX_BLOCK = 200
+
+/**
+ * How long a peer waits for another process's check to free its block of `{index}`, in milliseconds, before it takes the next block. A slow
+ * simulator needs about this long to start and reset.
+ */
+export const INDEX_CHECK_WAIT_MS = 60_000
+
+/** How often a waiting peer tries that block again, in milliseconds. */
+export const INDEX_CHECK_POLL_MS = 100

@@ -1,6 +1,6 @@
 /**
  * Replaces `{index}` and `{index+N}` in an environment's options with a number that is unique among a peer's instances of the environment,
- * plus N. That gives each instance its own port or folder. A value that is only the placeholder becomes a number. In longer text the digits
+ * plus N (daemon/index-claim.ts keeps peers apart). That gives each instance its own port or folder. A value that is only the placeholder becomes a number. In longer text the digits
  * are substituted. Lists and maps are searched too. `{role}` becomes `train`, `eval` or `check`.
  */
 import type { InstanceUse } from '../ports/files.ts'
@@ -71,12 +71,6 @@ export function withIndex(options: Options, index: number): Options {
   return { ...options, ...(indexed as Options) }
 }
 
-/** Adds `more` to the offset N of every placeholder, for another peer on the same machine. */
-export function withOffset(options: Options, more: number): Options {
-  if (more === 0) return options
-  return mapText(options, (text) => text.replace(ANYWHERE, (_, offset = '0') => `{index+${Number(offset) + more}}`)) as Options
-}
-
 /**
  * Whether two values differ only in their offsets N. Each peer may choose its own, because two peers on one machine need different ports.
  */
@@ -85,12 +79,20 @@ export function sameButOffsets(a: unknown, b: unknown): boolean {
   return plain(a) === plain(b)
 }
 
-/** The advice that ends the error message for an environment whose instances cannot exist at the same time. */
-export const ONE_INSTANCE_HINT = `use one with ${assignment('environments', 1)}, or give each its own port or folder with {index} in an argument, as in ${assignment('env.port', '{index+5000}')}`
+/**
+ * The advice that ends the error message for an environment whose instances cannot exist at the same time. `isIndexed` says whether its
+ * options already contain `{index}`.
+ */
+export function oneInstanceHint(isIndexed: boolean): string {
+  const apart = isIndexed
+    ? 'check that every port or folder that they need depends on {index}, and that no other run or program uses those; another N in {index+N} moves them'
+    : `give each its own port or folder with {index} in an argument, as in ${assignment('env.port', '{index+5000}')}`
+  return `use one with ${assignment('environments', 1)}, or ${apart}`
+}
 
 /** The error for an environment of which only one instance could be created. `how` completes the sentence "another instance ...". */
-export function besideOthers(id: string, how: string): GrapevineError {
-  const message = `${id} could be created once, but another instance ${how}; if its instances cannot run side by side, ${ONE_INSTANCE_HINT}.`
+export function besideOthers(id: string, how: string, isIndexed: boolean): GrapevineError {
+  const message = `${id} could be created once, but another instance ${how}; if its instances cannot run side by side, ${oneInstanceHint(isIndexed)}.`
   return new GrapevineError('environment_failed', 'local', message, { id, besideOthers: true, lastFault: `it ${how}` })
 }
 

@@ -11,7 +11,7 @@ import { sortedJson } from '../util/sorted-json.ts'
 import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
 import { PART_ORDER } from './fit/order.ts'
-import { USE } from './indexed.ts'
+import { hasIndex, USE } from './indexed.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import { maxRowsIn, requireSequence } from './max-rows.ts'
 import type { AnyEnvironment } from './module/declared.ts'
@@ -238,7 +238,7 @@ export function vectorOfInstances(
     const make = () => makeEnv(id, options[row])
     return faults === undefined ? make() : new Mended(make, `Environment ${faults.first + row} of ${id}`, faults)
   }
-  const singles = allInstances(id, options.length, makeRow, !hasRanges(options[0]!) && !keepsByReset(id, options[0]!))
+  const singles = allInstances(id, options.length, makeRow, !hasRanges(options[0]!) && !keepsByReset(id, options[0]!), hasIndex(options))
   return vectorOfSingles(singles, () => isMasked(singles[0]!))
 }
 

@@ -317,7 +317,7 @@ export class LaunchedHost {
   #flags(task: Task, number: number): object {
     const { before, training, cores } = this.#share
     return {
-      ...task.flags(before + number, this.#python, before === 0),
+      ...task.flags(this.#python, before === 0),
       'peer-name': this.#peers[number]!.name,
       ...(!task.script && { cores, 'local-peers': training }),
     }

@@ -16,6 +16,7 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
 import { createPeer } from '../daemon/daemon.ts'
+import { whileChecking } from '../daemon/peer-indices.ts'
 import { DaemonProxy } from '../daemon/proxy.ts'
 import { requireStartable } from '../daemon/refusals.ts'
 import { storedEnvironment, withRunEnvironment } from '../daemon/run-environment.ts'
@@ -169,10 +170,13 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     const before = await HostRecord.load(folder)
     const { program, run: choice, modules } = this.#settings
     const stored = 'resume' in choice && modules.length > 0 ? await storedEnvironment(folder, choice.runDigits) : null
-    if (stored !== null) this.#settings = await withRunEnvironment(this.#settings, stored.environment, true)
-    const task = await (program?.script ? scriptTask(this.#settings, program.script) : taskOf(this.#settings, folder))
-    if (program !== null) await this.#follow(program)
-    if (held === null) await requireStartable(this.#settings, folder)
+    const task = await whileChecking({ ...this.#settings, dataDir: folder }, async () => {
+      if (stored !== null) this.#settings = await withRunEnvironment(this.#settings, stored.environment, true)
+      const made = await (program?.script ? scriptTask(this.#settings, program.script) : taskOf(this.#settings, folder))
+      if (program !== null) await this.#follow(program)
+      if (held === null) await requireStartable(this.#settings, folder)
+      return made
+    })
     signal.throwIfAborted()
     const context: HostContext = {
       ...{ folder, record: before, ssh: this.#ssh, emit: this.#emit, watch: this.#watch, observes: this.#settings.observe },

@@ -80,12 +80,6 @@ export const MEET_ATTEMPTS = 3
 export const BUILD_KEPT_MS = 3_600_000
 
 /**
- * In an environment's options, `{index+N}` stands for N plus the instance's number, for example to give each instance its own port. This
- * amount is added to N for each further peer on a host, so that the peers' numbers do not overlap. A peer rarely has this many instances.
- */
-export const INDEX_STRIDE = 200
-
-/**
  * A launcher restarts a host's peers up to `most` times. Peers that die more often have a lasting problem, such as too little memory. For
  * each restart the launcher tries up to `attempts` logins, after waits that double from `firstMs` to `lastMs`. Together the waits cover a
  * reboot of 15 minutes.

@@ -7,7 +7,8 @@ import { realpathSync } from 'node:fs'
 import { dirname, isAbsolute, relative, resolve } from 'node:path'
 import { type Environment, evalEnvBeside, loadEvalEnv } from '../daemon/eval-env/load.ts'
 import { withRememberedEvalEnv } from '../daemon/eval-env/remembered.ts'
-import { withOffset } from '../envs/indexed.ts'
+import { indexGroupOf } from '../daemon/index-claim.ts'
+import { indexedOptions } from '../envs/indexed.ts'
 import { defaultPython } from '../envs/python/command.ts'
 import { optionsHere } from '../envs/python/tasks/arguments.ts'
 import { isOwnTask } from '../envs/python/tasks/names.ts'
@@ -26,7 +27,6 @@ import { flag, namedCaller } from '../util/advice.ts'
 import { GrapevineError, usageError } from '../util/errors.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import type { Layout } from './host/host.ts'
-import { INDEX_STRIDE } from './limits.ts'
 import { ownPython } from './setup/own-python.ts'
 import { type Requirements, readRequirements } from './setup/requirements.ts'
 import { type Versions, versionsIn } from './setup/versions.ts'
@@ -61,8 +61,8 @@ export interface Task {
    * peer.
    */
   readonly script?: { readonly words: readonly string[]; readonly client: readonly SourceFile[]; firstRank(host: string): number }
-  /** The settings of a peer. `number` is its index on its machine, from 0. `isCopy` is true if it runs on copies of the files. */
-  flags(number: number, python: string | undefined, isCopy: boolean): Options
+  /** The settings of a peer. `isCopy` is true if it runs on copies of the files. */
+  flags(python: string | undefined, isCopy: boolean): Options
 }
 
 /** Collects the files and settings for the launched peers. `folder` is the data folder, which may hold a run to resume. */
@@ -100,6 +100,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
   const shared = {
     ...inheritedFlags(settings, local),
+    'index-group': indexGroupOf({ ...settings, dataDir: folder }),
     // Each host resolves `auto` for itself.
     actors: settings.chosen.includes('actors') ? settings.actors : settings.actors > 0 ? 'auto' : undefined,
     threads: settings.chosen.includes('threads') ? settings.threads : undefined,
@@ -120,13 +121,12 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
     isPythonGuessed: given === null,
     packages: modules === undefined ? null : { modules, versions: versionsIn(given ?? defaultPython(), modules) },
     requirements: settings.requirements === undefined ? null : await readRequirements(settings.requirements),
-    flags(number, python, isCopy) {
-      const moved = withOffset(passed, number * INDEX_STRIDE)
-      // For an environment that is not in Python, only the options that differ for this peer are passed. The peer takes the others from the
-      // run's manifest when it joins.
-      const own = inPython ? { ...moved, ...(python === undefined ? {} : { python }) } : differing(moved, passed)
+    flags(python, isCopy) {
+      // For an environment that is not in Python, only the offsets of `{index}` are passed, which the launcher may have changed. The peer
+      // takes the other options from the run's manifest when it joins.
+      const own = inPython ? { ...passed, ...(python === undefined ? {} : { python }) } : indexedOptions(passed)
       const env = trained.name(isCopy)
-      const { set, ...evalEnv } = evaluated === null ? { set: {} } : evalEnvFlags(settings, evaluated, number, python, isCopy)
+      const { set, ...evalEnv } = evaluated === null ? { set: {} } : evalEnvFlags(settings, evaluated, python, isCopy)
       return { ...shared, ...(env && { env }), ...evalEnv, set: { ...local.set, ...kept, ...environmentSet(own, inPython), ...set } }
     },
   }
@@ -142,15 +142,14 @@ async function shippedEvalEnv(settings: PeerSettings, trained: Environment, excl
   return shipped(evalEnv, { include: [], exclude: [] }, excluded)
 }
 
-/** The flags that give a launched peer the evaluation environment. The last three arguments are those of `Task.flags`. */
+/** The flags that give a launched peer the evaluation environment. The last two arguments are those of `Task.flags`. */
 function evalEnvFlags(
   { evalEnv, evalEnvOptions = {} }: PeerSettings,
   { options, inPython, name }: Shipped,
-  number: number,
   python: string | undefined,
   isCopy: boolean,
 ): Options & { readonly set: Options } {
-  const given = Object.entries(withOffset(options, number * INDEX_STRIDE)).filter(([option]) => option in evalEnvOptions)
+  const given = Object.entries(options).filter(([option]) => option in evalEnvOptions)
   const own = { ...Object.fromEntries(given), ...(inPython && python !== undefined && { python }) }
   return { ...(evalEnv && { 'eval-env': name(isCopy) ?? evalEnv }), set: environmentSet(own, inPython, EVAL_ENV_PREFIX) }
 }
@@ -182,8 +181,4 @@ async function environmentOf({ run, continues, environmentOptions }: PeerSetting
     isOwn: isOwnTask(id, version),
     run: stored.facts.run,
   }
-}
-
-function differing(options: Options, from: Options): Options {
-  return Object.fromEntries(Object.entries(options).filter(([name, value]) => JSON.stringify(value) !== JSON.stringify(from[name])))
 }

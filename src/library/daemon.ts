@@ -3,6 +3,8 @@
 import { randomInt } from 'node:crypto'
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { createPeer as createLoneDaemon } from '../daemon/daemon.ts'
+import { IndexClaim } from '../daemon/index-claim.ts'
+import { earlyNumbered } from '../daemon/peer-indices.ts'
 import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
 import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import { Launcher } from '../launch/launcher.ts'
@@ -12,6 +14,7 @@ import { ownEnvironment, untriedEnvironment } from '../platform/node/modules/own
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import { earlyOptions, withAssigned } from '../settings/assignments.ts'
+import { flagsOf } from '../settings/given.ts'
 import { resolveSettings } from '../settings/settings.ts'
 import { settingsOfAgent } from './agent.ts'
 
@@ -42,12 +45,19 @@ export function daemonOf({ join, ...flags }: Flags, task: AgentTask | null, own:
 /** Like `daemonOf`, but first loads the environment. A peer that joins or resumes a run names the environment only to load its code. */
 export async function loadedDaemon(flags: Flags): Promise<PeerDaemon> {
   const creates = flags.join === undefined && !flags.resume
-  const { env, dataDir: folder = flags['data-dir'] } = flags
+  const { env, 'data-dir': folder } = flagsOf(flags)
   const isContinued = creates && flags.continue === true && typeof env === 'string' && typeof folder === 'string'
   const stored = isContinued ? await storedEnvironment(folder) : null
   const given = stored === null ? flags : withAssigned(flags, continuedOptions(String(env), stored.environment, [flags.set]))
-  const own = await (creates ? ownEnvironment(env, earlyOptions([given.set], env)) : untriedEnvironment(env))
-  return own === null ? daemonOf(flags, null) : daemonOf({ ...given, env: creates ? own.id : undefined }, null, own.module)
+  const options = earlyOptions([given.set], env)
+  const checks = new IndexClaim()
+  try {
+    await checks.forChecks(earlyNumbered(flagsOf(given), [given.set], options, process.env, stored?.id))
+    const own = await (creates ? ownEnvironment(env, options) : untriedEnvironment(env))
+    return own === null ? daemonOf(flags, null) : daemonOf({ ...given, env: creates ? own.id : undefined }, null, own.module)
+  } finally {
+    await checks.release()
+  }
 }
 
 export function networkOf({ network }: Flags): OwnModule | null {

@@ -6,7 +6,9 @@
 import { setPriority } from 'node:os'
 import type { DaemonOverrides } from '../daemon/contract.ts'
 import { checkEvalEnv } from '../daemon/eval-env/fit.ts'
+import { IndexClaim } from '../daemon/index-claim.ts'
 import { withInitialPolicy } from '../daemon/initial-policy.ts'
+import { earlyNumbered } from '../daemon/peer-indices.ts'
 import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
 import { withSurvey } from '../daemon/surveyed.ts'
 import { rankKernels } from '../engines/wasm/builds.ts'
@@ -35,6 +37,7 @@ import type { ProgramOffer } from '../ports/program.ts'
 import { earlyAssignments, earlyOptions, withAssigned, withSetParsed } from '../settings/assignments.ts'
 import { told } from '../settings/faults.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
+import { GrapevineError } from '../util/errors.ts'
 import { parsedJson } from '../util/json.ts'
 import type { ConfigFile } from './config-file.ts'
 import { DONE } from './exit.ts'
@@ -56,16 +59,20 @@ interface LaunchContext extends Context, Pick<DaemonOverrides, 'doing'> {
 }
 
 export async function launch(command: 'start' | 'join', flags: PeerFlags, context: LaunchContext): Promise<number> {
+  const checks = new IndexClaim()
   try {
-    return await resolveAndRun(command, flags, context)
+    return await resolveAndRun(command, flags, checks, context)
   } finally {
     await Promise.all([endTemplate(), endPreflight()])
+    await checks.release()
   }
 }
 
+/** `checks` holds the numbers of `{index}` for the instances that are created before the daemon starts. */
 async function resolveAndRun(
   command: 'start' | 'join',
   flags: PeerFlags,
+  checks: IndexClaim,
   { io, version, around, concludes, doing = (sentence) => isWatched(flags, io) && io.err.write(`${sentence}\n`) }: LaunchContext,
 ): Promise<number> {
   const faults = [...flags.faults]
@@ -100,8 +107,14 @@ async function resolveAndRun(
   // A peer that joins or resumes does not know the run's options yet. Only a host's check is told them by its launcher.
   const json = onLine['run-options'] ?? inFile['run-options']
   const ofRun = typeof json === 'string' ? withoutTrials({ ...Object(parsedJson(json)), ...options }) : null
+  await checks.forChecks(earlyNumbered({ ...inFile, ...onLine }, [inFile.set, onLine.set], ofRun ?? options, io.env, stored?.id))
   const loading = creates || ofRun !== null ? ownEnvironment(env, ofRun ?? options, creates, { surveys: creates }) : untriedEnvironment(env)
-  const own = await loading.catch(told(faults, ['env']))
+  // If a host's numbers are in use, its check borrows others, for which there may be no simulator or file. Its peer then makes the check.
+  const unlessBorrowed = (error: unknown) => {
+    if (ofRun === null || checks.first === 0 || !(error instanceof GrapevineError && error.code === 'environment_module')) throw error
+    return untriedEnvironment(env)
+  }
+  const own = await loading.catch(unlessBorrowed).catch(told(faults, ['env']))
   const network = onLine.network ?? inFile.network
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(onLine.program).catch(told(faults, ['program']))
@@ -130,7 +143,7 @@ async function resolveAndRun(
   // compile WebAssembly too, which must not overlap with compiling the kernels (see MAY_COMPILE).
   const load = ({ file }: OwnModule) => (namedSource(file)?.inPython ? prepare(creates && resolved.modules.length > 0) : loadDaemon())
   const [surveyed] = await Promise.all([withSurvey(resolved).finally(endPreflight), !flags.dryRun && own !== null && load(own.module)])
-  if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed)
+  if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed).catch(unlessBorrowed)
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
   // With --rendezvous, all machines run the same command, and one of them later becomes the run's creator. Only the creator times the
   // environment, so the timing waits until then.
@@ -140,6 +153,7 @@ async function resolveAndRun(
     io.out.write(dryRun(settings, { flags: onLine, file }, flags.json, await plannedMachine(settings)))
     return DONE
   }
+  await checks.release()
   const create = settings.hosts === undefined ? await loadDaemon() : await launcher(io)
   const claimed = settings.hosts === undefined ? await claimBesideHosts(settings, io) : null
   const shown = { ...flags, command, version, program: programOf(io), remoteProgram: programOf(io, true), concludes, ...claimed }

@@ -81,6 +81,7 @@ const READERS = {
   folder: text('a folder'),
   module: text('the file of a module'),
   json: text('JSON'),
+  launch: text('the id of a launch'),
   paths: readPaths,
   variables: readVariables,
   environment: readEnvironment,

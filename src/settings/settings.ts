@@ -65,6 +65,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly plannedPeers?: number
   /** The number of peers that `--hosts` or a scheduler starts on this machine, if there are several. */
   readonly localPeers?: number
+  /** The id that the peers of one launcher share, to keep their numbers of `{index}` apart. */
+  readonly indexGroup?: string
   /** The requirements file that hosts install. */
   readonly requirements?: string
   /** The names of the variables whose values hosts get. The values are never a setting. */
@@ -260,6 +262,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       ...(hosts === undefined ? {} : { hosts }),
       ...(plannedPeers === null ? {} : { plannedPeers }),
       ...(localPeers > 1 && { localPeers }),
+      ...(given['index-group'] !== undefined && { indexGroup: given['index-group'] }),
       ...(given.requirements === undefined ? {} : { requirements: given.requirements }),
       ...(given['env-vars'] === undefined ? {} : { envVars: given['env-vars'] }),
       listen,

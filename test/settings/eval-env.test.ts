@@ -25,7 +25,7 @@ test('it stays out of the manifest, and survives --dry-run, the resume command a
   const printed = (flags: Record<string, unknown>) => JSON.parse(dryRun(settingsOf(flags), { flags, file: null }, true))
   assert.deepEqual(printed(GIVEN).manifest, printed({}).manifest)
   assert.match(resumeCommand(settingsOf(settingsIn(printed(GIVEN))), 'run', null), /--eval-env CartPole-v1 --set .?evalEnv\.length=2/)
-  const flags = (await taskOf(settingsOf({ ...GIVEN, hosts: 'a' }), 'run')).flags(0, undefined, true)
+  const flags = (await taskOf(settingsOf({ ...GIVEN, hosts: 'a' }), 'run')).flags(undefined, true)
   assert.deepEqual([flags['eval-env'], Object(flags.set)['evalEnv.length']], ['CartPole-v1', 2])
 })
 

@@ -79,7 +79,7 @@ test('a default is what a peer has without the flag, also in a tab', () => {
 test('hosts get the inherited flags and no others', async () => {
   const given = Object.fromEntries(LOCAL.filter(([, row]) => row.inherited === true).map(([name, row]) => [name, sampleOf(row)]))
   const launcher = resolved({ ...given, hosts: 'localhost', relay: true, 'peer-name': 'launcher', 'data-dir': folder })
-  const passed = (await taskOf(launcher, folder)).flags(0, undefined, false)
+  const passed = (await taskOf(launcher, folder)).flags(undefined, false)
   for (const [name, { inherited }] of LOCAL) {
     if (inherited === true) assert.deepEqual(Object(resolved(passed))[settingOf(name)], Object(launcher)[settingOf(name)], name)
     // Hosts never have a dashboard.
@@ -95,7 +95,7 @@ test('hosts keep the sizes of a rollout that were given', async () => {
     ['apex', 'rolloutLength=4', false],
   ] as const) {
     const task = await taskOf(resolved({ algo, set: [set], hosts: 'localhost', 'data-dir': folder }), folder)
-    assert.equal(resolved(task.flags(0, undefined, false)).chosen.includes('environments'), isKept, set)
+    assert.equal(resolved(task.flags(undefined, false)).chosen.includes('environments'), isKept, set)
   }
 })
 

@@ -42,7 +42,7 @@ test('a launcher and its peers plan for all that train', async () => {
     [{ cooperation: 'gossip' }, undefined],
   ] as const) {
     const launcher = started({ hosts: 'localhost:3', ...more })
-    const flags = (await taskOf(launcher, folder)).flags(0, undefined, false)
+    const flags = (await taskOf(launcher, folder)).flags(undefined, false)
     const launched = resolveSettings({ command: 'join', addresses: ['127.0.0.1:4001'], flags, file: null, randomSeed: 1 })
     assert.deepEqual([membersOf(launcher), membersOf(launched, launcher)], [members, members])
   }

@@ -4,6 +4,7 @@
  */
 
 import { inOrderOf } from '../../envs/fit/spaces.ts'
+import { hasIndex } from '../../envs/indexed.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../peer/run/run.ts'
 import type { Workers } from '../../ports/workers.ts'
 import { hasEvalEnv } from '../../settings/eval-env.ts'
@@ -19,7 +20,7 @@ const CHANGED =
 
 export class EvalEnv {
   readonly #settings: PeerSettings
-  readonly #named: LoadedEnvironment | null
+  #named: LoadedEnvironment | null
   #fit: Awaited<ReturnType<typeof requireFit>> | undefined
 
   private constructor(settings: PeerSettings, named: LoadedEnvironment | null) {
@@ -27,8 +28,9 @@ export class EvalEnv {
     this.#named = named
   }
 
+  /** An environment with `{index}` in its options is loaded only with the learner, when the peer knows which numbers are its own. */
   static async load(settings: PeerSettings): Promise<EvalEnv> {
-    return new EvalEnv(settings, await loadEvalEnv(settings))
+    return new EvalEnv(settings, hasIndex(settings.evalEnvOptions) ? null : await loadEvalEnv(settings))
   }
 
   /**
@@ -44,6 +46,7 @@ export class EvalEnv {
           const message = `This run is a search, which scores its candidates in the training environment; leave ${flag('eval-env')} and its options out.`
           throw new GrapevineError('usage', 'local', message)
         }
+        this.#named ??= await loadEvalEnv(this.#settings)
         this.#fit = await requireFit(learner.environment, evalEnvBeside(learner.environment, this.#named, this.#settings))
         return workers.learner(learner)
       },

@@ -97,9 +97,15 @@ export function isMakingCopy(): boolean {
 /**
  * Creates `count` instances. If one of them cannot be created, this function closes the others and throws. `areCopies` is true if each call
  * of `make` creates exactly one instance, with the same spaces for every row. Instances in another thread are then created concurrently
- * after the first.
+ * after the first. `isIndexed` says whether the options contain `{index}`.
  */
-export function allInstances(id: string, count: number, make: (row: number) => Environment, areCopies: boolean): Environment[] {
+export function allInstances(
+  id: string,
+  count: number,
+  make: (row: number) => Environment,
+  areCopies: boolean,
+  isIndexed: boolean,
+): Environment[] {
   const made: Environment[] = []
   let hasFirst = false
   try {
@@ -114,7 +120,7 @@ export function allInstances(id: string, count: number, make: (row: number) => E
     })
     return made
   } catch (error) {
-    throw !hasFirst || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`)
+    throw !hasFirst || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`, isIndexed)
   } finally {
     makesCopy = false
   }

@@ -138,7 +138,8 @@ export class Bridge implements Transport {
     const isAlone = this.#plan.count === this.#plan.description.agents && openInProcess() <= 1
     // One instance was created successfully when Python was first asked for the environment's spaces, so a failure to create one now points
     // to a clash between instances.
-    throw this.#giveUp(making === undefined || isAlone || this.#wasReset ? failure : besideOthers(String(id), String(making)))
+    const isClash = making !== undefined && !isAlone && !this.#wasReset
+    throw this.#giveUp(isClash ? besideOthers(String(id), String(making), hasIndex(this.#plan.options.arguments)) : failure)
   }
 
   isDone(lane: number): boolean {

@@ -13,6 +13,7 @@ import { closeSync, write } from 'node:fs'
 import { assignment } from '../../util/advice.ts'
 import { parsedJson } from '../../util/json.ts'
 import { showPrinted } from '../../util/prints.ts'
+import { hasIndex } from '../indexed.ts'
 import { pixelPicture } from '../picture.ts'
 import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
 import { endProcess } from './interpreter.ts'
@@ -21,6 +22,7 @@ import type { Warden } from './life/warden.ts'
 import { ANSWER_BUFFER_BYTES, LAST_WORDS_CHARACTERS, LAST_WORDS_MS, PICTURE_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
 import type { Drawn, RowNotice } from './plan.ts'
 import { readInto } from './read-into.ts'
+import type { BridgeOptions } from './tasks/options.ts'
 import { ending, refused, slowStart, startFailure } from './tasks/refusals.ts'
 
 /**
@@ -56,6 +58,7 @@ interface Request {
 export class PythonChild {
   readonly #id: string
   readonly #python: string
+  readonly #isIndexed: boolean
   readonly #onNotice: (notice: RowNotice) => void
   readonly #watch: ChildWatch
   /** The file descriptor of the named pipe for requests. If null, requests go to the process's stdin stream. */
@@ -84,9 +87,17 @@ export class PythonChild {
    * `id` is the user's name for the environment, for messages. `onNotice` gets each notice (an episode's info or a fault) before the answer
    * that the notice belongs to. If `isOwn` is true (a custom environment), what the environment prints is shown to the user.
    */
-  constructor(id: string, python: string, started: Started, isOwn: boolean, onNotice: (notice: RowNotice) => void, watch: ChildWatch) {
+  constructor(
+    id: string,
+    options: BridgeOptions,
+    started: Started,
+    isOwn: boolean,
+    onNotice: (notice: RowNotice) => void,
+    watch: ChildWatch,
+  ) {
     this.#id = id
-    this.#python = python
+    this.#python = options.python
+    this.#isIndexed = hasIndex(options.arguments)
     this.#onNotice = onNotice
     this.#watch = watch
     this.#process = started.process
@@ -96,7 +107,7 @@ export class PythonChild {
     this.#exited = new Promise<void>((resolve) => {
       this.#process.once('exit', () => resolve())
       this.#process.once('error', (error) => {
-        this.#end(startFailure(id, python, error))
+        this.#end(startFailure(id, options.python, error))
         resolve()
       })
     })
@@ -303,7 +314,11 @@ export class PythonChild {
     }
     if (header.kind === KIND.failed) {
       const refusal = parsedJson(payload)
-      this.#end(refusal === undefined ? new ChildFailure('failed with text that is not JSON') : refused(this.#id, this.#python, refusal))
+      this.#end(
+        refusal === undefined
+          ? new ChildFailure('failed with text that is not JSON')
+          : refused(this.#id, this.#python, refusal, this.#isIndexed),
+      )
       return
     }
     const { resolve } = this.#request!

@@ -187,7 +187,7 @@ export class Supervisor {
     this.#starting = startWorker(options, measuredCost(description), this.#answerFile?.descriptors ?? [])
     this.#child = new PythonChild(
       wordsOf(task),
-      options.python,
+      options,
       await this.#starting,
       'file' in task || 'module' in task,
       (notice) => this.#owner.notice(notice),

@@ -2,8 +2,10 @@
  * Entry point of the library's worker thread (thread.ts), which serves the functions in `calls`. Each function imports the code that it
  * needs on demand.
  */
+
 import { type MessagePort, workerData } from 'node:worker_threads'
 import type { PeerDaemon } from '../../daemon/contract.ts'
+import { numberApart } from '../../envs/python/life/threads.ts'
 import { statusOf } from '../../observe/status.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { serveCalls } from '../../platform/node/threads/serve-calls.ts'
@@ -67,4 +69,5 @@ const calls = {
 
 export type LibraryCalls = typeof calls
 
+numberApart()
 serveCalls(calls)

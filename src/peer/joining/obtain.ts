@@ -157,8 +157,10 @@ async function joinProposed(
   { settings, ports, folder, signal, warn }: Context,
 ): Promise<ObtainedRun> {
   const manifestBytes = await awaitManifest(addresses, ports, signal)
-  requireProposed(decodeManifest(manifestBytes), proposed, settings)
-  const id = runId(manifestBytes)
+  const [manifest, id] = [decodeManifest(manifestBytes), runId(manifestBytes)]
+  // Comparing the settings creates an instance of the environment, so the environment is prepared first.
+  if (!manifest.program) await ports.withEnvironment?.(settings, manifest, id, false)
+  requireProposed(manifest, proposed, settings)
   // Python is allowed, because this machine's user named the same environment in their own command.
   const own = { ...settings, allowPython: true, run: { join: addresses, runId: id } }
   if (stored?.facts.run === id) return resumeRun(own, ports, folder, signal, warn)

@@ -41,9 +41,12 @@ export interface FolderLock {
   release(): Promise<void>
 }
 
-/** Locks the folder, and creates it if necessary. Fails with `data_dir_in_use`, or with `data_dir` if the folder cannot be written. */
-export async function acquireLock(folder: string): Promise<FolderLock> {
-  const path = join(folder, LOCK_NAME)
+/**
+ * Locks the folder, and creates it if necessary. Fails with `data_dir_in_use`, or with `data_dir` if the folder cannot be written. Locks
+ * with different names in one folder are independent.
+ */
+export async function acquireLock(folder: string, name = LOCK_NAME): Promise<FolderLock> {
+  const path = join(folder, name)
   const mine: LockFile = { ...(await ownName()), token: randomUUID(), place: await ownPlace() }
   try {
     await makeFolder(folder)

@@ -27,7 +27,11 @@ const FIRST_AUTO_PORT = 20_000
 const AUTO_PORTS = 10_000
 
 /** Resolves `--rendezvous`. Returns null if the flag was not given, or if it is invalid, in which case a fault is added. */
-export function rendezvousOf(given: GivenSettings, variables: Variables, faults: Faults): Rendezvous | null {
+export function rendezvousOf(
+  given: Pick<GivenSettings, 'rendezvous' | 'swarm-key' | 'allow' | 'trust' | 'seed'>,
+  variables: Variables,
+  faults: Faults,
+): Rendezvous | null {
   if (given.rendezvous === undefined) return null
   const refuse = (why: string) => {
     faults.add('usage', `${flag('rendezvous')} ${why}`)

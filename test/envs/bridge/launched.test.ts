@@ -50,7 +50,7 @@ test('modules from outside, files in arguments and a network keep their meaning'
   const task = await taskOf({ ...settings, networkModule: { file: join(root, 'work/model.ts'), version: '' } }, join(root, 'run'))
   const inWork = ['layers.ts', 'model.ts', 'sim/courier.py', 'sim/helper.py', 'sim/stops.csv', 'sim/tariff.py']
   assert.deepEqual([...task.paths.keys()].sort(), ['data/levels.txt', ...inWork.map((name) => `work/${name}`)])
-  const { network, ...second } = task.flags(1, undefined, true)
+  const { network, ...second } = task.flags(undefined, true)
   assert.equal(network, './model.ts')
 
   for (const [name, path] of task.paths) cpSync(path, join(root, 'host', name))
@@ -60,6 +60,6 @@ test('modules from outside, files in arguments and a network keep their meaning'
   const printed = JSON.parse(execFileSync(process.execPath, dryRun, there))
   const options = settings.environmentOptions
   assert.deepEqual(printed.manifest.environment.files.digests, listFiles(findEnvironment(id, options), options, settings)!.files.digests)
-  assert.deepEqual(printed.manifest.environment.options, { ...manifestOptions(id, options), port: '{index+5200}' })
+  assert.deepEqual(printed.manifest.environment.options, manifestOptions(id, options))
   assert.deepEqual([printed.settings.until, printed.settings.threshold], [{ kind: 'solved', minutes: 5 }, 0.9])
 })

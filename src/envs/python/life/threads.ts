@@ -28,9 +28,15 @@ interface Shared {
   readonly chain: readonly Int32Array[]
   /** For each index, 1 + the id of the thread that holds it, or 0 if the index is free. */
   readonly owners: Int32Array
+  /** One word with the lowest index that the peer of this thread may use. */
+  first: Int32Array
 }
 
-const shared = (getEnvironmentData(KEY) as Shared | undefined) ?? { chain: [sharedWords(WORDS)], owners: sharedWords(INDICES_MAX) }
+const shared = (getEnvironmentData(KEY) as Shared | undefined) ?? {
+  chain: [sharedWords(WORDS)],
+  owners: sharedWords(INDICES_MAX),
+  first: sharedWords(1),
+}
 const own = shared.chain[0]!
 const started = new Map<Worker, Int32Array>()
 
@@ -128,9 +134,24 @@ export function moved(): void {
   for (const words of shared.chain) Atomics.add(words, PROGRESS, 1)
 }
 
-/** Claims the lowest index that no other instance in this process holds. Throws `option` if all are taken. */
+/** Lets this thread, and the threads that it starts from now on, have a first index of their own. This is for the thread of a further peer. */
+export function numberApart(): void {
+  shared.first = sharedWords(1)
+}
+
+/** Sets the lowest index for all threads of this thread's peer. */
+export function numberFrom(first: number): void {
+  Atomics.store(shared.first, 0, first)
+}
+
+export function firstIndex(): number {
+  return Atomics.load(shared.first, 0)
+}
+
+/** Claims the lowest index from `firstIndex` on that no other instance in this process holds. Throws `option` if all are taken. */
 export function claimIndex(): number {
-  for (let index = 0; index < INDICES_MAX; index++) if (Atomics.compareExchange(shared.owners, index, 0, threadId + 1) === 0) return index
+  for (let index = firstIndex(); index < INDICES_MAX; index++)
+    if (Atomics.compareExchange(shared.owners, index, 0, threadId + 1) === 0) return index
   const message = `{index} numbers at most ${INDICES_MAX.toLocaleString('en-US')} instances at once; use fewer with ${assignment('environments', 'N')}.`
   throw new GrapevineError('option', 'local', message)
 }

@@ -4,7 +4,7 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { nearest } from '../../../util/nearest.ts'
 import { quotedProgram } from '../../../util/shell/quoted.ts'
 import { userShell } from '../../../util/shell/user-shell.ts'
-import { ONE_INSTANCE_HINT } from '../../indexed.ts'
+import { oneInstanceHint } from '../../indexed.ts'
 import { tooManyRows } from '../../max-rows.ts'
 import { pettingZooMeant } from '../../pettingzoo-names.ts'
 import { gymnasiumId, namedSource } from '../../source.ts'
@@ -59,7 +59,7 @@ export function ending(status: number | null, signal: string | null, stderr: str
  * Converts a refusal, the code and details with which the Python process says why it cannot use an environment, to an error. `words` is the
  * user's name for the environment.
  */
-export function refused(words: string, python: string, refusal: unknown): GrapevineError {
+export function refused(words: string, python: string, refusal: unknown, isIndexed = false): GrapevineError {
   const said = (refusal ?? {}) as Readonly<Record<string, unknown>>
   const fail = (code: string, message: string, data: Readonly<Record<string, unknown>> = {}) =>
     new GrapevineError(code, 'local', message, {
@@ -158,7 +158,7 @@ export function refused(words: string, python: string, refusal: unknown): Grapev
     case 'faults':
       return fail(
         'environment_failed',
-        `${words} is given up because it failed ${said.times} times in a row without a whole episode, at last because it ${said.reason}; ${IN_USE.test(String(said.reason)) ? `its instances need the same address, so ${ONE_INSTANCE_HINT}` : 'correct the environment'}.`,
+        `${words} is given up because it failed ${said.times} times in a row without a whole episode, at last because it ${said.reason}; ${IN_USE.test(String(said.reason)) ? `its instances need the same address, so ${oneInstanceHint(isIndexed)}` : 'correct the environment'}.`,
         { stillSteps: said.stillSteps === true },
       )
     case 'rows':

@@ -80,7 +80,7 @@ export function threadedVector(module: OwnModule, { id, count, options, masked, 
       threads.push(host.thread)
       shares.push({ worker: new Connection(host, givingUp(module), faults), from, to })
     }
-    return new WorkerVector(new Threads(id, shares, created(id, shares), pulse, close))
+    return new WorkerVector(new Threads(id, shares, created(id, shares, hasIndex(options)), pulse, close))
   } catch (error) {
     close()
     throw error
@@ -96,12 +96,12 @@ function givingUp({ file }: OwnModule): GiveUp {
   }
 }
 
-function created(id: string, shares: readonly Share[]): Created[] {
+function created(id: string, shares: readonly Share[], isIndexed: boolean): Created[] {
   const made: Created[] = []
   try {
     return answersOf(shares, made)
   } catch (error) {
-    throw made.length === 0 || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`)
+    throw made.length === 0 || error instanceof GrapevineError ? error : besideOthers(id, `threw "${messageOf(error)}"`, isIndexed)
   }
 }
 
