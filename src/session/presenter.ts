@@ -83,8 +83,13 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     return status === null ? undefined : namesIn(status)(peer)
   }
   /** Whether the event only says that a peer has arrived, which the table of launched peers already shows. */
-  const isInTable = (event: PeerEvent) =>
-    (event.event === 'served' || (event.event === 'peer' && event.state === 'alive')) && (options.launched?.().length ?? 0) > 0
+  const isInTable = (event: PeerEvent) => {
+    const peer = event.event === 'served' ? event.peer : event.event === 'peer' && event.state === 'alive' ? event.id : null
+    if (peer === null) return false
+    // A launched peer joins before its host reports its id, and is served before its name is known.
+    const mayBe = ({ id, name, state }: HostRow) => id === peer || (id === null && state === 'starting' && (nameOf(peer) ?? name) === name)
+    return options.launched?.().some(mayBe) === true
+  }
   const showLine = (event: PeerEvent) => {
     const line = eventLine(event, nameOf)
     if (line !== null && !options.quiet && !isInTable(event))
