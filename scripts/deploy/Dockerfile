@@ -12,7 +12,7 @@ RUN npm ci
 FROM node:22-slim
 WORKDIR /app
 COPY --from=build /source/dist ./
-RUN mkdir /data && chown node /data
+RUN mkdir /data /key && chown node /data /key
 USER node
 VOLUME /data
 STOPSIGNAL SIGTERM

@@ -4,6 +4,7 @@
 #   kubectl create secret generic grapevine --from-file=swarm.key
 #   kubectl apply -f scripts/deploy/kubernetes-job.yaml
 #
+# The peers trust each other because they share that key.
 # `--rendezvous auto` means pod 0, so the Job, its Service and the pods' subdomain must have one name.
 apiVersion: v1
 kind: Service

@@ -25,10 +25,18 @@ test('the containers start with the machine, each goes on with its run, and no j
   const { services, networks } = parse(read('compose.yaml'), { merge: true })
   const { subnet, ip_range: range } = networks.swarm.ipam.config[0]
   assert.deepEqual([subnet, range, services.founder.networks.swarm.ipv4_address], ['172.30.0.0/24', '172.30.0.128/25', '172.30.0.10'])
-  for (const { restart, command } of Object.values(services) as { restart: string; command: string }[]) {
+  for (const { restart, command } of [services.founder, services.second, services.third] as { restart: string; command: string }[]) {
     assert.equal(restart, 'unless-stopped')
     assert.match(command, / --continue /)
   }
+})
+
+test('every service and job takes a swarm key from a file, so that its peers trust each other', () => {
+  const { founder, second, third } = parse(read('compose.yaml'), { merge: true }).services
+  const { args } = parseAllDocuments(read('kubernetes-job.yaml')).at(-1)!.toJS().spec.template.spec.containers[0]
+  const unit = /^ExecStart=.*$/m.exec(read('grapevine.service'))![0]
+  for (const command of [founder.command, second.command, third.command, args.join(' '), unit])
+    assert.match(command, / --swarm-key[ =]\/[\w/]+\/swarm\.key /)
 })
 
 test('neither the job nor its step ends with a failed node', () => {
