@@ -5,6 +5,7 @@ import { watchAbsurdValues } from './absurd-values.ts'
 import { watchCompany } from './company.ts'
 import { watchEnvironmentHints } from './environment-hints.ts'
 import { warnOfEnvironment } from './environment-warnings.ts'
+import { watchGuest } from './guest-note.ts'
 import { warnOfEngine, warnOfReplay, watchActors, watchReturns } from './learner-warnings.ts'
 import { watchLine } from './line-warning.ts'
 import { watchLearning } from './not-learning.ts'
@@ -27,6 +28,7 @@ export function watchSwarm(running: Running, known: number): void {
   const watched = { ...running, known, manifest: peer.run.manifest, clock: ports.clock, alive: () => peer.alive }
   closers.push(watchLine(ports.network, systemClock, () => running.status().counters.eventLoopLagMs ?? 0, emit))
   closers.push(watchCompany(watched))
+  closers.push(watchGuest(peer, emit))
   closers.push(watchSize(watched))
   closers.push(watchLearning(peer, watched))
   closers.push(watchAbsurdValues(peer.run.learner, running))

@@ -62,7 +62,7 @@ export interface PeerFlags {
   readonly exclude?: string | readonly string[]
   /** Where to keep key and state (~/.grapevine/default). */
   readonly dataDir?: string
-  /** What trusted peers call this one (the host's name and the id's end). */
+  /** What other peers call this one (the host's name and the id's end). */
   readonly peerName?: string
   /** Address to listen on; repeatable (127.0.0.1:0). */
   readonly listen?: string | readonly string[]

@@ -8,6 +8,12 @@ import type { Contribution, RunSummary } from '../ports/summary.ts'
 
 export type PeerState = 'connecting' | 'alive' | 'silent' | 'left' | 'banned'
 
+/** Why a peer could not join. `code` may be that peer's own claim, and `reason` says in words what happened and what to do. */
+export interface JoinFailure {
+  readonly code: string
+  readonly reason: string
+}
+
 /**
  * Which peers a peer trusts. `invited`: those that prove that they know the run's secret. `none`: no one, because the peer does not have
  * the secret itself.
@@ -70,7 +76,8 @@ export type PeerEvent =
    */
   | { readonly event: 'caught_up'; readonly from: string; readonly version: number; readonly before: number; readonly kept: string }
   | { readonly event: 'served'; readonly peer: string; readonly version: number; readonly digest: string }
-  | { readonly event: 'peer'; readonly id: string; readonly state: PeerState }
+  /** `notJoined` is set if the state is `left`, and the peer had not taken part since it connected. */
+  | { readonly event: 'peer'; readonly id: string; readonly state: PeerState; readonly notJoined?: true }
   | ({
       readonly event: 'stats'
       readonly steps: number
@@ -260,11 +267,13 @@ export interface PeerStatus extends InfoMetrics {
   readonly reachable: boolean | null
   readonly peers: readonly {
     readonly id: string
-    /** The peer's name, which is unique in this list. Absent if the peer is untrusted or gave none. */
+    /** The peer's name, which is unique in this list. Absent if the peer gave none. An untrusted peer's name is only its claim. */
     readonly name?: string
     /** Whether the local peer trusts the listed peer. This is unrelated to the score `trust`. */
     readonly trusted?: boolean
     readonly state: PeerState
+    /** Set if the peer's last attempt to join failed. Its `state` is then `left`. */
+    readonly joinFailure?: JoinFailure
     readonly steps: number | null
     readonly returnMean: number | null
     /** `stepsPerSecond`, `paused` and `mixedBytes` are absent from the status of older daemons. */

@@ -28,11 +28,12 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   const names = peer.membership.names()
   const peerName = names.get(ports.network.id)
   const [gain, trainingSeconds = null] = [peer.gain.now(), peer.overview?.seconds]
-  const peers = peer.authors.values().map((author) => ({
+  const peers = peer.authors.listed().map((author) => ({
     id: author.id,
     ...(names.has(author.id) ? { name: names.get(author.id)! } : {}),
     trusted: peer.trusted.has(author.id),
     state: author.state,
+    ...(author.joinFailure && { joinFailure: author.joinFailure }),
     steps: author.beacon && author.steps,
     returnMean: author.beacon?.returnMean ?? null,
     stepsPerSecond: speedOf(author),

@@ -80,6 +80,9 @@ export interface Channel {
   send(peer: PeerId, bytes: Uint8Array): void
 }
 
+/** Why a peer was turned away: the allow-list lacks it, its major version differs, or a connected peer has the same identity. */
+export type TurnedAway = 'not_allowed' | 'protocol_version' | 'same_identity'
+
 export type PeerChange = { readonly id: PeerId; readonly state: 'connected' | 'disconnected' }
 
 /**
@@ -162,6 +165,8 @@ export interface Network {
   peers(): readonly RemotePeer[]
   /** The returned function unsubscribes. */
   onPeer(listener: (change: PeerChange) => void): () => void
+  /** Reports each peer that dials this one and is turned away. The returned function unsubscribes. Absent if the network admits all. */
+  onTurnedAway?(listener: (peer: PeerId, why: TurnedAway) => void): () => void
   counters(): NetworkCounters
   /**
    * Whether other peers can dial us directly, according to those that tried, or null if none has tried yet. Absent if every peer is always

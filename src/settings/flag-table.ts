@@ -117,7 +117,7 @@ export const LOCAL_FLAGS = {
   'peer-name': {
     value: '<text>',
     type: 'name',
-    help: 'what trusted peers call this one',
+    help: 'what other peers call this one',
     otherwise: "the host's name and the id's end",
     combined: true,
   },

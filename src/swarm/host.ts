@@ -24,6 +24,7 @@ import type {
   RequestHandler,
   RequestOptions,
   ServeOptions,
+  TurnedAway,
   Validator,
 } from '../ports/network.ts'
 import type { Random } from '../ports/random.ts'
@@ -74,6 +75,8 @@ export interface SwarmOptions {
    * admitted.
    */
   readonly admits?: (peer: PeerId) => boolean
+  /** Whether the user has banned a peer. Such a peer is turned away without a report. */
+  readonly isBanned?: (peer: PeerId) => boolean
   readonly clock: Clock
   readonly random: Random
   readonly log: Log
@@ -99,6 +102,7 @@ class Swarm implements Network {
   readonly #meetings: Meetings
   readonly #room = new Room()
   readonly #listeners = new Set<(change: PeerChange) => void>()
+  readonly #turnedAwayListeners = new Set<(peer: PeerId, why: TurnedAway) => void>()
   readonly #stopping = new AbortController()
   #started: Promise<void> | null = null
   #stopped: Promise<void> | null = null
@@ -207,6 +211,15 @@ class Swarm implements Network {
     return () => this.#listeners.delete(listener)
   }
 
+  onTurnedAway(listener: (peer: PeerId, why: TurnedAway) => void): () => void {
+    this.#turnedAwayListeners.add(listener)
+    return () => this.#turnedAwayListeners.delete(listener)
+  }
+
+  #turnedAway(peer: PeerId, why: TurnedAway): void {
+    if (this.#options.isBanned?.(peer) !== true) for (const listener of this.#turnedAwayListeners) listener(peer, why)
+  }
+
   counters(): NetworkCounters {
     return this.#tcp.counters()
   }
@@ -241,6 +254,7 @@ class Swarm implements Network {
       admits,
       clock,
       refused: (code) => this.#refusals.add(code),
+      onUnwelcome: (peer) => this.#turnedAway(peer, 'not_allowed'),
       listen,
       announce,
       transport: (components) => this.#tcp.transport(components),
@@ -262,6 +276,7 @@ class Swarm implements Network {
       log,
       stopping,
       listeners: this.#listeners,
+      onTurnedAway: (peer, why) => this.#turnedAway(peer, why),
       onAdmitted: (connection, result) => {
         this.#traversal.admitted(connection, result)
         this.#room.came(node.getConnections().length)

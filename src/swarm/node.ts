@@ -42,6 +42,8 @@ export interface NodeParts extends Relaying {
   readonly clock: Clock
   /** Called with a code for every connection that is refused, or closed because of invalid data. */
   readonly refused: (code: string) => void
+  /** Called for each peer that dials this one and that `admits` rejects. */
+  readonly onUnwelcome: (peer: string) => void
   readonly listen: readonly string[]
   readonly announce: readonly string[]
   readonly transport: (components: TCPComponents) => Transport
@@ -64,6 +66,7 @@ export async function createNode(parts: NodeParts): Promise<Node> {
   const denyInbound = (peer: PeerId) => {
     const denied = isUnwelcome(peer)
     if (denied) parts.refused(isOther(peer) ? 'other_identity' : 'not_admitted')
+    if (denied && !isOther(peer)) parts.onUnwelcome(peer.toString())
     return denied
   }
   const denyOutbound = (peer: PeerId) => {

@@ -4,7 +4,7 @@
  *
  * The proof is an HMAC-SHA-256, keyed with the secret, over the run id, the author's peer id and all fields. It therefore cannot be reused
  * by another peer or in another run. Unless the author trusts all peers, the name is encrypted with a key stream derived from the secret
- * and the proof (the SIV construction of RFC 5297); such an author sends no name if it has no secret.
+ * and the proof (the SIV construction of RFC 5297); an author without a secret sends its name as it is.
  *
  * Layout, little-endian: flags (1 byte), incarnation (8), proof (32), name (PEER_NAME_BYTES of UTF-8, padded with zeros). Unknown flags and
  * trailing bytes are ignored.
@@ -50,7 +50,7 @@ export function encodeCredential({ incarnation, trustsAll, name }: Credential, s
   head.u8((secret === null ? 0 : HAS_PROOF) | (trustsAll ? TRUSTS_ALL : 0))
   head.u53(incarnation)
   const padded = new Uint8Array(PEER_NAME_BYTES)
-  if (secret !== null || trustsAll) padded.set(utf8(printableName(name ?? '') ?? ''))
+  padded.set(utf8(printableName(name ?? '') ?? ''))
   if (secret === null) return joined([head.bytes, new Uint8Array(SHA256_BYTES), padded])
   const proof = proofOf(secret, scope, head.bytes, padded)
   return joined([head.bytes, proof, trustsAll ? padded : crypt(secret, proof, padded)])
@@ -64,10 +64,11 @@ export function decodeCredential(bytes: Uint8Array, scope: CredentialScope): Cre
   const claimed = reader.bytes(SHA256_BYTES)
   const sent = reader.bytes(PEER_NAME_BYTES)
   const trustsAll = (flags & TRUSTS_ALL) !== 0
-  const secret = (flags & HAS_PROOF) === 0 ? null : scope.secret
+  const hasProof = (flags & HAS_PROOF) !== 0
+  const secret = hasProof ? scope.secret : null
   const padded = secret === null || trustsAll ? sent : crypt(secret, claimed, sent)
   const isRight = secret !== null && isSame(claimed, proofOf(secret, scope, bytes.subarray(0, HEAD_BYTES), padded))
-  const name = isRight || trustsAll ? printableName(new TextDecoder().decode(padded)) : null
+  const name = isRight || trustsAll || !hasProof ? printableName(new TextDecoder().decode(padded)) : null
   return { incarnation, trustsAll, name, proof: isRight ? 'right' : secret === null ? 'none' : 'wrong' }
 }
 

@@ -20,6 +20,9 @@ export const STATE_PROTOCOL = `/grapevine/state/${PROTOCOL_VERSION[0]}`
  */
 export const CREDENTIAL_PROTOCOL = `/grapevine/credential/${PROTOCOL_VERSION[0]}`
 
+/** Tells a peer why this one could not join: see join-report.ts. The name has no run id, because the joiner may have expected another run. */
+export const JOIN_REPORT_PROTOCOL = `/grapevine/join-report/${PROTOCOL_VERSION[0]}`
+
 /**
  * Asks how long a run has been training, which a peer must know if the schedules end after a set time. The request is one byte, which is
  * ignored. The response is the milliseconds in 8 bytes, little-endian.

@@ -47,7 +47,7 @@ test('peers with the secret share transitions; a bare address, a wrong secret an
     const { experienceIn = 0, experienceOut = 0 } = guest.peer.counters()
     assert.deepEqual([experienceIn, experienceOut, guest.peer.trusted.alive(), guest.peer.cooperation().reason], [0, 0, [], 'untrusted'])
     assert.ok(guest.of('mix').length > 0 && a.peer.authors.get(guest.network.id)!.mixes > 0)
-    assert.deepEqual([statusOf(guest).peers.flatMap(({ name }) => name ?? []), guest.of('refused')], [[], []])
+    assert.deepEqual([statusOf(guest).peers.find(({ id }) => id === a.network.id)!.name, guest.of('refused')], [undefined, []])
   }
   assert.deepEqual([a, ...guests].map(codesOf), [['wrong_secret'], ['collects_alone'], ['wrong_secret', 'wrong_secret'], []])
 
@@ -62,8 +62,8 @@ test('peers with the secret share transitions; a bare address, a wrong secret an
   const status = statusOf(a)
   const named = (peer: VirtualPeer) => `lab-${peer.network.id.slice(-4)}`
   assert.deepEqual(
-    [status.peerName, status.trusts, status.peers.filter(({ trusted, name }) => trusted || name !== undefined).map(({ name }) => name)],
-    [named(a), 'invited', [named(b)]],
+    [status.peerName, status.trusts, status.peers.flatMap(({ name }) => name ?? []).sort()],
+    [named(a), 'invited', ['bare', 'eager', named(b)]],
   )
   assert.match(status.cooperation!, /^trusted peers share transitions, because/)
   assert.equal(status.way, 'rollouts')

@@ -41,6 +41,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     // Starting, joining, killing and resuming
     'e2e/cli/daemon',
     'e2e/invite',
+    'e2e/failed-join',
     'e2e/index-blocks',
     'e2e/resume',
     'e2e/required-option',

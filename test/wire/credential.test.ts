@@ -26,10 +26,10 @@ test('it proves nothing for another peer, in another run, under another secret, 
     assert.notEqual(decodeCredential(bytes.with(at, bytes[at]! ^ 4), scope).proof, 'right', `byte ${at}`)
 })
 
-test('a peer that trusts all tells everybody its name, and one that trusts none tells nobody', () => {
+test('a peer that trusts all tells everybody its name, and so does one without the secret', () => {
   const reader = { ...scope, secret: null }
   assert.equal(decodeCredential(encodeCredential({ ...credential, trustsAll: true }, scope), reader).name, 'gpu-1')
-  assert.ok(!Buffer.from(encodeCredential(credential, reader)).includes('gpu-1'))
+  assert.deepEqual(decodeCredential(encodeCredential(credential, reader), scope), { ...credential, proof: 'none' })
 })
 
 test('a name arrives as at most 64 printable characters, whatever was sent', () => {

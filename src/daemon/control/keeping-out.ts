@@ -19,7 +19,7 @@ export function listPeers({ peer, network, bans }: AccessControl): readonly Peer
   const connected = new Map(network.peers().map(({ id, addresses }) => [id, addresses]))
   const banned = new Map(bans.list().map(({ peer: id, ...ban }) => [id, ban]))
   const names = peer.membership.names()
-  const authors = new Map(peer.authors.values().map((author) => [author.id, author]))
+  const authors = new Map(peer.authors.listed().map((author) => [author.id, author]))
   return [...new Set([...authors.keys(), ...banned.keys()])].map((id) => {
     const author = authors.get(id)
     return {
@@ -27,6 +27,7 @@ export function listPeers({ peer, network, bans }: AccessControl): readonly Peer
       name: (author && names.get(id)) ?? null,
       trusted: peer.trusted.has(id) && !banned.has(id),
       state: banned.has(id) ? 'banned' : author!.state,
+      ...(author?.joinFailure && !banned.has(id) && { joinFailure: author.joinFailure }),
       addresses: (author && connected.get(id)) ?? author?.beacon?.addresses ?? [],
       steps: author?.beacon?.steps ?? null,
       returnMean: author?.beacon?.returnMean ?? null,

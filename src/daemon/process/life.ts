@@ -24,6 +24,8 @@ export class Life {
   readonly #leaving = new AbortController()
   /** The first fatal error, with which `finished` will reject. */
   failure: { readonly error: unknown } | null = null
+  /** The error that ended the start, which the clean-up steps can read. Null if the start was interrupted or has not failed. */
+  startFailure: { readonly error: unknown } | null = null
 
   constructor(clock: Clock, log: Log) {
     this.#clock = clock
@@ -60,6 +62,7 @@ export class Life {
     try {
       await open(this.#leaving.signal)
     } catch (error) {
+      if (!this.#leaving.signal.aborted) this.startFailure = { error }
       await this.closers.close()
       // After an interruption, report the interruption and not the error that it caused.
       const reason = this.#leaving.signal.aborted ? this.#leaving.signal.reason : error

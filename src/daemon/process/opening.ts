@@ -4,6 +4,7 @@
  */
 
 import type { PeerEvent } from '../../observe/events.ts'
+import { reportFailedJoin } from '../../peer/joining/report.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { type DataFolder, openDataFolder, requireFolder } from '../../platform/node/data-folder.ts'
@@ -81,11 +82,15 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const limitBytes = settings.memoryLimitBytes ?? defaultMemoryLimit()
   life.closers.push(watchMemory(limitBytes, (usedBytes) => opener.fail(outOfMemory(usedBytes, limitBytes), 'out of memory')))
   const admits = (peer: PeerId) => (allowed === null || allowed.has(peer)) && !bans.has(peer)
+  const isBanned = (peer: PeerId) => bans.has(peer)
   const tabs = settings.browsers ? await serveTabs() : null
   const web = tabs?.door ?? null
-  const network = createSwarm({ identitySeed, listen, announce, mdns, relay, upnp, web, swarmKey, admits, log, random, clock })
+  const network = createSwarm({ identitySeed, listen, announce, mdns, relay, upnp, web, swarmKey, admits, isBanned, log, random, clock })
   life.closers.push(() => tabs?.close())
   life.closers.push(() => network.stop())
+  life.closers.push(async () => {
+    if (life.startFailure !== null) await reportFailedJoin(network, life.startFailure.error, settings.peerName ?? null)
+  })
   const link = opener.link ?? (await reachProgram(opener))
   const workers = threadWorkers(
     link === null || program === null

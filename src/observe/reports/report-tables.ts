@@ -191,7 +191,7 @@ function messageOf(event: PeerEvent, peers: PeerCurves): string {
     case 'refused':
       return `a message of ${labelOf(event.peer, peers)}: ${event.code}`
     case 'peer':
-      return `peer ${labelOf(event.id, peers)} is ${event.state}`
+      return `peer ${labelOf(event.id, peers)} ${event.notJoined ? 'did not join' : `is ${event.state}`}`
     case 'joined':
     case 'caught_up':
       return `took over the weights of ${labelOf(event.from, peers)} at version ${count(event.version)}`

@@ -1,16 +1,17 @@
 /** The terminal output of `grapevine peers`: the known peers, their state, why their messages were refused, and the bans. */
 
-import type { PeerState } from '../events.ts'
+import type { JoinFailure, PeerState } from '../events.ts'
 import { count, duration, mean, terminalSafe } from '../format.ts'
 import { bestAddress } from './addresses-text.ts'
-import { nameColumns, table } from './status-text.ts'
+import { nameColumns, stateOf, table } from './status-text.ts'
 
 export interface PeerRow {
   readonly id: string
-  /** Null if the peer is untrusted or gave no name. Older daemons report neither this nor `trusted`. */
+  /** Null if the peer gave no name. Older daemons report neither this nor `trusted`. */
   readonly name?: string | null
   readonly trusted?: boolean
   readonly state: PeerState
+  readonly joinFailure?: JoinFailure
   /** The addresses at which the peer is connected, or that it announced. */
   readonly addresses: readonly string[]
   readonly steps: number | null
@@ -29,7 +30,7 @@ export function peersText(rows: readonly PeerRow[], unixSeconds: number): string
   const body = rows.map((row, i) => [
     row.id,
     ...names[i]!,
-    row.state,
+    stateOf(row),
     count(row.steps),
     mean(row.returnMean),
     count(row.mixes),
@@ -38,10 +39,13 @@ export function peersText(rows: readonly PeerRow[], unixSeconds: number): string
       .join(', ') || '-',
     terminalSafe(withoutPeer(bestAddress(row.addresses) ?? '-')),
   ])
-  const bans = rows.flatMap(({ id, ban }) => (ban === null ? [] : [banLine(id, ban, unixSeconds)]))
+  const notes = rows.flatMap(({ id, ban, joinFailure }) => {
+    if (ban !== null) return [banLine(id, ban, unixSeconds)]
+    return joinFailure === undefined ? [] : [`${id} could not join: ${terminalSafe(joinFailure.reason)}`]
+  })
   return [
     ...table([head, ...body], [false, ...named.map(() => false), false, true, true, true, false, false]),
-    ...(bans.length === 0 ? [] : ['', ...bans]),
+    ...(notes.length === 0 ? [] : ['', ...notes]),
   ]
 }
 

@@ -127,7 +127,12 @@ function peerTable(status: PeerStatus): string[] {
 }
 
 /** The peer's state, with `observing` instead of `alive` for a peer that only follows the run. */
-export function stateOf({ state, observing }: PeerStatus['peers'][number]): string {
+export function stateOf({
+  state,
+  observing,
+  joinFailure,
+}: Pick<PeerStatus['peers'][number], 'state' | 'observing' | 'joinFailure'>): string {
+  if (state === 'left' && joinFailure !== undefined) return 'not joined'
   return observing === true && state === 'alive' ? 'observing' : state
 }
 
@@ -136,8 +141,9 @@ export function trust(peer: PeerStatus['peers'][number]): string {
   return `${peer.trust.toFixed(2)}${peer.muted ? ' muted' : ''}`
 }
 
-/** The reasons why the peer's messages were refused, with their counts. */
+/** Why the peer could not join, or else the reasons why its messages were refused, with their counts. */
 export function causes(peer: PeerStatus['peers'][number]): string {
+  if (peer.joinFailure !== undefined) return terminalSafe(peer.joinFailure.reason)
   return Object.entries(peer.causes)
     .map(([code, times]) => `${code} ${count(times)}`)
     .join(', ')

@@ -192,7 +192,9 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
     case 'served':
       return `gave the weights to ${nameOf(event.peer) === undefined ? 'a joining peer' : `peer ${terminalSafe(nameOf(event.peer)!)}`}`
     case 'peer':
-      return event.state === 'connecting' ? null : `peer ${peerLabel({ id: event.id, name: nameOf(event.id) })} ${PEER_STATES[event.state]}`
+      // The warning `join_failed` speaks of a peer that could not join.
+      if (event.state === 'connecting' || event.notJoined) return null
+      return `peer ${peerLabel({ id: event.id, name: nameOf(event.id) })} ${PEER_STATES[event.state]}`
     case 'copy':
       return copyText(event, nameOf)
     case 'host':

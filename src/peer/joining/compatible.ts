@@ -108,11 +108,12 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     throw cannotJoin(
       'environment',
       `environment ${id} is not registered here (a custom environment needs ${flag('env', 'MODULE')})${command}`,
+      'environment_missing',
     )
   }
   if (sourceOf(id).inPython) checkBridged(manifest, settings, stored)
   const fault = ofEnvironment(() => environmentFault(manifest, environment, settings, stored))
-  if (fault !== null) throw cannotJoin('environment', fault)
+  if (fault !== null) throw cannotJoin('environment', fault.reason, fault.isInFiles ? 'environment_files' : undefined)
   return environment
 }
 
@@ -126,6 +127,7 @@ function checkExperience(manifest: Manifest, trust: boolean): void {
     throw cannotJoin(
       'experience',
       `every peer of it decides what the others learn from (${flag('share-experience', 'all')}); join with the invite token that grapevine invite prints, or if you know them all, add ${flag('trust', true)}`,
+      'trust',
     )
   if (fault !== null) throw cannotJoin('experience', `its experience cannot be shared here: ${fault.replace(/\.$/, '')}`)
 }
@@ -141,13 +143,14 @@ function checkBridged({ environment }: Manifest, settings: Own, stored: boolean)
     if (!(error instanceof GrapevineError && error.code === 'unnamed')) throw cannotJoin('environment', reason)
     const who = stored ? 'name it again' : 'if you have it, and trust it, name it yourself'
     const flags = namingFlags(error, stored && settings.dataDir !== null ? [settings.dataDir] : [])
-    throw cannotJoin('environment', `${reason}; ${who}: ${againWith(settings, flags)}`)
+    throw cannotJoin('environment', `${reason}; ${who}: ${againWith(settings, flags)}`, 'python')
   }
   if (allowPython || stored) return
   const { id } = environment
   throw cannotJoin(
     'environment',
     `environment ${id} runs in Python, which a run of others may start here only with ${flag('allow-python', true)}`,
+    'python',
   )
 }
 
@@ -189,11 +192,11 @@ function checkNetwork(manifest: Manifest, settings: Own, stored: boolean): void 
 
 function checkMemory(manifest: RunManifest, settings: Own, stored: boolean): void {
   const fault = memoryFault(manifest, settings, stored)
-  if (fault !== null) throw cannotJoin('network', fault)
+  if (fault !== null) throw cannotJoin('network', fault, 'memory')
 }
 
 /** Runs `check`, and turns anything that it throws into `cannot_join` for the environment. */
-function ofEnvironment(check: () => string | null): string | null {
+function ofEnvironment<Fault>(check: () => Fault): Fault {
   try {
     return check()
   } catch (error) {

@@ -309,7 +309,7 @@ function checkFits(manifest: Manifest, settings: PeerSettings, { workers }: Peer
   const misfit = settings.observe ? null : whyTooLarge(manifest, settings, workers.memoryBytes)
   if (misfit === null) return
   const advice = misfit.isOfPeer ? `; raise ${flag('max-memory')}, or join from a machine with more memory` : ''
-  throw cannotJoin('algorithm', `it ${misfit.reason}${advice}`)
+  throw cannotJoin('algorithm', `it ${misfit.reason}${advice}`, 'memory')
 }
 
 export function checkGoal({ until, threshold }: PeerSettings, environment: EnvironmentSpec | null): void {
@@ -325,5 +325,6 @@ async function checkInitial(manifest: Manifest, initial: Float32Array, ports: Pe
   throw cannotJoin(
     'initialDigest',
     `the initial weights have digest ${manifest.initialDigest.slice(0, 12)} there and ${digest.slice(0, 12)} here, so the two builds differ`,
+    'build',
   )
 }

@@ -128,3 +128,6 @@ export const CREATING_MS = 300_000
  * up to `longestMs`. After `attemptsAlone` failures in a row, the peer resumes averaging while it keeps trying.
  */
 export const CATCH_UP = { lookMs: 250, retryMs: 1_000, longestMs: 30_000, attemptsAlone: 5 }
+
+/** How long a peer that could not join waits for its report to arrive, in milliseconds. Its user waits that long for the error message. */
+export const JOIN_REPORT_MS = 2_000

@@ -89,6 +89,7 @@ function noProgram(task: string): GrapevineError {
   )
 }
 
-export function cannotJoin(field: string, reason: string): GrapevineError {
-  return new GrapevineError('cannot_join', 'local', `Cannot take part in this run: ${reason}.`, { field })
+/** `obstacle` is the code that the run's peers are told (report.ts), where `field` would say too little. */
+export function cannotJoin(field: string, reason: string, obstacle?: string): GrapevineError {
+  return new GrapevineError('cannot_join', 'local', `Cannot take part in this run: ${reason}.`, { field, ...(obstacle && { obstacle }) })
 }

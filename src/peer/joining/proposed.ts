@@ -37,7 +37,7 @@ export function requireProposed(manifest: RunManifest, proposed: ProposedRun, se
   const more = found.length > SHOWN_DIFFERENCES ? [`${found.length - SHOWN_DIFFERENCES} more differ`] : []
   const listed = [...found.slice(0, SHOWN_DIFFERENCES), ...more].join(', ')
   const message = `Cannot take part in the run at the rendezvous, which has other settings: ${listed}. Start every process with the same command, and give each job its own port.`
-  throw new GrapevineError('cannot_join', 'local', message, { field: found[0]!.split(' ')[0] })
+  throw new GrapevineError('cannot_join', 'local', message, { field: found[0]!.split(' ')[0], obstacle: 'settings' })
 }
 
 /**

@@ -21,11 +21,22 @@ import type { Manifest } from '../../wire/manifest.ts'
  */
 const REFUSED: readonly Difference['kind'][] = ['argument', 'padding', 'misfit', 'form', 'more masks', 'time limit']
 
+interface EnvironmentFault {
+  readonly reason: string
+  /** True if the files or the version differ, and false if the arguments or the spaces do. */
+  readonly isInFiles: boolean
+}
+
 /**
  * Returns null if the environments match, and otherwise a message with the difference and how to fix it. `stored` is true if the manifest
  * comes from this machine's data folder. Throws what `listFiles` and the environment throw.
  */
-export function environmentFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings, stored: boolean): string | null {
+export function environmentFault(
+  manifest: Manifest,
+  here: EnvironmentSpec,
+  settings: CommandSettings,
+  stored: boolean,
+): EnvironmentFault | null {
   const run = manifest.environment
   const fault = (changes: Partial<StatedEnvironment>, files: readonly string[] = []): string | null => {
     const clauses = clausesOf(differencesOf(run, { ...run, ...changes }), REFUSED)
@@ -40,10 +51,11 @@ export function environmentFault(manifest: Manifest, here: EnvironmentSpec, sett
   const compared = Object.entries(typed).filter(([name]) => !(name in rangesOf(typed)) && (name in run.options || !isDefault(name)))
   const given = comparableOptions(run.options, run.id, Object.fromEntries(compared))
   const files = Object.keys(given).flatMap((name) => (isDigest(given[name]) && given[name] !== run.options[name] ? `${typed[name]}` : []))
+  const found = (reason: string | null, isInFiles: boolean) => (reason === null ? null : { reason, isInFiles })
   return (
-    fault({ options: { ...run.options, ...given } }, files) ??
-    codeFault(manifest, here, settings, stored) ??
-    (run.spaces === undefined ? null : fault(probeSpaces(run.id, asTrained(run, optionsHere(run, typed)))))
+    found(fault({ options: { ...run.options, ...given } }, files), files.length > 0) ??
+    found(codeFault(manifest, here, settings, stored), true) ??
+    (run.spaces === undefined ? null : found(fault(probeSpaces(run.id, asTrained(run, optionsHere(run, typed)))), false))
   )
 }
 

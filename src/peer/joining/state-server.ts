@@ -62,6 +62,7 @@ export class StateServer {
     }
     switch (request.kind) {
       case 'manifest':
+        this.#noteJoiner(peer)
         // Send other peers' addresses now, because this peer may stop while the joiner builds its learner, before it asks for the weights.
         this.#introduce(peer, 'manifest')
         return this.#manifest(request.offset, request.length)
@@ -75,6 +76,11 @@ export class StateServer {
       case 'done':
         return this.#done(peer, request.body)
     }
+  }
+
+  #noteJoiner(peer: PeerId): void {
+    const author = this.#options.authors.get(peer)
+    if (author !== undefined) author.isJoining = true
   }
 
   /** Gives a joiner other peers' addresses, in case this peer stops a moment later. */

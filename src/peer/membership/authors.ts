@@ -3,7 +3,7 @@
  * frame (encoded weights) that is waiting to be averaged, and which of its messages were rejected. Memory is bounded: the least recently
  * heard peer is forgotten first, and the oldest waiting frame is dropped if there are too many.
  */
-import type { PeerState } from '../../observe/events.ts'
+import type { JoinFailure, PeerState } from '../../observe/events.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Moments, Normaliser } from '../../ports/replica.ts'
 import type { Beacon } from '../../wire/beacon.ts'
@@ -36,6 +36,12 @@ export interface Author {
   /** Change `state` and `beacon` only through `Authors.change`. */
   readonly state: PeerState
   heardAtMs: number
+  /** False until the peer has been alive or has sent a heartbeat. */
+  tookPart: boolean
+  /** True if the peer has asked for the manifest since it last connected, as a joiner does. */
+  isJoining: boolean
+  /** Why the peer's last attempt to join failed, or null if it did not. */
+  joinFailure: JoinFailure | null
   /**
    * The number of the peer's last accepted frame: its incarnation, which rises at each restart, and a sequence number. An honest peer never
    * reuses such a pair.
@@ -115,6 +121,9 @@ export class Authors {
         id,
         state: 'connecting',
         heardAtMs: nowMs,
+        tookPart: false,
+        isJoining: false,
+        joinFailure: null,
         frame: null,
         change: null,
         beacon: null,
@@ -152,6 +161,7 @@ export class Authors {
   change(author: Author, news: Partial<Pick<Author, 'state' | 'beacon'>>): void {
     const [wasPartner, wasAlive] = [isPartner(author), author.state === 'alive']
     Object.assign(author, news)
+    if (news.beacon || news.state === 'alive') Object.assign(author, { tookPart: true, joinFailure: null })
     if (news.beacon) author.steps = Math.max(author.steps, news.beacon.steps + (news.beacon.lostSteps ?? 0))
     // The peer may have been forgotten while its frame was being read.
     if (this.#byId.get(author.id) !== author) return
@@ -161,6 +171,12 @@ export class Authors {
     const place = placeAmong(this.#partnerIds, author.id)
     if (wasPartner) this.#partnerIds.splice(place, 1)
     else this.#partnerIds.splice(place, 0, author.id)
+  }
+
+  /** Forgets a peer that has gone without ever taking part. */
+  forgetStranger(id: PeerId): void {
+    const author = this.#byId.get(id)
+    if (author?.state === 'left' && !author.tookPart) this.#byId.delete(id)
   }
 
   /** Records an averaging step with this peer. */
@@ -240,6 +256,13 @@ export class Authors {
 
   values(): readonly Author[] {
     return [...this.#byId.values()]
+  }
+
+  /** The peers that a user should see. One that merely connected and disconnected is not among them. */
+  listed(): readonly Author[] {
+    return this.values().filter(
+      ({ state, tookPart, joinFailure, refusals }) => state !== 'left' || tookPart || joinFailure !== null || refusals.size > 0,
+    )
   }
 
   alive(): readonly Author[] {

@@ -232,3 +232,9 @@ export const BEHIND = {
    */
   followedPeriods: 2,
 }
+
+/** How many peers that could not join are listed. New identities cost nothing, so they must not crowd out the peers that train. */
+export const MAX_FAILED_JOINS = 16
+
+/** The rate of warnings about peers that could not join: a few friends at once, and then one a minute. */
+export const FAILED_JOIN_WARNINGS = { perSecond: 1 / 60, burst: 8 } as const

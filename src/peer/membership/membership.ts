@@ -16,9 +16,10 @@ import type { Author } from './authors.ts'
 import { Beacons, type BeaconsOptions } from './beacons.ts'
 import type { PeerContext } from './context.ts'
 import { Credentials, type OwnCredential } from './credentials.ts'
+import { FailedJoins } from './failed-joins.ts'
 import { GREETING_DELAY_MS } from './limits.ts'
 import { Missing } from './missing.ts'
-import { distinctNames } from './names.ts'
+import { distinctNames, withClaimedNames } from './names.ts'
 import { Redialler } from './redial.ts'
 import { Relayed } from './relayed.ts'
 
@@ -42,6 +43,7 @@ export class Membership {
   readonly beacons: Beacons
   readonly relayed: Relayed
   readonly #credentials: Credentials | null
+  readonly #failedJoins: FailedJoins
   /**
    * Handles missing-peer notices in runs with the partner rule `groups`, which is meant for large swarms. Null in other runs, where peers
    * of older versions may take part and would not understand the notices.
@@ -73,6 +75,7 @@ export class Membership {
       },
     })
     this.#credentials = options.credential === undefined ? null : new Credentials(options, options.credential)
+    this.#failedJoins = new FailedJoins({ ...options, onGone: (author) => this.beacons.setState(author, 'left') })
     this.relayed = new Relayed({ ...options, receive: (author, bytes) => void this.#receive(author, bytes, { overRelay: true }) })
   }
 
@@ -85,9 +88,11 @@ export class Membership {
     network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (author, bytes) => this.#receive(author, bytes))
     this.relayed.serve()
     this.#credentials?.subscribe()
-    const release = network.onPeer((change) => this.#onConnection(change))
+    const releases = [network.onPeer((change) => this.#onConnection(change)), this.#failedJoins.watch()]
     for (const { id } of network.peers()) this.#onConnection({ id, state: 'connected' })
-    return release
+    return () => {
+      for (const release of releases) release()
+    }
   }
 
   /** Starts the heartbeat and redial loops, which run until the peer stops. */
@@ -125,10 +130,16 @@ export class Membership {
     this.beacons.setState(author, 'banned')
   }
 
+  /** Whether this peer has the run's secret. */
+  get hasSecret(): boolean {
+    return this.#options.credential?.secret != null
+  }
+
   names(): ReadonlyMap<PeerId, string> {
     const { network, credential, authors, trusted } = this.#options
     const others = authors.values().map(({ id }) => [id, trusted.nameOf(id)] as const)
-    return distinctNames([[network.id, printableName(credential?.name ?? '')], ...others])
+    const claims = authors.values().map(({ id }) => [id, this.#failedJoins.nameOf(id) ?? trusted.claimedNameOf(id)] as const)
+    return withClaimedNames(distinctNames([[network.id, printableName(credential?.name ?? '')], ...others]), claims)
   }
 
   /** The addresses worth dialling: those that other peers announce, followed by those that this peer was given. */
@@ -142,13 +153,15 @@ export class Membership {
     const known = authors.get(id)
     if (state === 'disconnected') {
       onDisconnected(id)
-      // A remote peer that is still `connecting` never took part: it only read the manifest, or failed to join. A peer that did take part
-      // keeps its state, because gossip may still reach it.
-      if (known?.state === 'connecting') this.beacons.setState(known, 'left')
+      // A peer that is alive keeps its state, because gossip may still reach it.
+      if (known?.state !== 'connecting') return
+      if (known.isJoining && !known.tookPart) this.#failedJoins.observed(id, 'unexplained')
+      else this.beacons.setState(known, 'left')
       return
     }
     if (known?.state !== 'alive') {
-      authors.change(authors.hear(id, clock.now()), { state: 'connecting' })
+      const author = Object.assign(authors.hear(id, clock.now()), { isJoining: false, joinFailure: null })
+      authors.change(author, { state: 'connecting' })
       emit({ event: 'peer', id, state: 'connecting' })
     }
     if (this.#missing === null) this.beacons.greet()
@@ -180,11 +193,13 @@ export class Membership {
     return verdict
   }
 
-  #onState({ id }: Author, state: PeerState): void {
+  #onState({ id, tookPart, joinFailure }: Author, state: PeerState): void {
     const { emit, onAlive, trusted } = this.#options
-    emit({ event: 'peer', id, state })
+    const notJoined = state === 'left' && (!tookPart || joinFailure !== null)
+    emit({ event: 'peer', id, state, ...(notJoined && { notJoined }) })
     trusted.changed()
     if (state !== 'alive') return
+    this.#failedJoins.joined(id)
     this.#credentials?.repeat()
     onAlive()
   }

@@ -16,6 +16,10 @@ export function defaultName(machine: string, id: PeerId): string {
   return withId(machine.slice(0, MAX_PEER_NAME_LENGTH - 1 - ID_CHARACTERS), id)
 }
 
+export function isDefaultName(name: string, id: PeerId): boolean {
+  return name.endsWith(withId('', id))
+}
+
 function withId(name: string, id: PeerId): string {
   return `${name}-${id.slice(-ID_CHARACTERS)}`
 }
@@ -28,6 +32,24 @@ export function distinctNames(names: readonly (readonly [PeerId, string | null])
   const uses = new Map<string, number>()
   for (const [, name] of named) uses.set(name, (uses.get(name) ?? 0) + 1)
   return new Map(named.map(([id, name]) => [id, uses.get(name) === 1 ? name : withId(name, id)]))
+}
+
+/**
+ * Adds the names that untrusted peers claim to the `trusted` names. A claim never changes a trusted peer's name, and is dropped if it cannot
+ * be told from another name.
+ */
+export function withClaimedNames(
+  trusted: ReadonlyMap<PeerId, string>,
+  claims: readonly (readonly [PeerId, string | null])[],
+): ReadonlyMap<PeerId, string> {
+  const names = new Map(trusted)
+  const taken = new Set(trusted.values())
+  for (const [id, claimed] of distinctNames(claims.filter(([id]) => !trusted.has(id)))) {
+    const name = taken.has(claimed) ? withId(claimed, id) : claimed
+    if (!taken.has(name)) names.set(id, name)
+    taken.add(name)
+  }
+  return names
 }
 
 /** Replaces the id in each "peer ID" of `message` with that peer's name, if known. Ids in addresses and commands are left unchanged. */

@@ -100,7 +100,7 @@ export class TrustedPeers {
   }
 
   has(peer: PeerId): boolean {
-    return this.#proved.has(peer) || (this.all && !this.#isElsewhere(peer))
+    return this.#proved.has(peer) || (this.all && !this.#isElsewhere(peer) && !this.#hasNeverJoined(peer))
   }
 
   /**
@@ -129,6 +129,11 @@ export class TrustedPeers {
     return this.may(peer, 'give', 'name') ? (this.#trustOf(peer)?.name ?? null) : null
   }
 
+  /** The name that a peer has sent, whether or not it is trusted. */
+  claimedNameOf(peer: PeerId): string | null {
+    return this.#trustOf(peer)?.name ?? null
+  }
+
   /**
    * Records a peer's credential, unless one from the same or a later start (`incarnation`) of that peer is known. Returns whether it was
    * new.
@@ -153,6 +158,11 @@ export class TrustedPeers {
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
+  }
+
+  #hasNeverJoined(peer: PeerId): boolean {
+    const author = this.#authors.get(peer)
+    return author !== undefined && author.joinFailure !== null && !author.tookPart
   }
 
   #isElsewhere(peer: PeerId): boolean {

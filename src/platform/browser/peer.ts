@@ -13,6 +13,7 @@ import type { Observed } from '../../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
 import { exchangesOf } from '../../peer/averaging/exchange-graph.ts'
 import { joinRun } from '../../peer/joining/join.ts'
+import { reportFailedJoin } from '../../peer/joining/report.ts'
 import { Keeper } from '../../peer/keeper.ts'
 import { Peer } from '../../peer/peer.ts'
 import { learnerSettings, type PeerPorts } from '../../peer/run/run.ts'
@@ -115,7 +116,8 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   await network.start(signal)
   const kept = (await storage.list(CHECKPOINTS)).length > 0
   const back = kept ? await resumeInTab(invited, settings, ports, signal, warn) : null
-  const { run, joined: adopted } = back ?? (await joinRun(invited.addresses, settings, ports, signal, warn))
+  const giveUp = (error: unknown) => reportFailedJoin(network, error, null).then(() => Promise.reject(error))
+  const { run, joined: adopted } = back ?? (await joinRun(invited.addresses, settings, ports, signal, warn).catch(giveUp))
   const incarnation = await nextIncarnation(storage, clock.unixSeconds())
   const peer = new Peer(run, ports, {
     incarnation,
@@ -229,7 +231,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
 function requireTabRun({ search, environment }: LearnerSettings): void {
   if (search === undefined && !hasTrials(environment.options)) return
   const what = search === undefined ? 'train in trials (trialEpisodes)' : 'search'
-  throw new GrapevineError('cannot_join', 'local', `A browser tab cannot ${what}; join with grapevine join.`)
+  throw new GrapevineError('cannot_join', 'local', `A browser tab cannot ${what}; join with grapevine join.`, { obstacle: 'tab' })
 }
 
 async function answer(number: number, work: () => Promise<unknown>): Promise<void> {

@@ -7,7 +7,7 @@ import type { Identify } from '@libp2p/identify'
 import type { Connection, IdentifyResult, Libp2p } from '@libp2p/interface'
 import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
-import type { NetworkErrorCode, PeerChange, PeerId, RemotePeer } from '../../ports/network.ts'
+import type { NetworkErrorCode, PeerChange, PeerId, RemotePeer, TurnedAway } from '../../ports/network.ts'
 import { readAddress, withPeer } from '../../util/addresses/address.ts'
 import { asError, GrapevineError } from '../../util/errors.ts'
 import { AGENT_VERSION } from '../../wire/protocol.ts'
@@ -26,6 +26,8 @@ interface AdmissionOptions {
   readonly listeners: ReadonlySet<(change: PeerChange) => void>
   /** Called for every admitted connection. */
   readonly onAdmitted: (connection: Connection, result: IdentifyResult) => void
+  /** Called for a Grapevine peer that has dialled this one and is not admitted. */
+  readonly onTurnedAway: (peer: PeerId, why: TurnedAway) => void
 }
 
 /** Returns null if the remote agent version is compatible with ours, and otherwise an error that says why not. */
@@ -128,6 +130,10 @@ export class Admission {
       const refusal = judgeAgent(result.agentVersion, AGENT_VERSION) ?? (await this.#checkDuplicateIdentity(connection, result))
       if (refusal === null) this.#admit(connection, result)
       else await this.#refuse(connection, refusal)
+      if (refusal !== null && refusal.code !== 'other_network' && connection.direction === 'inbound') {
+        const why = refusal.code === 'protocol_version' ? refusal.code : 'same_identity'
+        this.#options.onTurnedAway(connection.remotePeer.toString(), why)
+      }
       return refusal
     } catch (error) {
       const refusal =

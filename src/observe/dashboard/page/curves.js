@@ -93,7 +93,7 @@ export class Curves {
   /** Marks where peers came and left. @param {readonly import('../history.ts').TimedEvent[]} events */
   mark(events) {
     for (const { event, seconds } of events)
-      if (event.event === 'peer' && event.state !== 'connecting')
+      if (event.event === 'peer' && event.state !== 'connecting' && !event.notJoined)
         this.#marks.push({ seconds, colour: peerLook(event.id).colour, hasCome: event.state === 'alive' })
     this.#marks = this.#marks.slice(-MOST_MARKS)
   }

@@ -80,7 +80,7 @@ function describe(event) {
     case 'served':
       return `gave the weights to ${peerLabel(event.peer)}`
     case 'peer':
-      return `${peerLabel(event.id)} ${event.state}`
+      return `${peerLabel(event.id)} ${event.notJoined ? 'did not join' : event.state}`
     case 'mix':
       if (event.strategy === 'gradients') return `gradients with ${peerLabel(event.with)}: ${event.bytes} bytes in the last iteration`
       return `with ${peerLabel(event.with)} (${event.strategy}): distance ${short(event.distance)}, staleness ${short(event.staleness)} updates, ${event.stalenessMs ?? '–'} ms, ${event.bytes} bytes`

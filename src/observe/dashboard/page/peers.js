@@ -121,13 +121,15 @@ function rowsOf({ peer, peers, contributions = [], stopped, observing, paused, s
 }
 
 /** @param {Heard} heard */
-function stateOf({ state, muted, observing, paused }) {
+function stateOf({ state, muted, observing, paused, joinFailure }) {
+  if (state === 'left' && joinFailure) return 'not joined'
   if (state !== 'alive') return state
   return muted ? 'muted' : observing ? 'observing' : paused ? 'paused' : 'running'
 }
 
 /** @param {Heard} heard */
-function remarksOn({ trusted, trust, causes }) {
+function remarksOn({ trusted, trust, causes, joinFailure }) {
+  if (joinFailure) return joinFailure.reason
   const refusals = Object.entries(causes).map(([code, times]) => `${code} ${times}`)
   return [...(trusted === false ? ['untrusted'] : []), ...(trust >= 0.995 ? [] : [`trust ${trust.toFixed(2)}`]), ...refusals].join(', ')
 }

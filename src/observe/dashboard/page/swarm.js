@@ -54,7 +54,8 @@ export class Swarm {
       canvas.width = Math.round(width * scale)
       canvas.height = Math.round(height * scale)
     }
-    const states = new Map([[standing.peer, 'alive'], ...standing.peers.map(({ id, state }) => /** @type {const} */ ([id, state]))])
+    const members = standing.peers.filter(({ joinFailure }) => joinFailure === undefined)
+    const states = new Map([[standing.peer, 'alive'], ...members.map(({ id, state }) => /** @type {const} */ ([id, state]))])
     const [rx, ry] = [Math.max(40, Math.min(height, (width - MOST_NAME_PIXELS) / 2)), Math.max(40, height / 2 - 30)]
     this.#nodes = new Map(
       inOrder(states.keys()).map((id, i) => {
