@@ -35,6 +35,7 @@ const rooms = {
     beside: ['way', 'turns'],
     run: [],
     membership: ['run'],
+    ledger: ['membership', 'run'],
     sharing: ['membership', 'run'],
     averaging: ['membership', 'run'],
     group: ['averaging', 'membership', 'run'],

@@ -13,14 +13,13 @@ import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import { nativeObstacle } from '../engines/wasm/kernels/native.ts'
 import { takesAttributes } from '../envs/python/tasks/attributes.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
-import { contributionsOf, ofWholeRun } from '../observe/whole-run.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper, keepsReplay } from '../peer/keeper.ts'
 import { SETTLE_MS } from '../peer/limits.ts'
 import { defaultName, withNames } from '../peer/membership/names.ts'
-import { overviewFor } from '../peer/membership/overview.ts'
+import { trustScope } from '../peer/membership/trusted.ts'
 import { Peer } from '../peer/peer.ts'
 import { attributesName, learnerSettings, type PeerPorts } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
@@ -39,8 +38,8 @@ import { loadAddresses } from '../store/addresses.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
+import { loadLedger } from '../store/ledger.ts'
 import { loadRunAccess } from '../store/run-access.ts'
-import { loadSteps } from '../store/steps.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { configureNative } from '../util/tensorflow-installation.ts'
 import type { DaemonOverrides, PeerDaemon } from './contract.ts'
@@ -104,6 +103,7 @@ class Daemon implements PeerDaemon {
   readonly #emit = (event: PeerEvent) => {
     // Once another daemon has taken over the data folder, every write fails. An error event has already said so, so drop the warnings.
     if (event.event === 'warning' && isFolderLost(this.#life.failure?.error)) return
+    this.#peer?.ledger.own.noteEvent(event)
     const isNamed = event.event === 'warning' && this.#peer !== null
     this.#listeners.tell(isNamed ? { ...event, message: withNames(event.message, this.#peer!.membership.names()) } : event)
   }
@@ -177,20 +177,15 @@ class Daemon implements PeerDaemon {
     if (this.#peer === null || this.#ports === null) {
       throw new GrapevineError('not_running', 'local', 'This peer is not running: await start() first.')
     }
-    const status = peerStatus(this.#peer, this.#ports, systemClock.now() - this.#startedAtMs)
+    const launched = this.#overrides.launched?.() ?? this.#launched
+    const status = peerStatus(this.#peer, this.#ports, systemClock.now() - this.#startedAtMs, launched)
     const { stalledMs, lagMs } = this.#ports.clock
     const memoryBytes = process.memoryUsage.rss()
-    const launched = this.#overrides.launched?.() ?? this.#launched
-    const own = {
+    const whole = {
       ...status,
       ...this.#kernels,
-      ...(launched.length === 0 ? {} : { launched }),
       counters: { ...status.counters, memoryBytes, eventLoopLagMs: lagMs(), stalledMs: stalledMs() },
     }
-    const whole = ofWholeRun(
-      own,
-      contributionsOf({ ...own, steps: own.steps + this.#peer.learned().lostSteps }, this.#peer.swarmSteps.byPeer()),
-    )
     const summary = this.#summariser?.of(whole, this.#life.reason)
     return summary === undefined ? whole : { ...whole, summary }
   }
@@ -254,7 +249,7 @@ class Daemon implements PeerDaemon {
     // These rows are never updated, and a frozen (unresponsive) peer may recover. So frozen peers are left out here, and their state comes
     // from their heartbeats alone.
     this.#launched = (await launchedRows(storage, run.id)).filter(({ state }) => state !== 'frozen')
-    const knownSteps = await loadSteps(storage, run.id)
+    const { ledger } = await loadLedger(storage, run.id)
     const chosen = await evaluationOf(
       run,
       settings,
@@ -264,7 +259,8 @@ class Daemon implements PeerDaemon {
     )
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
-    const name = (await loadRunAccess(storage, run.id)).name ?? defaultName(hostname(), network.id)
+    const { name: chosenName = null } = await loadRunAccess(storage, run.id)
+    const name = chosenName ?? defaultName(hostname(), network.id)
     const [evaluation, unevaluated] =
       typeof chosen === 'string' ? [null, chosen] : [mindingFiles(chosen, 'plateau' in settings.until, folder, this.#warn), null]
     const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
@@ -274,8 +270,12 @@ class Daemon implements PeerDaemon {
       minPeriodMs: settings.minPeriodMs,
       averageGradients: settings.averageGradients,
       knownAddresses,
-      knownSteps,
-      overview: overviewFor(settings.until),
+      // The default name has the machine's name, which a guest shows to nobody.
+      ledger: {
+        stored: ledger,
+        until: settings.until,
+        name: trustScope(run.manifest, Boolean(trust), secret !== null) === 'none' ? chosenName : name,
+      },
       endsAtTotal: 'total' in settings.until,
       threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
       successRate: settings.until.kind === 'success' ? settings.until.rate : null,
@@ -304,7 +304,7 @@ class Daemon implements PeerDaemon {
       incarnation,
       evaluates: evaluation !== null,
       addresses: () => peer.membership.addressBook(),
-      othersSteps: () => peer.swarmSteps.byPeer(),
+      ledger: peer.ledger,
       learned: () => peer.learned(),
       runClock: peer.runClock,
       pathOf: (name) => join(folder, name),
@@ -396,7 +396,7 @@ class Daemon implements PeerDaemon {
       statistics: () => own.statistics(),
     })
     const seconds = this.#record.earlierSeconds(!run.joined)
-    if (seconds !== undefined) own.overview?.noteSeconds(seconds)
+    if (seconds !== undefined) own.ledger.own.noteRunSeconds(seconds)
     this.#life.closers.push(() => this.#record.end(this.#life.reason))
   }
 

@@ -3,6 +3,7 @@
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { serveControl } from '../platform/node/control.ts'
+import { ledgerText } from '../wire/ledger/encoding.ts'
 import { agentCommands } from './control/agents.ts'
 import { invitation } from './control/inviting.ts'
 import { banPeer, listPeers, unbanPeer } from './control/keeping-out.ts'
@@ -26,6 +27,7 @@ export async function openControl(running: Running, keys: Keys, policies: Policy
   const { peer, ports, keeper, settings, status, end } = running
   const control = await serveControl(running.dataDir, {
     status,
+    ledger: ({ run }) => (peer.run.id.startsWith(String(run)) ? ledgerText(peer.ledger.held()) : null),
     pause: () => peer.training.pause(),
     resume: () => peer.training.resume(),
     meet: ({ address }) => meet(peer.run, ports, address),

@@ -3,13 +3,14 @@ import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { Curves } from '../observe/dashboard/history.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import { endOf, type ResultNotes, resultLine, type SummaryFigures, unfinishedText, withLines } from '../observe/summary-text.ts'
-import { othersTraining, stepsOfRun, summaryOfHosts } from '../observe/whole-run.ts'
+import { runFigures, summaryOfHosts } from '../observe/whole-run.ts'
 import { FLAT, RISING, TREND } from '../peer/evaluating/limits.ts'
 import { isImproving, type Measured, wasFlat } from '../peer/evaluating/trend.ts'
 import type { Judged } from '../peer/evaluations.ts'
 import type { Peer } from '../peer/peer.ts'
 import { hasEnded } from '../ports/hosts.ts'
 import type { Progress } from '../ports/learner.ts'
+import type { RunDescription } from '../ports/ledger.ts'
 import type { RunSummary } from '../ports/summary.ts'
 import { messageOf } from '../util/errors.ts'
 import { Examiner } from './findings.ts'
@@ -76,17 +77,16 @@ export class Summariser {
   of(status: PeerStatus, reason: string | null): RunSummary | undefined {
     const { evaluations, run } = this.#peer
     const progress = run.learner.progress()
-    const { launched = [], observing } = status
-    const steps = stepsOfRun(status)
-    if (observing) return summaryOfHosts(launched, steps, launched.every(hasEnded), this.#exportAdvice)
+    const { launched = [], observing, wholeRun = this.#peer.ledger.describe() } = status
+    if (observing) return summaryOfHosts(launched, wholeRun, launched.every(hasEnded), this.#exportAdvice)
     if (progress.steps === 0 || run.manifest.program) return undefined
     const { history = [], latest = null, earlierBest = null } = evaluations ?? {}
     const judged = latest !== null && latest.steps >= (reason === null ? RECENT : 1) * progress.steps ? latest : null
     const ofRun = {
       improving: this.#isImproving(judged, history, reason),
       findings: this.examiner.findings(judged?.learned ?? null),
-      ...steps,
-      ...this.#ofSwarm(status, reason && endOf(reason)),
+      ...runFigures(wholeRun),
+      ...this.#continuing(wholeRun, status.peer, reason && endOf(reason)),
       reason: reason && endOf(reason),
       ...(evaluations?.inEvalEnv && { inEvalEnv: true }),
     }
@@ -123,15 +123,10 @@ export class Summariser {
       : summary({ ...best, ...ofRun, last, ...(evaluations!.hasFallen && { hasFallen: true }) }, notesOf(earlierBest!, progress.steps))
   }
 
-  #ofSwarm(status: PeerStatus, end: string | null): Pick<RunSummary, 'seconds' | 'aloneStepsPerSecond' | 'continuingPeers'> {
-    const { gain, overview } = this.#peer
-    const leavesAlone = end === 'stopped' || end === 'failed' || (end !== null && overview?.endsWithRun === false)
-    const continuingPeers = leavesAlone ? othersTraining(status) : 0
-    return {
-      ...(status.trainingSeconds !== undefined && { seconds: status.trainingSeconds }),
-      ...(gain.meanAlone !== null && { aloneStepsPerSecond: gain.meanAlone }),
-      ...(continuingPeers > 0 && { continuingPeers }),
-    }
+  #continuing({ peers }: RunDescription, self: string, end: string | null): Pick<RunSummary, 'continuingPeers'> {
+    const leavesAlone = end === 'stopped' || end === 'failed' || (end !== null && !this.#peer.ledger.terms.hasRunEnded)
+    const continuingPeers = leavesAlone ? peers.filter(({ id, state }) => id !== null && id !== self && state === 'running').length : 0
+    return continuingPeers > 0 ? { continuingPeers } : {}
   }
 
   #whyNoReturn({ steps, episodes }: Progress): string {

@@ -36,10 +36,11 @@ import type { Host } from '../settings/machines/hosts.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { beginDeadline, saveDeadline } from '../store/deadline.ts'
 import { givenBackName, saveAdvice } from '../store/hosts.ts'
+import { loadLedger } from '../store/ledger.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
-import { loadSteps } from '../store/steps.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { ledgerText } from '../wire/ledger/encoding.ts'
 import { RunHosts } from './asking/run-hosts.ts'
 import { HostsWatch } from './asking/watch.ts'
 import { claimFolder, fetchSources } from './claim.ts'
@@ -299,7 +300,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     this.#run = run
     const meet = (address: string) => askDaemon(folder, 'meet', { address })
     const secret = await loadRunSecret(folderStorage(folder), run)
-    const steps = { known: await loadSteps(folderStorage(folder), run), more: this.#overrides.moreSteps ?? null }
+    const steps = { ledger: ledgerText(await loadLedger(folderStorage(folder), run)), more: this.#overrides.moreSteps ?? null }
     const admission = { run, swarmKey, secret: secret === null ? null : Buffer.from(secret).toString('hex'), steps }
     return { admission, addresses, meet, attributesName: daemon.attributesName!, others: [] }
   }

@@ -2,6 +2,7 @@
 import type { Speedup } from '../ports/group.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Bound, InfoMetrics } from '../ports/info.ts'
+import type { RunDescription } from '../ports/ledger.ts'
 import type { MachineUse } from '../ports/machine.ts'
 import type { SearchEvent, SearchStatus } from '../ports/search.ts'
 import type { Contribution, RunSummary } from '../ports/summary.ts'
@@ -209,8 +210,10 @@ export interface PeerStatus extends InfoMetrics {
   readonly swarm?: SwarmTotals
   /** The speed-up over a single peer. Absent if there is only one peer, or if no peer's speed was measured while it trained alone. */
   readonly gain?: Gain
-  /** How long the run has trained, summed over restarts. Absent on an untrusted peer (a guest), and in the status of older daemons. */
+  /** How long the run has trained, summed over restarts. Absent in the status of older daemons. */
   readonly trainingSeconds?: number
+  /** The run as a whole, the same from any of its peers. Absent in the status of older daemons. */
+  readonly wholeRun?: RunDescription
   readonly trusts?: TrustScope
   readonly cooperation?: string
   /**

@@ -9,6 +9,7 @@ import type { Gain } from '../observe/events.ts'
 import type { PeerSpeed } from '../ports/group.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { PeerId } from '../ports/network.ts'
+import type { RunLedger } from './ledger/ledger.ts'
 import type { PeerContext } from './membership/context.ts'
 import { PACE_FADING } from './membership/limits.ts'
 import { speedOf } from './membership/totals.ts'
@@ -46,11 +47,11 @@ interface Mark {
 }
 
 export class GainMeter {
-  /** The highest speed alone that a trusted peer has reported. */
-  heardAlone: number | null = null
+  /** The highest speed that this process has made while no other peer trained. */
+  ownAlone: number | null = null
   readonly #context: PeerContext
   readonly #ofMember: (peer: PeerId) => PeerSpeed | undefined
-  #ownAlone: number | null = null
+  readonly #ledger: Pick<RunLedger, 'aloneStepsPerSecond'>
   /** Since when this peer has trained alone. `marks` divide that time into spans, each as long as all before it. */
   #stretch: { readonly sinceMs: number; marks: readonly Mark[] } | null = null
   #lastReport = { steps: 0, updates: 0, hadSteps: true }
@@ -61,8 +62,9 @@ export class GainMeter {
   readonly #aloneMean = { sum: 0, ticks: 0 }
 
   /** `ofMember` gives the speed of a peer that is in a group with this one. */
-  constructor(context: PeerContext, ofMember: (peer: PeerId) => PeerSpeed | undefined) {
+  constructor(context: PeerContext, ofMember: (peer: PeerId) => PeerSpeed | undefined, ledger: Pick<RunLedger, 'aloneStepsPerSecond'>) {
     this.#context = context
+    this.#ledger = ledger
     this.#ofMember = ofMember
   }
 
@@ -73,7 +75,7 @@ export class GainMeter {
 
   /** The highest speed that this or a trusted peer has made while no other trained. */
   get measuredAlone(): number | null {
-    return Math.max(this.#ownAlone ?? 0, this.heardAlone ?? 0) || null
+    return Math.max(this.ownAlone ?? 0, this.#ledger.aloneStepsPerSecond ?? 0) || null
   }
 
   /** The mean of the gain's `aloneStepsPerSecond` while this process has seen several peers train. Null if it never claimed a gain. */
@@ -143,7 +145,7 @@ export class GainMeter {
       const to = stretch.marks[i + 1] ?? mark
       return to.atMs - from.atMs < LEAST_ALONE_MS ? [] : (1_000 * (to.steps - from.steps)) / (to.atMs - from.atMs)
     })
-    if (speeds.length > 0) this.#ownAlone = Math.max(...speeds)
+    if (speeds.length > 0) this.ownAlone = Math.max(...speeds)
     const newestMs = stretch.marks.at(-1)?.atMs ?? stretch.sinceMs
     if (mark.atMs - newestMs >= newestMs - stretch.sinceMs) stretch.marks = [...stretch.marks, mark].slice(-ALONE_SPANS)
   }

@@ -1,5 +1,5 @@
 /**
- * Saves what a peer needs to resume after any kind of exit: its learner's checkpoints, and other peers' addresses. A failed write, as on a
+ * Saves what a peer needs to resume after any kind of exit: its learner's checkpoints, its ledger, and other peers' addresses. A failed write, as on a
  * full disk, is reported as a warning and retried at the next interval; it does not end the run.
  *
  * A checkpoint's `facts` are its metadata, in which `version` is the update count. `sealTensors` encodes a file with a checksum.
@@ -17,14 +17,15 @@ import { saveAddresses } from '../store/addresses.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
 import { CheckpointWriter, loadBest } from '../store/checkpoints.ts'
 import { MAX_CHECKPOINT_BYTES } from '../store/limits.ts'
-import { type StepsByPeer, saveSteps } from '../store/steps.ts'
 import { resuming } from '../util/advice.ts'
 import { messageOf } from '../util/errors.ts'
 import { turns } from '../util/turns.ts'
 import type { RunManifest } from '../wire/manifest.ts'
 import type { BestStore } from './evaluating/best.ts'
 import type { Policy } from './evaluating/referee.ts'
-import { ADDRESSES_PERIOD_MS, SETTLE_MS } from './limits.ts'
+import type { RunLedger } from './ledger/ledger.ts'
+import { isDiskFull, LedgerSaver } from './ledger/saver.ts'
+import { ADDRESSES_PERIOD_MS, LEDGER_PERIOD_MS, SETTLE_MS } from './limits.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 
 /** The largest total size of a checkpoint's arrays. It leaves 16 MiB for the header. */
@@ -40,8 +41,7 @@ export interface KeeperOptions {
   readonly evaluates?: boolean
   /** The addresses of other peers, through which this one can rejoin. */
   readonly addresses: () => readonly string[]
-  /** The environment steps that each other peer is known to have made. */
-  readonly othersSteps?: () => StepsByPeer
+  readonly ledger?: RunLedger
   /** How many steps, of all peers, the weights have learned from. A resumed peer uses that to tell whether it has fallen behind. */
   readonly learned?: () => CheckpointFacts['learned']
   /** The run's elapsed time, for schedules that follow the clock. Absent or null if the run has none. */
@@ -66,6 +66,7 @@ export function keepsReplay({ learner }: Run, { checkpointReplay }: KeeperOption
 export class Keeper implements BestStore {
   readonly #options: KeeperOptions
   readonly #writer: CheckpointWriter
+  readonly #ledger: LedgerSaver | undefined
   readonly #ending = new AbortController()
   #loop: Promise<void> | null = null
   /** The addresses that were saved last. */
@@ -86,6 +87,7 @@ export class Keeper implements BestStore {
     this.#options = options
     this.#hasReplay = options.settings.checkpointReplay !== false && Boolean(options.run.learner.progress().statistics['replay/size'])
     this.#writer = new CheckpointWriter(options.ports.storage, options.run.id, options.evaluates)
+    this.#ledger = options.ledger && new LedgerSaver(options.ledger, options.ports.storage, options.run.id)
     options.run.learner.failed.catch(() => {
       this.#learnerFailed = true
     })
@@ -151,6 +153,7 @@ export class Keeper implements BestStore {
     await this.#loop
     if (save) await Promise.all([this.#inTurn(() => this.#save(true)), this.#saveAddresses()])
     this.#owesLast = false
+    await this.#ledger?.saveLast()
   }
 
   /** Call when the caller stops waiting for `end`. Warns if the final checkpoint has not been written yet. */
@@ -168,11 +171,15 @@ export class Keeper implements BestStore {
     const { clock } = ports
     await this.#saveAddresses()
     await this.checkpoint()
-    let nextMs = clock.now() + settings.checkpointMs
+    let [nextMs, ledgerMs] = [clock.now() + settings.checkpointMs, clock.now()]
     while (!signal.aborted) {
       await clock.sleep(Math.min(ADDRESSES_PERIOD_MS, Math.max(0, nextMs - clock.now())), signal).catch(() => undefined)
       if (signal.aborted) return
       await this.#saveAddresses()
+      if (clock.now() >= ledgerMs) {
+        await this.#ledger?.save()
+        ledgerMs = clock.now() + LEDGER_PERIOD_MS
+      }
       if (clock.now() < nextMs) continue
       await this.checkpoint()
       nextMs = clock.now() + settings.checkpointMs
@@ -194,7 +201,7 @@ export class Keeper implements BestStore {
 
   /** Writes a checkpoint unless nothing has changed. `isLast` marks the final one, at shutdown. Never rejects. */
   async #save(isLast: boolean): Promise<void> {
-    const { run, ports, othersSteps, learned, runClock, pathOf, emit } = this.#options
+    const { run, ports, ledger, learned, runClock, pathOf, emit } = this.#options
     try {
       const saved = await this.#state()
       // Save the current elapsed time. The learner's own value is from when its last update began, which may be minutes ago.
@@ -223,9 +230,11 @@ export class Keeper implements BestStore {
       const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
       this.#saved = { version, steps, learnedSteps }
       this.#hasReplay = hasReplay
+      ledger?.own.noteSaved(steps)
       emit({ event: 'checkpoint', path: pathOf(name) })
-      await saveSteps(ports.storage, run.id, othersSteps?.() ?? {})
+      await this.#ledger?.save()
     } catch (error) {
+      if (isDiskFull(error)) ledger?.own.warn('disk_full')
       this.#saveFailed(messageOf(error), isLast)
     }
   }

@@ -27,6 +27,9 @@ export const LOOPS_END_MS = 200
  */
 export const ADDRESSES_PERIOD_MS = 2_000
 
+/** The ledger is saved this often, in milliseconds, and with each checkpoint. A peer that is killed alone loses the counts since then. */
+export const LEDGER_PERIOD_MS = 4_000
+
 /**
  * How long a stopping peer waits for the current training iteration to end, in milliseconds. It waits longer to save a replay buffer, which
  * is possible only between iterations, and longest if the run has finished.

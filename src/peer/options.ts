@@ -2,11 +2,10 @@
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { PeerId } from '../ports/network.ts'
-import type { StepsByPeer } from '../store/steps.ts'
 import type { Allowance } from './evaluating/limits.ts'
 import type { Adopted } from './joining/adopt.ts'
+import type { LedgerOptions } from './ledger/ledger.ts'
 import type { OwnCredential } from './membership/credentials.ts'
-import type { OverviewMaker } from './membership/overview.ts'
 import type { Granted } from './membership/trusted.ts'
 
 export interface EvaluationChoice {
@@ -41,10 +40,7 @@ export interface PeerOptions {
   readonly stretch?: number
   /** Addresses to keep trying: those given to `join` and those stored earlier. */
   readonly knownAddresses: readonly string[]
-  /** Other peers' steps, as stored earlier. If absent, as in the simulator, the peer does not ask its neighbours for them either. */
-  readonly knownSteps?: StepsByPeer
-  /** If absent, as in the simulator and in a browser tab, the peer swaps no overview of the run with its neighbours. */
-  readonly overview?: OverviewMaker
+  readonly ledger?: LedgerOptions
   /** True if the learner stops at a total number of steps across all peers. */
   readonly endsAtTotal?: boolean
   /**
@@ -64,8 +60,6 @@ export interface PeerOptions {
   readonly strictQuotas?: boolean
   /** For simulations: selects peers that averaging treats as untrusted although `trust` covers them. */
   readonly isGuest?: (id: PeerId) => boolean
-  /** For simulations, whose budget is that of all peers: the total of steps includes those of untrusted peers. */
-  readonly countsGuests?: boolean
   /** If absent, there is no evaluation. */
   readonly evaluation?: EvaluationChoice | null
   /**

@@ -10,6 +10,8 @@
 
 import { chooseCooperation } from '../cooperation/choose.ts'
 import type { Cooperation } from '../cooperation/types.ts'
+import { infoMetrics } from '../envs/infos/metrics.ts'
+import type { PeerId } from '../ports/network.ts'
 import type { Snapshot } from '../ports/replica.ts'
 import { within } from '../util/deadline.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -22,15 +24,14 @@ import { GradientAveraging, gradientsOf } from './gradients/gradients.ts'
 import { CatchUp } from './joining/catch-up.ts'
 import { compareLater } from './joining/source-check.ts'
 import { StateServer } from './joining/state-server.ts'
+import { RunLedger } from './ledger/ledger.ts'
 import { LOOPS_END_MS } from './limits.ts'
 import type { Authors } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
 import { BEHIND } from './membership/limits.ts'
 import { Membership } from './membership/membership.ts'
-import type { RunOverview } from './membership/overview.ts'
 import { RunClock } from './membership/run-clock.ts'
 import { Solved } from './membership/solved.ts'
-import { SwarmSteps } from './membership/steps.ts'
 import type { TrustedPeers } from './membership/trusted.ts'
 import { Observer } from './observer.ts'
 import type { PeerOptions } from './options.ts'
@@ -50,8 +51,8 @@ export class Peer {
   readonly run: Run
   /** Parameter averaging, and the other ways of cooperating that the run uses. */
   readonly ways: readonly CooperationMode[]
-  /** Counts the environment steps of all peers. */
-  readonly swarmSteps: SwarmSteps
+  /** What has happened in the run, on all its peers. */
+  readonly ledger: RunLedger
   readonly solved: Solved
   /** Detects when the run reaches its target success rate, as `solved` does for the return threshold. */
   readonly succeeded: Solved
@@ -67,8 +68,6 @@ export class Peer {
   readonly training: Training
   readonly stats: Stats
   readonly gain: GainMeter
-  /** The run's duration and budget. Null in the simulator and in a browser tab. */
-  readonly overview: RunOverview | null
   readonly #stopping = new AbortController()
   #loops: Promise<unknown>[] = []
   #releases: (() => void)[] = []
@@ -80,7 +79,13 @@ export class Peer {
     const driven = options.pace === 'driven'
     const context = contextOf(run, ports, options, this.#stopping.signal)
     this.#context = context
-    this.swarmSteps = new SwarmSteps(context, options.knownSteps, options.countsGuests)
+    const measured = () => ({
+      stepsPerSecond: this.stats.stepsPerSecond,
+      successRate: infoMetrics(run.learner.progress()).successRate ?? null,
+      aloneStepsPerSecond: this.gain.ownAlone,
+      fastestStepsPerSecond: this.gain.meanAlone,
+    })
+    this.ledger = new RunLedger(context, options.ledger ?? {}, measured, () => this.membership.beacons.longestMs)
     this.solved = new Solved(context, options.threshold)
     this.succeeded = new Solved(context, options.successRate, 'successes')
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)
@@ -128,7 +133,7 @@ export class Peer {
       onHeard: (author) => this.membership.met(author),
       unreached: (id) => this.membership.unreached(id),
     })
-    this.gain = new GainMeter(context, (id) => this.way(GradientAveraging)?.speedOf(id))
+    this.gain = new GainMeter(context, (id) => this.way(GradientAveraging)?.speedOf(id), this.ledger)
     const shared: CooperationContext = {
       ...context,
       gain: this.gain,
@@ -148,11 +153,9 @@ export class Peer {
       onServed: (id, mark) => catchUp?.copied(id, mark, true),
     })
     this.evaluations = evaluation == null ? null : evaluationsOf(context, evaluation)
-    const othersSteps = () => this.swarmSteps.byPeer()
-    this.overview = options.overview?.(context, this.gain) ?? null
     this.stats = new Stats({
       ...context,
-      othersSteps,
+      allSteps: () => this.ledger.allSteps,
       gain: this.gain,
       peers: () => this.alive,
       consensusDistance: () => this.consensusDistance(),
@@ -163,28 +166,38 @@ export class Peer {
     const driven = this.#options.pace === 'driven'
     for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
-    this.swarmSteps.serve()
-    this.#releases = [this.membership.watch(), this.training.watch(this.solved), this.solved.watch(), this.gain.watch()]
-    if (this.overview !== null) this.#releases.push(this.overview.start(this.swarmSteps.total()))
+    this.#releases = [
+      this.membership.watch(),
+      this.training.watch(this.solved),
+      this.solved.watch(),
+      this.gain.watch(),
+      this.ledger.start(),
+    ]
     if (this.#options.successRate !== undefined) this.#releases.push(this.succeeded.watch())
     if (this.evaluations !== null) this.#releases.push(this.evaluations.watch())
     this.#loops = [...this.membership.run(), this.stats.run()]
     if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
     if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
-    if (this.#options.knownSteps) this.#loops.push(this.swarmSteps.exchange())
-    if (this.overview !== null) this.#loops.push(this.overview.run())
+    if (!driven) this.#loops.push(this.ledger.run())
     for (const loop of this.#loops) loop.catch(this.#context.onFailure)
     await this.averaging.begin()
     this.#arrive()
     const { manifest } = this.run
     if (this.#options.endsAtTotal || manifest.algorithm?.horizonCounts !== undefined)
-      this.#loops.push(this.swarmSteps.run().catch(this.#context.onFailure))
+      this.#loops.push(this.ledger.feedLearner().catch(this.#context.onFailure))
     if (this.runClock !== null) {
       await this.runClock.start(this.#options.adopted?.source.from)
       this.#loops.push(this.runClock.run().catch(this.#context.onFailure))
     }
-    await Promise.all(this.ways.flatMap((way) => way.arrive?.(this.#options.adopted?.source.from) ?? []))
+    const source = this.#options.adopted?.source.from
+    await Promise.all([...this.ways.flatMap((way) => way.arrive?.(source) ?? []), !driven && source && this.#takeLedgerOf(source)])
     await this.training.begin()
+  }
+
+  /** The source must know whether this peer is trusted before it decides what to show of its ledger. */
+  async #takeLedgerOf(source: PeerId): Promise<void> {
+    await this.membership.exchangeCredentials(source)
+    await this.ledger.arrive(source)
   }
 
   /**
@@ -202,7 +215,8 @@ export class Peer {
   /** Stops the peer. It is idempotent. The learner and the network must be stopped by their owner. */
   async stop(): Promise<void> {
     if (this.#stopping.signal.aborted) return
-    await this.membership.beacons.leave().catch(() => undefined)
+    const isHeard = this.#options.pace !== 'driven' && this.authors.aliveCount > 0
+    await Promise.allSettled([this.ledger.leave(isHeard), this.membership.beacons.leave()])
     this.#stopping.abort()
     for (const release of this.#releases) release()
     // The wait is limited, because a loop that waits for a long update ends only when the learner is stopped.

@@ -1,16 +1,16 @@
 /** Emits the `stats` event, with this peer's training progress, every STATS_PERIOD_MS. */
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import type { SwarmTotals } from '../observe/events.ts'
-import type { StepsByPeer } from '../store/steps.ts'
 import type { GainMeter } from './gain.ts'
 import { STATS_PERIOD_MS } from './limits.ts'
 import type { PeerContext } from './membership/context.ts'
-import { roundedRate, swarmTotals } from './membership/totals.ts'
+import { roundedRate, swarmSpeed } from './membership/totals.ts'
 
 interface StatsOptions extends PeerContext {
   /** The number of other live peers that train and average. */
   readonly peers: () => number
-  readonly othersSteps: () => StepsByPeer
+  /** The steps of all peers, from the ledger. */
+  readonly allSteps: () => number
   readonly gain: Pick<GainMeter, 'tick'>
   /** How far the peers' weights are apart, or null if that is unknown. */
   readonly consensusDistance: () => number | null
@@ -59,18 +59,10 @@ export class Stats {
     })
   }
 
-  /** The totals of all peers, from this peer's records of them (`authors`). The steps that it lost in crashes (`lostSteps`) count too. */
+  /** The totals of the run's description, without the cost of describing each peer. */
   swarm(): SwarmTotals {
-    const { learner, authors, clock, othersSteps, learned } = this.#options
-    const { steps, totalSteps = 0 } = learner.progress()
-    const heard = swarmTotals(
-      { steps: steps + learned.lostSteps, stepsPerSecond: this.stepsPerSecond },
-      othersSteps(),
-      authors,
-      clock.now(),
-    )
-    // The learner's `totalSteps`, which it counts to end the run at a step budget, can be higher than the sum from heartbeats.
-    return { ...heard, steps: Math.max(heard.steps, totalSteps) }
+    const { authors, clock, allSteps } = this.#options
+    return { steps: allSteps(), stepsPerSecond: swarmSpeed(this.stepsPerSecond, authors, clock.now()) }
   }
 
   /**

@@ -11,6 +11,8 @@ import { aloneForecastText, averagingText, cooperationText, forecastText, oneMor
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { DEFAULT_OPPONENT } from '../learn/evaluate/opponents.ts'
 import type { PeerStatus } from '../observe/events.ts'
+import { runFields } from '../observe/whole-run.ts'
+import type { HostRow } from '../ports/hosts.ts'
 import { algorithmOf, taskOf } from '../wire/manifest.ts'
 import { AGENT_VERSION } from '../wire/protocol.ts'
 import type { Author } from './membership/authors.ts'
@@ -19,7 +21,13 @@ import { trustAt } from './membership/trust.ts'
 import type { Peer } from './peer.ts'
 import type { PeerPorts } from './run/run.ts'
 
-export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock'>, uptimeMs: number): PeerStatus {
+/** `launched` has what their hosts say about the peers that this one has launched. */
+export function peerStatus(
+  peer: Peer,
+  ports: Pick<PeerPorts, 'network' | 'clock'>,
+  uptimeMs: number,
+  launched: readonly HostRow[] = [],
+): PeerStatus {
   const { manifest, learner, id } = peer.run
   const { engine, machine } = learner.describe()
   const progress = learner.progress()
@@ -27,7 +35,7 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
   const connected = new Map(ports.network.peers().map((other) => [other.id, other]))
   const names = peer.membership.names()
   const peerName = names.get(ports.network.id)
-  const [gain, trainingSeconds = null] = [peer.gain.now(), peer.overview?.seconds]
+  const gain = peer.gain.now()
   const peers = peer.authors.listed().map((author) => ({
     id: author.id,
     ...(names.has(author.id) ? { name: names.get(author.id)! } : {}),
@@ -71,9 +79,9 @@ export function peerStatus(peer: Peer, ports: Pick<PeerPorts, 'network' | 'clock
     ...(progress.returnBound && { returnBound: progress.returnBound }),
     ...infoMetrics(progress),
     episodes: progress.episodes,
-    swarm: peer.stats.swarm(),
+    ...runFields(peer.ledger.describe(launched), ports.network.id),
+    ...(launched.length === 0 ? {} : { launched }),
     ...(gain && { gain }),
-    ...(trainingSeconds === null ? {} : { trainingSeconds }),
     ...(progress.totalSteps === undefined ? {} : { totalSteps: progress.totalSteps }),
     trusts: peer.trusted.scope,
     ...cooperationStatus(peer),

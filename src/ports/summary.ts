@@ -36,10 +36,7 @@ export interface RunSummary {
   readonly steps: number
   /** The steps of each peer that made any, most first, whether it is running or has left. Absent in earlier releases. */
   readonly peerSteps?: readonly number[] | undefined
-  /**
-   * How long the run has trained, not counting start-up, pauses and the final evaluation. Absent on an untrusted peer (a guest), and in
-   * earlier releases.
-   */
+  /** How long the run has trained, not counting start-up, pauses and the final evaluation. Absent in earlier releases. */
   readonly seconds?: number | undefined
   /** The speed of the fastest peer alone. Absent if only one peer has trained, or if no speed alone was measured. */
   readonly aloneStepsPerSecond?: number | undefined

@@ -224,10 +224,9 @@ export class SimulatedNode {
       averageGradients: settings.averageGradients,
       knownAddresses,
       waitForPeers: 0,
-      countsGuests: true,
+      ledger: { countsGuests: true },
       // Only trusted peers join a gradient-averaging group, so an attacker is marked as untrusted in such a run.
       trust: !this.#context.isGuest(this.id) && (this.honest || run.cooperation.way !== 'gradients'),
-      ...(this.#parametersAtCrash !== null && { knownSteps: {} }),
       emit: (event) => emit(this.index, event),
     })
     this.#useCore(this.#nextCore!)

@@ -5,8 +5,10 @@
  */
 import * as z from 'zod/mini'
 import type { HostPeer, HostRow } from '../ports/hosts.ts'
+import type { HeldLedger } from '../ports/ledger.ts'
 import type { Storage } from '../ports/storage.ts'
 import { parsedJson } from '../util/json.ts'
+import { readLedger } from '../wire/ledger/encoding.ts'
 import type { Checkpoint } from './checkpoint-file.ts'
 import { readCheckpoint } from './checkpoints.ts'
 import { digitsOf } from './numbered-files.ts'
@@ -123,6 +125,18 @@ export function givenBackName(run: string, owner: string): string {
   return `${folderOf(run)}/${owner}.given-back`
 }
 
+/** The file with the ledger of a host's peers, as it was when the host was last asked. */
+export function hostLedgerName(run: string, owner: string): string {
+  return `${folderOf(run)}/${owner}.ledger`
+}
+
+/** The ledgers that have been fetched from the run's hosts. */
+export async function fetchedLedgers(storage: Storage, run: string): Promise<HeldLedger[]> {
+  const names = (await storage.list(folderOf(run))).filter((name) => name.endsWith('.ledger'))
+  const ledgers = await Promise.all(names.map(async (name) => readLedger(await storage.read(`${folderOf(run)}/${name}`))))
+  return ledgers.filter((held) => held !== null)
+}
+
 export function fetchedName(run: string, peer: string, kind: keyof typeof ENDINGS): string {
   return `${folderOf(run)}/${peer}.${ENDINGS[kind]}`
 }
@@ -133,10 +147,14 @@ export async function launchedPeers(storage: Storage, run: string): Promise<(Hos
 }
 
 export async function launchedRows(storage: Storage, run: string): Promise<HostRow[]> {
-  return (await loadHosts(storage, run)).flatMap(({ host, peers, failure }): HostRow[] => [
+  return (await loadHosts(storage, run)).flatMap(rowsOfHost)
+}
+
+export function rowsOfHost({ host, peers, failure }: KnownHost): HostRow[] {
+  return [
     ...(failure === null ? [] : [{ name: host.name, id: null, state: 'failed' as const, cause: failure }]),
     ...peers.map(({ folder: _, exceptions: __, cause, ...row }) => ({ ...row, cause: cause ?? undefined })),
-  ])
+  ]
 }
 
 /**

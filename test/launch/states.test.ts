@@ -7,8 +7,11 @@ import { HostRecord } from '../../src/launch/record.ts'
 import type { Link } from '../../src/launch/ssh.ts'
 import { reasonOfAll } from '../../src/launch/waiting.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
-import { contributionsOf, summaryOfHosts } from '../../src/observe/whole-run.ts'
+import { describeRun } from '../../src/observe/run-description.ts'
+import { summaryOfHosts } from '../../src/observe/whole-run.ts'
 import type { HostPeer, HostStatus } from '../../src/ports/hosts.ts'
+import { ledgerOf } from '../../src/wire/ledger/merge.ts'
+import { beating } from '../support/ledgers.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 function peer(state: HostPeer['state'], steps: number, reason: string | null = null): HostPeer {
@@ -18,10 +21,11 @@ function peer(state: HostPeer['state'], steps: number, reason: string | null = n
 }
 
 const hostsOf = (peers: readonly HostPeer[]): HostStatus[] => [{ host: 'a', peers, failure: null, problem: null, ageSeconds: null }]
+const described = (peers: HostPeer[]) => describeRun({ ledger: ledgerOf('trusted', { a: beating(1) }), heard: ['a'] }, peers)
 const [killed, lent] = [peer('failed', 500), { ...peer('stopped', 20, 'stopped'), givenBack: true }]
 
 test('a run has failed if its peers have, apart from those that were given back', () => {
-  const ending = (...peers: HostPeer[]) => [stateOf(hostsOf(peers)), summaryOfHosts(peers, { steps: 1 }, true, '')!.reason]
+  const ending = (...peers: HostPeer[]) => [stateOf(hostsOf(peers)), summaryOfHosts(peers, described(peers), true, '')!.reason]
   assert.deepEqual(ending(killed, lent), ['failed', 'failed'])
   assert.deepEqual(ending(lent), ['stopped', 'stopped'])
   assert.deepEqual(ending(killed, lent, peer('stopped', 10, 'minutes')), ['stopped', 'minutes'])
@@ -32,11 +36,7 @@ test('a run has failed if its peers have, apart from those that were given back'
 })
 
 test("a host's word on a killed or frozen peer counts for more than its last heartbeat", () => {
-  for (const state of ['failed', 'frozen'] as const) {
-    const heard = { id: 'a', trusted: true, state: 'alive', connected: state === 'frozen', steps: 1 }
-    const status = { observing: true, steps: 0, launched: [peer(state, 1)], peers: [heard] } as unknown as PeerStatus
-    assert.equal(contributionsOf(status, {})[0]!.state, state)
-  }
+  for (const state of ['failed', 'frozen'] as const) assert.equal(described([peer(state, 1)]).peers[0]!.state, state)
   assert.equal(stateOf(hostsOf([killed, peer('frozen', 1)])), 'frozen')
   assert.equal(stateOf(hostsOf([peer('running', 1), peer('frozen', 1)])), 'running')
 })
@@ -49,4 +49,15 @@ test('a launcher warns once each time that a peer freezes, and keeps its steps',
     await watch.finish(host, { call: async () => ({ peers: [now], unixSeconds: 0 }) } as unknown as Link)
   await watch.settled()
   assert.deepEqual([codes, watch.of(host)!.known.peers[0]!.steps], [['host_frozen', 'host_frozen'], 720])
+})
+
+test('while some hosts train, the summary is theirs, and has no command with the paths of a host', () => {
+  const stopped = {
+    ...lent,
+    steps: 900,
+    summary: { ...lent.summary!, lines: ['It was stopped. For a verdict: grapevine eval /home/there'] },
+  }
+  const training = { ...peer('running', 30), summary: { ...peer('running', 30).summary!, lines: ['It trains.'] } }
+  assert.deepEqual(summaryOfHosts([stopped, training], described([]), false, '')!.lines, ['It trains.'])
+  assert.equal(summaryOfHosts([stopped], described([]), true, '')!.lines[0], 'It was stopped.')
 })

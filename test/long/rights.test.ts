@@ -10,7 +10,9 @@ import { BEST, POLICY_PROTOCOL } from '../../src/peer/policies/protocol.ts'
 import { Search } from '../../src/peer/search/search.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { saveAddresses } from '../../src/store/addresses.ts'
-import { returnsTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
+import { encodeNews } from '../../src/wire/ledger/encoding.ts'
+import { ledgerOf } from '../../src/wire/ledger/merge.ts'
+import { ledgerTopic, returnsTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
 import { MEMBER, SEARCH_PROTOCOL } from '../../src/wire/search/messages.ts'
 import { encodeStateRequest } from '../../src/wire/state.ts'
 import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../support/virtual-swarm.ts'
@@ -64,10 +66,13 @@ const givesReturns: Probe = async (owner, other) => {
   return owner.peer.authors.get(other.network.id)!.returns !== null
 }
 const givesSteps: Probe = async (owner, other) => {
-  const departed = (owner.peer.swarmSteps.byPeer().departed ?? 0) + 1
-  other.peer.swarmSteps.byPeer = () => ({ departed })
-  await owner.ports.clock.sleep(31_000)
-  return owner.peer.swarmSteps.byPeer().departed === departed
+  const known = () => owner.peer.ledger.held().ledger.trusted.byPeer.departed?.steps ?? 0
+  const [steps, { ledger }] = [known() + 1, other.peer.ledger.held()]
+  const entry = (ledger.trusted.byPeer[other.network.id] ?? ledger.guests.byPeer[other.network.id])!
+  const news = encodeNews({ entry, terms: null, endsWithRun: false, ledger: ledgerOf('trusted', { departed: { steps } }) })
+  await other.network.publish(ledgerTopic(owner.peer.run.id), news)
+  await owner.ports.clock.sleep(100)
+  return known() === steps
 }
 const membersOf = (owner: Member, of: Member) =>
   owner.peer

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
 import { Summariser } from '../../src/daemon/summary.ts'
-import { contributionsOf, ofWholeRun } from '../../src/observe/whole-run.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { returnsTopic } from '../../src/wire/protocol.ts'
@@ -34,8 +33,11 @@ async function created(flags: object) {
 }
 
 function summaryOf({ peer, ports }: VirtualPeer) {
-  const status = peerStatus(peer, ports, 0)
-  return new Summariser(peer, 'it is off', '').of(ofWholeRun(status, contributionsOf(status, peer.swarmSteps.byPeer())), 'solved')!
+  return new Summariser(peer, 'it is off', '').of(peerStatus(peer, ports, 0), 'solved')!
+}
+
+function othersCounted({ peer, network }: VirtualPeer) {
+  return Object.keys(peer.ledger.held().ledger.trusted.byPeer).filter((id) => id !== network.id)
 }
 
 async function leave(...peers: VirtualPeer[]) {
@@ -107,8 +109,8 @@ test('a guest cannot end a run, even through a trusted peer that trusts it', asy
   await pass(5_000)
   await say(guest, 1, 500, Array(100).fill(500))
   await pass(35_000)
-  assert.deepEqual([lenient.of('solved').length, guest.network.id in lenient.peer.swarmSteps.byPeer()], [1, true])
-  assert.deepEqual([first.of('solved'), Object.keys(first.peer.swarmSteps.byPeer())], [[], [lenient.network.id]])
+  assert.deepEqual([lenient.of('solved').length, othersCounted(lenient).includes(guest.network.id)], [1, true])
+  assert.deepEqual([first.of('solved'), othersCounted(first)], [[], [lenient.network.id]])
   await leave(first, lenient, guest)
 })
 

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { forecastText } from '../../src/cooperation/texts.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
-import { statusText, table } from '../../src/observe/terminal/status-text.ts'
+import { statusText } from '../../src/observe/terminal/status-text.ts'
+import { table } from '../../src/observe/terminal/table.ts'
 
 const status: PeerStatus = {
   peer: '12D3KooWself',

@@ -21,8 +21,7 @@ async function ratesOf(stepsAt: (seconds: number) => number, events: number, end
   }
   const stats = new Stats({
     ...(context as unknown as PeerContext),
-    learned: { lostSteps: 0 } as never,
-    othersSteps: () => ({}),
+    allSteps: () => 0,
     peers: () => 0,
     consensusDistance: () => null,
     gain: { tick() {} },

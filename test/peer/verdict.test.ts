@@ -1,14 +1,17 @@
 /** Conclusions from evaluations: trends, the time that they may take, and the summary's sentences. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { describeRun } from '../../src/observe/run-description.ts'
 import { endOf, resultLine, withLines } from '../../src/observe/summary-text.ts'
-import { contributionsOf, ofWholeRun } from '../../src/observe/whole-run.ts'
+import { runFields } from '../../src/observe/whole-run.ts'
 import { EvaluationBudget } from '../../src/peer/evaluating/budget.ts'
 import { ALLOWANCES } from '../../src/peer/evaluating/limits.ts'
 import { hasPlateauLasted, isImproving, isPlateau } from '../../src/peer/evaluating/trend.ts'
 import { Evaluations } from '../../src/peer/evaluations.ts'
 import { readUntil } from '../../src/settings/until.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
+import { ledgerOf, merged } from '../../src/wire/ledger/merge.ts'
+import { beating } from '../support/ledgers.ts'
 
 test('a plateau needs evidence, and a rise needs more than noise', () => {
   const curve = (at: (steps: number) => number, std: number, points = 20) =>
@@ -195,20 +198,17 @@ test('the summary gives the result, the end and one next step', () => {
 })
 
 test('the figures of a run include peers that have finished, and no guest', () => {
-  const heard = (id: string, state: string, steps: number, trusted = true) => ({ id, state, steps, trusted, returnMean: 1 })
-  const status = {
-    ...{ peer: 'self', steps: 0, returnMean: null, observing: true, swarm: { steps: 0, stepsPerSecond: null } },
-    peers: [heard('a', 'alive', 30), heard('c', 'silent', 5), heard('guest', 'alive', 1e6, false)],
-    launched: [
-      { id: 'a', name: 'atlas', state: 'running', steps: 20 },
-      { id: 'b', name: 'bee', state: 'stopped', steps: 40, returnMean: 2 },
-    ],
-  } as never
-  const { contributions, swarm } = ofWholeRun(status, contributionsOf(status, { b: 35 }))
+  const trusted = ledgerOf('trusted', { self: beating(0, { state: 'observing' }), a: beating(30), b: beating(35), c: beating(5) })
+  const ledger = merged(trusted, ledgerOf('guests', { guest: beating(1e6) }))
+  const wholeRun = describeRun({ ledger, heard: ['self', 'a', 'guest'] }, [
+    { id: 'a', name: 'atlas', state: 'running', steps: 20 },
+    { id: 'b', name: 'bee', state: 'stopped', steps: 40, returnMean: 2 },
+  ])
+  const { contributions } = runFields(wholeRun, 'self')
   assert.deepEqual(contributions!.map(({ id, name, state, steps }) => [id, name, state, steps]).sort(), [
     ['a', 'atlas', 'running', 30],
     ['b', 'bee', 'finished', 40],
     ['c', null, 'unknown', 5],
   ])
-  assert.equal(swarm!.steps, 75)
+  assert.equal(wholeRun.trustedSteps, 75)
 })

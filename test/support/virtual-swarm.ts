@@ -12,7 +12,6 @@ import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.t
 import { resumeRun } from '../../src/peer/joining/resume.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
 import { Keeper } from '../../src/peer/keeper.ts'
-import { overviewFor } from '../../src/peer/membership/overview.ts'
 import type { PeerOptions } from '../../src/peer/options.ts'
 import { Peer } from '../../src/peer/peer.ts'
 import { learnerSettings, type PeerPorts, type Run } from '../../src/peer/run/run.ts'
@@ -25,8 +24,8 @@ import { type MemoryHub, memoryNetwork } from '../../src/sim/network/network.ts'
 import type { Wires } from '../../src/sim/network/wires.ts'
 import { loadAddresses } from '../../src/store/addresses.ts'
 import { nextIncarnation } from '../../src/store/incarnation.ts'
+import { loadLedger } from '../../src/store/ledger.ts'
 import { saveRunSecret } from '../../src/store/run-secret.ts'
-import { loadSteps } from '../../src/store/steps.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { examplePeerId } from './peer-ids.ts'
 
@@ -121,8 +120,7 @@ export class VirtualSwarm {
       minPeriodMs: settings.minPeriodMs,
       averageGradients: settings.averageGradients,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
-      knownSteps: await loadSteps(ports.storage, run.id),
-      overview: overviewFor(settings.until),
+      ledger: { stored: (await loadLedger(ports.storage, run.id)).ledger, until: settings.until, name: options.credential?.name ?? null },
       endsAtTotal: 'total' in settings.until,
       threshold: learnerSettings(run.manifest, settings, network.id, run.joined).threshold,
       ...(settings.until.kind === 'success' && { successRate: settings.until.rate }),
@@ -148,7 +146,7 @@ export class VirtualSwarm {
       settings,
       incarnation,
       addresses: () => peer.membership.addressBook(),
-      othersSteps: () => peer.swarmSteps.byPeer(),
+      ledger: peer.ledger,
       learned: () => peer.learned(),
       runClock: peer.runClock,
       pathOf: (name) => name,

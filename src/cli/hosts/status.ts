@@ -8,17 +8,20 @@ import { HostRecord } from '../../launch/record.ts'
 import { loadRestartAdvice } from '../../launch/restart-advice.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { count, plural, terminalSafe } from '../../observe/format.ts'
-import { hostStatusText, missingOf, troubleLines } from '../../observe/terminal/host-status.ts'
+import { hostStatusText, missingOf } from '../../observe/terminal/host-status.ts'
+import { timeText, totalsText } from '../../observe/terminal/run-text.ts'
 import { statusText, summaryRows } from '../../observe/terminal/status-text.ts'
-import { hasRunFailed, isFarAhead, summaryOfHosts } from '../../observe/whole-run.ts'
+import { hasRunFailed, isFarAhead, runFields, summaryOfHosts } from '../../observe/whole-run.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { HostStatus, RunState } from '../../ports/hosts.ts'
+import type { RunDescription } from '../../ports/ledger.ts'
 import type { Io } from '../../session/io.ts'
 import { programOf, withProgram } from '../../session/program-words.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import { exportAdvice, recordedRun } from '../pages/recorded-run.ts'
+import { describeFolder } from '../runs/description.ts'
 import { type ListedRun, listRuns } from '../runs/listing.ts'
 import { shortRun } from '../runs/texts.ts'
 import { missingHostsNote, tellProblems } from './whole-run.ts'
@@ -32,11 +35,14 @@ interface Flags {
 
 export async function showWithDaemon(run: RunHosts, live: PeerStatus, folder: string, { json }: Flags, io: Io): Promise<void> {
   const hosts = await run.ask(live)
-  const isHeard = (id: string | null) => live.peers.some((peer) => peer.id === id && peer.state === 'alive')
-  const more = hosts.every(({ peers }) => peers.every(({ id }) => isHeard(id))) ? troubleLines(hosts) : hostStatusText(hosts)
+  const storage = folderStorage(folder)
+  const record = (await recordedRun(storage, live.run))?.record ?? null
+  // The hosts may know more than the daemon, which may also be of an earlier release.
+  const wholeRun = await describeFolder({ folder, storage, run: live.run, record }, run.answers())
+  const status = { ...live, ...runFields(wholeRun, live.peer) }
   show(
     hosts,
-    json ? live : [...statusText(live), ...(more.length === 0 ? [] : ['', ...more]), ...(await restartLines(run, folder, live.run, io))],
+    json ? status : [...statusText(status, hostStatusText(wholeRun, hosts)), ...(await restartLines(run, folder, live.run, io))],
     io,
   )
 }
@@ -49,21 +55,26 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
   const [own] = (await listRuns([folder])).runs
   const isOver = own?.steps !== 0 && (await HostRecord.load(folder)).hosts.length === 0
   const storage = folderStorage(folder)
-  const launcher = own?.steps ? (await recordedRun(storage))?.record.lastStatus?.status : undefined
+  const record = (await recordedRun(storage))?.record ?? null
+  const launcher = own?.steps ? record?.lastStatus?.status : undefined
   for (let isWatching = !(isOver && json); isWatching; ) {
     const hosts = await run.ask()
-    const facts = factsOf(own, launcher, hosts, await exportAdvice(storage, own?.run, dataDir))
+    const wholeRun = await describeFolder({ folder, storage, run: own?.run ?? '', record }, run.answers())
+    const facts = factsOf(own, launcher, hosts, wholeRun, await exportAdvice(storage, own?.run, dataDir))
     const logs = withProgram(`on the hosts: ${commandLine(['logs'], { 'data-dir': dataDir })}`, programOf(io))
     const head = [
       ...(own === undefined ? [] : [`run          ${own.name} (${shortRun(own.run)}), ${own.environment} with ${own.algorithm}`]),
       `state        ${stateText(facts.state, hosts)}; no launcher runs here`,
-      `swarm        ${plural(facts.swarm.steps, 'step')} of all peers together${own?.steps ? `, ${count(own.steps)} of them by the launcher` : ''}`,
+      `swarm        ${totalsText(wholeRun)} of all peers together${own?.steps ? `, ${count(own.steps)} of them by the launcher` : ''}`,
+      `time         ${timeText(wholeRun)}`,
       ...summaryRows(facts.summary).map(([name, line]) => `${name.padEnd(12)} ${withProgram(line, programOf(io))}`),
       `logs         ${logs}`,
     ]
     show(
       hosts,
-      json ? facts : [...head.map(terminalSafe), '', ...hostStatusText(hosts), ...(await restartLines(run, folder, own?.run, io))],
+      json
+        ? facts
+        : [...head.map(terminalSafe), '', ...hostStatusText(wholeRun, hosts), ...(await restartLines(run, folder, own?.run, io))],
       io,
     )
     isWatching = watch === true && facts.state !== 'stopped' && facts.state !== 'failed'
@@ -98,18 +109,23 @@ export function stateOf(hosts: readonly HostStatus[], launcher?: PeerStatus): Ru
 }
 
 /**
- * Gathers the run's state, total steps and summary for `status`. The summary is the launcher's once the run has stopped, unless a launched
- * peer made far more steps. `taking` is the advice on how to export the best policy.
+ * Gathers the run's state, totals and summary for `status`. The summary is the launcher's once the run has stopped, unless a launched peer
+ * made far more steps. `taking` is the advice on how to export the best policy.
  */
-function factsOf(own: ListedRun | undefined, launcher: PeerStatus | undefined, hosts: readonly HostStatus[], taking: string) {
+function factsOf(
+  own: ListedRun | undefined,
+  launcher: PeerStatus | undefined,
+  hosts: readonly HostStatus[],
+  wholeRun: RunDescription,
+  taking: string,
+) {
   const { run, name, environment, algorithm, steps = 0 } = own ?? {}
   const [peers, state] = [hosts.flatMap((host) => host.peers), stateOf(hosts, launcher)]
-  const swarm = { steps: peers.reduce((sum, peer) => sum + peer.steps, steps) }
+  const swarm = { steps: wholeRun.steps, stepsPerSecond: wholeRun.stepsPerSecond }
   const speaksForRun = launcher?.summary?.reason && state === 'stopped' && !peers.some((peer) => isFarAhead(peer.steps, steps))
   const isOver = state === 'stopped' || state === 'failed'
-  const made = { ...swarm, peerSteps: [steps, ...peers.map((peer) => peer.steps)] }
-  const summary = summaryOfHosts(speaksForRun ? [{ state, steps, summary: launcher.summary }] : peers, made, isOver, taking)
-  return { run, name, environment, algorithm, launcher: false, state, swarm, ...(summary && { summary }) }
+  const summary = summaryOfHosts(speaksForRun ? [{ state, steps, summary: launcher.summary }] : peers, wholeRun, isOver, taking)
+  return { run, name, environment, algorithm, launcher: false, state, swarm, wholeRun, ...(summary && { summary }) }
 }
 
 /**

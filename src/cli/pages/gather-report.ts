@@ -55,7 +55,7 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   const { record: own, problem } = await readRecord(storage, records.find((one) => one.run === run)?.name)
   const { record, host } = withHostCurves(own, await loadHostRecords(storage, run))
   if (host !== null) host.record.trouble.splice(0, Infinity, ...(own?.trouble ?? []), ...withoutHome(host.record.trouble))
-  const status = await statusOfRun(storage, run, own, withTilde(folder))
+  const status = await statusOfRun({ folder, storage, run, record: own }, withTilde(folder))
   const files = [...saved.filter((one) => one.run === run).map(({ name }) => name), bestName(run)]
   const read = await Promise.all(files.map(async (name) => ({ name, ...(await readCheckpoint(storage, name, run)) })))
   const there = read.filter(({ missing }) => !missing)

@@ -6,14 +6,15 @@
 import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
-import { contributionsOf, hasRunFailed, isFarAhead, ofWholeRun, stepsOfRun, summaryOfHosts } from '../../observe/whole-run.ts'
+import { hasRunFailed, isFarAhead, runFields, summaryOfHosts } from '../../observe/whole-run.ts'
+import { hasEnded } from '../../ports/hosts.ts'
+import type { HostAnswers } from '../../ports/ledger.ts'
 import type { Storage } from '../../ports/storage.ts'
-import type { Contribution } from '../../ports/summary.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
 import { launchedRows, loadAdvice } from '../../store/hosts.ts'
 import { listRecords } from '../../store/records.ts'
-import { loadSteps } from '../../store/steps.ts'
 import { commandLine } from '../../util/shell/command.ts'
+import { describeFolder, type RunInFolder } from '../runs/description.ts'
 
 /**
  * Loads the record of the run `id`, by default the most recently saved run, and returns it with the first digits of that run's id. Returns
@@ -48,31 +49,18 @@ export async function curvesOfRun(storage: Storage, run: string, own: RunRecord)
 }
 
 /**
- * The last recorded status of the folder's peer, extended to the whole run with the hosts' last answers. Returns null if no status was
- * recorded. `unreached` names the launched peers whose hosts did not answer.
+ * The last recorded status of the folder's peer, with the present description of the whole run. Returns null if no status was recorded.
+ * `typed` is the folder as the user typed it. Without `answers`, the hosts' stored answers apply.
  */
-export async function statusOfRun(
-  storage: Storage,
-  run: string,
-  own: RunRecord | null,
-  folder: string,
-  unreached: readonly string[] = [],
-): Promise<PeerStatus | null> {
-  const recorded = own?.lastStatus?.status
+export async function statusOfRun(at: RunInFolder, typed: string, answers?: HostAnswers): Promise<PeerStatus | null> {
+  const { storage, run, record } = at
+  const recorded = record?.lastStatus?.status
   if (recorded === undefined) return null
-  const launched = await launchedRows(storage, run)
+  const [launched, wholeRun] = [await launchedRows(storage, run), await describeFolder(at, answers)]
   // The recorded status is old and no daemon receives the peers' heartbeats now, so only their hosts can say which are running.
   const peers = recorded.peers.map((peer) => (peer.state === 'alive' ? { ...peer, state: 'silent' as const } : peer))
-  const status = { ...recorded, peers, launched, stepsPerSecond: null, swarm: { steps: recorded.swarm?.steps ?? 0, stepsPerSecond: null } }
-  const stateOf = ({ id, name, state }: Contribution): Contribution['state'] => {
-    if (id === recorded.peer) return 'finished'
-    if (unreached.includes(name ?? '')) return 'unknown'
-    return launched.some((row) => row.id === id && row.state === 'running') ? 'running' : state
-  }
-  const contributions = contributionsOf(status, await loadSteps(storage, run)).map((each) => ({ ...each, state: stateOf(each) }))
-  const whole = ofWholeRun(status, contributions)
-  const isOver = contributions.every(({ state }) => state === 'finished' || state === 'failed')
-  const ofHosts = summaryOfHosts(launched, stepsOfRun(whole), isOver, await exportAdvice(storage, run, folder))
+  const whole = { ...recorded, peers, launched, stepsPerSecond: null, ...runFields(wholeRun, recorded.peer) }
+  const ofHosts = summaryOfHosts(launched, wholeRun, launched.every(hasEnded), await exportAdvice(storage, run, typed))
   const isBehind = launched.some(({ steps = 0 }) => isFarAhead(steps, recorded.steps))
   return ofHosts !== undefined && (isBehind || hasRunFailed(launched, recorded) || !recorded.summary)
     ? { ...whole, summary: ofHosts }

@@ -63,8 +63,10 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
     if (live !== null && !live.observing) statistics = latest.curves.points.at(-1)?.statistics ?? {}
     if (asksHosts && !isLive) await askHosts(latest.lastStatus?.seconds)
     if (live !== null) return live
-    const unreached = hosts?.hosts.flatMap(({ problem, known }) => (problem === null ? [] : known.peers.map(({ name }) => name)))
-    return { ...((await statusOfRun(storage, run, latest, typed, unreached)) ?? own.lastStatus!.status), stopped: true }
+    return {
+      ...((await statusOfRun({ folder, storage, run, record: latest }, typed, hosts?.answers())) ?? own.lastStatus!.status),
+      stopped: true,
+    }
   }
   let status = await look(false)
   const listeners = new Set<(event: PeerEvent) => void>()

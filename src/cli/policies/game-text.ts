@@ -1,7 +1,7 @@
 /** Terminal text for the results of an evaluation in a game. */
 import type { GameResults, Outcomes } from '../../learn/evaluate/results.ts'
 import { count, mean, percent } from '../../observe/format.ts'
-import { table } from '../../observe/terminal/status-text.ts'
+import { table } from '../../observe/terminal/table.ts'
 
 /** With at most this many distinct games, an evaluation has only repeated the same game for each combination of seat and first mover. */
 const REPEATED_GAMES = 4

@@ -1,6 +1,6 @@
 /** Terminal text for listed runs. */
 import { count, date, duration, mean, terminalSafe } from '../../observe/format.ts'
-import { table } from '../../observe/terminal/status-text.ts'
+import { table } from '../../observe/terminal/table.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
 import { SHOWN_RUN_DIGITS } from '../limits.ts'
 import type { ListedRun, Problem } from './listing.ts'

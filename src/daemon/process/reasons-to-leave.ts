@@ -110,14 +110,14 @@ export function watchUntil(
   const stop = async (reason: string, isAtLimit = false) => {
     if (isLeaving) return
     isLeaving = true
-    const informed = peer.overview?.end(reason)
+    const informed = peer.ledger.end(reason)
     // Pause training and finish the final evaluation before leaving. At a step limit, the learner has already paused. An error is ignored
     // here, because the daemon reports a failed learner elsewhere.
     if (peer.evaluations !== null && !isAtLimit) await learner.hold().catch(() => undefined)
     others.concluding?.()
     await peer.evaluations?.conclude(reason === 'solved' || reason === 'success', () => closeTraining(peer, keeper))
     await keeper.saveFinished()
-    if (informed) await within(clock, INFORM_MS, informed)
+    await within(clock, INFORM_MS, informed)
     leave(reason)
   }
   const { steps, total, minutes }: { readonly kind: string; readonly total?: number; readonly steps?: number; readonly minutes?: number } =
@@ -164,19 +164,20 @@ function followBudget(clock: Clock, peer: Peer, ends: Ends): () => void {
   const release = () => {
     for (const end of watches) end()
   }
-  const unfollow = peer.overview?.follow({
+  const unfollow = peer.ledger.terms.follow({
     onEnded: ends.stop,
-    onBudget({ steps, total, minutes }) {
+    onBudget(budget) {
+      const { steps, total, minutes } = budget ?? {}
       const look = () => {
         if (steps !== undefined && peer.run.learner.progress().steps >= steps) ends.stop(`reached ${steps} steps`)
-        if (total !== undefined && peer.swarmSteps.total() >= total) ends.stop(`reached ${total} steps in total`)
+        if (total !== undefined && peer.ledger.totalSteps >= total) ends.stop(`reached ${total} steps in total`)
       }
       release()
       watches = [peer.run.learner.onProgress(look), ...(minutes === undefined ? [] : [watchMinutes(minutes, null, clock, peer, ends)])]
     },
   })
   return () => {
-    unfollow?.()
+    unfollow()
     release()
   }
 }
@@ -190,20 +191,23 @@ function watchMinutes(
   minutes: number,
   deadline: Deadline | null,
   clock: Clock,
-  { run, runClock, observing }: Peer,
+  { run, runClock, observing, ledger }: Peer,
   { stop, warn }: Ends,
 ): () => void {
   const [limitMs, reason] = [minutes * 60_000, `reached ${minutes} minutes`]
-  if (runClock === null && deadline?.minutes === minutes) return clock.after(deadline.leftMs, () => stop(reason))
-  if (runClock === null || observing || secondsOf(minutes) < run.manifest.algorithm!.horizonSeconds!)
-    return clock.after(limitMs, () => stop(reason))
-  if (limitMs - runClock.elapsedMs < Math.min(CLOCK_LOOK_MS, limitMs / 2))
+  const isOfRun = runClock !== null && !observing && secondsOf(minutes) >= run.manifest.algorithm!.horizonSeconds!
+  const endMs = clock.now() + (runClock === null && deadline?.minutes === minutes ? deadline.leftMs : limitMs)
+  const leftMs = () => (isOfRun ? limitMs - runClock.elapsedMs : endMs - clock.now())
+  if (isOfRun && leftMs() < Math.min(CLOCK_LOOK_MS, limitMs / 2))
     warn('time_is_up', `This run has had its ${minutes} minutes, which count from its start; to train on, give a larger number.`)
   const look = () => {
-    const leftMs = limitMs - runClock.elapsedMs
-    if (leftMs <= 0) stop(reason)
-    else cancel = clock.after(Math.min(leftMs, CLOCK_LOOK_MS), look)
+    if (leftMs() <= 0) stop(reason)
+    else cancel = clock.after(Math.min(leftMs(), CLOCK_LOOK_MS), look)
   }
-  let cancel = clock.after(0, look)
-  return () => cancel()
+  let cancel = isOfRun ? clock.after(0, look) : clock.after(leftMs(), () => stop(reason))
+  ledger.own.leftMs = leftMs
+  return () => {
+    ledger.own.leftMs = null
+    cancel()
+  }
 }

@@ -4,8 +4,11 @@
  */
 import { systemClock } from '../../platform/node/clock.ts'
 import { type HostPeer, type HostStatus, hasEnded } from '../../ports/hosts.ts'
+import type { HeldLedger } from '../../ports/ledger.ts'
 import type { Storage } from '../../ports/storage.ts'
-import { givenBackName, hostPeersSchema, type KnownHost, saveHost } from '../../store/hosts.ts'
+import { givenBackName, hostLedgerName, hostPeersSchema, type KnownHost, saveHost } from '../../store/hosts.ts'
+import { ledgerText, readLedger } from '../../wire/ledger/encoding.ts'
+import { EMPTY_LEDGER, merged } from '../../wire/ledger/merge.ts'
 import type { Link } from '../ssh.ts'
 import { inTime } from './in-time.ts'
 import { ANSWER_MS } from './limits.ts'
@@ -17,6 +20,8 @@ export class AskedHost {
   problem: string | null = null
   /** Whether this process has fetched the host's results. */
   isFetched = false
+  /** The ledger in the host's last answer to this process, or null. */
+  ledger: HeldLedger | null = null
   readonly #storage: Storage
   readonly #run: string
   readonly #owner: string
@@ -48,6 +53,17 @@ export class AskedHost {
     this.known = { ...this.known, peers, isFinal, failure, askedAtUnixSeconds: now, clockAheadSeconds: Number(answer.unixSeconds) - now }
   }
 
+  /** Merges the ledger of the host's peers into the stored copy, so that no count falls if their folders are lost. */
+  async askLedger(link: Link): Promise<void> {
+    const name = hostLedgerName(this.#run, this.#owner)
+    const theirs = readLedger(await inTime(link.call('ledger', this.#owner, this.#run), ANSWER_MS))
+    if (theirs === null) return
+    const { ledger = EMPTY_LEDGER } = readLedger(await this.#storage.read(name)) ?? {}
+    this.ledger = { ledger: merged(ledger, theirs.ledger), heard: theirs.heard }
+    // The answer is still usable if the folder is read-only.
+    await this.#storage.write(name, new TextEncoder().encode(ledgerText({ ...this.ledger, heard: [] }))).catch(() => undefined)
+  }
+
   /**
    * Keeps the steps and return from the previous answer of a frozen (unresponsive) or failed peer, because its files may be older than that
    * answer.
@@ -65,6 +81,7 @@ export class AskedHost {
   async fetch(link: Link): Promise<void> {
     if (this.known.isFinal) return
     const errors: unknown[] = []
+    await this.askLedger(link)
     for (const { id, folder } of this.known.peers)
       if (id !== null) await fetchResults(link, this.#storage, this.#run, { id, folder }).catch((error: unknown) => errors.push(error))
     if (errors.length > 0) throw errors[0]

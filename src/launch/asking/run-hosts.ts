@@ -7,10 +7,11 @@ import { resolve } from 'node:path'
 import type { PeerStatus } from '../../observe/events.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type HostStatus, hasEnded } from '../../ports/hosts.ts'
+import type { HostAnswers } from '../../ports/ledger.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { isLocal, readHost } from '../../settings/machines/hosts.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
-import { loadHosts, unaskedHost } from '../../store/hosts.ts'
+import { loadHosts, rowsOfHost, unaskedHost } from '../../store/hosts.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { messageOf } from '../../util/errors.ts'
 import { localLink } from '../local-link.ts'
@@ -88,10 +89,11 @@ export class RunHosts {
       signal.addEventListener('abort', hangUp)
       try {
         link = isLocal(host) ? localLink(this.#folder, IGNORED_NOTIFICATIONS) : await this.#ssh.connect(host, IGNORED_NOTIFICATIONS, signal)
-        await asked.ask(link)
+        await Promise.all([asked.ask(link), asked.askLedger(link)])
         await work?.(asked, link)
         asked.problem = null
       } catch (error) {
+        asked.ledger = null
         asked.problem = messageOf(error).replace(/\.$/, '')
       }
       signal.removeEventListener('abort', hangUp)
@@ -99,6 +101,14 @@ export class RunHosts {
       await Promise.allSettled([asked.save(), hangUp()])
     }
     await Promise.all(hosts.map(one))
+  }
+
+  /** The hosts' last answers, in which a host that did not answer this process says nothing about the state of its peers. */
+  answers(): HostAnswers {
+    const rows = this.hosts.flatMap(({ known, problem }) =>
+      rowsOfHost(known).map((row) => (problem === null || hasEnded(row) ? row : { ...row, state: 'starting' as const })),
+    )
+    return { rows, ledgers: this.hosts.flatMap(({ ledger }) => ledger ?? []) }
   }
 
   #needingLogin(live: PeerStatus | null): readonly AskedHost[] {

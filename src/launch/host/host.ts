@@ -27,7 +27,7 @@ import { type Carry, Tunnel } from '../tunnel.ts'
 import { type Variables, variableDigests } from '../variables.ts'
 import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
 import { lastRecorded } from './recorded.ts'
-import { logChunk, type Packed, packed, peersIn } from './results.ts'
+import { ledgerIn, logChunk, type Packed, packed, peersIn } from './results.ts'
 import { Trees } from './trees.ts'
 
 /** Notifications from a host to the launcher. */
@@ -206,6 +206,11 @@ export class HostAgent {
   async peers(owner: string, run: string) {
     const peers = await peersIn(join(this.#base, owner), `${run.slice(0, RUN_DIGITS)}-`)
     return { peers, unixSeconds: Math.floor(Date.now() / 1_000) }
+  }
+
+  /** The merged ledgers of those peers, as `ledgerText` writes them. */
+  ledger(owner: string, run: string): Promise<string> {
+    return ledgerIn(join(this.#base, owner), `${run.slice(0, RUN_DIGITS)}-`, run)
   }
 
   /**

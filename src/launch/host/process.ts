@@ -24,7 +24,7 @@ import { type Deadline, saveDeadline } from '../../store/deadline.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
 import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, SCRIPT_DAEMON_STOP_MS, WATCH_MS } from '../limits.ts'
 import { type ScriptPeer, scriptVariables } from '../script/variables.ts'
-import { keepKnownSteps, type RunSteps, savedFacts, withOwnLimit } from './steps.ts'
+import { keepLedger, type RunSteps, savedFacts, withOwnLimit } from './steps.ts'
 
 /** How Grapevine is started on this host. */
 export interface Command {
@@ -97,7 +97,7 @@ export async function ensurePeer(
     'settings.json',
     JSON.stringify({ ...(await withOwnLimit(folder, flags, job.steps)), ...key }, null, 2),
   )
-  await keepKnownSteps(folder, job.run, job.steps)
+  await keepLedger(folder, job.run, job.steps)
   await saveDeadline(folderStorage(folder), job.run, systemClock, job.deadline)
   if (job.secret !== null) await saveRunSecret(folderStorage(folder), job.run, Buffer.from(job.secret, 'hex'))
   await remove(notesIn(folder), { recursive: true })

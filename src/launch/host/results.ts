@@ -5,12 +5,15 @@
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { askDaemon } from '../../platform/node/control.ts'
+import { ledgerOfFolder } from '../../platform/node/folder-ledger.ts'
 import { readOutcome } from '../../platform/node/notes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { HostPeer } from '../../ports/hosts.ts'
 import { checkpointFile } from '../../store/checkpoint-file.ts'
 import { listCheckpoints, loadBest, loadCheckpoint } from '../../store/checkpoints.ts'
 import { sealTensors } from '../../store/formats/sealed-tensors.ts'
+import { ledgerText } from '../../wire/ledger/encoding.ts'
+import { mergedHeld } from '../../wire/ledger/merge.ts'
 import { CHUNK_BYTES } from '../limits.ts'
 import { LOG_FILE, processIn, statusIn } from './process.ts'
 import { lastRecorded, recordIn } from './recorded.ts'
@@ -24,8 +27,18 @@ const REPLAY_FIELD = /(^|\/)replay\//
 
 /** The peers in those folders of `parent` whose names begin with `prefix`. */
 export async function peersIn(parent: string, prefix: string): Promise<HostPeer[]> {
+  return Promise.all((await foldersIn(parent, prefix)).map(peerIn))
+}
+
+/** The merged ledgers of those peers. A running peer is asked for its ledger, because its disk may be full. */
+export async function ledgerIn(parent: string, prefix: string, run: string): Promise<string> {
+  const folders = await foldersIn(parent, prefix)
+  return ledgerText(mergedHeld(await Promise.all(folders.map((folder) => ledgerOfFolder(folder, run)))))
+}
+
+async function foldersIn(parent: string, prefix: string): Promise<string[]> {
   const names = (await readdir(parent).catch(() => [])).filter((name) => name.startsWith(prefix))
-  return Promise.all(names.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).map((name) => peerIn(join(parent, name))))
+  return names.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)).map((name) => join(parent, name))
 }
 
 async function peerIn(folder: string): Promise<HostPeer> {

@@ -7,11 +7,13 @@ import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type CheckpointFacts, checkpointHeader } from '../../store/checkpoint-file.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
-import { loadSteps, type StepsByPeer, saveSteps } from '../../store/steps.ts'
+import { loadLedger, saveLedger } from '../../store/ledger.ts'
+import { readLedger } from '../../wire/ledger/encoding.ts'
+import { merged } from '../../wire/ledger/merge.ts'
 
 export interface RunSteps {
-  /** The steps of the run's other peers as the launcher knows them, including peers that no longer run. */
-  readonly known: StepsByPeer
+  /** The launcher's ledger, as `ledgerText` writes it. */
+  readonly ledger: string
   /** The number of steps that each peer should make beyond its own checkpoint. If null, the limit in its settings applies unchanged. */
   readonly more: number | null
 }
@@ -34,8 +36,9 @@ export async function withOwnLimit(folder: string, flags: { readonly until?: unk
   return { ...flags, until: flags.until.replace(/steps=\d+/, `steps=${steps + more}`) }
 }
 
-/** Stores the other peers' step counts in `folder`. Otherwise a new peer would leave the steps of departed peers out of the run's total. */
-export async function keepKnownSteps(folder: string, run: string, { known }: RunSteps): Promise<void> {
+/** Merges the launcher's ledger into that of `folder`. Otherwise a new peer would begin without the steps of departed peers. */
+export async function keepLedger(folder: string, run: string, { ledger }: RunSteps): Promise<void> {
   const storage = folderStorage(folder)
-  await saveSteps(storage, run, { ...(await loadSteps(storage, run)), ...known })
+  const [own, given] = [await loadLedger(storage, run), readLedger(ledger)]
+  if (given !== null) await saveLedger(storage, run, merged(own.ledger, given.ledger))
 }

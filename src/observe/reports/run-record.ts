@@ -195,7 +195,15 @@ export class RunRecord {
   /** Records the peer's current status, listing only the peers that it has averaged with most often. Returns the line to append. */
   takeStatus({ search: _, ...status }: PeerStatus, seconds: number): string {
     const peers = [...status.peers].sort((a, b) => b.mixes - a.mixes || b.refused - a.refused).slice(0, MAX_RECORDED_PEERS)
-    return this.#add({ kind: 'standing', seconds, peersKnown: status.peers.length, status: { ...status, peers }, mixes: this.#mixes })
+    // The ledger has the run's peers, so the record does not repeat them in each status.
+    const wholeRun = status.wholeRun && { wholeRun: { ...status.wholeRun, peers: [] } }
+    return this.#add({
+      kind: 'standing',
+      seconds,
+      peersKnown: status.peers.length,
+      status: { ...status, ...wholeRun, peers },
+      mixes: this.#mixes,
+    })
   }
 
   /** The whole record as lines of JSON. */

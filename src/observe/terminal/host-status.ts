@@ -1,22 +1,28 @@
 /** Terminal text about the machines of `--hosts`: a table of their peers, what went wrong, and which hosts could not be reached. */
 import type { HostStatus } from '../../ports/hosts.ts'
+import type { PeerDescription, RunDescription } from '../../ports/ledger.ts'
 import { listed } from '../../util/listed.ts'
-import { count, duration, mean, terminalSafe } from '../format.ts'
-import { table } from './status-text.ts'
+import { duration, terminalSafe } from '../format.ts'
+import { runTable, warningLines } from './run-text.ts'
 
-export function hostStatusText(hosts: readonly HostStatus[]): string[] {
-  const rows = hosts.flatMap(({ host, peers, failure, problem }) => {
-    if (peers.length === 0) return [[host, problem !== null ? 'unknown' : failure !== null ? 'failed' : 'not started', '-', '-']]
-    return peers.map(({ name, state, steps, returnMean, cause }) => {
-      const why = state === 'stopped' && cause !== null && cause !== 'interrupted' ? ` (${cause})` : ''
-      return [name, problem === null ? state + why : `unknown (was ${state})`, count(steps), mean(returnMean)]
-    })
-  })
-  const lines = table([['PEER', 'STATE', 'STEPS', 'RETURN'], ...rows.map((row) => row.map(terminalSafe))], [false, false, true, true])
-  return [...lines, ...troubleLines(hosts)]
+/** The table of the run's peers, with what their hosts say about those that were launched. */
+export function hostStatusText(run: RunDescription, hosts: readonly HostStatus[]): string[] {
+  const launched = hosts.flatMap(({ peers, problem }) => peers.map((peer) => ({ ...peer, problem })))
+  const stateOf = ({ id, name, state: described }: PeerDescription): string => {
+    const onHost = launched.find((peer) => peer.id === id && peer.name === name)
+    if (onHost === undefined || described === 'paused' || described === 'running')
+      return onHost?.state === 'starting' ? 'starting' : described
+    const { state, cause, problem } = onHost
+    const why = state === 'stopped' && cause !== null && cause !== 'interrupted' ? ` (${cause})` : ''
+    return problem === null ? state + why : `unknown (was ${state})`
+  }
+  const empty = hosts
+    .filter(({ host, peers }) => peers.length === 0 && !run.peers.some(({ name }) => name === host))
+    .map(({ host, problem, failure }) => [host, problem !== null ? 'unknown' : failure !== null ? 'failed' : 'not started'] as const)
+  return [...runTable(run, stateOf, empty), ...warningLines(run), ...troubleLines(hosts)]
 }
 
-export function troubleLines(hosts: readonly HostStatus[]): string[] {
+function troubleLines(hosts: readonly HostStatus[]): string[] {
   const lines = hosts.flatMap(({ host, peers, failure }) => [
     ...(failure === null ? [] : [`host ${host} failed: ${failure}`]),
     ...peers.flatMap(({ name, state, cause, exceptions }) =>

@@ -5,7 +5,8 @@
 import type { HostRow } from '../../ports/hosts.ts'
 import type { PeerStatus } from '../events.ts'
 import { count, mean, peerLabel, terminalSafe } from '../format.ts'
-import { candidateTable, moreText, table } from './status-text.ts'
+import { candidateTable, moreText } from './status-text.ts'
+import { table } from './table.ts'
 
 /**
  * Shows at most `most` rows of peers and search candidates. A running peer's state comes from its heartbeats, which show whether it really

@@ -3,7 +3,8 @@
 import type { JoinFailure, PeerState } from '../events.ts'
 import { count, duration, mean, terminalSafe } from '../format.ts'
 import { bestAddress } from './addresses-text.ts'
-import { nameColumns, stateOf, table } from './status-text.ts'
+import { nameColumns, stateOf } from './status-text.ts'
+import { table } from './table.ts'
 
 export interface PeerRow {
   readonly id: string

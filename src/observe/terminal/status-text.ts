@@ -1,10 +1,12 @@
 /** The terminal output of `grapevine status`: the run, this peer's progress, and a table of the other peers. */
 
-import type { Gain, PeerStatus, SwarmTotals, TrustScope } from '../events.ts'
+import type { Gain, PeerStatus, TrustScope } from '../events.ts'
 import { bounded, compact, count, distance, duration, mean, percent, plural, terminalSafe } from '../format.ts'
 import { candidateRows, namesIn, spaceText } from '../search/text.ts'
 import { addressLines } from './addresses-text.ts'
 import { infoTexts } from './info-text.ts'
+import { runTable, timeText, totalsText, warningLines } from './run-text.ts'
+import { table } from './table.ts'
 
 /** The text for a peer that has no direct connection to any other peer of its run. */
 export const RELAYED_ONLY = 'reachable only through a relay; learning alone until a direct connection is made'
@@ -20,7 +22,8 @@ function trustsText(trusts: TrustScope, search: PeerStatus['search']): string {
   return search === undefined ? TRUSTS[trusts] : TRUSTS[trusts].replace(/(, and|; it) only averages$/, '')
 }
 
-export function statusText(status: PeerStatus): string[] {
+/** `ofPeers` replaces the table of the run's peers. */
+export function statusText(status: PeerStatus, ofPeers = runPeers(status)): string[] {
   const alive = status.peers.filter((peer) => peer.state === 'alive').length
   const rate = status.stepsPerSecond === null ? '' : `, ${count(status.stepsPerSecond)}/s`
   const rows: [string, string][] = [
@@ -30,7 +33,8 @@ export function statusText(status: PeerStatus): string[] {
       `${terminalSafe(status.environment)} with ${status.algorithm} (${status.engine})`,
     ],
     ['progress', `${plural(status.steps, 'step')}${rate}, ${plural(status.updates, 'update')}, ${plural(status.episodes, 'episode')}`],
-    ...row('swarm', status.swarm && swarmText(status.swarm)),
+    ...row('swarm', status.swarm && `${totalsText(status.swarm)} of all known peers together`),
+    ...row('time', status.wholeRun && timeText(status.wholeRun)),
     ...row('gain', status.gain && gainText(status.gain)),
     [
       'mean return',
@@ -56,8 +60,12 @@ export function statusText(status: PeerStatus): string[] {
     ['others', `${count(alive)} alive of ${count(status.peers.length)} known`],
   ]
   const lines = rows.map(([name, value]) => `${name.padEnd(12)} ${value}`)
-  const tables = [candidateTable(status), status.peers.length === 0 ? [] : peerTable(status)]
+  const tables = [candidateTable(status), ofPeers, status.peers.length === 0 ? [] : peerTable(status)]
   return [...lines, ...tables.flatMap((rows) => (rows.length === 0 ? [] : ['', ...rows]))]
+}
+
+function runPeers({ wholeRun }: PeerStatus): string[] {
+  return wholeRun === undefined ? [] : [...(wholeRun.peers.length > 1 ? runTable(wholeRun) : []), ...warningLines(wholeRun)]
 }
 
 /** The table of a search's best `most` candidates with their values. Empty if the run is not a search. */
@@ -84,10 +92,6 @@ export function summaryRows(summary: PeerStatus['summary']): [string, string][] 
 
 function row(name: string, value: string | undefined): [string, string][] {
   return value === undefined ? [] : [[name, terminalSafe(value)]]
-}
-
-function swarmText({ steps, stepsPerSecond }: SwarmTotals): string {
-  return `${plural(steps, 'step')}${stepsPerSecond === null ? '' : `, ${count(stepsPerSecond)}/s`} of all known peers together`
 }
 
 function gainText({ peers, factor, aloneStepsPerSecond }: Gain): string {
@@ -147,15 +151,4 @@ export function causes(peer: PeerStatus['peers'][number]): string {
   return Object.entries(peer.causes)
     .map(([code, times]) => `${code} ${count(times)}`)
     .join(', ')
-}
-
-/** Formats rows as columns that are as wide as their widest cell, two spaces apart. `right` says which columns are aligned right. */
-export function table(rows: readonly (readonly string[])[], right: readonly boolean[]): string[] {
-  const widths = right.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)))
-  return rows.map((row) =>
-    row
-      .map((cell, column) => (right[column] ? cell.padStart(widths[column]!) : cell.padEnd(widths[column]!)))
-      .join('  ')
-      .trimEnd(),
-  )
 }

@@ -4,7 +4,8 @@
 import type { PeerStatus } from '../events.ts'
 import { compact, count, distance, duration, mean, peerLabel, percent, terminalSafe } from '../format.ts'
 import { Sparkline } from './sparkline.ts'
-import { candidateTable, stateOf, table, unlessSearch } from './status-text.ts'
+import { candidateTable, stateOf, unlessSearch } from './status-text.ts'
+import { table } from './table.ts'
 
 const CURVE_WIDTH = 24
 const PEER_CURVE_WIDTH = 12

@@ -1,13 +1,9 @@
 /**
- * The swarm's total environment steps and steps per second, computed from heartbeats. Each peer reports only its own environments' steps,
- * so shared steps count once. The steps of an untrusted peer that has left stay in the total for as long as authors.ts keeps that peer's
- * record.
+ * The peers' steps per second, computed from heartbeats. Each peer reports only its own environments' steps, so shared steps count once.
  *
  * An `Author` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. In a heartbeat, `holding` means
  * paused, and `incarnation` rises at each restart.
  */
-import type { SwarmTotals } from '../../observe/events.ts'
-import type { StepsByPeer } from '../../store/steps.ts'
 import type { Beacon } from '../../wire/beacon.ts'
 import type { Author, Authors, Pace } from './authors.ts'
 import { PACE_FADING } from './limits.ts'
@@ -28,21 +24,11 @@ export function paceAfter({ pace, state, beacon: last }: Pick<Author, 'pace' | '
   }
 }
 
-/**
- * Adds the other peers' figures to this peer's (`own`): the steps of `trusted` peers, and the rest from heartbeats. Heartbeats of peers
- * that are banned, or muted for sending invalid messages, are not counted.
- */
-export function swarmTotals(own: SwarmTotals, trusted: StepsByPeer, authors: Authors, nowMs: number): SwarmTotals {
-  let { steps, stepsPerSecond } = own
-  for (const made of Object.values(trusted)) steps += made
-  for (const author of authors.values()) {
-    const { state, beacon } = author
-    if (beacon === null || state === 'banned' || authors.isMuted(author, nowMs)) continue
-    if (!(author.id in trusted)) steps += author.steps
-    const speed = speedOf(author)
-    if (speed !== null) stepsPerSecond = (stepsPerSecond ?? 0) + speed
-  }
-  return { steps, stepsPerSecond: stepsPerSecond === null ? null : roundedRate(stepsPerSecond) }
+/** Adds the other peers' speeds to this peer's. A peer that is muted for sending invalid messages is not counted. */
+export function swarmSpeed(own: number | null, authors: Authors, nowMs: number): number | null {
+  const speeds = [own, ...authors.alive().map((author) => (authors.isMuted(author, nowMs) ? null : speedOf(author)))]
+  const known = speeds.filter((speed) => speed !== null)
+  return known.length === 0 ? null : roundedRate(known.reduce((sum, speed) => sum + speed))
 }
 
 /** A live peer's steps per second, or null if they are unknown. */

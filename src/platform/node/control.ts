@@ -42,6 +42,7 @@ export type ControlCommand =
   | 'checkpoint'
   | 'policies'
   | 'ports'
+  | 'ledger'
 
 /** A request with its command and arguments, not yet validated. */
 export type ControlRequest = Readonly<Record<string, unknown>>

@@ -18,7 +18,7 @@ import { TASK_ASSIGNMENTS } from '../../settings/readers.ts'
 import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
-import { loadSteps } from '../../store/steps.ts'
+import { loadLedger, othersSteps } from '../../store/ledger.ts'
 import { keyword, keywordName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -34,8 +34,8 @@ export async function continuedRun({ dataDir, join, keywords }: TrainRequest): P
   })
   if (stored === null || (join !== null && readJoinWords(join).runId !== stored.facts.run)) return null
   const manifest = requireOwn(decodeManifest(stored.manifestBytes))
-  const { run, steps } = stored.facts
-  const heard = Object.values(await loadSteps(folderStorage(dataDir), run)).reduce((sum, others) => sum + others, steps)
+  const { run, peer, steps } = stored.facts
+  const heard = steps + othersSteps((await loadLedger(folderStorage(dataDir), run)).ledger, peer)
   const { horizonCounts, horizonSeconds } = manifest.algorithm
   const followsBudget = join === null && (horizonCounts ?? horizonSeconds) !== undefined && !(GIVEN_HORIZON_FIELD in stored.state)
   return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)), runMs: savedRunMs(stored.state), followsBudget }

@@ -1,0 +1,173 @@
+/**
+ * This peer's copy of the ledger's entries: those that it has loaded or received, and what the latest heartbeats add. Heartbeats are read
+ * where membership keeps them (an `Author` is its record of another peer), so receiving one costs the ledger nothing.
+ */
+import { timedNow } from '../../observe/run-description.ts'
+import type { Entries, Entry, Ledger } from '../../ports/ledger.ts'
+import type { PeerId } from '../../ports/network.ts'
+import { bounded, MAX_DEPARTED, withoutSummed } from '../../wire/ledger/bound.ts'
+import { MAX_ENTRY_STEPS } from '../../wire/ledger/encoding.ts'
+import { EMPTY_LEDGER, mergedEntries, mergedEntry, NO_ENTRY } from '../../wire/ledger/merge.ts'
+import type { Author } from '../membership/authors.ts'
+import type { PeerContext } from '../membership/context.ts'
+import { roundedRate, speedOf } from '../membership/totals.ts'
+import type { OwnEntry } from './own-entry.ts'
+
+type Side = 'trusted' | 'guests'
+
+const SIDES: readonly Side[] = ['trusted', 'guests']
+
+/** The steps of the other peers. `lead` is the most that one trusted peer has made, and `leadOfAll` the most in any heartbeat. */
+export interface OthersCounts {
+  readonly trusted: number
+  readonly guests: number
+  readonly lead: number
+  readonly leadOfAll: number
+}
+
+export class LedgerCopy {
+  readonly #context: PeerContext
+  readonly #own: OwnEntry
+  /** The other peers' entries. */
+  readonly #byPeer: Record<Side, Map<PeerId, Entry>> = { trusted: new Map(), guests: new Map() }
+  readonly #summed: Record<Side, Entries['summed']> = { trusted: EMPTY_LEDGER.trusted.summed, guests: EMPTY_LEDGER.guests.summed }
+  #alone = 0
+
+  constructor(context: PeerContext, own: OwnEntry) {
+    this.#context = context
+    this.#own = own
+  }
+
+  /** The highest speed of another trusted peer while no other trained, or 0. */
+  get aloneStepsPerSecond(): number {
+    return this.#alone
+  }
+
+  /** Whether the ledger lists `id` as trusted, or lists no trusted peer at all. */
+  mayBeTrusted(id: PeerId): boolean {
+    return this.#byPeer.trusted.has(id) || this.#byPeer.trusted.size === 0
+  }
+
+  /** The peers that are running as far as this peer can hear, itself included. */
+  heard(): PeerId[] {
+    return [this.#context.network.id, ...this.#context.authors.alive().map(({ id }) => id)]
+  }
+
+  /** Takes the entry that `author` has sent about itself. */
+  takeEntry(author: PeerId, entry: Entry): void {
+    const side = this.#sideOf(author)
+    this.#put(side, author, entry)
+    if (side === 'trusted') this.#own.noteRunSeconds(entry.runSeconds)
+    if (this.#byPeer[side].size > 2 * MAX_DEPARTED + this.#context.authors.aliveCount) this.#keep(side, this.#entries(side))
+  }
+
+  /** Takes a ledger that this peer has stored, or that a peer has sent whom it believes. */
+  takeLedger(ledger: Ledger): void {
+    const { id: self } = this.#context.network
+    for (const side of SIDES) {
+      const { [self]: ofSelf, ...byPeer } = ledger[side].byPeer
+      if (ofSelf !== undefined) this.#own.remember(timedNow(ofSelf))
+      const [ours, theirs] = [this.#entries(side), { ...ledger[side], byPeer }]
+      // The copy that has summed further has counted the other's small entries.
+      const [own, other] = [ours.summed.mostSteps, theirs.summed.mostSteps]
+      const [further, nearer] = own >= other ? [ours, theirs] : [theirs, ours]
+      this.#keep(side, mergedEntries(further, withoutSummed(nearer, Math.max(own, other), this.#isHeard)))
+    }
+    this.catchUpTime()
+  }
+
+  /**
+   * Moves this peer's count of the run's time to the latest that a trusted peer has reached. The time since a report is estimated only for
+   * a peer that is gone, because any other reports its own.
+   */
+  catchUpTime(): void {
+    for (const [id, entry] of Object.entries(this.#entries('trusted').byPeer))
+      this.#own.noteRunSeconds((this.#isHeard(id) ? entry : timedNow(entry)).runSeconds)
+  }
+
+  /** The entries of all peers, this one's included. */
+  value(): Pick<Ledger, Side> {
+    const { network, trusted } = this.#context
+    const sides = { trusted: this.#entries('trusted'), guests: this.#entries('guests') }
+    const own = trusted.scope === 'none' ? 'guests' : 'trusted'
+    return { ...sides, [own]: { ...sides[own], byPeer: { ...sides[own].byPeer, [network.id]: this.#own.entry() } } }
+  }
+
+  /** The sums of `value`'s steps without this peer's. This is called several times a second, so it builds no entries. */
+  counts(): OthersCounts {
+    const { authors } = this.#context
+    const counts = { trusted: this.#summed.trusted.steps, guests: this.#summed.guests.steps, lead: 0, leadOfAll: 0 }
+    const count = (id: PeerId, author = authors.get(id)) => {
+      const side = author !== undefined && this.#isCounted(author) ? this.#sideOf(id) : null
+      const heard = side === null ? 0 : Math.min(author!.steps, MAX_ENTRY_STEPS)
+      const trusted = Math.max(this.#byPeer.trusted.get(id)?.steps ?? 0, side === 'trusted' ? heard : 0)
+      const claimed = this.#isShutOut(author) ? 0 : Math.max(this.#byPeer.guests.get(id)?.steps ?? 0, heard)
+      counts.trusted += trusted
+      counts.guests += Math.max(0, claimed - trusted)
+      counts.lead = Math.max(counts.lead, trusted)
+      counts.leadOfAll = Math.max(counts.leadOfAll, heard)
+    }
+    for (const author of authors.values()) count(author.id, author)
+    for (const id of this.#byPeer.trusted.keys()) if (authors.get(id) === undefined) count(id)
+    for (const id of this.#byPeer.guests.keys()) if (authors.get(id) === undefined && !this.#byPeer.trusted.has(id)) count(id)
+    return counts
+  }
+
+  /** The other peers' entries on one side, with their latest heartbeats. */
+  #entries(side: Side): Entries {
+    const { authors, trusted } = this.#context
+    const byPeer = Object.fromEntries(this.#byPeer[side])
+    for (const author of authors.values()) {
+      const { id } = author
+      if (side === 'guests' && this.#isShutOut(author)) delete byPeer[id]
+      else if (this.#isCounted(author) && this.#sideOf(id) === side)
+        byPeer[id] = mergedEntry(byPeer[id], entryOf(author, trusted.nameOf(id)))
+    }
+    return { byPeer, summed: this.#summed[side] }
+  }
+
+  #keep(side: Side, entries: Entries): void {
+    const { byPeer, summed } = bounded(entries, this.#isHeard)
+    this.#byPeer[side].clear()
+    this.#summed[side] = summed
+    for (const [id, entry] of Object.entries(byPeer)) this.#put(side, id, entry)
+  }
+
+  #put(side: Side, id: PeerId, entry: Entry): void {
+    this.#byPeer[side].set(id, mergedEntry(this.#byPeer[side].get(id), entry))
+    if (side === 'trusted') this.#alone = Math.max(this.#alone, entry.aloneStepsPerSecond)
+  }
+
+  /** A guest cannot check proofs of trust, so it files another peer as the trusted peers' ledger does. */
+  #sideOf(id: PeerId): Side {
+    const { trusted, isGuest } = this.#context
+    return (trusted.scope === 'none' ? this.#byPeer.trusted.has(id) : !isGuest(id)) ? 'trusted' : 'guests'
+  }
+
+  /** Whether the peer's heartbeats count. Those of a departed peer do not if a sum has replaced its entry. */
+  #isCounted({ id, beacon, state, steps }: Author): boolean {
+    if (beacon === null || state === 'banned') return false
+    const side = this.#sideOf(id)
+    return state === 'alive' || steps > this.#summed[side].mostSteps || this.#summed[side].mostSteps === 0 || this.#byPeer[side].has(id)
+  }
+
+  /** Nothing that a banned or muted guest has claimed counts. */
+  #isShutOut(author: Author | undefined): boolean {
+    return author !== undefined && (author.state === 'banned' || this.#context.authors.isMuted(author, this.#context.clock.now()))
+  }
+
+  readonly #isHeard = (id: PeerId): boolean => this.#context.authors.get(id)?.state === 'alive'
+}
+
+/** The entry that a peer's last heartbeat and its credential's `name` give. Peers up to version 0.6.0 send no clock. */
+function entryOf(author: Author, name: string | null): Entry {
+  const { incarnation, sequence, clockMs = sequence, leaving, observing, holding, returnMean } = author.beacon!
+  const [state, speed] = [leaving ? 'left' : observing ? 'observing' : holding ? 'paused' : 'running', speedOf(author)] as const
+  const stepsPerSecond = speed === null ? null : Math.min(roundedRate(speed), MAX_ENTRY_STEPS)
+  return {
+    ...NO_ENTRY,
+    steps: Math.min(author.steps, MAX_ENTRY_STEPS),
+    name: name === null ? null : { incarnation, text: name },
+    heartbeat: { incarnation, clockMs, state, stepsPerSecond, returnMean },
+  }
+}

@@ -1,0 +1,192 @@
+/**
+ * Spreads the ledger. Heartbeats carry the figures that change all the time, so little is left to send:
+ *
+ * 1. A peer gossips its own entry when something changes in kind, such as a pause or a warning, and otherwise rarely.
+ * 2. A peer asks each new neighbour, and later one neighbour at a time, with a digest of its copy. If the digests differ, the answer has
+ *    the whole ledger. That brings the entries of peers that left earlier, and repairs lost messages.
+ *
+ * Any peer is believed about itself. The terms and other peers' entries are taken only from a peer that this one `#believes`.
+ */
+import type { Entry, Ledger } from '../../ports/ledger.ts'
+import type { PeerId, Verdict } from '../../ports/network.ts'
+import { digestOf } from '../../util/digest.ts'
+import { Gcra, KeyedGcra } from '../../util/gcra.ts'
+import { decodeNews, encodeNews, MAX_LEDGER_BYTES, MAX_NEWS_BYTES, type News } from '../../wire/ledger/encoding.ts'
+import { mergedEntries } from '../../wire/ledger/merge.ts'
+import { ledgerProtocol, ledgerTopic } from '../../wire/protocol.ts'
+import type { PeerContext } from '../membership/context.ts'
+import { MAX_AUTHORS, REQUEST_TIMEOUT_MS, TOTAL_BEACON_RATE } from '../membership/limits.ts'
+import type { LedgerCopy } from './copy.ts'
+import * as limits from './limits.ts'
+import type { OwnEntry } from './own-entry.ts'
+import type { RunTerms } from './terms.ts'
+
+export interface LedgerParts {
+  readonly own: OwnEntry
+  readonly copy: LedgerCopy
+  readonly terms: RunTerms
+}
+
+export class LedgerExchange {
+  /** The bytes of the ledger's messages that this peer has received. */
+  bytesIn = 0
+  readonly #context: PeerContext
+  readonly #parts: LedgerParts
+  readonly #heartbeatMs: () => number
+  readonly #perPeer = new KeyedGcra(limits.NEWS_RATE, MAX_AUTHORS)
+  readonly #ofGuests = new Gcra(TOTAL_BEACON_RATE)
+  readonly #wholeLedgers = new KeyedGcra(limits.WHOLE_LEDGER_RATE, MAX_AUTHORS)
+
+  /** `heartbeatMs` returns the present time between two heartbeats. */
+  constructor(context: PeerContext, parts: LedgerParts, heartbeatMs: () => number) {
+    this.#context = context
+    this.#parts = parts
+    this.#heartbeatMs = heartbeatMs
+  }
+
+  serve(): void {
+    const { network, run, clock, trusted } = this.#context
+    network.subscribe(ledgerTopic(run.id), MAX_NEWS_BYTES, (author, bytes) =>
+      author === network.id ? 'ignore' : this.#receive(author, bytes),
+    )
+    network.serve(ledgerProtocol(run.id), MAX_NEWS_BYTES, async (peer, bytes) => {
+      const { digest } = this.#receive(peer, bytes) === 'accept' ? decodeNews(bytes)! : {}
+      const ledger = digest === undefined ? undefined : this.#ledger()
+      if (ledger === undefined || digest === this.#digest(ledger) || this.#wholeLedgers.take(peer, clock.now()) > 0) return this.#news(peer)
+      return this.#news(peer, { ledger: trusted.has(peer) ? ledger : withoutTrustedNames(ledger) })
+    })
+  }
+
+  /** Sends reports and compares ledgers until the peer stops. */
+  async run(): Promise<void> {
+    const { clock, signal, authors, network } = this.#context
+    const [reports, greetings] = [new Gcra(limits.OWN_REPORT_RATE), new Gcra(limits.GREETING_RATE)]
+    /** When each neighbour was last asked, or is to be asked again after a failure. */
+    const asked = new Map<PeerId, { readonly atMs: number; readonly isDue?: true }>()
+    let [reported, comparedMs] = [{ atMs: Number.NEGATIVE_INFINITY, changes: 0 }, clock.now()]
+    const ask = (peer: PeerId, isRetried?: true) => {
+      asked.set(peer, { atMs: clock.now() })
+      this.ask(peer).catch(() => isRetried || asked.set(peer, { atMs: clock.now(), isDue: true }))
+    }
+    while (
+      await clock.sleep(limits.LOOK_MS, signal).then(
+        () => true,
+        () => false,
+      )
+    ) {
+      const [nowMs, peers, { changes }] = [clock.now(), authors.aliveCount + 1, this.#parts.own]
+      const periodMs = Math.min(limits.REPORT_PERIOD_PER_PEER_MS * peers, limits.REPORT_HEARTBEATS * this.#heartbeatMs())
+      if (peers > 1 && (nowMs - reported.atMs >= periodMs || (changes !== reported.changes && reports.take(nowMs) === 0))) {
+        reported = { atMs: nowMs, changes }
+        await this.publish()
+      }
+      const neighbours = network
+        .peers()
+        .flatMap(({ id, relayed }) => (!relayed && authors.get(id)?.state === 'alive' && this.#believes(id) ? id : []))
+      for (const id of asked.keys()) if (!neighbours.includes(id)) asked.delete(id)
+      for (const id of neighbours) {
+        const last = asked.get(id)
+        if (last?.isDue && nowMs - last.atMs >= limits.RETRY_MS) ask(id, true)
+        else if (last === undefined && greetings.take(nowMs) === 0) ask(id)
+        else if (last === undefined) asked.set(id, { atMs: Number.NEGATIVE_INFINITY })
+      }
+      if (neighbours.length === 0 || nowMs - comparedMs < Math.max(limits.COMPARE_PERIOD_MS, limits.COMPARE_PERIOD_PER_PEER_MS * peers))
+        continue
+      comparedMs = nowMs
+      ask(neighbours.reduce((longest, id) => (asked.get(id)!.atMs < asked.get(longest)!.atMs ? id : longest)))
+    }
+  }
+
+  /** Gossips this peer's entry. Never rejects. */
+  async publish(): Promise<void> {
+    const { network, run, onFailure } = this.#context
+    await network.publish(ledgerTopic(run.id), this.#news(null)).catch(onFailure)
+  }
+
+  /** Swaps entries and terms with `peer`, and with `compares` takes its ledger if that differs. Fails like any request. */
+  async ask(peer: PeerId, compares = true): Promise<void> {
+    const { network, run, signal } = this.#context
+    const request = this.#news(peer, compares ? { digest: this.#digest(this.#ledger()) } : {})
+    const options = { maxResponseBytes: MAX_LEDGER_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal }
+    this.#take(peer, await network.request(peer, ledgerProtocol(run.id), request, options))
+  }
+
+  /** The news for one peer, or for all by gossip. Only a guest's name, and a name that all may see anyway, is gossiped. */
+  #news(peer: PeerId | null, more: Pick<News, 'digest' | 'ledger'> = {}): Uint8Array {
+    const { trusted, run } = this.#context
+    const { own, terms } = this.#parts
+    const isNamed = trusted.scope !== 'invited' || (peer !== null && trusted.has(peer))
+    const hasTerms = peer !== null || !run.joined || terms.value?.ended != null
+    const entry = isNamed ? own.entry() : { ...own.entry(), name: null }
+    return encodeNews({ entry, terms: hasTerms ? terms.value : null, endsWithRun: terms.endsWithRun, ...more })
+  }
+
+  #receive(peer: PeerId, bytes: Uint8Array): Verdict {
+    const { clock, isGuest } = this.#context
+    if (this.#perPeer.take(peer, clock.now()) > 0) return 'excess'
+    if (isGuest(peer) && this.#ofGuests.take(clock.now()) > 0) return 'ignore'
+    return this.#take(peer, bytes) ? 'accept' : 'reject'
+  }
+
+  /** Returns false for a malformed message, which is counted. */
+  #take(peer: PeerId, bytes: Uint8Array): boolean {
+    const { authors, refuse } = this.#context
+    const { copy, terms } = this.#parts
+    this.bytesIn += bytes.length
+    const news = decodeNews(bytes)
+    if (news === null) refuse(peer, 'bad_ledger')
+    if (news === null || authors.get(peer)?.state === 'banned') return news !== null
+    if (this.#believes(peer)) {
+      if (news.ledger !== undefined) copy.takeLedger(news.ledger)
+      terms.take(news.terms, news.endsWithRun && this.#isAsStrict(peer))
+    }
+    copy.takeEntry(peer, news.entry)
+    return true
+  }
+
+  #isAsStrict(peer: PeerId): boolean {
+    return this.#context.trusted.may(peer, 'give', 'totals') && !this.#context.isGuest(peer)
+  }
+
+  /**
+   * A peer without the run's secret cannot check proofs. It believes the peer whose weights it copied, and those that this source's ledger
+   * lists as trusted.
+   */
+  #believes(peer: PeerId): boolean {
+    const { trusted, run } = this.#context
+    if (this.#isAsStrict(peer)) return true
+    if (trusted.scope === 'all') return peer === run.source && !this.#context.isGuest(peer)
+    return trusted.scope === 'none' && (peer === run.source || this.#parts.copy.mayBeTrusted(peer))
+  }
+
+  #ledger(): Ledger {
+    return { terms: this.#parts.terms.value, ...this.#parts.copy.value() }
+  }
+
+  /** Covers what heartbeats do not keep up to date: who is trusted, what has changed in kind, and the counts of peers that are gone. */
+  #digest({ trusted, guests }: Ledger): number {
+    const heard = new Set(this.#parts.copy.heard())
+    const ofEntry = (id: PeerId, { steps, seconds, heartbeat, report }: Entry) => {
+      const { incarnation = 0, isTraining = false, warnings = [] } = report ?? {}
+      const ofKind = [Number(id in trusted.byPeer), incarnation, Number(isTraining), ...warnings.map((warning) => warning.steps)]
+      const ofCounts = heard.has(id) && isTraining ? [] : [steps, seconds, Number(heartbeat?.state === 'left')]
+      const isOnlyHeard = heard.has(id) && report === null
+      return digestOf(
+        Float64Array.of(...Array.from(id.slice(-8), (letter) => letter.charCodeAt(0)), ...ofKind, ...(isOnlyHeard ? [] : ofCounts)),
+      )
+    }
+    const ofSums = digestOf(Float64Array.of(trusted.summed.steps, guests.summed.steps))
+    return Object.entries(mergedEntries(trusted, guests).byPeer).reduce((sum, [id, entry]) => (sum + ofEntry(id, entry)) >>> 0, ofSums)
+  }
+}
+
+/** The names of trusted peers often hold their machines' names, which guests do not get to see. */
+function withoutTrustedNames({ terms, trusted, guests }: Ledger): Ledger {
+  const unnamed = (entries: Ledger['trusted']) => ({
+    ...entries,
+    byPeer: Object.fromEntries(
+      Object.entries(entries.byPeer).map(([id, entry]) => [id, id in trusted.byPeer ? { ...entry, name: null } : entry]),
+    ),
+  })
+  return { terms, trusted: unnamed(trusted), guests: unnamed(guests) }
+}
