@@ -3,11 +3,14 @@
  * description, so they agree with each other and between peers. These are pure functions.
  */
 import type { HostRow } from '../ports/hosts.ts'
-import type { Entry, HeldLedger, Ledger, PeerDescription, RunDescription } from '../ports/ledger.ts'
+import type { Entry, HeldLedger, Ledger, PeerDescription, RunDescription, Span } from '../ports/ledger.ts'
 import { wordedWarnings } from './standing-warnings.ts'
 
 /** The most peers that a description lists. Its totals also count the others, which are guests and peers that have left. */
 export const MAX_DESCRIBED_PEERS = 256
+
+/** Peers that have not compared their clocks yet may place their spans this many seconds apart. */
+const CLOCK_SLACK_SECONDS = 1
 
 const STATES_ON_HOST: Readonly<Partial<Record<HostRow['state'], PeerDescription['state']>>> = {
   running: 'running',
@@ -22,7 +25,8 @@ export function timedNow(entry: Entry): Entry {
   if (!report?.isTraining || heartbeat?.incarnation !== report.incarnation || heartbeat.state !== 'running') return entry
   const since = Math.max(0, heartbeat.clockMs - report.clockMs) / 1_000
   const secondsLeft = report.secondsLeft && Math.max(0, report.secondsLeft - since)
-  const timed = { ...report, clockMs: Math.max(heartbeat.clockMs, report.clockMs), secondsLeft }
+  const spans = report.spans.map(([start, length], i): Span => [start, i === report.spans.length - 1 ? length + since : length])
+  const timed = { ...report, clockMs: Math.max(heartbeat.clockMs, report.clockMs), secondsLeft, spans }
   return { ...entry, seconds: entry.seconds + since, runSeconds: entry.runSeconds + since, report: timed }
 }
 
@@ -42,7 +46,10 @@ export function describeRun({ ledger, heard }: HeldLedger, launched: readonly Ho
   const most = (some: readonly Row[], of: (entry: Entry) => number) =>
     some.reduce((top, { entry }) => Math.max(top, entry ? of(entry) : 0), 0)
   const ofTrusted = all.filter((row) => row.trusted)
-  const seconds = Math.round(1_000 * most(all, ({ runSeconds, seconds: own }) => Math.max(runSeconds, own))) / 1_000
+  // Both are lower bounds. The peers' counts miss what peers did out of each other's hearing, and the spans miss the oldest ones.
+  const counted = most(all, ({ runSeconds, seconds: own }) => Math.max(runSeconds, own))
+  const spanned = coveredSeconds(all.flatMap(({ entry }) => entry?.report?.spans ?? []))
+  const seconds = Math.round(1_000 * Math.max(counted, spanned - CLOCK_SLACK_SECONDS)) / 1_000
   const trustedSteps = sumOf(ofTrusted, ({ steps }) => steps) + trusted.summed.steps
   const peerCount = rows.filter(({ steps }) => steps > 0).length + trusted.summed.peers + guests.summed.peers
   const measuredAlone = most(ofTrusted, (entry) => Math.max(entry.aloneStepsPerSecond, entry.report?.fastestStepsPerSecond ?? 0))
@@ -69,6 +76,16 @@ export function describeRun({ ledger, heard }: HeldLedger, launched: readonly Ho
       .slice(0, MAX_DESCRIBED_PEERS)
       .map(({ entry: _, ...peer }) => peer),
   }
+}
+
+/** The time that at least one of `spans` covers. */
+function coveredSeconds(spans: readonly Span[]): number {
+  let [covered, reached] = [0, Number.NEGATIVE_INFINITY]
+  for (const [start, length] of [...spans].sort(([a, lengthOfA], [b, lengthOfB]) => a - b || lengthOfA - lengthOfB)) {
+    covered += Math.max(0, start + length - Math.max(start, reached))
+    reached = Math.max(reached, start + length)
+  }
+  return covered
 }
 
 function rowsOf({ trusted, guests }: Ledger, heard: ReadonlySet<string>, launched: readonly HostRow[]): Row[] {

@@ -145,7 +145,11 @@ export class Peer {
       admits: (id) => this.averaging.admits(id),
     }
     this.ways = [this.averaging, ...(catchUp ? [catchUp] : []), ...WAYS.flatMap((create) => create(shared) ?? [])]
-    this.training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning: options.onLearning })
+    const onLearning = (isLearning: boolean) => {
+      if (isLearning) this.ledger.noteTraining(true)
+      options.onLearning?.(isLearning)
+    }
+    this.training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning })
     this.#observer = observing ? new Observer(context) : null
     this.#stateServer = new StateServer({
       ...context,

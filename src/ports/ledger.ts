@@ -82,7 +82,12 @@ export interface Report extends Sent {
   /** The time until the peer's `--until minutes` is reached. */
   readonly secondsLeft: number | null
   readonly warnings: readonly StandingWarning[]
+  /** The latest spans in which the peer has trained. */
+  readonly spans: readonly Span[]
 }
+
+/** A span of time in seconds, on a clock that connected peers share (peer/ledger/timeline.ts). */
+export type Span = readonly [start: number, length: number]
 
 /** A warning whose cause has not ended. `steps` is the peer's own count when the warning began. */
 export interface StandingWarning {

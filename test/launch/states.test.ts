@@ -21,7 +21,11 @@ function peer(state: HostPeer['state'], steps: number, reason: string | null = n
 }
 
 const hostsOf = (peers: readonly HostPeer[]): HostStatus[] => [{ host: 'a', peers, failure: null, problem: null, ageSeconds: null }]
-const described = (peers: HostPeer[]) => describeRun({ ledger: ledgerOf('trusted', { a: beating(1) }), heard: ['a'] }, peers)
+const described = (peers: HostPeer[]) =>
+  describeRun(
+    { ledger: ledgerOf('trusted', { a: beating(1) }), heard: ['a'] },
+    peers.map(({ cause: _, ...row }) => row),
+  )
 const [killed, lent] = [peer('failed', 500), { ...peer('stopped', 20, 'stopped'), givenBack: true }]
 
 test('a run has failed if its peers have, apart from those that were given back', () => {

@@ -13,6 +13,8 @@ import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { liveLine, plainLine } from '../../src/observe/terminal/terminal.ts'
+import { VirtualClock } from '../../src/sim/clock.ts'
+import { IDLE_LEDGER } from '../support/ledgers.ts'
 import { assertSameEpisodes, scoredId, scoredSettings, trained } from '../support/scored.ts'
 import { make } from '../support/scored-env.ts'
 
@@ -148,11 +150,12 @@ test('until success records the rate that met the goal, although the last iterat
   const peer = {
     run: { learner },
     succeeded: { on() {} },
+    ledger: IDLE_LEDGER,
     evaluations: { conclude() {} },
     stats: { tell: () => seen.push(episodes.infos.successRate) },
   }
   const stop = (reason: string) => seen.push(reason, episodes.infos.successRate)
-  watchUntil({ kind: 'success', rate: 0.9 }, null as never, peer as never, { saveFinished() {} } as never, { stop } as never)
+  watchUntil({ kind: 'success', rate: 0.9 }, new VirtualClock(), peer as never, { saveFinished() {} } as never, { stop } as never)
   recorded(Array(100).fill({ is_success: true }), episodes)
   listeners[0]!(learner.progress())
   await new Promise(setImmediate)

@@ -17,7 +17,7 @@ function summaryAfter(returnAt: (share: number) => number, rateAt: (share: numbe
   const learner = { progress: () => progress, onProgress: (listener: () => void) => listeners.push(listener) }
   const manifest = { algorithm: { id: 'ppo', hyperparameters: { learningRate: 1 } }, environment: {}, network: {} }
   const summariser = new Summariser(
-    { run: { learner, manifest }, evaluations: null, gain: { meanAlone: null }, solved: { isReached: false } } as never,
+    { run: { learner, manifest }, evaluations: null, ledger: { terms: { hasRunEnded: true } }, solved: { isReached: false } } as never,
     'it is off',
     'save it.',
   )
@@ -27,7 +27,7 @@ function summaryAfter(returnAt: (share: number) => number, rateAt: (share: numbe
     progress = { steps: 1_000 * i, episodes: 100 * i, returnMean: returnAt(i / 60), lengthMean, statistics, signs }
     for (const listener of listeners) listener(progress)
   }
-  return summariser.of({ peer: 'a', steps: 60_000, peers: [] } as never, 'reached 60000 steps')!
+  return summariser.of({ peer: 'a', wholeRun: { steps: 60_000, peers: [], aloneStepsPerSecond: null } } as never, 'reached 60000 steps')!
 }
 
 const annealed = (share: number) => 1 - share

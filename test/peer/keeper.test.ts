@@ -6,6 +6,7 @@ import { Keeper, type KeeperOptions } from '../../src/peer/keeper.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { bestName } from '../../src/store/checkpoints.ts'
+import { IDLE_LEDGER } from '../support/ledgers.ts'
 
 /** Of a learner that answers when `saved` settles, and is lost when `failed` rejects. */
 function keeperOf(saved: Promise<never>, failed = new Promise<never>(() => undefined)) {
@@ -42,7 +43,7 @@ test('a run at its step limit waits for a replay buffer that is slow to copy', a
   const ports = { clock, storage: new MemoryStorage() }
   const keeper = new Keeper({ run, ports, settings: { checkpointReplay: true }, emit() {} } as never)
   const ends = { stop: (reason: string) => seen.push(reason) }
-  watchUntil({ kind: 'steps', steps: 9 }, clock, { run, evaluated: async () => undefined } as never, keeper, ends as never)
+  watchUntil({ kind: 'steps', steps: 9 }, clock, { run, ledger: IDLE_LEDGER } as never, keeper, ends as never)
   await new Promise(setImmediate)
   assert.deepEqual(seen.splice(0), [{ replay: true, hurried: false }])
   copied.reject(new Error('gone'))

@@ -11,6 +11,7 @@ import { EMPTY_LEDGER, mergedEntries, mergedEntry, NO_ENTRY } from '../../wire/l
 import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { roundedRate, speedOf } from '../membership/totals.ts'
+import { CLAIM_SLACK_MS } from './limits.ts'
 import type { OwnEntry } from './own-entry.ts'
 
 type Side = 'trusted' | 'guests'
@@ -56,6 +57,7 @@ export class LedgerCopy {
   /** Takes the entry that `author` has sent about itself. */
   takeEntry(author: PeerId, entry: Entry): void {
     const side = this.#sideOf(author)
+    if (side === 'guests' && this.#isOlderThanRun(entry)) return
     this.#put(side, author, entry)
     if (side === 'trusted') this.#own.noteRunSeconds(entry.runSeconds)
     if (this.#byPeer[side].size > 2 * MAX_DEPARTED + this.#context.authors.aliveCount) this.#keep(side, this.#entries(side))
@@ -124,6 +126,17 @@ export class LedgerCopy {
         byPeer[id] = mergedEntry(byPeer[id], entryOf(author, trusted.nameOf(id)))
     }
     return { byPeer, summed: this.#summed[side] }
+  }
+
+  /** Whether a guest claims more time than has passed in the run. Such an entry is left out, and the guest's heartbeats still count. */
+  #isOlderThanRun({ seconds, runSeconds, report }: Entry): boolean {
+    if (this.#context.trusted.scope === 'none') return false
+    const { timeline } = this.#own
+    const spans = [timeline.spans(), ...[...this.#byPeer.trusted.values()].map((entry) => entry.report?.spans ?? [])]
+    const { seconds: now, ageSeconds } = timeline.reading()
+    const began = spans.reduce((first, [span]) => Math.min(first, span?.[0] ?? first), now - ageSeconds)
+    const claimed = Math.max(seconds, runSeconds, report?.spans.reduce((sum, [, length]) => sum + length, 0) ?? 0)
+    return claimed > this.#own.runSeconds + now - began + CLAIM_SLACK_MS / 1_000
   }
 
   #keep(side: Side, entries: Entries): void {

@@ -51,9 +51,10 @@ export class LedgerExchange {
     )
     network.serve(ledgerProtocol(run.id), MAX_NEWS_BYTES, async (peer, bytes) => {
       const { digest } = this.#receive(peer, bytes) === 'accept' ? decodeNews(bytes)! : {}
-      const ledger = digest === undefined ? undefined : this.#ledger()
-      if (ledger === undefined || digest === this.#digest(ledger) || this.#wholeLedgers.take(peer, clock.now()) > 0) return this.#news(peer)
-      return this.#news(peer, { ledger: trusted.has(peer) ? ledger : withoutTrustedNames(ledger) })
+      const ledger = digest === undefined ? null : this.#ledger()
+      const sendsLedger = ledger !== null && digest !== this.#digest(ledger) && this.#wholeLedgers.take(peer, clock.now()) === 0
+      const shown = sendsLedger && { ledger: trusted.has(peer) ? ledger : withoutTrustedNames(ledger) }
+      return this.#news(peer, { ...shown, clock: this.#parts.own.timeline.reading() })
     })
   }
 
@@ -105,14 +106,20 @@ export class LedgerExchange {
 
   /** Swaps entries and terms with `peer`, and with `compares` takes its ledger if that differs. Fails like any request. */
   async ask(peer: PeerId, compares = true): Promise<void> {
-    const { network, run, signal } = this.#context
+    const { network, run, clock, signal } = this.#context
     const request = this.#news(peer, compares ? { digest: this.#digest(this.#ledger()) } : {})
     const options = { maxResponseBytes: MAX_LEDGER_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal }
-    this.#take(peer, await network.request(peer, ledgerProtocol(run.id), request, options))
+    const sentMs = clock.now()
+    const answer = await network.request(peer, ledgerProtocol(run.id), request, options)
+    const reading = decodeNews(answer)?.clock
+    const { own } = this.#parts
+    const isTimely = reading !== undefined && clock.now() - sentMs <= limits.CLOCK_ANSWER_MS
+    if (isTimely && this.#believes(peer) && own.timeline.adopt(reading, !this.#isAsStrict(peer))) own.changes++
+    this.#take(peer, answer)
   }
 
   /** The news for one peer, or for all by gossip. Only a guest's name, and a name that all may see anyway, is gossiped. */
-  #news(peer: PeerId | null, more: Pick<News, 'digest' | 'ledger'> = {}): Uint8Array {
+  #news(peer: PeerId | null, more: Pick<News, 'digest' | 'ledger' | 'clock'> = {}): Uint8Array {
     const { trusted, run } = this.#context
     const { own, terms } = this.#parts
     const isNamed = trusted.scope !== 'invited' || (peer !== null && trusted.has(peer))
@@ -167,8 +174,14 @@ export class LedgerExchange {
   #digest({ trusted, guests }: Ledger): number {
     const heard = new Set(this.#parts.copy.heard())
     const ofEntry = (id: PeerId, { steps, seconds, heartbeat, report }: Entry) => {
-      const { incarnation = 0, isTraining = false, warnings = [] } = report ?? {}
-      const ofKind = [Number(id in trusted.byPeer), incarnation, Number(isTraining), ...warnings.map((warning) => warning.steps)]
+      const { incarnation = 0, isTraining = false, warnings = [], spans = [] } = report ?? {}
+      const ofKind = [
+        Number(id in trusted.byPeer),
+        incarnation,
+        Number(isTraining),
+        ...warnings.map((warning) => warning.steps),
+        ...spans.map(([start]) => start),
+      ]
       const ofCounts = heard.has(id) && isTraining ? [] : [steps, seconds, Number(heartbeat?.state === 'left')]
       const isOnlyHeard = heard.has(id) && report === null
       return digestOf(

@@ -55,7 +55,12 @@ export class RunLedger {
     this.terms.write(this.totalSteps)
     this.#exchange.serve()
     this.#released.serve()
-    return this.own.watch(() => this.#copy.catchUpTime())
+    return this.#context.learner.onProgress(({ holding }) => this.noteTraining(!holding))
+  }
+
+  /** Call this when training begins, because the learner reports its progress only after its first steps. */
+  noteTraining(isTraining: boolean): void {
+    if (this.own.noteTraining(isTraining)) this.#copy.catchUpTime()
   }
 
   /** Takes the ledger of the peer whose weights this one has copied, so that its first update follows the run's horizon. Never rejects. */

@@ -29,3 +29,9 @@ export const GREETING_RATE = { perSecond: 0.01, burst: 6 }
 
 /** The whole ledgers that a peer sends to one neighbour. */
 export const WHOLE_LEDGER_RATE = { perSecond: 0.1, burst: 4 }
+
+/** An answer that took longer does not set this peer's clock, because its reading is too old. */
+export const CLOCK_ANSWER_MS = 2_000
+
+/** A guest's claim may exceed the run's known age by this much, because clocks and reports lag. */
+export const CLAIM_SLACK_MS = 60_000

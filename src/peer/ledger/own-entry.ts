@@ -3,6 +3,7 @@ import type { PeerEvent } from '../../observe/events.ts'
 import { STANDING_WARNINGS } from '../../observe/standing-warnings.ts'
 import type { Entry, Heartbeat, StandingWarning } from '../../ports/ledger.ts'
 import type { PeerContext } from '../membership/context.ts'
+import { Timeline } from './timeline.ts'
 
 /** The figures of the entry that other parts of the peer measure. */
 export interface Measured {
@@ -20,17 +21,15 @@ export class OwnEntry {
   leftMs: (() => number) | null = null
   /** The speed alone that an earlier start of this peer has measured, or a peer without a ledger. It is 0 if there is none. */
   earlierAlone = 0
+  readonly timeline: Timeline
   readonly #context: PeerContext
   readonly #measured: () => Measured
   readonly #name: string | null
   /** This peer's step count when this process started, which is its checkpoint's count after a resume. */
   readonly #firstSteps: number
   readonly #warnings = new Map<string, StandingWarning>()
-  /** How long this peer had trained before this process, and in this process up to `#sinceMs`. */
+  /** How long this peer had trained before this process. */
   #earlierMs = 0
-  #trainedMs = 0
-  /** The clock's reading when training last began. Null while this peer does not train. */
-  #sinceMs: number | null = null
   /** The run's training time, less that of this process. */
   #runAheadMs = 0
   #savedSteps: number | null = null
@@ -38,6 +37,7 @@ export class OwnEntry {
 
   constructor(context: PeerContext, measured: () => Measured, name: string | null) {
     this.#context = context
+    this.timeline = new Timeline(context.clock)
     this.#measured = measured
     this.#name = name
     this.#firstSteps = context.learner.progress().steps
@@ -52,16 +52,13 @@ export class OwnEntry {
     return secondsOf(this.#runAheadMs + this.#processMs)
   }
 
-  /** `onTraining` is called whenever training begins. The returned function stops watching the learner. */
-  watch(onTraining: () => void): () => void {
-    const { learner, clock } = this.#context
-    return learner.onProgress(({ holding }) => {
-      if (holding === (this.#sinceMs === null)) return
-      this.#trainedMs = this.#processMs
-      this.#sinceMs = holding ? null : clock.now()
-      this.changes++
-      if (!holding) onTraining()
-    })
+  /** Returns whether training has begun with this call. */
+  noteTraining(isTraining: boolean): boolean {
+    if (isTraining === this.timeline.isTraining) return false
+    if (isTraining) this.timeline.begin()
+    else this.timeline.end()
+    this.changes++
+    return isTraining
   }
 
   /** Takes what a stored ledger or a neighbour remembers of this peer. Steps beyond the checkpoint were lost in a crash, and still count. */
@@ -71,6 +68,7 @@ export class OwnEntry {
     const before = [learned.lostSteps, this.#earlierMs].join()
     if (steps > this.steps || isEarlier(heartbeat)) learned.lostSteps = Math.max(learned.lostSteps, steps - this.#firstSteps)
     if (isEarlier(report) || seconds > this.#seconds) this.#earlierMs = Math.max(this.#earlierMs, 1_000 * seconds)
+    if (isEarlier(report)) this.timeline.remember(report!.spans)
     this.earlierAlone = Math.max(this.earlierAlone, aloneStepsPerSecond)
     this.noteRunSeconds(Math.max(runSeconds, this.#seconds))
     if (before !== [learned.lostSteps, this.#earlierMs].join()) this.changes++
@@ -127,6 +125,7 @@ export class OwnEntry {
         fastestStepsPerSecond: fastestStepsPerSecond && rounded(fastestStepsPerSecond),
         secondsLeft: this.leftMs && secondsOf(Math.max(0, this.leftMs())),
         warnings: [...this.#warnings.values()],
+        spans: this.timeline.spans(),
       },
     }
   }
@@ -136,7 +135,7 @@ export class OwnEntry {
   }
 
   get #processMs(): number {
-    return this.#trainedMs + (this.#sinceMs === null ? 0 : this.#context.clock.now() - this.#sinceMs)
+    return 1_000 * this.timeline.seconds
   }
 }
 

@@ -8,7 +8,7 @@ import { parsedJson } from '../../util/json.ts'
 import { MAX_PEER_NAME_LENGTH } from '../limits.ts'
 import { budgetSchema, endedSchema, horizonSchema } from '../overview.ts'
 
-/** The largest message without a whole ledger, in bytes. An entry with every warning has about 700, and the terms 400. */
+/** The largest message without a whole ledger, in bytes. An entry with every warning and span has about 1,100, and the terms 400. */
 export const MAX_NEWS_BYTES = 2_048
 
 /** The largest whole ledger, in bytes: 4,096 running peers and the departed ones, at about 350 bytes each. */
@@ -20,6 +20,15 @@ export const MAX_ENTRY_SECONDS = 315_360_000
 
 export const MAX_STANDING_WARNINGS = 8
 
+/** The most spans in a report. The time of earlier ones stays in `runSeconds`. */
+export const MAX_SPANS = 16
+
+/** The time on the clock that connected peers share, and how long that clock has been in use. */
+export interface ClockReading {
+  readonly seconds: number
+  readonly ageSeconds: number
+}
+
 /** What one peer tells others about the ledger: by gossip, as a request, or as the answer to a request. */
 export interface News {
   /** The sender's own entry. */
@@ -30,6 +39,8 @@ export interface News {
   /** In a request: a digest of the sender's ledger. The answer has the whole ledger if the responder's digest differs. */
   readonly digest?: number | undefined
   readonly ledger?: Ledger | undefined
+  /** In an answer. */
+  readonly clock?: ClockReading | undefined
 }
 
 const upTo = (most: number) => z.number().check(z.gte(0), z.lte(most))
@@ -40,7 +51,19 @@ const list = <const Items extends [z.ZodMiniType, ...z.ZodMiniType[]]>(...items:
 const name = list(order, z.string().check(z.maxLength(MAX_PEER_NAME_LENGTH), z.regex(/^\P{C}+$/u)))
 const heartbeat = list(order, order, z.enum(ENTRY_STATES), z.nullable(steps), z.nullable(z.number()))
 const warnings = z.array(list(z.string().check(z.regex(/^[a-z_]{1,32}$/)), steps)).check(z.maxLength(MAX_STANDING_WARNINGS))
-const report = list(order, order, z.boolean(), z.nullable(z.number()), z.nullable(steps), z.nullable(steps), z.nullable(seconds), warnings)
+const moment = z.number().check(z.gte(-1e11), z.lte(1e11))
+const spans = z.readonly(z.array(z.readonly(z.tuple([moment, seconds]))).check(z.maxLength(MAX_SPANS)))
+const report = list(
+  order,
+  order,
+  z.boolean(),
+  z.nullable(z.number()),
+  z.nullable(steps),
+  z.nullable(steps),
+  z.nullable(seconds),
+  warnings,
+  spans,
+)
 const packedEntry = list(steps, seconds, seconds, steps, z.nullable(name), z.nullable(heartbeat), z.nullable(report))
 
 function packed({ steps, seconds, runSeconds, aloneStepsPerSecond, name, heartbeat: h, report: r }: Entry): z.infer<typeof packedEntry> {
@@ -52,7 +75,7 @@ function packed({ steps, seconds, runSeconds, aloneStepsPerSecond, name, heartbe
     aloneStepsPerSecond,
     name && [name.incarnation, name.text],
     h && [h.incarnation, h.clockMs, h.state, h.stepsPerSecond, h.returnMean],
-    r && [r.incarnation, r.clockMs, r.isTraining, r.successRate, r.savedSteps, r.fastestStepsPerSecond, r.secondsLeft, codes],
+    r && [r.incarnation, r.clockMs, r.isTraining, r.successRate, r.savedSteps, r.fastestStepsPerSecond, r.secondsLeft, codes, r.spans],
   ]
 }
 
@@ -62,7 +85,7 @@ function unpacked([steps, seconds, runSeconds, aloneStepsPerSecond, name, h, r]:
     name: name && { incarnation: name[0], text: name[1] },
     heartbeat: h && { incarnation: h[0], clockMs: h[1], state: h[2], stepsPerSecond: h[3], returnMean: h[4] },
     report: r && {
-      ...{ incarnation: r[0], clockMs: r[1], isTraining: r[2], successRate: r[3], savedSteps: r[4] },
+      ...{ incarnation: r[0], clockMs: r[1], isTraining: r[2], successRate: r[3], savedSteps: r[4], spans: r[8] },
       ...{ fastestStepsPerSecond: r[5], secondsLeft: r[6], warnings: r[7].map(([code, steps]) => ({ code, steps })) },
     },
   }
@@ -84,7 +107,8 @@ const terms = z.nullable(
   }),
 )
 const ledger = z.object({ terms, trusted: entries, guests: entries })
-const news = z.object({ entry, terms, endsWithRun: z.boolean(), digest: z.optional(order), ledger: z.optional(ledger) })
+const clock = z.optional(z.object({ seconds: moment, ageSeconds: seconds }))
+const news = z.object({ clock, entry, terms, endsWithRun: z.boolean(), digest: z.optional(order), ledger: z.optional(ledger) })
 const held = z.object({ ledger, heard: z.array(peerId) })
 
 function packedLedger({ terms, trusted, guests }: Ledger): object {
