@@ -4,6 +4,7 @@
  *
  * A peer that went down in a partition is restarted before the end, because no other peer can know what it did.
  */
+import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import type { RunDescription } from '../../src/ports/ledger.ts'
@@ -14,6 +15,7 @@ import { type VirtualPeer, VirtualSwarm } from './virtual-swarm.ts'
 
 const MOST_PEERS = 6
 const EVENTS = 12
+const LOSS = 0.01
 /** Each update has this many steps, and takes one of these times. */
 const STEPS_PER_UPDATE = 8
 const UPDATE_MS = [500, 1_000, 2_000]
@@ -24,7 +26,7 @@ const BUDGETS = ['forever', 'total=1000000', 'total=2000000', 'steps=500000']
 /** Long enough for lost connections to be dialled again, and for every peer to compare its ledger with each neighbour. */
 const SETTLE_MS = 180_000
 
-export const KINDS = ['join', 'guest', 'crash', 'leave', 'restart', 'partition', 'pause', 'budget'] as const
+const KINDS = ['join', 'guest', 'crash', 'leave', 'restart', 'partition', 'pause', 'budget'] as const
 
 interface Machine {
   readonly number: number
@@ -49,6 +51,20 @@ export interface Outcome {
   readonly hasLastBudget: boolean
 }
 
+/** Plays the histories of `count` seeds from `first`, and fails at the first that the ledger describes wrongly. Returns the worst figures. */
+export async function checkHistories(first: number, count: number): Promise<string> {
+  const outcomes: Outcome[] = []
+  for (let seed = first; seed < first + count; seed++) {
+    const outcome = await playHistory(seed)
+    const { agree, hasLastBudget, stepsError, secondsError, gainShare } = outcome
+    assert.ok(agree && hasLastBudget && stepsError < 0.05 && secondsError < 0.05 && gainShare <= 1, JSON.stringify({ seed, ...outcome }))
+    outcomes.push(outcome)
+  }
+  for (const kind of KINDS) assert.ok(outcomes.some(({ events }) => events.join().includes(kind)), `no history has a ${kind}`)
+  const worst = (figure: 'stepsError' | 'secondsError' | 'gainShare') => `${figure} ${Math.max(...outcomes.map((one) => one[figure])).toFixed(3)}`
+  return [worst('stepsError'), worst('secondsError'), worst('gainShare')].join(', ')
+}
+
 export function playHistory(seed: number): Promise<Outcome> {
   return new History(seed).play()
 }
@@ -68,7 +84,7 @@ class History {
     this.#random = seededRandom('history', seed)
     this.#swarm = new VirtualSwarm((clock) => {
       const random = seededRandom('wires', seed)
-      this.#wires = new FaultyWires({ clock, random, nodes: MOST_PEERS, latencyMs: [5, 60], bytesPerMs: null, loss: 0.01 })
+      this.#wires = new FaultyWires({ clock, random, nodes: MOST_PEERS, latencyMs: [5, 60], bytesPerMs: null, loss: LOSS })
       return this.#wires
     })
   }
@@ -140,10 +156,10 @@ class History {
     const machine = { number, isGuest, updateMs: this.#pick(UPDATE_MS), storage: new MemoryStorage(), life: null, wasCutOff: false }
     const join = this.#up.filter((one) => !one.isGuest).flatMap(({ life }) => life!.network.addresses())
     this.#machines.push(machine)
-    // A lost request can fail a join, and the user then tries again.
-    const start = () => this.#start(machine, { as: number, ...(number > 1 && { join }) })
-    const again = () => this.#pass(5_000).then(start)
-    await start().catch(again).catch(again)
+    // One lost request can fail a join, which would only be tried again.
+    for (const wire of this.#wires.peers) wire.loss = 0
+    await this.#start(machine, number === 1 ? {} : { join })
+    for (const wire of this.#wires.peers) wire.loss = LOSS
   }
 
   async #start(machine: Machine, how: object = { resume: { as: machine.number } }): Promise<void> {

@@ -59,8 +59,6 @@ export interface VirtualPeerOptions {
   readonly storage?: MemoryStorage
   /** Goes on with the run in `storage`, as peer number `as`. */
   readonly resume?: { readonly as: number }
-  /** The number of a new peer; by default, the next one. */
-  readonly as?: number
   /** Of a founder: wrappers of the environment. */
   readonly wrappers?: readonly WrapperUse[]
   readonly pace?: PeerOptions['pace']
@@ -85,9 +83,9 @@ export class VirtualSwarm {
 
   /** Starts a peer; virtual time passes meanwhile. Rejects as the daemon's start would. */
   async add(options: VirtualPeerOptions = {}): Promise<VirtualPeer> {
-    const number = options.resume?.as ?? options.as ?? this.#next++
+    const number = options.resume?.as ?? this.#next++
     const network = this.hub.join(examplePeerId(number))
-    return this.during(this.#start(number, network, options).catch((error) => network.stop().then(() => Promise.reject(error))))
+    return this.during(this.#start(number, network, options))
   }
 
   async #start(number: number, network: Network, options: VirtualPeerOptions): Promise<VirtualPeer> {
