@@ -103,9 +103,9 @@ export class LedgerCopy {
       const side = author !== undefined && this.#isCounted(author) ? this.#sideOf(id) : null
       const heard = side === null ? 0 : Math.min(author!.steps, MAX_ENTRY_STEPS)
       const trusted = Math.max(this.#byPeer.trusted.get(id)?.steps ?? 0, side === 'trusted' ? heard : 0)
-      const claimed = this.#isShutOut(author) ? 0 : Math.max(this.#byPeer.guests.get(id)?.steps ?? 0, heard)
+      const claimed = Math.max(this.#byPeer.guests.get(id)?.steps ?? 0, heard)
       counts.trusted += trusted
-      counts.guests += Math.max(0, claimed - trusted)
+      if (claimed > trusted && !this.#isShutOut(author)) counts.guests += claimed - trusted
       counts.lead = Math.max(counts.lead, trusted)
       counts.leadOfAll = Math.max(counts.leadOfAll, heard)
     }
@@ -160,8 +160,9 @@ export class LedgerCopy {
   /** Whether the peer's heartbeats count. Those of a departed peer do not if a sum has replaced its entry. */
   #isCounted({ id, beacon, state, steps }: Author): boolean {
     if (beacon === null || state === 'banned') return false
+    if (state === 'alive') return true
     const side = this.#sideOf(id)
-    return state === 'alive' || steps > this.#summed[side].mostSteps || this.#summed[side].mostSteps === 0 || this.#byPeer[side].has(id)
+    return steps > this.#summed[side].mostSteps || this.#summed[side].mostSteps === 0 || this.#byPeer[side].has(id)
   }
 
   /** Nothing that a banned or muted guest has claimed counts. */

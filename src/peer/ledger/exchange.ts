@@ -60,42 +60,60 @@ export class LedgerExchange {
 
   /** Sends reports and compares ledgers until the peer stops. */
   async run(): Promise<void> {
-    const { clock, signal, authors, network } = this.#context
-    const [reports, greetings] = [new Gcra(limits.OWN_REPORT_RATE), new Gcra(limits.GREETING_RATE)]
-    /** When each neighbour was last asked, or is to be asked again after a failure. */
-    const asked = new Map<PeerId, { readonly atMs: number; readonly isDue?: true }>()
-    let [reported, comparedMs] = [{ atMs: Number.NEGATIVE_INFINITY, changes: 0 }, clock.now()]
-    const ask = (peer: PeerId, isRetried?: true) => {
-      asked.set(peer, { atMs: clock.now() })
-      this.ask(peer).catch(() => isRetried || asked.set(peer, { atMs: clock.now(), isDue: true }))
-    }
-    while (
-      await clock.sleep(limits.LOOK_MS, signal).then(
-        () => true,
-        () => false,
-      )
-    ) {
+    await Promise.all([this.#keepReporting(), this.#keepComparing()])
+  }
+
+  async #keepReporting(): Promise<void> {
+    const { clock, authors } = this.#context
+    const reports = new Gcra(limits.OWN_REPORT_RATE)
+    let reported = { atMs: Number.NEGATIVE_INFINITY, changes: 0 }
+    while (await this.#waitFor(Math.min(limits.LONGEST_LOOK_MS, this.#lookMs))) {
       const [nowMs, peers, { changes }] = [clock.now(), authors.aliveCount + 1, this.#parts.own]
       const periodMs = Math.min(limits.REPORT_PERIOD_PER_PEER_MS * peers, limits.REPORT_HEARTBEATS * this.#heartbeatMs())
-      if (peers > 1 && (nowMs - reported.atMs >= periodMs || (changes !== reported.changes && reports.take(nowMs) === 0))) {
-        reported = { atMs: nowMs, changes }
-        await this.publish()
-      }
-      const neighbours = network
-        .peers()
-        .flatMap(({ id, relayed }) => (!relayed && authors.get(id)?.state === 'alive' && this.#believes(id) ? id : []))
-      for (const id of asked.keys()) if (!neighbours.includes(id)) asked.delete(id)
+      const isDue = peers > 1 && (nowMs - reported.atMs >= periodMs || (changes !== reported.changes && reports.take(nowMs) === 0))
+      if (!isDue) continue
+      reported = { atMs: nowMs, changes }
+      await this.publish()
+    }
+  }
+
+  async #keepComparing(): Promise<void> {
+    const { clock, authors, network } = this.#context
+    const greetings = new Gcra(limits.GREETING_RATE)
+    /** When each neighbour was last asked, and whether that failed. */
+    const asked = new Map<PeerId, { readonly atMs: number; readonly hasFailed?: true }>()
+    let comparedMs = clock.now()
+    const ask = (peer: PeerId, isRetried?: true) => {
+      asked.set(peer, { atMs: clock.now() })
+      this.ask(peer).catch(() => isRetried || asked.set(peer, { atMs: clock.now(), hasFailed: true }))
+    }
+    while (await this.#waitFor(this.#lookMs)) {
+      const nowMs = clock.now()
+      const direct = network.peers().flatMap(({ id, relayed }) => (relayed ? [] : id))
+      const neighbours = new Set(direct.filter((id) => authors.get(id)?.state === 'alive' && this.#believes(id)))
+      for (const id of asked.keys()) if (!neighbours.has(id)) asked.delete(id)
       for (const id of neighbours) {
         const last = asked.get(id)
-        if (last?.isDue && nowMs - last.atMs >= limits.RETRY_MS) ask(id, true)
+        if (last?.hasFailed && nowMs - last.atMs >= limits.RETRY_MS) ask(id, true)
         else if (last === undefined && greetings.take(nowMs) === 0) ask(id)
         else if (last === undefined) asked.set(id, { atMs: Number.NEGATIVE_INFINITY })
       }
-      if (neighbours.length === 0 || nowMs - comparedMs < Math.max(limits.COMPARE_PERIOD_MS, limits.COMPARE_PERIOD_PER_PEER_MS * peers))
-        continue
+      const periodMs = Math.max(limits.COMPARE_PERIOD_MS, limits.COMPARE_PERIOD_PER_PEER_MS * (authors.aliveCount + 1))
+      if (neighbours.size === 0 || nowMs - comparedMs < periodMs) continue
       comparedMs = nowMs
-      ask(neighbours.reduce((longest, id) => (asked.get(id)!.atMs < asked.get(longest)!.atMs ? id : longest)))
+      ask([...neighbours].reduce((longest, id) => (asked.get(id)!.atMs < asked.get(longest)!.atMs ? id : longest)))
     }
+  }
+
+  get #lookMs(): number {
+    return limits.LOOK_PER_PEER_MS * (this.#context.authors.aliveCount + 1)
+  }
+
+  /** Resolves with false if the peer has stopped. */
+  async #waitFor(ms: number): Promise<boolean> {
+    const { clock, signal } = this.#context
+    await clock.sleep(ms, signal).catch(() => undefined)
+    return !signal.aborted
   }
 
   /** Gossips this peer's entry. Never rejects. */

@@ -7,8 +7,12 @@
 export const REPORT_PERIOD_PER_PEER_MS = 5_000
 export const REPORT_HEARTBEATS = 40
 
-/** The interval at which a peer looks whether it has something to report, or a neighbour to ask. */
-export const LOOK_MS = 500
+/**
+ * A peer looks whether it has a neighbour to ask after this long for each running peer, so that looking costs the same in any swarm. It
+ * looks as often whether it has something to report, but at least every LONGEST_LOOK_MS.
+ */
+export const LOOK_PER_PEER_MS = 400
+export const LONGEST_LOOK_MS = 4_000
 
 /** The reports that a peer sends out of turn, as at a pause or a warning, and the messages that it takes from one other peer. */
 export const OWN_REPORT_RATE = { perSecond: 0.1, burst: 4 }
