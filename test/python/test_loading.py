@@ -1,5 +1,6 @@
 """`load_policy` gives the policy of a whole run, and `evaluate` uses workers for a slow environment."""
 
+import json
 import os
 import shutil
 import tempfile
@@ -62,6 +63,19 @@ class Loading(unittest.TestCase):
         self.assertGreater(len(list(self.folder.glob("pid-*"))), 4)
         with self.assertRaisesRegex(ValueError, 'keep must be "last" or "best"'):
             grapevine.load_policy(policy.data_dir, keep="first")
+
+    def test_a_kept_export_of_a_run_whose_checkpoints_failed_says_so(self):
+        run = shutil.copytree(self.policy.data_dir, self.folder / "run")
+        (path,) = run.glob("ledgers/*.json")
+        stored = json.loads(path.read_text())
+        (entry,) = stored["ledger"]["trusted"]["byPeer"].values()
+        entry[0], entry[6][7] = 8_000, [["checkpoint_failed", 400], ["disk_full", 400]]
+        path.write_text(json.dumps(stored))
+        with self.assertLogs("grapevine", "WARNING") as logs:
+            grapevine.load_policy(self.policy.data_dir)
+            steps = grapevine.load_policy(run).facts["steps"]
+        self.assertEqual(len(logs.output), 1)
+        self.assertRegex(logs.output[0], f"step {steps}, .* step 8,000: the disk was full")
 
     def test_a_run_with_arguments_loads_with_its_environment_in_any_form(self):
         run = shutil.copytree(self.policy.data_dir, self.folder / "run", ignore=shutil.ignore_patterns("exports"))

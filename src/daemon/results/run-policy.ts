@@ -14,12 +14,15 @@ import { keepCopiesIn } from '../../envs/python/file-copies.ts'
 import { plural } from '../../observe/format.ts'
 import { missingOf } from '../../observe/terminal/host-status.ts'
 import { askDaemon } from '../../platform/node/control.ts'
+import { ledgerOfFolder } from '../../platform/node/folder-ledger.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { FetchedHosts, FetchHosts } from '../../ports/hosts.ts'
 import { contendersOf, haveSameWeights, type RunCheckpoints, runCheckpoints } from '../../saved/run-checkpoints.ts'
 import { fromCheckpoint, loadSavedPolicy, meanOf, type SavedPolicy, type WhichReplica } from '../../saved/saved-policy.ts'
+import { launchedRows } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { bestOf, type Compared, type Comparing } from './comparison.ts'
+import { staleWarning } from './staleness.ts'
 
 export interface RunRequest extends Comparing {
   /** The first digits of the run's id. By default, the most recently saved run is used. */
@@ -66,7 +69,16 @@ export async function updatedRun(request: RunRequest): Promise<UpdatedRun> {
   if (problems.length > 0)
     warn(`${lack}, so this may not be the run's result: the latest policy here is ${whose}, after ${plural(steps, 'step')}.`)
   else if (fetched.hosts.length > 0 && version === 0) warn('No host has saved an update, so this policy is untrained.')
+  if (problems.length === 0) await warnIfStale(found, request)
   return { ...found, fetched }
+}
+
+async function warnIfStale({ own, hosts }: RunCheckpoints, { path, warn }: RunRequest): Promise<void> {
+  const [folder, { run, steps }] = [resolve(path), own.facts]
+  // A launcher that only observed has a current checkpoint, but of weights that it did not train.
+  const newest = [...(steps === 0 && hosts.length > 0 ? [] : [own.facts]), ...hosts.map(({ last }) => last.checkpoint.facts)]
+  const warning = staleWarning(newest, await ledgerOfFolder(folder, run), await launchedRows(folderStorage(folder), run))
+  if (warning !== null) warn(warning)
 }
 
 /**

@@ -25,6 +25,10 @@ CHECKPOINT = b'"grapevine checkpoint 1"'
 NO_ARGUMENT = " has no argument "
 # Part of the error for an environment that lacks the masks of training.
 NO_MASK = "the action mask is missing here"
+# The standing warnings that keep a peer from saving. A later one is the more exact cause.
+FAILURES = {"checkpoint_failed": "no checkpoint could be written", "folder_emptied": "the data folder was emptied", "disk_full": "the disk was full"}
+# The share of a run that its policy may lack without a warning: STALE_SHARE_WHILE_FAILING in daemon/results/limits.ts.
+STALE_SHARE = 0.05
 
 
 def export_at(path: Path, env: Any, keep: str) -> bytes:
@@ -75,7 +79,26 @@ def kept_export(folder: Path, keep: str) -> bytes | None:
     """What `train` left, unless the run was continued since: session/train/kept-exports.ts."""
     newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default=None)
     path = folder / "exports" / (f"winner-{newest}" if keep == "best" else str(newest))
-    return path.read_bytes() if path.exists() else None
+    if not path.exists():
+        return None
+    _warn_of_failed_checkpoints(folder, str(newest))
+    return path.read_bytes()
+
+
+def _warn_of_failed_checkpoints(folder: Path, newest: str) -> None:
+    """A kept export is loaded without the command line, which would otherwise give this warning: daemon/results/staleness.ts."""
+    # A folder of an earlier release has no ledger. wire/ledger/encoding.ts has the order of an entry's fields.
+    with contextlib.suppress(OSError, ValueError, KeyError, IndexError, TypeError):
+        ledger = json.loads((folder / "ledgers" / f"{Path(newest).stem.partition('-')[2]}.json").read_bytes())["ledger"]
+        entries = {**ledger["guests"]["byPeer"], **ledger["trusted"]["byPeer"]}
+        causes = {peer: text for peer, entry in entries.items() if entry[6] for code, text in FAILURES.items() if code in dict(entry[6][7])}
+        if not causes:
+            return
+        saved = json.loads(read((folder / "checkpoints" / newest).read_bytes())[1]["header"])
+        steps, cause = entries[saved["peer"]][0], causes[saved["peer"]]
+        if steps - saved["steps"] - saved.get("learned", {}).get("lostSteps", 0) >= STALE_SHARE * steps:
+            message = "Grapevine: This policy is far older than its run. The latest checkpoint is from step %s, and training went on to step %s: %s."
+            log.warning(message, f"{saved['steps']:,}", f"{steps:,}", cause)
 
 
 def _export_of_checkpoint(path: Path, checkpoint: bytes) -> bytes | None:
