@@ -4,26 +4,31 @@
  * machine can fetch it.
  */
 import type { PeerEvent } from '../observe/events.ts'
-import { date, terminalSafeLines } from '../observe/format.ts'
+import { terminalSafeLines } from '../observe/format.ts'
 import { eventLine, plainLine } from '../observe/terminal/terminal.ts'
 import { MAX_EXCEPTIONS, NOTES_VARIABLE, notesIn, tracebackFor, writeOutcome } from '../platform/node/notes.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Raised } from '../ports/hosts.ts'
 import type { RunSummary } from '../ports/summary.ts'
+import { logTime } from '../util/log-time.ts'
 import { kindOf } from '../util/thrown.ts'
 import type { Io } from './io.ts'
 
 /** The interval between progress lines, in milliseconds. A week's log then has 1 MB. */
 const PROGRESS_MS = 60_000
 
+export function isLaunched(dataDir: string | null, io: Io): dataDir is string {
+  return dataDir !== null && io.env[NOTES_VARIABLE] === notesIn(dataDir)
+}
+
 /** A listener for the daemon's events, which does nothing unless the peer was launched. */
 export function launchedLog(dataDir: string | null, io: Io, clock: Clock): (event: PeerEvent) => void {
-  if (dataDir === null || io.env[NOTES_VARIABLE] !== notesIn(dataDir)) return () => undefined
+  if (!isLaunched(dataDir, io)) return () => undefined
   const kinds = new Map<string, Raised>()
   let reason: string | null = null
   let summary: RunSummary | undefined
   let dueMs = 0
-  const say = (text: string | null) => io.out.write(`${date(clock.unixSeconds())}: ${text}\n`)
+  const say = (text: string | null) => io.out.write(`${logTime(clock.unixSeconds())}${text}\n`)
   const save = () => writeOutcome(dataDir, { reason, summary, exceptions: [...kinds.values()] })
   const raised = ({ event, code, message }: Extract<PeerEvent, { event: 'warning' | 'error' }>) => {
     if (event === 'warning' && kinds.size >= MAX_EXCEPTIONS) return

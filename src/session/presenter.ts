@@ -12,6 +12,7 @@ import { eventLine, type LiveStatus, liveLine, liveStatus, plainLine, solvedLine
 import type { Clock } from '../ports/clock.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Look } from '../util/control-characters.ts'
+import { logTime } from '../util/log-time.ts'
 import { colourOn, type Io } from './io.ts'
 import { LIVE_PERIOD_MS, LIVE_ROWS, NAME_WAIT_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
 import { withProgram } from './program-words.ts'
@@ -27,6 +28,8 @@ export interface Presenter {
 export interface TextOptions {
   /** If true, only `solved`, warnings and errors are shown. */
   readonly quiet: boolean
+  /** If true, the lines that `quiet` leaves begin with the time, by which `logs` merges the logs of launched peers. */
+  readonly isDated?: boolean
   /** The shell command that starts this program. */
   readonly program: string
   /** The daemon's status, or null if it is not running. */
@@ -71,6 +74,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   /** The peers' states in the last printed table. Without a terminal, the table is printed again only when they change. */
   let shownStates = ''
 
+  const time = () => (options.isDated ? logTime(clock.unixSeconds()) : '')
   const liveLines = () => live.split('\n').length
   /** Writes above the live line. */
   const print = (text: string, colour?: Look['colour'], output = io.out) => {
@@ -160,11 +164,11 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
     event(event) {
       switch (event.event) {
         case 'solved':
-          print(`${solvedLine(event, options.status()?.environment ?? '', options.afterwards)}\n`, 'good')
+          print(`${time()}${solvedLine(event, options.status()?.environment ?? '', options.afterwards)}\n`, 'good')
           break
         case 'warning':
         case 'error':
-          print(`${withProgram(eventLine(event) ?? '', options.program)}\n`, 'bad')
+          print(`${time()}${withProgram(eventLine(event) ?? '', options.program)}\n`, 'bad')
           break
         case 'host':
           if (event.state === 'failed' || event.state === 'disconnected') print(`${eventLine(event) ?? ''}\n`, 'bad')

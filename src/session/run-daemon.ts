@@ -23,7 +23,7 @@ import { detachedText } from './detached.ts'
 import { DONE, exitCodeOf, FAILURE, UNSOLVED } from './exit.ts'
 import type { PeerFlags } from './flags.ts'
 import type { Io } from './io.ts'
-import { launchedLog } from './launched-peer.ts'
+import { isLaunched, launchedLog } from './launched-peer.ts'
 import { LEAVE_MS, SAME_SIGNAL_MS } from './limits.ts'
 import { jsonPresenter, type Presenter, textPresenter } from './presenter.ts'
 import { withProgram } from './program-words.ts'
@@ -60,6 +60,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     ? jsonPresenter(io)
     : textPresenter(io, clock, {
         quiet: options.quiet,
+        isDated: isLaunched(settings.dataDir, io),
         program: options.program,
         status: () => statusOf(daemon),
         launched: () => daemon.rows ?? [],

@@ -1,4 +1,4 @@
-/** `grapevine peers`: lists the peers that a data folder's daemon knows, and bans or unbans them. */
+/** `grapevine peers`: lists the peers that a data folder's daemon knows, or those of a detached run, and bans or unbans them. */
 
 import { type PeerRow, peersText } from '../../observe/terminal/peers-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
@@ -32,8 +32,11 @@ export const addPeers: AddCommand = (program, { io }) => {
   command.action(async (flags: Flags) => {
     checkFlags(flags)
     const seconds = flags.for === undefined ? null : readTime(flags.for)
-    const folder = await findDaemon(flags.dataDir ?? null)
-    const print = (result: object, text: string): void => io.out.write(`${flags.json ? JSON.stringify(result) : text}\n`)
+    const isListing = flags.ban === undefined && flags.unban === undefined
+    const { dataDir = null, json = false } = flags
+    const folder = isListing ? await (await import('../hosts/whole-run.ts')).runFolder(dataDir, io) : await findDaemon(dataDir)
+    if (isListing && (await (await import('../hosts/peers.ts')).showDetachedPeers(folder, json, io))) return
+    const print = (result: object, text: string): void => io.out.write(`${json ? JSON.stringify(result) : text}\n`)
     if (flags.ban !== undefined) {
       const result = (await askDaemon(folder, 'ban', { peer: flags.ban, seconds, why: flags.why ?? 'no cause given' })) as { peer: string }
       print(result, `banned ${result.peer}${flags.for === undefined ? '' : ` for ${flags.for}`}`)

@@ -1,11 +1,12 @@
 /**
- * Prints the logs of the peers that `start --hosts` launched on other machines (hosts). If there are several peers, each line begins with
- * its peer's name. `--follow` ends when all the peers have ended.
+ * Prints the logs of the peers that `start --hosts` launched on other machines (hosts). If there are several peers, their lines are merged
+ * in the order of time, and each begins with its peer's name. `--follow` ends when all the peers have ended.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { AskedHost } from '../../launch/asking/asked-host.ts'
 import { ASK_PERIOD_MS, LOG_TAIL_BYTES } from '../../launch/asking/limits.ts'
 import { PeerLog } from '../../launch/asking/logs.ts'
+import { MergedLogs } from '../../launch/asking/merged-logs.ts'
 import type { Link } from '../../launch/ssh.ts'
 import { terminalSafe } from '../../observe/format.ts'
 import type { RunAt } from '../../ports/hosts.ts'
@@ -40,12 +41,21 @@ export async function showLogs(at: RunAt, request: LogsRequest, io: Io, signal: 
   const isOne = wanted !== undefined && hosts.flatMap((host) => peersOf(host, wanted)).length <= 1
   const show = (peer: string, line: string) =>
     io.out.write(`${json ? JSON.stringify({ peer, line }) : isOne ? line : `${terminalSafe(peer)} | ${line}`}\n`)
+  const merged = new MergedLogs()
+  // Nothing is shown until each host has sent what its peers had printed before, or has failed.
+  const unread = new Set(hosts)
   const read = async (asked: AskedHost) => {
     const { host, failure, isFinal, peers } = asked.known
+    const add = (peer: string, line: string) => (isOne ? show(peer, line) : merged.add(peer, line, asked.known.clockAheadSeconds))
+    const caughtUp = () => {
+      unread.delete(asked)
+      if (unread.size === 0) for (const { peer, text } of merged.take()) show(peer, text)
+    }
     if (failure !== null) for (const line of `failed to start: ${failure}`.split('\n')) show(host.name, terminalSafe(line))
-    if (isFinal && peers.length === 0) return
-    await run.visit([asked], (_, link) => readHost(asked, link, request, show, signal))
-    if (!signal.aborted) tellProblems([asked.hostStatus()], io)
+    const hasLogs = !isFinal || peers.length > 0
+    if (hasLogs) await run.visit([asked], (_, link) => readHost(asked, link, request, { add, caughtUp }, signal))
+    caughtUp()
+    if (hasLogs && !signal.aborted) tellProblems([asked.hostStatus()], io)
   }
   await Promise.all(hosts.map(read))
   const hostsNote = missingHostsNote(hosts.map((host) => host.hostStatus()))
@@ -58,7 +68,7 @@ async function readHost(
   host: AskedHost,
   link: Link,
   { wanted, follow }: LogsRequest,
-  show: (peer: string, line: string) => void,
+  { add, caughtUp }: { readonly add: (peer: string, line: string) => void; readonly caughtUp: () => void },
   signal: AbortSignal,
 ): Promise<void> {
   const logs = new Map<string, PeerLog>()
@@ -66,10 +76,11 @@ async function readHost(
     const peers = peersOf(host, wanted)
     const isLast = !follow || peers.every(hasEnded)
     for (const { name, folder } of peers) {
-      if (!logs.has(folder)) logs.set(folder, new PeerLog(folder, wanted === undefined ? -LOG_TAIL_BYTES : 0, (line) => show(name, line)))
+      if (!logs.has(folder)) logs.set(folder, new PeerLog(folder, wanted === undefined ? -LOG_TAIL_BYTES : 0, (line) => add(name, line)))
       await logs.get(folder)!.read(link, isLast)
     }
     if (isLast) return
+    caughtUp()
     await wait(ASK_PERIOD_MS, undefined, { signal })
     await host.ask(link)
   }

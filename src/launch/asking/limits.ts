@@ -34,3 +34,6 @@ export const STORE_SECONDS = 60
 
 /** The bytes shown from the end of each log when several logs are shown: about 200 lines. */
 export const LOG_TAIL_BYTES = 16_384
+
+/** A host's clock is read in whole seconds over a connection, so a difference of up to this many seconds is not corrected. */
+export const CLOCK_NOISE_SECONDS = 2

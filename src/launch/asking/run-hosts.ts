@@ -22,12 +22,15 @@ import { AskedHost } from './asked-host.ts'
 const IGNORED_NOTIFICATIONS = { ended: () => undefined, carry: () => undefined }
 
 export class RunHosts {
+  /** The first digits of the run's id. Empty if the folder has no such run. */
+  readonly run: string
   readonly hosts: readonly AskedHost[]
   readonly #folder: string
   readonly #ssh: Ssh
   readonly #signal: AbortSignal
 
-  private constructor(folder: string, hosts: readonly AskedHost[], ssh: Ssh, signal: AbortSignal) {
+  private constructor(folder: string, run: string, hosts: readonly AskedHost[], ssh: Ssh, signal: AbortSignal) {
+    this.run = run
     this.hosts = hosts
     this.#folder = folder
     this.#ssh = ssh
@@ -48,13 +51,14 @@ export class RunHosts {
     const folder = resolve(path)
     const [record, saved] = [await HostRecord.load(folder), await listCheckpoints(storage)]
     const run = saved.find((file) => file.run.startsWith(digitsOf(digits)))?.run
-    if (run === undefined) return new RunHosts(folder, [], ssh, signal)
+    if (run === undefined) return new RunHosts(folder, '', [], ssh, signal)
     const known = (await loadHosts(storage, run)).filter(({ host }) => 'value' in readHost(host))
     // Release 0.2.0 recorded hosts without their run, so such hosts are attributed to the most recently saved run.
     const others = run === saved[0]!.run ? record.hosts.filter(({ name }) => !known.some(({ host }) => host.name === name)) : []
     const all = [...known, ...others.map(unaskedHost)].sort((a, b) => a.host.name.localeCompare(b.host.name, 'en', { numeric: true }))
     return new RunHosts(
       folder,
+      run,
       all.map((one) => new AskedHost(storage, run, record.ownerOn(one.host), one)),
       ssh,
       signal,

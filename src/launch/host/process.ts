@@ -22,6 +22,7 @@ import { folderStorage } from '../../platform/node/storage.ts'
 import { remove } from '../../platform/node/system/busy-files.ts'
 import { type Deadline, saveDeadline } from '../../store/deadline.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
+import { withoutTimes } from '../../util/log-time.ts'
 import { KEPT_OUTPUT_CHARACTERS, PEER_STOP_MS, POLL_MS, SCRIPT_DAEMON_STOP_MS, WATCH_MS } from '../limits.ts'
 import { type ScriptPeer, scriptVariables } from '../script/variables.ts'
 import { keepLedger, type RunSteps, savedFacts, withOwnLimit } from './steps.ts'
@@ -212,7 +213,7 @@ async function untilGone(name: ProcessName, periodMs: number): Promise<void> {
 async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit: number | string | null): Promise<string | null> {
   if (isScript ? exit === 0 : typeof exit === 'number' && GOOD_EXIT_CODES.includes(exit)) return null
   const log = join(folder, LOG_FILE)
-  const printed = await endOfLog(log, logFrom).catch(() => '')
+  const printed = withoutTimes(await endOfLog(log, logFrom).catch(() => ''))
   const error = isScript ? scriptError(printed) : [...printed.matchAll(/^(?:error|grapevine|grapevine failed): (.*)/gm)].at(-1)?.[1]
   if (error !== undefined && typeof exit !== 'string') return error
   if (exit === null && !existsSync(join(folder, 'lock'))) return null
