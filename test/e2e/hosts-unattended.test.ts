@@ -221,12 +221,16 @@ test('where schedules count steps, a host that is restarted later still ends at 
     const before = view.status().swarm!.steps
     const event = await new Promise<PeerEvent>((resolve) => view.on(resolve))
     assert.ok(event.event === 'stats' && event.steps > before && event.returnMean !== null, JSON.stringify(event))
+    assert.ok(view.status().wholeRun!.stepsPerSecond! > 0)
+    assert.match(await grapevine('peers'), /^a +running +[1-9]/m)
   })
 
   process.kill(pid, 'SIGKILL')
   await eventually('the peer is gone', DEADLINE_MS, () => peersIn(home).length === 0)
   assert.match(await grapevine('status'), /because it failed.*it was killed.*To restart/s)
   assert.match(await grapevine('runs'), / failed /)
+  const { past } = await viewRun(join(cwd, 'night'), 'night', fakeIo({ env }), context.signal)
+  assert.match(JSON.stringify(past!.events), /Peer a started.*Peer a failed: .*it was killed/)
   assert.match(await grapevine('stop', '--host', 'a,n[1-2]'), /has no host n1;/)
   await grapevine('stop', '--host', 'a')
   assert.doesNotMatch(await grapevine('status'), /To restart/)

@@ -25,6 +25,7 @@ import { digitsOf } from '../../store/numbered-files.ts'
 import { listRecords } from '../../store/records.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest } from '../../wire/manifest.ts'
+import { describeFolder } from '../runs/description.ts'
 import { statusOfRun, withHostCurves } from './recorded-run.ts'
 
 /** Reads everything that the report of one run shows. Fails with `path`, `no_run`, `bad_checkpoint` or `bad_policy`. */
@@ -76,15 +77,15 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   if (record === null)
     missing.push(`There are no curves, events or peers: ${problem ?? 'this run was trained by a version that kept no record'}.`)
   if (newest === null) missing.push('There is no whole checkpoint of this run.')
-  if (host !== null)
-    missing.push(`The launcher trained less than its hosts, so "this peer" is peer ${host.name}, which made the most steps.`)
+  if (host !== null) missing.push(`The launcher trained less than its hosts, so "this peer" is peer ${host.name}.`)
   const ofHost = host && (await readCheckpoint(storage, fetchedName(run, host.id, 'newest'), run)).checkpoint
   const running = (run === latest && (await isHeld(folder))) || !(await launchedPeers(storage, run)).every(hasEnded)
   if (running) missing.push('It is still running: the page shows it as it was when the page was made.')
   return {
     ...naming(manifest),
     running,
-    ...withoutHome({ summary: status?.summary, contributions: status?.contributions }),
+    ...withoutHome({ summary: status?.summary }),
+    wholeRun: status?.wholeRun ?? (await describeFolder({ folder, storage, run, record: own })),
     replica: replicaOf(run, ofHost ?? newest, record),
     record,
     checkpoints,

@@ -3,7 +3,7 @@
  * writes to the folder. "Hosts" are the machines on which `start --hosts` launched peers over ssh, and the "launcher" is the process that
  * did so.
  */
-import { addCurves, loadHostRecords, type PeerRecord } from '../../daemon/host-records.ts'
+import { addCurves, type PeerRecord } from '../../daemon/host-records.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
 import { hasRunFailed, isFarAhead, runFields, summaryOfHosts } from '../../observe/whole-run.ts'
@@ -29,23 +29,23 @@ export async function recordedRun(storage: Storage, id?: string): Promise<{ read
 
 /**
  * The record to show, with the return curves of all peers added. If the launcher made under half the steps of the launched peer with the
- * most steps, that peer's record is used, and the peer is returned as `host`.
+ * most steps, a launched peer's record is used, and the peer is returned as `host`. A peer that still runs is preferred, unless it is far
+ * behind.
  */
 export function withHostCurves(own: RunRecord | null, hosts: readonly PeerRecord[]): { record: RunRecord | null; host: PeerRecord | null } {
   const stepsOf = (record: RunRecord | null) => record?.curves.points.at(-1)?.steps ?? 0
-  const [host, ...others] = hosts.toSorted((a, b) => stepsOf(b.record) - stepsOf(a.record))
-  if (host === undefined || !isFarAhead(stepsOf(host.record), stepsOf(own))) {
+  const ranked = hosts.toSorted((a, b) => stepsOf(b.record) - stepsOf(a.record))
+  const most = stepsOf(ranked[0]?.record ?? null)
+  const host = ranked.find(({ isRunning, record }) => isRunning && !isFarAhead(most, stepsOf(record))) ?? ranked[0]
+  if (host === undefined || !isFarAhead(most, stepsOf(own))) {
     if (own !== null) addCurves({ record: own, clockAheadSeconds: 0 }, hosts)
     return { record: own, host: null }
   }
-  addCurves(host, others)
+  addCurves(
+    host,
+    ranked.filter((other) => other !== host),
+  )
   return { record: host.record, host }
-}
-
-/** The record whose curves are shown for a run, and the id of the peer that wrote that record. */
-export async function curvesOfRun(storage: Storage, run: string, own: RunRecord): Promise<{ record: RunRecord; peer: string }> {
-  const { record, host } = withHostCurves(own, await loadHostRecords(storage, run))
-  return { record: record ?? own, peer: host?.id ?? own.run?.peer ?? '' }
 }
 
 /**

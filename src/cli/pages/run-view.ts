@@ -2,7 +2,7 @@
  * The dashboard's source for `grapevine dashboard`: a run as its data folder, its daemon and its hosts describe it. The hosts are the
  * machines of `start --hosts`. Their answers are kept in memory, so that nothing is written into the folder.
  */
-import { pastOf } from '../../daemon/host-records.ts'
+import { loadHostRecords, pastOf } from '../../daemon/host-records.ts'
 import { liveStatusOf } from '../../launch/asking/folder-hosts.ts'
 import { LOGIN_PERIOD_MS } from '../../launch/asking/limits.ts'
 import { newestPoint } from '../../launch/asking/points.ts'
@@ -16,10 +16,13 @@ import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Io } from '../../session/io.ts'
+import { launchedRows } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import { hostsOf, tellProblems } from '../hosts/whole-run.ts'
-import { curvesOfRun, recordedRun, statusOfRun } from './recorded-run.ts'
+import { describeReleased } from '../runs/description.ts'
+import { recordedRun, statusOfRun, withHostCurves } from './recorded-run.ts'
+import { eventsOfRun } from './run-events.ts'
 
 /** The interval between status requests to a running daemon, in milliseconds. The daemon emits its own statistics at the same interval. */
 const LOOK_MS = 2_000
@@ -33,12 +36,23 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
   const { run, record: own } = found
   const at = { path: folder, run }
   let hosts = await hostsOf(at, io, signal, storage)
-  await hosts?.visit(
-    hosts.hosts.filter(({ known }) => !known.isFinal),
-    (host, link) => host.fetchRecords(link),
-  )
+  const fetchRecords = () =>
+    hosts?.visit(
+      hosts.hosts.filter(({ known }) => !known.isFinal),
+      (host, link) => host.fetchRecords(link),
+    )
+  await fetchRecords()
   tellProblems(hosts?.hosts.map((host) => host.hostStatus()) ?? [], io)
-  const { record, peer } = await curvesOfRun(storage, run, own)
+  const { record: chosen, host: shownHost } = withHostCurves(own, await loadHostRecords(storage, run))
+  const [record, peer] = [chosen ?? own, shownHost?.id ?? own.run!.peer]
+  let latest = own
+  const told = new Set<string>()
+  const newEvents = async () => {
+    const [records, rows] = [await loadHostRecords(storage, run), await launchedRows(storage, run)]
+    const events = eventsOfRun(latest, records, rows, shownHost ?? { record, clockAheadSeconds: 0 }).filter(({ key }) => !told.has(key))
+    for (const { key } of events) told.add(key)
+    return events
+  }
   let statistics = record.curves.points.at(-1)?.statistics ?? {}
   let [isLive, shownPeer, ownSeconds] = [false, peer, own.lastStatus!.seconds]
   /** The newest point of the hosts' curves, unless the folder's own daemon supplies the curves (`isLive`). */
@@ -58,17 +72,22 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
   const look = async (asksHosts: boolean): Promise<PeerStatus> => {
     point = undefined
     const live = await liveStatusOf(at)
-    const latest = (await recordedRun(storage))?.record ?? own
+    latest = (await recordedRun(storage))?.record ?? own
     isLive = live !== null && !(live.observing && hosts !== null)
     if (live !== null && !live.observing) statistics = latest.curves.points.at(-1)?.statistics ?? {}
     if (asksHosts && !isLive) await askHosts(latest.lastStatus?.seconds)
-    if (live !== null) return live
+    if (live !== null) return { ...live, wholeRun: live.wholeRun ?? describeReleased(live) }
     return {
       ...((await statusOfRun({ folder, storage, run, record: latest }, typed, hosts?.answers())) ?? own.lastStatus!.status),
       stopped: true,
     }
   }
   let status = await look(false)
+  const events = await newEvents()
+  /** Changes when a peer comes, ends or warns. Only then are the hosts' records copied again, because they can have megabytes. */
+  const standing = () =>
+    JSON.stringify([latest.trouble.at(-1), status.wholeRun?.peers.map(({ id, state, warnings }) => [id, state, warnings])])
+  let toldStanding = standing()
   const listeners = new Set<(event: PeerEvent) => void>()
   const follow = async () => {
     for (;;) {
@@ -78,6 +97,10 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
       const { bytesIn = 0, bytesOut = 0 } = status.counters
       if (isLive || point !== undefined)
         for (const listener of listeners) listener({ ...status, ...liveStatus(status), event: 'stats', bytesIn, bytesOut, ...point })
+      if (toldStanding === standing()) continue
+      toldStanding = standing()
+      await fetchRecords()
+      for (const { event } of await newEvents().catch(() => [])) for (const listener of listeners) listener(event)
     }
   }
   // The loop ends by rejecting when the signal aborts.
@@ -88,7 +111,7 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
     learnerCpuMs: () => null,
     facts: { manifest: own.run!.manifest, settings: own.run!.settings },
     invitation: () => null,
-    past: pastOf(record, peer),
+    past: { ...pastOf(record, peer), events },
     links: null,
     exchanges: (now) => exchangesOf(now, (own.run!.manifest as Partial<Manifest>).averaging?.partner ?? 'all'),
     on(listener) {

@@ -1,4 +1,5 @@
 /** Describes the run of a data folder for any command, whether or not a daemon runs there. */
+import type { PeerStatus } from '../../observe/events.ts'
 import type { RunRecord } from '../../observe/reports/run-record.ts'
 import { describeRun } from '../../observe/run-description.ts'
 import { ledgerOfFolder } from '../../platform/node/folder-ledger.ts'
@@ -29,29 +30,44 @@ export async function describeFolder({ folder, storage, run, record }: RunInFold
   }
 }
 
+/** The description for a running daemon of a release without a ledger, from its status. */
+export function describeReleased(live: PeerStatus): RunDescription {
+  const heard = [live.peer, ...live.peers.filter(({ state }) => state === 'alive').map(({ id }) => id)]
+  return describeRun({ ledger: ledgerOfStatus(live, live.steps, live.uptimeSeconds, true), heard }, live.launched)
+}
+
 /** What the record of a release without a ledger says about its run. A record of this version adds only its peer's last step count. */
 function ledgerOfRecord({ lastStatus, curves, seconds: uptime }: RunRecord): Ledger {
   if (lastStatus === null) return ledgerOf('trusted', {})
-  const { peer, peerName, peers, contributions = [], trusts, wholeRun, trainingSeconds = uptime, summary, ...status } = lastStatus.status
+  const { status } = lastStatus
   const steps = Math.max(status.steps, curves.points.at(-1)?.steps ?? 0)
-  if (wholeRun !== undefined) return ledgerOf(trusts === 'none' ? 'guests' : 'trusted', { [peer]: { steps } })
-  const entryOf = (made: number, name: string | null | undefined, returnMean: number | null, hasLeft: boolean): Partial<Entry> => ({
-    steps: made,
-    name: name ? { incarnation: 0, text: name } : null,
-    heartbeat: { incarnation: 0, clockMs: 0, state: hasLeft ? 'left' : 'running', stepsPerSecond: null, returnMean },
-  })
+  if (status.wholeRun === undefined) return ledgerOfStatus(status, steps, uptime, false)
+  return ledgerOf(status.trusts === 'none' ? 'guests' : 'trusted', { [status.peer]: { steps } })
+}
+
+function ledgerOfStatus(status: PeerStatus, steps: number, uptime: number, isLive: boolean): Ledger {
+  const { peer, peerName, peers, contributions = [], trainingSeconds = uptime, summary } = status
+  type Figures = Partial<Pick<PeerStatus['peers'][number], 'stepsPerSecond' | 'paused' | 'observing'>> & Pick<PeerStatus, 'returnMean'>
+  const entryOf = (made: number, name: string | null | undefined, figures: Figures, hasLeft: boolean): Partial<Entry> => {
+    const { returnMean, stepsPerSecond = null, paused, observing } = isLive ? figures : ({ returnMean: figures.returnMean } as Figures)
+    const state = hasLeft ? 'left' : observing ? 'observing' : paused ? 'paused' : 'running'
+    return {
+      steps: made,
+      name: name ? { incarnation: 0, text: name } : null,
+      // In a running daemon, a heartbeat is newer than the same peer's contribution, which has no speed.
+      heartbeat: { incarnation: 0, clockMs: Number(isLive && 'stepsPerSecond' in figures), state, stepsPerSecond, returnMean },
+    }
+  }
   const own = {
-    ...entryOf(steps, peerName, status.returnMean, true),
+    ...entryOf(steps, peerName, status, !isLive),
     runSeconds: trainingSeconds,
     aloneStepsPerSecond: summary?.aloneStepsPerSecond ?? 0,
   }
   const heard = peers
     .filter(({ state, muted }) => state !== 'banned' && !muted)
-    .map((one) =>
-      ledgerOf(one.trusted ? 'trusted' : 'guests', { [one.id]: entryOf(one.steps ?? 0, one.name, one.returnMean, one.state === 'left') }),
-    )
+    .map((one) => ledgerOf(one.trusted ? 'trusted' : 'guests', { [one.id]: entryOf(one.steps ?? 0, one.name, one, one.state === 'left') }))
   const counted = contributions.flatMap((one) =>
-    one.id === null ? [] : ledgerOf('trusted', { [one.id]: entryOf(one.steps, one.name, one.returnMean, one.state === 'finished') }),
+    one.id === null ? [] : ledgerOf('trusted', { [one.id]: entryOf(one.steps, one.name, one, one.state === 'finished') }),
   )
   return [...heard, ...counted].reduce(merged, ledgerOf('trusted', { [peer]: own }))
 }

@@ -65,6 +65,7 @@ export interface Past {
   readonly seconds: number
   readonly points: readonly Point[]
   readonly returns: readonly { readonly id: string; readonly points: readonly ReturnPoint[] }[]
+  readonly events?: readonly Omit<TimedEvent, 'number'>[]
 }
 
 /** The return curves of all peers, including this one, as far as their heartbeats reported them. */
@@ -79,9 +80,9 @@ export class Returns {
   }
 
   /** Adds each peer's latest return, unless its step count has not changed. */
-  add({ peer, steps, returnMean, peers, contributions = [], stopped }: PeerStatus, seconds: number): void {
+  add({ peer, steps, returnMean, peers, wholeRun, stopped }: PeerStatus, seconds: number): void {
     // Skip peers that have ended and already have a stored curve, because their last return would be plotted at the current time.
-    const current = contributions.filter(({ id, state }) => state === 'running' || !this.#past.some((curve) => curve.id === id))
+    const current = (wholeRun?.peers ?? []).filter(({ id, state }) => state === 'running' || !this.#past.some((curve) => curve.id === id))
     for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? current : peers)]) {
       if (one.id === null || one.steps === null || one.returnMean === null) continue
       const curve = this.#curves.get(one.id) ?? new Curves<ReturnPoint>(MAX_RETURN_POINTS)

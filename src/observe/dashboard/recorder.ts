@@ -39,6 +39,7 @@ export class Recorder {
     this.#streams = streams
     this.#returns = new Returns(observed.past?.returns)
     for (const point of observed.past?.points ?? []) this.#curves.add(point)
+    for (const { event, seconds } of observed.past?.events ?? []) this.#journal.add(event, seconds)
     this.#unsubscribe = observed.on((event) => {
       const seconds = (observed.past?.seconds ?? 0) + (performance.now() - this.#startedAtMs) / 1_000
       if (event.event === 'mix') this.#mixes.add(event)

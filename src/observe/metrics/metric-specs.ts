@@ -30,6 +30,10 @@ export const METRICS = {
   grapevine_steps_per_second: spec('gauge', 'Environment steps per second of this peer, over the last two seconds.'),
   grapevine_swarm_steps: spec('gauge', 'Environment steps of all known peers together, this one included; shared steps count once.'),
   grapevine_swarm_steps_per_second: spec('gauge', 'Environment steps per second of all living peers together, this one included.'),
+  grapevine_swarm_training_seconds: spec('gauge', 'Time in which any peer trained.'),
+  grapevine_swarm_remaining_seconds: spec('gauge', 'Estimated time until the budget is spent.'),
+  grapevine_swarm_return_mean: spec('gauge', 'Mean training return of the running peers.'),
+  grapevine_swarm_warnings: spec('gauge', 'Peers with a standing warning, such as `disk_full`.', ['code']),
   grapevine_return_mean: spec(
     'gauge',
     'Mean raw return of the last 100 training episodes of this peer; absent before the first episode ends.',

@@ -8,6 +8,7 @@ import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import type { Observed } from '../dashboard/source.ts'
 import { isSnapshotMix, type PeerState } from '../events.ts'
 import { latestScore } from '../search/text.ts'
+import { STANDING_WARNINGS } from '../standing-warnings.ts'
 import { statusOf } from '../status.ts'
 import { METRICS, type MetricName, type MetricSpec } from './metric-specs.ts'
 
@@ -63,8 +64,18 @@ export function createMetrics(observed: Observed): Metrics {
       setSingle('grapevine_updates_total', status.updates)
       setSingle('grapevine_episodes_total', status.episodes)
       setSingle('grapevine_steps_per_second', status.stepsPerSecond)
-      setSingle('grapevine_swarm_steps', status.swarm?.steps ?? null)
-      setSingle('grapevine_swarm_steps_per_second', status.swarm?.stepsPerSecond ?? null)
+      const { wholeRun } = status
+      setSingle('grapevine_swarm_steps', wholeRun?.steps ?? null)
+      setSingle('grapevine_swarm_steps_per_second', wholeRun?.stepsPerSecond ?? null)
+      setSingle('grapevine_swarm_training_seconds', wholeRun?.seconds ?? null)
+      setSingle('grapevine_swarm_remaining_seconds', wholeRun?.secondsLeft ?? null)
+      setSingle('grapevine_swarm_return_mean', wholeRun?.returnMean ?? null)
+      // Only known codes become labels, so that other peers cannot create time series.
+      const codes = wholeRun?.peers.flatMap(({ warnings }) => warnings.map(({ code }) => code)) ?? []
+      set(
+        'grapevine_swarm_warnings',
+        Object.keys(STANDING_WARNINGS).map((code) => [{ code }, codes.filter((one) => one === code).length]),
+      )
       setSingle('grapevine_return_mean', status.returnMean)
       setSingle('grapevine_paused', status.paused ? 1 : 0)
       setSingle('grapevine_consensus_distance_ratio', status.consensusDistance)

@@ -5,6 +5,7 @@
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { compact, count, date, duration, mean, peerLabel, percent, plural } from '../format.ts'
 import { searchView } from '../search/view.ts'
+import { warningLines } from '../terminal/run-text.ts'
 import { lastStatistic, SUCCESS_RATE } from './charts.ts'
 import { reportData } from './report-data.ts'
 import {
@@ -15,6 +16,7 @@ import {
   mixTable,
   peerTable,
   refusalTable,
+  runTable,
   searchCards,
   swarmTable,
   warningTable,
@@ -27,14 +29,14 @@ import { escaped, type PageParts, selfContainedPage, tileList } from './self-con
 export const REPORT_GENERATOR = 'Grapevine report'
 
 export function reportPage(report: RunReport, playing: Playing, parts: PageParts): string {
-  const { title, record, version, unixSeconds, missing, checkpoints } = report
+  const { title, record, version, unixSeconds, missing, checkpoints, wholeRun } = report
   const history = record?.search.all ?? null
   const search = history === null ? null : searchView(history)
   const body = `<header><h1>${escaped(title)}</h1><p>${escaped(subtitle(report))}</p></header>
 <main>
 ${tileList(tiles(report))}
 ${summaryCard(report)}
-${missingNotes(missing)}
+${missingNotes([...(wholeRun === undefined ? [] : warningLines(wholeRun)), ...missing])}
 <div id="results"></div>
 ${search === null ? '' : searchCards(search)}
 ${playingCard(playing)}
@@ -42,6 +44,7 @@ ${record === null ? '' : warningTable(record)}
 <div id="details"></div>
 ${record === null ? '' : evaluationTable(record)}
 ${checkpointTable(checkpoints)}
+${wholeRun === undefined ? '' : runTable(wholeRun)}
 ${record === null ? '' : [peerTable(record), mixTable(record), refusalTable(record), swarmTable(record), lifeTable(record)].join('\n')}
 ${factTable('Manifest', 'What all peers of the run agree on.', report.manifest)}
 ${factTable('Settings', 'Of this peer.', report.settings)}
@@ -111,29 +114,34 @@ export function resultsOf({ record, replica, checkpoints }: RunReport) {
 }
 
 function tiles(report: RunReport): [string, string][] {
-  const { record, replica, contributions } = report
-  const { returnMean, successRate, bestEvaluation, solvedSteps, steps } = resultsOf(report)
+  const { record, replica, wholeRun } = report
+  const { bestEvaluation, solvedSteps, steps, ...own } = resultsOf(report)
   const status = record?.lastStatus?.status
-  const known = contributions === undefined ? (record?.lastStatus?.peersKnown ?? 0) : contributions.length - 1
-  const total = contributions?.reduce((sum, each) => sum + each.steps, 0)
+  const known = wholeRun === undefined ? 0 : Math.max(wholeRun.peerCount, wholeRun.peers.length) - 1
+  // The record of a lone peer is written more often than its ledger, so it has the later figures after a crash.
+  const shared = known > 0 ? wholeRun : undefined
+  const [total, successRate] = [shared?.steps, shared?.successRate ?? own.successRate]
+  const seconds = wholeRun?.seconds || record?.seconds
+  const secondsLeft = wholeRun?.secondsLeft ?? null
   return [
-    ['Mean return', mean(returnMean)],
+    ['Mean return', mean(shared?.returnMean ?? own.returnMean)],
     ...(successRate === null ? [] : [['Success rate', percent(successRate)] satisfies [string, string]]),
     ...(bestEvaluation === null ? [] : [['Best evaluation', mean(bestEvaluation)] satisfies [string, string]]),
     ...(solvedSteps === null ? [] : [['Solved after', `${compact(solvedSteps)} steps`] satisfies [string, string]]),
     ['Steps', compact(steps)],
-    ...(total === undefined ? [] : [['Steps of all peers', compact(Math.max(total, steps))] satisfies [string, string]]),
+    ...(total === undefined ? [] : [['Steps of all peers', compact(total)] satisfies [string, string]]),
     ...(replica.updates === null ? [] : [['Updates', compact(Math.max(replica.updates, status?.updates ?? 0))] satisfies [string, string]]),
+    ...(seconds === undefined ? [] : [['Time', duration(seconds)] satisfies [string, string]]),
+    ...(secondsLeft === null ? [] : [['Time left', duration(secondsLeft)] satisfies [string, string]]),
     ...(record === null ? [] : ofRecord(record)),
     ...(known > 0 ? [['Other peers', count(known)] satisfies [string, string]] : []),
   ]
 }
 
-function ofRecord({ seconds, lives, curves }: RunRecord): [string, string][] {
+function ofRecord({ lives, curves }: RunRecord): [string, string][] {
   const rates = curves.points.flatMap(({ stepsPerSecond }) => stepsPerSecond ?? []).sort((a, b) => a - b)
   const median = rates[Math.floor(rates.length / 2)]
   return [
-    ['Time', duration(seconds)],
     ...(median === undefined ? [] : [['Steps / s, median', compact(median)] satisfies [string, string]]),
     ...(lives.length > 1 ? [['Starts', count(lives.length)] satisfies [string, string]] : []),
   ]

@@ -2,6 +2,7 @@
  * The tables of a report as HTML cards. A table without data gives an empty string, except that of the warnings, which says "None." All
  * text is escaped.
  */
+import type { RunDescription } from '../../ports/ledger.ts'
 import type { PeerEvent } from '../events.ts'
 import { compact, count, date, distance, duration, mean, peerLabel, percent, plural } from '../format.ts'
 import type { SearchView } from '../search/view.ts'
@@ -86,6 +87,16 @@ export function refusalTable({ trouble, peers }: RunRecord): string {
   return folded('Refused messages', 'Of other peers; the latest ones.', [number('First at'), 'What was refused', number('Times')], rows)
 }
 
+export function runTable({ peers }: RunDescription): string {
+  const rows = peers.map(({ id, name, trusted, state, steps, seconds, stepsPerSecond, returnMean }) => [
+    `${peerLabel({ id: id ?? '', name: name ?? undefined })}${trusted ? '' : ' (guest)'}`,
+    state,
+    ...[count(steps), seconds === null ? '-' : duration(seconds), count(stepsPerSecond), mean(returnMean)].map(number),
+  ])
+  const head = ['Peer', 'State', ...['Steps', 'Time', 'Steps / s', 'Return'].map(number)]
+  return card('All peers of the run', "A guest's figures are its own claims.", head, rows.length > 1 ? rows : [])
+}
+
 export function peerTable({ lastStatus, search }: RunRecord): string {
   if (lastStatus === null) return ''
   const { status, peersKnown, seconds } = lastStatus
@@ -93,24 +104,13 @@ export function peerTable({ lastStatus, search }: RunRecord): string {
   const rows = status.peers.map((peer) => [
     peerLabel(peer),
     stateOf(peer),
-    number(compact(peer.steps)),
-    number(mean(peer.returnMean)),
     ...mixed(number(count(peer.mixes))),
     number(count(peer.refused)),
     number(trust(peer)),
     causes(peer),
   ])
   const about = `As this peer saw them at ${duration(seconds)}${peersKnown > rows.length ? `; of ${count(peersKnown)} those with the most mixes` : ''}.`
-  const head = [
-    'Peer',
-    'State',
-    number('Steps'),
-    number('Return'),
-    ...mixed(number('Mixes')),
-    number('Refused'),
-    number('Trust'),
-    'Refused for',
-  ]
+  const head = ['Peer', 'State', ...mixed(number('Mixes')), number('Refused'), number('Trust'), 'Refused for']
   return card('Peers', about, head, rows)
 }
 

@@ -1,5 +1,6 @@
 /** The contents of a run's report as plain values, gathered from whichever sources exist. */
-import type { Contribution, RunSummary } from '../../ports/summary.ts'
+import type { RunDescription } from '../../ports/ledger.ts'
+import type { RunSummary } from '../../ports/summary.ts'
 import type { RunRecord } from './run-record.ts'
 
 export interface ReportedCheckpoint {
@@ -52,9 +53,10 @@ export interface RunReport {
   readonly name: string | null
   /** Whether a daemon holds the data folder. */
   readonly running: boolean
-  /** What the run has achieved so far. `contributions` lists the trusted peers that have trained, if there are several. */
+  /** What the run has achieved so far. */
   readonly summary?: RunSummary | undefined
-  readonly contributions?: readonly Contribution[] | undefined
+  /** Absent in the report of a single file. */
+  readonly wholeRun?: RunDescription | undefined
   readonly replica: ReplicaFacts
   readonly record: RunRecord | null
   readonly checkpoints: readonly ReportedCheckpoint[]

@@ -6,10 +6,13 @@ import { STATISTICS } from '../../../src/learn/statistics.ts'
 import { serveDashboard } from '../../../src/observe/dashboard/server.ts'
 import type { Observed } from '../../../src/observe/dashboard/source.ts'
 import type { PeerStatus } from '../../../src/observe/events.ts'
+import { describeRun } from '../../../src/observe/run-description.ts'
+import { ledgerOf, merged } from '../../../src/wire/ledger/merge.ts'
 import { leftmostBoard } from '../../support/board.ts'
 import { type Browser, launchBrowser, seriousFaults, skipWithoutBrowser } from '../../support/browser.ts'
 import { fakeObserved } from '../../support/observed.ts'
 import { searching } from '../../support/searching.ts'
+import { trained } from '../../support/trained.ts'
 
 const HOSTILE = '<img src=x onerror=alert(1)>'
 /** What a phone's browser leaves of its screen, and a small laptop's. */
@@ -44,6 +47,21 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     return page
   }
   const texts = (page: Page, selector: string) => page.locator(`${selector}:visible`).allTextContents()
+
+  test("a detached run has its description's figures, its guests and its standing warnings", async (context) => {
+    const running = { state: 'running', stepsPerSecond: 200, returnMean: 7 } as const
+    const ledger = merged(
+      ledgerOf('trusted', { a: trained('a', 6_000, 90, { ...running, warnings: [{ code: 'disk_full', steps: 400 }] }) }),
+      ledgerOf('guests', { b: trained(HOSTILE, 2_000, 30, { ...running, stepsPerSecond: 50, returnMean: 999 }) }),
+    )
+    const terms = { incarnation: 1, by: 'a', budget: { kind: 'total', total: 12_000 }, horizon: null, ended: null }
+    const wholeRun = describeRun({ ledger: { ...ledger, terms }, heard: ['a', 'b'] })
+    const page = await open(context, 0, (fake) => ({ status: () => ({ ...fake.status(), stopped: true, wholeRun }) }))
+    const tiles = await texts(page, ':is(#tile-return, #tile-steps, #tile-rate, #tile-time, #tile-left)')
+    assert.deepEqual(tiles, ['7.00', '8.00k', '250', '1:30', 'about 0:30 left'])
+    assert.deepEqual(await texts(page, '#peers td:is(:nth-child(1), :nth-child(3))'), ['a', '200', `${HOSTILE} (guest)`, '50'])
+    assert.match((await texts(page, '#warnings')).join(), /^a: since its step 400, its disk is full/)
+  })
 
   test('a person plays Connect Four with mouse and keyboard, in either seat, and not into a full column', async (context) => {
     const page = await open(context, 0, () => ({ board: leftmostBoard() }))

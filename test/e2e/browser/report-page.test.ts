@@ -13,10 +13,13 @@ import { RunRecord } from '../../../src/observe/reports/run-record.ts'
 import type { Playing, RunReport } from '../../../src/observe/reports/run-report.ts'
 import { labelled } from '../../../src/observe/reports/seeds.ts'
 import { type SimulationReport, simulationPage } from '../../../src/observe/reports/simulation-page.ts'
+import { describeRun } from '../../../src/observe/run-description.ts'
+import { ledgerOf, merged } from '../../../src/wire/ledger/merge.ts'
 import { status } from '../../cli/fake.ts'
 import { launchBrowser, skipWithoutBrowser } from '../../support/browser.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { searching } from '../../support/searching.ts'
+import { trained } from '../../support/trained.ts'
 
 const EVIL = `</script><img src=x onerror="alert('evil')">`
 const parts = await pageParts()
@@ -26,6 +29,15 @@ const PLAYED: Playing = {
   films: [{ stage: 'End', trainedSteps: 5_000, episode: { episodeReturn: 0.925, steps: 7, isOver: true }, gif }],
   notes: [],
 }
+
+const FULL = { code: 'disk_full', steps: 400 }
+const WHOLE_RUN = describeRun({
+  ledger: merged(
+    ledgerOf('trusted', { me: trained('laptop', 5_000, 110, { returnMean: 500, warnings: [FULL] }) }),
+    ledgerOf('guests', { friend: trained(EVIL, 4_500, 90, { returnMean: 450 }) }),
+  ),
+  heard: [],
+})
 
 function recordOf(evil: string): RunRecord {
   const record = new RunRecord()
@@ -88,6 +100,7 @@ function reportOf(record: RunRecord | null, changes: Partial<RunReport> = {}): R
     running: false,
     replica: { run: 'ab'.repeat(32), peer: EVIL, steps: 5_000, updates: 600, version: 600, returnMean: 490 },
     record,
+    wholeRun: record === null ? undefined : WHOLE_RUN,
     checkpoints: [
       {
         name: '00000002-ab.safetensors',
@@ -131,6 +144,10 @@ test('it tells how the run stands, ended, and what went wrong', () => {
     'Best evaluation 321.5',
     'Solved after 2.00k steps',
     'Steps 5.00k',
+    'Steps of all peers 9.50k',
+    'Time 1 min 50 s',
+    '(guest) finished 4,500 1 min 30 s - 450.0',
+    'peer laptop: since its step 400, its disk is full',
     'Other peers 1',
     'Starts 2',
     'a message of ..Wfriend1: not_finite 3',

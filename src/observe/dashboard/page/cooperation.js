@@ -1,5 +1,6 @@
 /** Which way this peer works with the others, why, and where its time goes. The daemon decides, and words the reason. */
 import { byId, write } from './format.js'
+import { peersOfRun } from './whole-run.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 
@@ -15,11 +16,11 @@ const WAYS = {
 
 /** @param {LinkedStatus} standing */
 export function showCooperation(standing) {
-  const { peers, way = 'averaging', rule, cooperation, group, collecting, forecast, search, stopped, contributions } = standing
+  const { peers, way = 'averaging', rule, cooperation, group, collecting, forecast, search, stopped } = standing
   const name = way === 'averaging' && rule === 'changes' ? 'The gossip of changes' : WAYS[way]
   byId('swarm-card').hidden = stopped === true
   const alone = !peers.some(({ state }) => state === 'alive')
-  const together = !alone ? name : peers.length === 0 && !contributions ? 'No other peers yet' : 'No other peer is alive'
+  const together = !alone ? name : peers.length === 0 && peersOfRun(standing).length === 0 ? 'No other peers yet' : 'No other peer is alive'
   write(byId('swarm-way'), search === undefined ? together : WAYS.search)
   // Where this peer shares no transitions, the forecast would repeat the reason.
   const reasons = [cooperation, (group?.times ?? collecting) === undefined ? undefined : forecast].filter((text) => text !== undefined)

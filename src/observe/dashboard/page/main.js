@@ -10,7 +10,7 @@ import { EVALUATION, SUCCESS_RATE } from './panels.js'
 import { PeerTable, showFailed } from './peers.js'
 import { Policy } from './policy.js'
 import { Swarm } from './swarm.js'
-import { returnOfRun, showWholeRun, stateOfOthers } from './whole-run.js'
+import { showWholeRun, stateOfOthers } from './whole-run.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 /** @typedef {import('../history.ts').TimedEvent} TimedEvent */
@@ -109,13 +109,14 @@ function show(standing) {
 function showFigures(standing) {
   const { peers, trusts, consensusDistance } = standing
   const alive = peers.filter((peer) => peer.state === 'alive')
-  const { swarm: totals = standing, steps, stepsPerSecond } = standing
+  const { wholeRun, steps, stepsPerSecond } = standing
+  const totals = wholeRun ?? standing
   const trains = stateOfOthers(standing) === null
   const isShared = trains && totals.steps !== steps
   const figures = {
-    return: `${standing.returnBound ? { lower: '≥ ', upper: '≤ ' }[standing.returnBound] : ''}${mean(returnOfRun(standing))}`,
+    return: `${standing.returnBound ? { lower: '≥ ', upper: '≤ ' }[standing.returnBound] : ''}${mean(totals.returnMean ?? standing.returnMean)}`,
     evaluation: mean(standing.summary?.source === 'evaluation' ? standing.summary.mean : curves.latest(EVALUATION)),
-    success: percent(standing.successRate ?? curves.latest(SUCCESS_RATE)),
+    success: percent(totals.successRate ?? standing.successRate ?? curves.latest(SUCCESS_RATE)),
     steps: compact(totals.steps),
     episodes: steps === 0 && !trains ? '' : `${count(standing.episodes)} episodes here`,
     'swarm-steps': isShared ? `this peer: ${compact(steps)} steps` : '',

@@ -22,7 +22,7 @@ let looks = new Map()
 let present = new Set()
 
 /** @param {LinkedStatus} standing */
-export function learnPeers({ peer, peerName, peers, run, launched = [] }) {
+export function learnPeers({ peer, peerName, peers, run, wholeRun }) {
   const stored = `grapevine-looks ${run} ${peer}`
   if (self === '') looks = new Map([[peer, 0], ...JSON.parse(sessionStorage.getItem(stored) ?? '[]')])
   self = peer
@@ -34,7 +34,10 @@ export function learnPeers({ peer, peerName, peers, run, launched = [] }) {
     names.set(id, name)
     peerLook(id)
   }
-  for (const { id, name } of launched) if (id !== null) names.set(id, names.get(id) ?? name)
+  for (const { id, name, trusted } of wholeRun?.peers ?? []) {
+    // A guest chooses its own name, so the mark keeps it from passing for a trusted peer.
+    if (id !== null && id !== peer) names.set(id, trusted ? (names.get(id) ?? name ?? undefined) : `${name ?? shortId(id)} (guest)`)
+  }
   if (looks.size > known) sessionStorage.setItem(stored, JSON.stringify([...looks]))
 }
 

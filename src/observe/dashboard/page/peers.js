@@ -27,7 +27,7 @@ export class PeerTable {
   /** @param {LinkedStatus} status @param {boolean} bans whether the daemon takes that command */
   show(status, bans) {
     const rows = rowsOf(status)
-    const total = [...rows.values()].reduce((sum, { steps }) => sum + steps, 0) || 1
+    const total = (status.wholeRun ?? status).steps || 1
     byId('peers-card').hidden = [...rows.keys()].every((id) => id === status.peer)
     showGain(status, (rows.get(status.peer)?.steps ?? 0) / total)
     for (const id of inOrder(rows.keys())) {
@@ -92,30 +92,23 @@ export class PeerTable {
   }
 }
 
-/** One row for each peer, from the run's records and from heartbeats. @param {LinkedStatus} status */
-function rowsOf({ peer, peers, contributions = [], stopped, observing, paused, steps, stepsPerSecond, returnMean }) {
+/** The peers of the run's description, and those that this peer hears but that have not trained. @param {LinkedStatus} status */
+function rowsOf({ peer, peers, wholeRun, stopped, observing, paused, steps, stepsPerSecond, returnMean }) {
   /** @type {Map<string, Row>} */
   const rows = new Map()
-  for (const { id, name, state, ...figures } of contributions)
+  for (const { id, name, state, stepsPerSecond: speed, ...figures } of wholeRun?.peers ?? [])
     rows.set(id ?? name ?? '', {
       ...figures,
-      name: (id !== peer && name) || peerLabel(id ?? ''),
+      name: id === null ? (name ?? '') : peerLabel(id),
       state: state === 'unknown' ? 'not heard' : state,
-      speed: null,
+      speed,
     })
   if (stopped) return rows
   const ownState = observing ? 'observing' : paused ? 'paused' : 'running'
-  rows.set(peer, { name: peerLabel(peer), state: ownState, steps, speed: stepsPerSecond, returnMean })
+  rows.set(peer, { name: peerLabel(peer), steps, speed: stepsPerSecond, returnMean, ...rows.get(peer), state: ownState })
   for (const heard of peers) {
-    const known = rows.get(heard.id)
-    rows.set(heard.id, {
-      heard,
-      name: peerLabel(heard.id),
-      state: known?.state === 'failed' || known?.state === 'frozen' ? known.state : stateOf(heard),
-      steps: heard.state === 'banned' || heard.muted ? (known?.steps ?? 0) : (heard.steps ?? known?.steps ?? 0),
-      speed: heard.stepsPerSecond ?? null,
-      returnMean: heard.returnMean ?? known?.returnMean ?? null,
-    })
+    const known = rows.get(heard.id) ?? { name: peerLabel(heard.id), state: '', steps: 0, speed: null, returnMean: null }
+    rows.set(heard.id, { ...known, heard, state: known.state === 'failed' || known.state === 'frozen' ? known.state : stateOf(heard) })
   }
   return rows
 }

@@ -22,10 +22,10 @@ export class Returns {
   }
 
   /** @param {LinkedStatus} standing @param {number} seconds since the daemon began */
-  add({ peer, steps, returnMean, peers, contributions = [], stopped }, seconds) {
+  add({ peer, steps, returnMean, peers, wholeRun, stopped }, seconds) {
     this.#self = peer
     // The last return of a peer that has ended is not from now.
-    const current = contributions.filter(({ id, state }) => state === 'running' || !this.#points.has(id ?? ''))
+    const current = (wholeRun?.peers ?? []).filter(({ id, state }) => state === 'running' || !this.#points.has(id ?? ''))
     for (const one of [{ id: peer, steps, returnMean }, ...(stopped ? current : peers)]) {
       if (one.id === null || one.steps === null || one.returnMean === null) continue
       const points = this.#points.get(one.id) ?? []

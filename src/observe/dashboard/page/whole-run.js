@@ -1,25 +1,19 @@
-/** The run as a whole: its summary, return and state. */
-import { byId, element, write } from './format.js'
+/** The run as a whole: its summary, state, time and standing warnings, from the status's `wholeRun`. */
+import { byId, clock, element, write } from './format.js'
+import { peerLabel } from './names.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 
-/**
- * The mean training return of the peers that are running. Once none is, each peer counts by its steps, so that the old return of one that
- * left early weighs little.
- * @param {LinkedStatus} standing
- */
-export function returnOfRun({ contributions = [], returnMean }) {
-  const known = contributions.filter((each) => each.returnMean !== null)
-  const running = known.filter(({ state }) => state === 'running')
-  const counted = running.length > 0 ? running.map((each) => ({ ...each, steps: 1 })) : known
-  const steps = counted.reduce((sum, each) => sum + each.steps, 0)
-  return steps === 0 ? returnMean : counted.reduce((sum, each) => sum + each.steps * (each.returnMean ?? 0), 0) / steps
+/** The run's peers, if it has others than this one. @param {LinkedStatus} standing */
+export function peersOfRun({ wholeRun, peer }) {
+  return wholeRun?.peers.some(({ id }) => id !== peer) ? wholeRun.peers : []
 }
 
 /** What the run is doing if this peer does not train, or null if it does. @param {LinkedStatus} standing */
-export function stateOfOthers({ stopped, observing, contributions, summary, launched }) {
-  if (!stopped && !(observing && contributions)) return null
-  const states = (contributions ?? []).map(({ state }) => state)
+export function stateOfOthers(standing) {
+  const { stopped, observing, summary, launched } = standing
+  const states = peersOfRun(standing).flatMap(({ state, trusted }) => (trusted ? (state === 'paused' ? 'running' : state) : []))
+  if (!stopped && !(observing && states.length > 0)) return null
   if (states.includes('running')) return observing && !stopped ? 'following, not learning' : 'training on other machines'
   if (states.includes('unknown') && (launched || !summary?.reason)) return 'unknown'
   if (states.includes('frozen')) return 'frozen'
@@ -27,15 +21,25 @@ export function stateOfOthers({ stopped, observing, contributions, summary, laun
 }
 
 /** @param {LinkedStatus} standing */
-export function showWholeRun({ summary, contributions, peer, stopped }) {
-  byId('tile-rate').parentElement?.toggleAttribute('hidden', stopped === true)
+export function showWholeRun(standing) {
+  const { summary, wholeRun, peer, stopped } = standing
+  const { seconds = 0, secondsLeft = null, stepsPerSecond = null, peers = [] } = wholeRun ?? {}
+  byId('tile-rate').parentElement?.toggleAttribute('hidden', stopped === true && stepsPerSecond === null)
+  byId('tile-time').parentElement?.toggleAttribute('hidden', seconds === 0)
+  write(byId('tile-time'), clock(seconds))
+  write(byId('tile-left'), secondsLeft === null ? '' : `about ${clock(secondsLeft)} left`)
+  const warnings = peers.flatMap(({ id, warnings: own }) => own.map(({ message }) => `${peerLabel(id ?? '')}: ${message}.`))
+  byId('warnings').hidden = warnings.length === 0
+  showLines('warnings', warnings)
   byId('summary').hidden = summary === undefined
-  const lines = summary?.lines ?? []
-  // Unchanged text is not replaced, so that a selection stays.
-  if (byId('summary-lines').textContent !== lines.join(''))
-    byId('summary-lines').replaceChildren(...lines.map((line) => element('p', '', line)))
+  showLines('summary-lines', summary?.lines ?? [])
   byId('evaluation-card').hidden = !summary?.inEvalEnv
   if (summary?.inEvalEnv) write(byId('returns-title'), 'Training return')
-  if (stopped && contributions && !contributions.find(({ id }) => id === peer)?.steps)
-    write(byId('training-title'), 'Training of the peer with the most steps')
+  if (stopped && peersOfRun(standing).length > 0 && !peers.find(({ id }) => id === peer)?.steps)
+    write(byId('training-title'), 'Training of one peer on a host')
+}
+
+/** Unchanged text is not replaced, so that a selection stays. @param {string} id @param {readonly string[]} lines */
+function showLines(id, lines) {
+  if (byId(id).textContent !== lines.join('')) byId(id).replaceChildren(...lines.map((line) => element('p', '', line)))
 }
