@@ -19,7 +19,6 @@ import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper, keepsReplay } from '../peer/keeper.ts'
 import { SETTLE_MS } from '../peer/limits.ts'
 import { defaultName, withNames } from '../peer/membership/names.ts'
-import { trustScope } from '../peer/membership/trusted.ts'
 import { Peer } from '../peer/peer.ts'
 import { attributesName, learnerSettings, type PeerPorts } from '../peer/run/run.ts'
 import { peerStatus } from '../peer/status.ts'
@@ -259,8 +258,7 @@ class Daemon implements PeerDaemon {
     )
     signal.throwIfAborted()
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
-    const { name: chosenName = null } = await loadRunAccess(storage, run.id)
-    const name = chosenName ?? defaultName(hostname(), network.id)
+    const name = (await loadRunAccess(storage, run.id)).name ?? defaultName(hostname(), network.id)
     const [evaluation, unevaluated] =
       typeof chosen === 'string' ? [null, chosen] : [mindingFiles(chosen, 'plateau' in settings.until, folder, this.#warn), null]
     const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
@@ -270,12 +268,7 @@ class Daemon implements PeerDaemon {
       minPeriodMs: settings.minPeriodMs,
       averageGradients: settings.averageGradients,
       knownAddresses,
-      // The default name has the machine's name, which a guest shows to nobody.
-      ledger: {
-        stored: ledger,
-        until: settings.until,
-        name: trustScope(run.manifest, Boolean(trust), secret !== null) === 'none' ? chosenName : name,
-      },
+      ledger: { stored: ledger, until: settings.until },
       endsAtTotal: 'total' in settings.until,
       threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
       successRate: settings.until.kind === 'success' ? settings.until.rate : null,

@@ -7,7 +7,7 @@ import type { Entry, HeldLedger, Ledger, PeerDescription, RunDescription, Span }
 import { wordedWarnings } from './standing-warnings.ts'
 
 /** The most peers that a description lists. Its totals also count the others, which are guests and peers that have left. */
-export const MAX_DESCRIBED_PEERS = 256
+const MAX_DESCRIBED_PEERS = 256
 
 /** Peers that have not compared their clocks yet may place their spans this many seconds apart. */
 const CLOCK_SLACK_SECONDS = 1

@@ -85,7 +85,12 @@ export class Peer {
       aloneStepsPerSecond: this.gain.ownAlone,
       fastestStepsPerSecond: this.gain.meanAlone,
     })
-    this.ledger = new RunLedger(context, options.ledger ?? {}, measured, () => this.membership.beacons.longestMs)
+    this.ledger = new RunLedger(
+      context,
+      { ...options.ledger, name: options.credential?.name ?? null },
+      measured,
+      () => this.membership.beacons.longestMs,
+    )
     this.solved = new Solved(context, options.threshold)
     this.succeeded = new Solved(context, options.successRate, 'successes')
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)

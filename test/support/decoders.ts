@@ -19,6 +19,8 @@ import { decodeFrame, encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame
 import { freezeReplica } from '../../src/wire/frozen.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire/group/messages.ts'
 import { decodeInvitation, encodeInvitation } from '../../src/wire/invitation.ts'
+import { decodeNews, encodeNews } from '../../src/wire/ledger/encoding.ts'
+import { ledgerOf, NO_ENTRY } from '../../src/wire/ledger/merge.ts'
 import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
@@ -26,6 +28,7 @@ import { decodeReplica } from '../../src/wire/replica.ts'
 import { decodeCandidate, decodeClaim, encodeCandidate, encodeClaim } from '../../src/wire/search/messages.ts'
 import { bodyDigest, decodeStateRequest, decodeStateResponse, encodeStateRequest, encodeStateResponse } from '../../src/wire/state.ts'
 import { BYTE_TRANSITIONS, CONTINUOUS_ROLLOUT, exampleOffer, ROLLOUT, TRANSITIONS } from './experience.ts'
+import { beating } from './ledgers.ts'
 import { EXAMPLE_MANIFEST } from './manifest.ts'
 import { examplePeerId } from './peer-ids.ts'
 
@@ -107,6 +110,13 @@ export const DECODERS: readonly Decoder[] = [
     ],
     lengthsAt: [0, 65],
     allowanceBytes: ALLOWANCE_BYTES,
+  },
+  {
+    name: 'news of the ledger',
+    decode: decodeNews,
+    valid: [encodeNews({ entry: NO_ENTRY, terms: null, endsWithRun: true, ledger: ledgerOf('trusted', { a: beating(5) }) })],
+    lengthsAt: [],
+    allowanceBytes: MANIFEST_ALLOWANCE_BYTES,
   },
   {
     name: 'word of a missing peer',

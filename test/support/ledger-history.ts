@@ -37,7 +37,7 @@ interface Machine {
   wasCutOff: boolean
 }
 
-export interface Outcome {
+interface Outcome {
   /** What happened, in order. */
   readonly events: readonly string[]
   /** The description of each running peer at the end, after all were paused. */
@@ -55,18 +55,19 @@ export interface Outcome {
 export async function checkHistories(first: number, count: number): Promise<string> {
   const outcomes: Outcome[] = []
   for (let seed = first; seed < first + count; seed++) {
-    const outcome = await playHistory(seed)
+    const outcome = await new History(seed).play()
     const { agree, hasLastBudget, stepsError, secondsError, gainShare } = outcome
     assert.ok(agree && hasLastBudget && stepsError < 0.05 && secondsError < 0.05 && gainShare <= 1, JSON.stringify({ seed, ...outcome }))
     outcomes.push(outcome)
   }
-  for (const kind of KINDS) assert.ok(outcomes.some(({ events }) => events.join().includes(kind)), `no history has a ${kind}`)
-  const worst = (figure: 'stepsError' | 'secondsError' | 'gainShare') => `${figure} ${Math.max(...outcomes.map((one) => one[figure])).toFixed(3)}`
+  for (const kind of KINDS)
+    assert.ok(
+      outcomes.some(({ events }) => events.join().includes(kind)),
+      `no history has a ${kind}`,
+    )
+  const worst = (figure: 'stepsError' | 'secondsError' | 'gainShare') =>
+    `${figure} ${Math.max(...outcomes.map((one) => one[figure])).toFixed(3)}`
   return [worst('stepsError'), worst('secondsError'), worst('gainShare')].join(', ')
-}
-
-export function playHistory(seed: number): Promise<Outcome> {
-  return new History(seed).play()
 }
 
 class History {

@@ -91,7 +91,11 @@ export class VirtualSwarm {
   async #start(number: number, network: Network, options: VirtualPeerOptions): Promise<VirtualPeer> {
     const { clock } = this
     const events: PeerEvent[] = []
-    const emit = (event: PeerEvent) => void events.push(event)
+    let started: Peer | undefined
+    const emit = (event: PeerEvent) => {
+      events.push(event)
+      started?.ledger.own.noteEvent(event)
+    }
     const paced = options.stepsPerSecond !== undefined && { steps: new StepPace(options.stepsPerSecond) }
     const workers = inlineWorkers(clock, { ...paced, updateMs: options.updateMs ?? 10, sliceUpdates: options.sliceUpdates ?? 20 })
     const log = { debug() {}, info() {}, warn() {}, error() {} }
@@ -120,7 +124,7 @@ export class VirtualSwarm {
       minPeriodMs: settings.minPeriodMs,
       averageGradients: settings.averageGradients,
       knownAddresses: [...(options.join ?? []), ...(await loadAddresses(ports.storage, run.id))],
-      ledger: { stored: (await loadLedger(ports.storage, run.id)).ledger, until: settings.until, name: options.credential?.name ?? null },
+      ledger: { stored: (await loadLedger(ports.storage, run.id)).ledger, until: settings.until },
       endsAtTotal: 'total' in settings.until,
       threshold: learnerSettings(run.manifest, settings, network.id, run.joined).threshold,
       ...(settings.until.kind === 'success' && { successRate: settings.until.rate }),
@@ -139,6 +143,7 @@ export class VirtualSwarm {
       adopted,
       emit,
     })
+    started = peer
     await peer.start()
     const keeper = new Keeper({
       run,

@@ -42,11 +42,17 @@ const terms = record({
 const ledger: fc.Arbitrary<Ledger> = record({ terms: maybe(terms), trusted: entries, guests: entries })
 
 test('the merge is commutative', () => {
-  fc.assert(fc.property(ledger, ledger, (a, b) => assert.deepEqual(merged(a, b), merged(b, a))), RUNS)
+  fc.assert(
+    fc.property(ledger, ledger, (a, b) => assert.deepEqual(merged(a, b), merged(b, a))),
+    RUNS,
+  )
 })
 
 test('the merge is associative', () => {
-  fc.assert(fc.property(ledger, ledger, ledger, (a, b, c) => assert.deepEqual(merged(merged(a, b), c), merged(a, merged(b, c)))), RUNS)
+  fc.assert(
+    fc.property(ledger, ledger, ledger, (a, b, c) => assert.deepEqual(merged(merged(a, b), c), merged(a, merged(b, c)))),
+    RUNS,
+  )
 })
 
 test('the merge is idempotent, and no count falls', () => {
@@ -82,7 +88,15 @@ test('malformed and absurd news are refused, and the largest honest news fits', 
     assert.equal(decodeNews(news(bad)), null, JSON.stringify(bad))
   for (const text of ['', '[]', '{"entry":[1]}']) assert.equal(decodeNews(new TextEncoder().encode(text)), null)
   const report = {
-    ...{ incarnation: 2e9, clockMs: 3e10, isTraining: true, successRate: 0.1234, savedSteps: 1e12, fastestStepsPerSecond: 1e6, secondsLeft: 1e6 },
+    ...{
+      incarnation: 2e9,
+      clockMs: 3e10,
+      isTraining: true,
+      successRate: 0.1234,
+      savedSteps: 1e12,
+      fastestStepsPerSecond: 1e6,
+      secondsLeft: 1e6,
+    },
     warnings: Array(8).fill({ code: 'a'.repeat(32), steps: 1e12 }),
     spans: Array(MAX_SPANS).fill([1_800_000_000.5, 1_000_000.5]),
   }

@@ -9,6 +9,7 @@ import type { Budget, HeldLedger, Ledger, RunDescription } from '../../ports/led
 import type { PeerId } from '../../ports/network.ts'
 import { EMPTY_LEDGER } from '../../wire/ledger/merge.ts'
 import type { PeerContext } from '../membership/context.ts'
+import { sentName } from '../membership/names.ts'
 import { repeat } from '../membership/polling.ts'
 import { LedgerCopy } from './copy.ts'
 import { LedgerExchange } from './exchange.ts'
@@ -21,8 +22,6 @@ export interface LedgerOptions {
   readonly stored?: Ledger
   /** This peer's own `--until`. If absent, the peer neither writes terms nor follows a budget. */
   readonly until?: Budget
-  /** The name in this peer's entry. */
-  readonly name?: string | null
   /** For simulations, whose budget is that of all peers: the total of steps includes the guests' claims. */
   readonly countsGuests?: boolean
 }
@@ -37,11 +36,16 @@ export class RunLedger {
   readonly #countsGuests: boolean
 
   /** `heartbeatMs` returns the present time between two heartbeats. */
-  constructor(context: PeerContext, options: LedgerOptions, measured: () => Measured, heartbeatMs: () => number) {
-    const { stored = EMPTY_LEDGER, until, name = null, countsGuests = false } = options
+  constructor(
+    context: PeerContext,
+    options: LedgerOptions & { readonly name: string | null },
+    measured: () => Measured,
+    heartbeatMs: () => number,
+  ) {
+    const { stored = EMPTY_LEDGER, until, name, countsGuests = false } = options
     this.#context = context
     this.#countsGuests = countsGuests
-    this.own = new OwnEntry(context, measured, name)
+    this.own = new OwnEntry(context, measured, sentName(name, context.network.id, context.trusted.scope))
     this.#copy = new LedgerCopy(context, this.own)
     this.terms = new RunTerms(context, stored.terms, until)
     const parts = { own: this.own, copy: this.#copy, terms: this.terms }

@@ -27,7 +27,7 @@ import {
   REQUEST_TIMEOUT_MS,
   TOTAL_BEACON_RATE,
 } from './limits.ts'
-import { isDefaultName } from './names.ts'
+import { sentName } from './names.ts'
 
 /** What this peer's credential is made from. */
 export interface OwnCredential {
@@ -56,10 +56,8 @@ export class Credentials {
     const { run, network, incarnation, trusted } = context
     this.#context = context
     this.#secret = secret
-    // Everybody can read a guest's name, so a guest does not send the default one, which holds its machine's name.
-    const isPrivate = trusted.scope === 'none' && name !== null && isDefaultName(name, network.id)
     this.#own = encodeCredential(
-      { incarnation, trustsAll: trusted.all, name: isPrivate ? null : name },
+      { incarnation, trustsAll: trusted.all, name: sentName(name, network.id, trusted.scope) },
       { run: run.id, author: network.id, secret },
     )
   }

@@ -1,4 +1,5 @@
 /** Display names that let a user tell peers apart. */
+import type { TrustScope } from '../../observe/events.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_PEER_NAME_LENGTH } from '../../wire/limits.ts'
 
@@ -16,8 +17,9 @@ export function defaultName(machine: string, id: PeerId): string {
   return withId(machine.slice(0, MAX_PEER_NAME_LENGTH - 1 - ID_CHARACTERS), id)
 }
 
-export function isDefaultName(name: string, id: PeerId): boolean {
-  return name.endsWith(withId('', id))
+/** The name that a peer sends. Everybody can read a guest's name, so a guest does not send the default one, which holds its machine's name. */
+export function sentName(name: string | null, id: PeerId, scope: TrustScope): string | null {
+  return scope === 'none' && name?.endsWith(withId('', id)) ? null : name
 }
 
 function withId(name: string, id: PeerId): string {

@@ -18,7 +18,7 @@ export const MAX_LEDGER_BYTES = 2_097_152
 export const MAX_ENTRY_STEPS = 1e13
 export const MAX_ENTRY_SECONDS = 315_360_000
 
-export const MAX_STANDING_WARNINGS = 8
+const MAX_STANDING_WARNINGS = 8
 
 /** The most spans in a report. The time of earlier ones stays in `runSeconds`. */
 export const MAX_SPANS = 16
