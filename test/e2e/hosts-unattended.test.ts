@@ -96,7 +96,7 @@ test('the data folder speaks for hosts that train on and finish after the launch
   await launcher.kill()
 
   await context.test('while the host trains, the run is running and its folder in use', async () => {
-    assert.match((await grapevine('status', ...here)).out, /its hosts are training.*\na +running +[1-9].*\ngone +failed/s)
+    assert.match((await grapevine('status', ...here)).out, /its hosts are training.*\na +paused +[1-9].*\ngone +failed/s)
     assert.equal((await json('runs', dataDir)).runs[0].running, true)
     assert.match((await grapevine('stop', ...here)).err, /No launcher runs .* stop --all/)
     for (const more of [[], ['--hosts', 'a']]) assert.match((await grapevine('start', ...here, ...more)).err, /in use by its peers on a;/)

@@ -21,9 +21,10 @@ export interface RunInFolder {
 export async function describeFolder({ folder, storage, run, record }: RunInFolder, answers?: HostAnswers): Promise<RunDescription> {
   const { rows, ledgers } = answers ?? { rows: await launchedRows(storage, run), ledgers: [] }
   const recorded = record === null ? [] : [{ ledger: ledgerOfRecord(record), heard: [] }]
-  const description = describeRun(mergedHeld([await ledgerOfFolder(folder, run, storage), ...recorded, ...ledgers]), rows)
-  // The folder's own peer is not out of reach: no daemon runs here.
+  // Only this folder says whether its own peer runs, because the hosts still hear a killed peer for some seconds.
   const isOwn = (id: string | null) => id === record?.run?.peer
+  const ofHosts = ledgers.map(({ ledger, heard }) => ({ ledger, heard: heard.filter((id) => !isOwn(id)) }))
+  const description = describeRun(mergedHeld([await ledgerOfFolder(folder, run, storage), ...recorded, ...ofHosts]), rows)
   return {
     ...description,
     peers: description.peers.map((peer) => (isOwn(peer.id) && peer.state === 'unknown' ? { ...peer, state: 'finished' } : peer)),
