@@ -35,6 +35,20 @@ test('what no swarm can average along is told with its line', () => {
   assert.equal(read(complete.join('\n')), 'it has more than 2500 edges')
 })
 
+test('an adjacency matrix is named, and a wrong list of edges is not taken for one', () => {
+  const matrices = [
+    '0 1 1\n1 0 1\n1 1 0',
+    '0,1,0,0\n0,0,1,0\n0,0,0,1\n1,0,0,0',
+    '0 2.5 1e-1\n2.5 0 3\n1e-1 3 0',
+    ',0,1,2\n0,0,1,1\n1,1,0,1\n2,1,1,0',
+    ';a;b;c\na;0;1;1\nb;1;0;1\nc;1;1;0',
+    '[[0. 1. 1.]\n [1. 0. 1.]\n [1. 1. 0.]]',
+  ]
+  for (const text of matrices) assert.match(read(text), /^it looks like an adjacency matrix, and a list of edges is expected; /, text)
+  assert.equal(read('0 1\n1 0'), 'graph:0-1')
+  assert.match(read('0 1 0.5\n1 1 0.5\n1 2 0.5'), /^line 2 joins peer 1 with itself/)
+})
+
 test('in each round pairs along the edges, the same for both; over the rounds every edge', () => {
   const rule = pairRuleNamed('graph:0-1 1-2 2-3 3-0')
   const random = seededRandom('graph')

@@ -17,14 +17,38 @@ export interface Graph {
 /** `weighted` is set if the text has edge weights, which are ignored. `fault` is a clause to be inserted into an error message. */
 export type ReadGraph = { readonly graph: Graph; readonly weighted?: true } | { readonly fault: string }
 
+const MATRIX = 'it looks like an adjacency matrix, and a list of edges is expected; write one edge on each line, as in "0 1"'
+
 export function readGraph(text: string): ReadGraph {
   const table = edgeLines(text)
   if ('fault' in table) return table
   const { lines, hasWeights } = table
+  const read = graphInLines(lines)
+  if ('fault' in read) return isMatrix(lines) ? { fault: MATRIX } : read
+  return hasWeights === true ? { ...read, weighted: true } : read
+}
+
+function graphInLines(lines: readonly Line[]): ReadGraph {
   if (lines.length > 1 && !/\d/.test(lines[0]!.text) && /[\s,;]/.test(lines[0]!.text))
     return { fault: `${noPeer(lines[0]!.number, lines[0]!.text)}; in a header, name the columns of an edge's peers source and target` }
-  const read = lines.some(hasCommaAfterSpaces) ? commasOrWeights(lines) : graphOrWeights(lines)
-  return hasWeights === true && 'graph' in read ? { ...read, weighted: true } : read
+  return lines.some(hasCommaAfterSpaces) ? commasOrWeights(lines) : graphOrWeights(lines)
+}
+
+/**
+ * Whether the lines are a square table of numbers that is symmetric or holds only 0 and 1. Its rows and columns may have labels, and its
+ * rows may stand in brackets. Two lines do not count, because any two edges make a square.
+ */
+function isMatrix(lines: readonly Line[]): boolean {
+  const rows = lines.map(({ text }) => text.split(/[\s,;[\]]+/).filter((cell) => cell !== '')).filter(({ length }) => length > 0)
+  return [rows, rows.slice(1)].some((body) => {
+    const size = body.length
+    if (size < 3 || !body.every(({ length }) => length === size || (body !== rows && length === size + 1))) return false
+    const cells = body.map((row) => row.slice(-size).map(Number))
+    return (
+      cells.every((row) => row.every((cell) => cell === 0 || cell === 1)) ||
+      cells.every((row, i) => row.every((cell, j) => cell === cells[j]![i]))
+    )
+  })
 }
 
 /** Whether the line is like `0 1 2,5`, whose comma may be a decimal comma or a separator. */
