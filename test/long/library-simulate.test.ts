@@ -61,13 +61,14 @@ test('what cannot be simulated is refused by name', async () => {
 })
 
 test('an environment that keeps throwing ends the simulation with its error as the cause', async () => {
-  const error = new Error()
+  const error = new Error('no \u001b[2J')
   const env = paying(() => {
     throw error
   })
   for (const mode of ['lockstep', 'free'] as const)
     await assert.rejects(
       simulate({ ...SMALL, env, mode }),
-      ({ code, cause }: GrapevineError) => code === 'environment_failed' && cause === error,
+      ({ code, cause, message, stack }: GrapevineError) =>
+        code === 'environment_failed' && cause === error && !`${message}${stack}`.includes('\u001b'),
     )
 })

@@ -14,8 +14,10 @@ import { membersOf } from '../../sim/compare/members.ts'
 import type { SimulatedNode } from '../../sim/node.ts'
 import type { SimulateSettings } from '../../sim/options.ts'
 import { runSimulation, type SimulationHooks, type SimulationResult, type SimulationSummary } from '../../sim/simulate.ts'
+import { withVisibleControls } from '../../util/control-characters.ts'
 import { usageError } from '../../util/errors.ts'
 import type { EnvironmentLike } from '../environments.ts'
+import { printable } from '../printable.ts'
 import { type UsablePolicy, usablePolicy } from '../train/policy.ts'
 import { withEnvironment } from './environment.ts'
 import { settingsOf, type TrainingChoices } from './options.ts'
@@ -40,7 +42,7 @@ export async function simulateHere<Env>(
   const { result, file } = await withEnvironment(env, envKwargs, choices.set, async ({ id, module, set }) => {
     const settings = settingsOf({ ...others, env: choices.env === undefined ? undefined : id }, set)
     return runAndKeepPolicy(await surveyedSimulation(settings, module), [hooks, { signal: choices.signal }])
-  })
+  }).catch((error: unknown) => Promise.reject(printable(error)))
   let policy: UsablePolicy | undefined
   const get = (): UsablePolicy => {
     if (file === null) throw usageError("A simulation with learning: 'off' trains no policy; leave that option out.")
@@ -53,7 +55,7 @@ export async function simulateHere<Env>(
 
 /** Runs the simulation. Its warnings, and the warnings that `train` would give, are emitted with `process.emitWarning`. */
 async function runAndKeepPolicy(settings: SimulateSettings, hooks: readonly SimulationHooks[]) {
-  const warn = (code: string, message: string): void => process.emitWarning(message, { code })
+  const warn = (code: string, message: string): void => process.emitWarning(withVisibleControls(message), { code })
   let run: Run
   let file = null as PolicyFile | null
   const own: SimulationHooks = {

@@ -15,6 +15,7 @@ import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { temporaryFolder } from '../../util/temporary-folder.ts'
 import type { Named } from '../environments.ts'
+import { printable } from '../printable.ts'
 import type { LibraryCalls } from './entry.ts'
 import type { Notice } from './protocol.ts'
 
@@ -73,7 +74,7 @@ export class LibraryThread {
     try {
       return await this.#thread.call(name, args)
     } catch (error) {
-      throw error instanceof GrapevineError ? this.#explained(error) : error
+      throw error instanceof GrapevineError ? printable(this.#explained(error)) : error
     } finally {
       for (let packet = receiveMessageOnPort(this.#port); packet; packet = receiveMessageOnPort(this.#port)) this.#listener(packet.message)
     }

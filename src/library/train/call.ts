@@ -7,6 +7,7 @@ import type { TrainRequest } from '../../session/train/request.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { kindOf } from '../../util/thrown.ts'
 import type { Named } from '../environments.ts'
+import { printable } from '../printable.ts'
 import { LibraryThread, withNames } from '../thread/thread.ts'
 import type { Trained } from '../thread/training.ts'
 import { Curriculum } from './curriculum.ts'
@@ -115,7 +116,7 @@ export class Call {
     if (cause !== undefined) {
       const kept = `What was learned is in ${this.#begun?.ready.dataDir}; with restartEnvs: true an exception costs only its episode.`
       const error = new GrapevineError('environment_failed', 'local', `The environment threw "${messageOf(cause)}". ${kept}`)
-      this.#fail(Object.assign(error, { cause }))
+      this.#fail(printable(Object.assign(error, { cause })))
       return
     }
     const stack = code === 'host_exception' ? Reflect.get(warning, 'traceback') : tracebackFor(this.thread.notes, message)
