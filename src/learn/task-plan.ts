@@ -1,4 +1,5 @@
-import { makeVectorEnv, takesTurns } from '../envs/registry.ts'
+import { describedVector } from '../envs/fit/described.ts'
+import { takesTurns } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { wrapFor } from '../envs/wrappers/channels-first.ts'
@@ -51,43 +52,39 @@ export function planTask(task: Task): TaskPlan {
   const chosen = task.isEntry
     ? entryPreset(algorithm)
     : forHindsight(algorithm, preset(algorithm, subject, task.preset, game), hyperparameters.hindsight)
-  const inner = makeVectorEnv(environment, 1, task.environmentOptions)
-  try {
-    if (game !== (inner.movers !== undefined)) {
-      const message = `Only one of make and makeVector of ${environment} gives a game in turns; give the first players: 2 and the second movers, or leave makeVector out.`
-      throw new GrapevineError('game', 'local', message)
-    }
-    const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
-    // If the user's network has other inputs than the source policy's, it cannot inherit that policy's wrappers.
-    const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
-    const undiscounted = planWrappers(task, { preset: chosen, isTuned: tuned, source }, inner)
-    const discounted = (by: Task['hyperparameters']) => withGamma(undiscounted, task.wrappers === undefined ? chosen : null, by)
-    const wrappers = discounted(hyperparameters)
-    const seen = wrapFor(source?.network.input ?? [], inner, wrappers)
-    const read = readsTables(task) ? seen.observationSpace : withoutTables(seen.observationSpace)
-    const wrapped = { ...seen, observationSpace: task.convolves === false ? withoutPictures(read) : read }
-    requireSuitedSpaces(task, wrapped)
-    const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
-    const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace, wrappers) : null
-    const large = forLargeGoals(task, chosen, inner.observationSpace.low.length)
-    const ofEntry = task.isEntry && withNatureCnn(chosen.network, wrapped.observationSpace, task)
-    const plan = networkPlan(ofEntry ?? board ?? (fitted ?? large ?? chosen).network, task)
-    const planned = task.network ?? networkFor(algorithm, plan, wrapped)
-    const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
-    requireLayout(task, network)
-    requireChosen(network, task.convolves, task.criticLayers !== undefined)
-    const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
-    const values = fitted?.hyperparameters ?? (tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen))
-    return {
-      ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
-      ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
-      wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
-      normaliserSizes: seen.moments.map((moments) => moments.own().mean.length),
-      network: withLogStd(withActivation(network, task.activation), task.logStdInit),
-      hyperparameters: withDemonstrations(values, task, chosen),
-    }
-  } finally {
-    inner.close()
+  const inner = describedVector(environment, task.environmentOptions)
+  if (game !== (inner.movers !== undefined)) {
+    const message = `Only one of make and makeVector of ${environment} gives a game in turns; give the first players: 2 and the second movers, or leave makeVector out.`
+    throw new GrapevineError('game', 'local', message)
+  }
+  const tuned = task.isEntry || hasPreset(algorithm, subject, task.preset)
+  // If the user's network has other inputs than the source policy's, it cannot inherit that policy's wrappers.
+  const source = task.network === undefined || String(task.network.input) === String(task.source?.network.input) ? task.source : undefined
+  const undiscounted = planWrappers(task, { preset: chosen, isTuned: tuned, source }, inner)
+  const discounted = (by: Task['hyperparameters']) => withGamma(undiscounted, task.wrappers === undefined ? chosen : null, by)
+  const wrappers = discounted(hyperparameters)
+  const seen = wrapFor(source?.network.input ?? [], inner, wrappers)
+  const read = readsTables(task) ? seen.observationSpace : withoutTables(seen.observationSpace)
+  const wrapped = { ...seen, observationSpace: task.convolves === false ? withoutPictures(read) : read }
+  requireSuitedSpaces(task, wrapped)
+  const board = game && !tuned ? boardPlan(wrapped.observationSpace) : null
+  const fitted = chosen.adapts ? fittedTo(task, chosen, wrapped, inner.observationSpace, wrappers) : null
+  const large = forLargeGoals(task, chosen, inner.observationSpace.low.length)
+  const ofEntry = task.isEntry && withNatureCnn(chosen.network, wrapped.observationSpace, task)
+  const plan = networkPlan(ofEntry ?? board ?? (fitted ?? large ?? chosen).network, task)
+  const planned = task.network ?? networkFor(algorithm, plan, wrapped)
+  const network = task.network ?? (source === undefined ? planned : inheritedNetwork(source.network, planned, task))
+  requireLayout(task, network)
+  requireChosen(network, task.convolves, task.criticLayers !== undefined)
+  const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
+  const values = fitted?.hyperparameters ?? (tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen))
+  return {
+    ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
+    ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),
+    wrappers: fitted === null ? wrappers : discounted(fitted.hyperparameters),
+    normaliserSizes: seen.moments.map((moments) => moments.own().mean.length),
+    network: withLogStd(withActivation(network, task.activation), task.logStdInit),
+    hyperparameters: withDemonstrations(values, task, chosen),
   }
 }
 

@@ -4,8 +4,9 @@
  */
 
 import { actingPart } from '../engines/layout/layout.ts'
+import { describedVector } from '../envs/fit/described.ts'
 import { declaredSpacesOf } from '../envs/module/stored-spaces.ts'
-import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { findEnvironment } from '../envs/registry.ts'
 import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.ts'
 import type { BoxSpace, Space } from '../envs/types.ts'
 import { type ActionBounds, boundsWithin, type Reach, UNBOUNDED } from '../envs/wrappers/actions.ts'
@@ -99,9 +100,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
 }
 
 function spacesWith(id: string, options: Readonly<Record<string, unknown>>, wrappers: readonly WrapperUse[], input: readonly number[]) {
-  const environment = wrapFor(input, makeVectorEnv(id, 1, options), wrappers)
-  const { observationSpace, actionSpace, actionMasks, movers } = environment
-  environment.close()
+  const { observationSpace, actionSpace, actionMasks, movers } = wrapFor(input, describedVector(id, options), wrappers)
   return { observationSpace, actionSpace, masked: actionMasks !== undefined, isGame: movers !== undefined }
 }
 

@@ -6,12 +6,13 @@ import { sha256Hex } from '../../util/sha256.ts'
 import { imageShape } from '../module/observing.ts'
 import { declaredSpacesOf } from '../module/stored-spaces.ts'
 import type { Options } from '../options.ts'
-import { findEnvironment, lookedOnce, makeVectorEnv } from '../registry.ts'
+import { findEnvironment, lookedOnce } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import { withoutTrials } from '../trials/option.ts'
 import type { Space } from '../types.ts'
 import { actionBounds } from '../wrappers/actions.ts'
 import { statedBounds } from './bounds.ts'
+import { describedVector } from './described.ts'
 import { formsOf, INTEGER_FORMS, integerParts } from './integers.ts'
 import { PART_ORDER } from './order.ts'
 
@@ -33,8 +34,7 @@ const probed = new WeakMap()
 export function probeSpaces(id: string, options: Options): Pick<StatedEnvironment, 'players'> & { readonly spaces: StatedSpaces } {
   const spec = findEnvironment(id, options)
   return lookedOnce(probed, spec, options, () => {
-    const vector = makeVectorEnv(id, 1, withoutTrials(options))
-    vector.close()
+    const vector = describedVector(id, withoutTrials(options))
     const { maxEpisodeSteps: timeLimit = spec.maxEpisodeSteps } = options
     const spaces = {
       ...partsOfRoles(spec.storedSpaces ?? declaredSpacesOf(id, options, vector) ?? []),

@@ -5,7 +5,7 @@
  */
 
 import type { DeclaredSpaces, StoredSpace } from '../../ports/policy.ts'
-import { makeEnv } from '../registry.ts'
+import { findEnvironment, lookedOnce, makeEnv } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import type { Environment } from '../types.ts'
 import { type Declaration, declarationOf } from './declarations.ts'
@@ -13,6 +13,8 @@ import { type ChoicesLeaf, type DeclaredSpace, leavesOf, type NumbersLeaf } from
 import { pictureOf } from './observing.ts'
 
 type FlatSpaces = Pick<Environment, 'observationSpace' | 'actionSpace'>
+
+const singles = new WeakMap()
 
 /**
  * Returns one entry, or one entry for each group of agents with the same spaces. `flat` has the spaces of the unwrapped vector environment.
@@ -23,14 +25,16 @@ export function declaredSpacesOf(id: string, options: Readonly<Record<string, un
   if (inPython) return undefined
   if (kind === 'builtin') return entriesOf(flat.observationSpace, flat.actionSpace)
   // A user's own `makeVector` has only flat spaces, so a single instance is created to get the declared spaces.
-  const { observationSpace, actionSpace } = declarationOf(flat.observationSpace) === undefined ? closed(makeEnv(id, options)) : flat
+  const ofSingle = () => lookedOnce(singles, findEnvironment(id, options), options, () => closed(makeEnv(id, options)))
+  const { observationSpace, actionSpace } = declarationOf(flat.observationSpace) === undefined ? ofSingle() : flat
   const [observed, acted] = [declarationOf(observationSpace), declarationOf(actionSpace)]
   return observed && acted && entriesOf(observed, acted)
 }
 
 function closed(environment: Environment): FlatSpaces {
+  const { observationSpace, actionSpace } = environment
   environment.close()
-  return environment
+  return { observationSpace, actionSpace }
 }
 
 function entriesOf(observed: Declaration, acted: Declaration): DeclaredSpaces[] {

@@ -1,6 +1,6 @@
 /** Whether a network fits the spaces of an environment. */
 
-import { makeVectorEnv } from '../../envs/registry.ts'
+import { describedVector } from '../../envs/fit/described.ts'
 import type { VectorEnvironment } from '../../envs/types.ts'
 import { wrapFor } from '../../envs/wrappers/channels-first.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -43,10 +43,5 @@ export function spacesFault(network: NetworkSpec, spaces: Spaces): string | null
  * the run's manifest has none, or if the parts of a space were flattened.
  */
 export function networkFault({ network, wrappers }: Architecture, id: string, options: Readonly<Record<string, unknown>>): string | null {
-  const probe = makeVectorEnv(id, 1, options)
-  try {
-    return spacesFault(network, wrapFor(network.input, probe, wrappers))
-  } finally {
-    probe.close()
-  }
+  return spacesFault(network, wrapFor(network.input, describedVector(id, options), wrappers))
 }

@@ -133,6 +133,51 @@ test('a rare exception is printed with its stack, and one that keeps coming is t
   })
 })
 
+test('a rejection escapes the control characters of an exception, and leaves its cause alone', async () => {
+  const error = new Error('down \u001b[2J\u009b')
+  for (const restartEnvs of [{}, { restartEnvs: false }]) {
+    let isDown = false
+    class Shop extends Coin {
+      override step(action: number) {
+        if (isDown) throw error
+        return super.step(action)
+      }
+    }
+    const callback = ({ updates }: Statistics) => {
+      isDown ||= updates > 0
+    }
+    await assert.rejects(train(Shop, { ...quiet(), ...restartEnvs, callback, evalEvery: 0 }), (thrown: GrapevineError) => {
+      for (const text of [thrown.message, thrown.stack!]) assert.match(text, /"down \\u001b\[2J\\u009b"/)
+      return thrown.cause === error && error.message === 'down \u001b[2J\u009b'
+    })
+  }
+})
+
+test('a run that is stopped during an outage gives the policy so far', async (context) => {
+  const stop = new AbortController()
+  context.mock.method(process.stderr, 'write', (text: string) => {
+    if (text.includes('now keeps failing')) stop.abort()
+    return true
+  })
+  let isDown = false
+  class Licensed extends Coin {
+    constructor() {
+      if (isDown) throw new Error('the licence server does not answer')
+      super()
+    }
+
+    override step(action: number) {
+      if (isDown) throw new Error('the licence server does not answer')
+      return super.step(action)
+    }
+  }
+  const callback = ({ updates }: Statistics) => {
+    isDown ||= updates > 0
+  }
+  const policy = await train(Licensed, { ...quiet(), restartEnvs: true, signal: stop.signal, callback })
+  assert.deepEqual([stop.signal.aborted, policy.summary.reason, policy.facts.version > 0], [true, 'stopped', true])
+})
+
 test('the instances of an asynchronous function wait side by side in every call, and all are closed', async () => {
   const policy = await train(make, { ...quiet(), steps: 3_000, nEnvs: 24, learningRate: 0.01, evalEvery: 0 })
   assert.deepEqual(answers(policy), [5, 6])
