@@ -15,6 +15,7 @@
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
+import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import { whyTooLarge } from '../../learn/footprint.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -86,6 +87,8 @@ export async function buildRun(
   checkGoal(settings, environment)
   if (manifest.program || environment === null) return programRun(manifestBytes, manifest as ProgramManifest, ports, joined)
   if (!stored) checkFits(manifest, settings, ports)
+  // Finding the files takes an instance, which must be closed before training opens its own. `uncomparedFiles` gets the cached result.
+  if (joined) environment.files?.used(optionsHere(manifest.environment, settings.environmentOptions))
   const own = learnerSettings(manifest, settings, ports.network.id, joined)
   const learner = await ports.workers.learner(
     ports.withDemonstrations && !joined ? await ports.withDemonstrations(own, runId(manifestBytes)) : own,
