@@ -131,7 +131,7 @@ export class LaunchedHost {
       const there = packages === null || isLocal(host) ? {} : await link.call('versions', this.#python ?? POSIX_PYTHON, packages.modules)
       const variables = await differingVariables(task.variables.named, (names, salt) => link.call('variableDigests', names, salt))
       const versions = differences((await packages?.versions) ?? {}, there)
-      this.warnings = hostWarnings(host.name, versions, await link.call('surviveLogout'), variables)
+      this.warnings = hostWarnings(host.name, versions, await link.call('surviveLogout'), variables, Object.keys(task.variables.forwarded))
       return true
     })
   }

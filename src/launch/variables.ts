@@ -53,14 +53,14 @@ export async function differingVariables(
   )
 }
 
-/** The warning about the host `host`. `differing` is not empty. */
-export function variablesText(host: string, differing: readonly DifferingVariable[]): string {
+/** The warning about the host `host`. `differing` is not empty, and `forwarded` has the names that `--env-vars` already gives. */
+export function variablesText(host: string, differing: readonly DifferingVariable[], forwarded: readonly string[]): string {
   const how = { here: 'is set only here', there: 'is set only there', both: 'has another value there' }
   const clauses = differing.map(({ name, isSet }) => `${name} ${how[isSet]}`)
   const sendable = differing.filter(({ isSet }) => isSet !== 'there').map(({ name }) => name)
   const remedy =
     sendable.length > 0
-      ? `To give hosts this machine's values, stop the run and start it again with ${flag('env-vars', sendable.join(','))}.`
+      ? `To give hosts this machine's values, stop the run and start it again with ${flag('env-vars', [...forwarded, ...sendable].join(','))}.`
       : "If that is not meant, remove the setting from that host's login."
   return `Host ${host} may train on another task, because the environment's source names variables that differ there: ${listed(clauses)}. ${remedy}`
 }

@@ -8,7 +8,7 @@ import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { BUILT_LAUNCHER } from '../support/built.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { writeShop } from '../support/days.ts'
-import { FakeHosts, processesIn } from '../support/hosts.ts'
+import { FakeHosts, peersIn, processesIn } from '../support/hosts.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const DEADLINE_MS = 120_000
@@ -96,6 +96,46 @@ test('a friend and a resumed run are told how their module differs, and so is th
   assert.match(warnings(resumed, 'environment_differs').join(), /is 1 here and 0.5 when the run was created.*--init-from/)
   const [sample] = readdirSync(join(cwd, 'run/samples'))
   if (process.platform !== 'win32') assert.equal(statSync(join(cwd, 'run/samples', sample!)).mode & 0o777, 0o600)
+})
+
+test('a forwarded variable is no suspect on a host, and stays in the advice', async (context) => {
+  const hosts = new FakeHosts(context)
+  const home = hosts.add('a', `unset MARKET_FEE MARKET_KEY; PATH='${dirname(process.execPath)}':$PATH`)
+  const cwd = market()
+  writeFileSync(join(cwd, 'market.mjs'), `${MARKET}\nexport const key = process.env.MARKET_KEY`)
+  const options = { cwd, env: { GRAPEVINE_SSH: hosts.ssh, MARKET_FEE: '0.5', MARKET_KEY: 'k' }, stepsPerSecond: 200 }
+  const start = ['start', '--env', './market.mjs', '--hosts', 'a', '--env-vars', 'MARKET_KEY', ...LOCAL]
+  const launcher = TestDaemon.spawn(context, start, options)
+  const { message } = await launcher.event('warning', DEADLINE_MS, ({ code }) => code === 'environment_differs')
+  assert.match(message, /\(its source names MARKET_FEE\)/)
+  assert.match(warnings(launcher, 'host_variables').join(), / --env-vars MARKET_KEY,MARKET_FEE\.$/)
+  const { dataDir } = peersIn(home)[0]!
+  const logs = readdirSync(dataDir).flatMap((name) => (name.includes('log') ? readFileSync(join(dataDir, name), 'utf8') : []))
+  assert.match(logs.join(), /differs on this peer .* \(its source names MARKET_FEE\)/)
+  launcher.signal('SIGINT')
+  await launcher.ended
+})
+
+test('with one environment, no peer has two instances open at a time', async (context) => {
+  const cwd = scratchFolder()
+  const source = `import { appendFileSync } from 'node:fs'
+export default class {
+  observationSpace = { kind: 'discrete', n: 2 }
+  actionSpace = { kind: 'discrete', n: 2 }
+  constructor() { appendFileSync(process.env.INSTANCES, '(') }
+  reset() { return { observation: 0 } }
+  step(action) { return { observation: 0, reward: action, terminated: true, truncated: false } }
+  close() { appendFileSync(process.env.INSTANCES, ')') }
+}`
+  writeFileSync(join(cwd, 'robot.mjs'), source)
+  const as = (name: string) => ({ cwd, dataDir: join(cwd, name), env: { INSTANCES: join(cwd, `${name}.txt`) }, stepsPerSecond: 200 })
+  const creator = TestDaemon.spawn(context, ['start', '--env', './robot.mjs', '--set', 'environments=1', ...LOCAL], as('creator'))
+  const { addresses } = await creator.event('listening', DEADLINE_MS)
+  const briefly = ['--env', './robot.mjs', '--until', 'steps=1']
+  await ended(context, ['join', addresses[0]!, ...briefly], as('joiner'))
+  await creator.terminate()
+  await ended(context, ['start', '--resume', ...briefly], as('joiner'))
+  for (const name of ['creator', 'joiner']) assert.match(readFileSync(join(cwd, `${name}.txt`), 'utf8'), /^(\(\))+$/, name)
 })
 
 test('an environment that may be a real system gets no instance for the sample, and the launcher says so', async (context) => {

@@ -30,12 +30,13 @@ test('a variable that differs on a host is named, without its value', async () =
   ]
   const names = ['EXTRA', 'FEE', 'MODE', 'SAME', 'constructor', 'unset']
   const differing = await differingVariables(names, async (asked, salt) => variableDigests(asked, salt, there), here)
-  const text = variablesText('a', differing)
+  const text = variablesText('a', differing, [])
   assert.match(
     text,
     /^Host a .*: EXTRA is set only there, FEE is set only here and MODE has another value there\. .* --env-vars FEE,MODE\.$/,
   )
   assert.doesNotMatch(text, /secret/)
+  assert.match(variablesText('a', differing, ['TOKEN']), / --env-vars TOKEN,FEE,MODE\.$/)
 })
 
 test('--env-vars takes the names of variables that are set, and never repeats a value', () => {

@@ -74,14 +74,14 @@ function runScript(context: TestContext, cwd: string, keywords: object, env: Nod
   return { child, until, result }
 }
 
-test("a script's class trains on hosts, set_attr reaches them, their exceptions arrive, and a killed Python leaves no process", {
+test("a script's class trains on hosts, env_vars and set_attr reach them, their exceptions arrive, and a killed Python leaves no process", {
   skip: onLinux,
 }, async (context) => {
   const hosts = new FakeHosts(context)
   const cwd = project(join(hosts.root, 'project'))
-  const home = hosts.add('a', `unset PYTHONPATH; PATH='${dirname(process.execPath)}':$PATH`)
-  const keywords = { hosts: ['a', 'localhost'], listen: '127.0.0.1:0', data_dir: 'run' }
-  const script = runScript(context, cwd, keywords, { GRAPEVINE_SSH: hosts.ssh })
+  const home = hosts.add('a', `unset PYTHONPATH COIN_KEY; PATH='${dirname(process.execPath)}':$PATH`)
+  const keywords = { hosts: ['a', 'localhost'], env_vars: ['COIN_KEY'], listen: '127.0.0.1:0', data_dir: 'run' }
+  const script = runScript(context, cwd, keywords, { GRAPEVINE_SSH: hosts.ssh, COIN_KEY: 'sesame' })
   await script.until(/"peers": 2/)
   await script.until(
     /Peer a: .*raised KeyError: 'tariff'.*\nTraceback .*\n(.*\n)*? +File ".*script\.py", line \d+, in step\n(.*\n)?KeyError: 'tariff'/,
@@ -95,6 +95,7 @@ test("a script's class trains on hosts, set_attr reaches them, their exceptions 
   ])
   const [{ pid }] = peersIn(home) as [{ pid: number; dataDir: string }]
   assert.equal(readFileSync(`/proc/${pid}/environ`, 'utf8').includes('PYTHONPATH'), false)
+  assert.ok(readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0').includes('COIN_KEY=sesame'))
   script.child.kill('SIGKILL')
   await eventually('no process is left', DEADLINE_MS, () => processesIn(hosts.root).length === 0)
 })

@@ -42,11 +42,14 @@ export class SampledEnvironment {
     return listedDigests(listedFolders(this.#used(), this.#running.settings, this.#stated.files?.excluded), this.#signal)
   }
 
-  /** The warning about `peer`. If differing files are among the `clauses`, they explain the rest, and no further causes are offered. */
-  differsText(peer: string, clauses: readonly string[], hasFiles: boolean, advice: string): string {
+  /**
+   * The warning about `peer`. If differing files are among the `clauses`, they explain the rest, and no further causes are offered. The
+   * `forwarded` variables are equal on both sides, so they are no cause.
+   */
+  differsText(peer: string, clauses: readonly string[], hasFiles: boolean, advice: string, forwarded: readonly string[] = []): string {
     const used = this.#used()
     const sources = used === null ? [] : [used.named, ...used.modules.map(({ path }) => path)]
-    const causes = hasFiles ? [] : [causesText(likelyVariables(sources))]
+    const causes = hasFiles ? [] : [causesText(likelyVariables(sources).filter((name) => !forwarded.includes(name)))]
     return [`${this.id} differs on ${peer} from the run's environment: ${clauses.join('; ')}.`, ...causes, advice].join(' ')
   }
 

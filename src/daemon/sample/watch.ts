@@ -11,6 +11,7 @@ import { coverageText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText }
 import { checkSample, recordSample } from '../../envs/sample/trials.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { learnerSettings } from '../../peer/run/run.ts'
+import { FORWARDED_VARIABLE } from '../../platform/node/modules/variables.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { loadSample, saveSample } from '../../store/sample.ts'
 import { within } from '../../util/deadline.ts'
@@ -189,16 +190,19 @@ export class SampleWatch {
     const ofPlay = typeof found === 'string' ? [] : [`with the same seed and actions, ${differenceText(found, sample, 'here', other)}`]
     const ofFiles = fileClauses(files).map((clause) => `in a folder that it lists, ${clause}`)
     const self = peer.membership.names().get(ports.network.id) ?? ports.network.id
-    if (ofPlay.length + ofFiles.length > 0)
-      warn('environment_differs', this.#environment.differsText(`this peer (${self})`, [...ofPlay, ...ofFiles], ofFiles.length > 0, advice))
+    const [clauses, forwarded] = [[...ofPlay, ...ofFiles], process.env[FORWARDED_VARIABLE]?.split(',')]
+    if (clauses.length > 0)
+      warn('environment_differs', this.#environment.differsText(`this peer (${self})`, clauses, ofFiles.length > 0, advice, forwarded))
     return reportOf(sample, found, files.changed.length + files.missing.length + files.extra.length)
   }
 
   async #warnOfPeer(author: PeerId, report: SampleReport): Promise<void> {
     const sample = await this.#sample
     const clauses = sample === null ? [] : reportedClauses(sample, report)
-    if (clauses.length > 0)
-      this.#running.warn('environment_differs', this.#environment.differsText(`peer ${author}`, clauses, report.files > 0, TRAINS_ON))
+    if (clauses.length === 0) return
+    const { settings, status, warn } = this.#running
+    const forwarded = status().launched?.some(({ id }) => id === author) ? settings.envVars : []
+    warn('environment_differs', this.#environment.differsText(`peer ${author}`, clauses, report.files > 0, TRAINS_ON, forwarded))
   }
 
   /** Resolves at once unless the peer is alone. */

@@ -15,6 +15,7 @@ import type { Point } from '../../observe/dashboard/history.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { availableCores } from '../../platform/node/cores.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
+import { FORWARDED_VARIABLE } from '../../platform/node/modules/variables.ts'
 import { NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
 import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'
 import { CHUNK_BYTES } from '../limits.ts'
@@ -116,7 +117,7 @@ export class HostAgent {
    * peer's error if the check fails. If `flags` is null, the check is skipped. The check and the peers get `variables` in their environment.
    */
   install(layout: Layout, flags: object | null, variables: Variables = {}): Promise<void> {
-    return this.#track(this.#install(layout, flags, { ...process.env, ...variables }))
+    return this.#track(this.#install(layout, flags, { ...process.env, ...variables, [FORWARDED_VARIABLE]: Object.keys(variables).join() }))
   }
 
   async #install(layout: Layout, flags: object | null, env: NodeJS.ProcessEnv): Promise<void> {

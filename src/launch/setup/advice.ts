@@ -10,19 +10,21 @@ export interface HostWarning {
 
 /**
  * The warnings about the host `name`. `versions` describes how the host's package versions differ. `remedy` says how to stop systemd from
- * killing the peers at logout. Each is null if there is no problem. `variables` are those that the environment's source names, and that differ on the host.
+ * killing the peers at logout. Each is null if there is no problem. `variables` are those that the environment's source names, and that
+ * differ on the host. `forwarded` are those that the host already gets.
  */
 export function hostWarnings(
   name: string,
   versions: string | null,
   remedy: string | null,
   variables: readonly DifferingVariable[] = [],
+  forwarded: readonly string[] = [],
 ): HostWarning[] {
   const differs = `Host ${name} has other versions, so its environment may behave differently: ${terminalSafe(versions ?? '')}. Pin packages in ${flag('requirements', 'FILE')}, or name another Python with python= in a hosts file.`
   const ends = `Host ${name} ends a user's processes at logout (KillUserProcesses), so its peers may stop with the launcher; ${remedy}.`
   return [
     ...(versions === null ? [] : [{ code: 'host_versions', message: differs } as const]),
-    ...(variables.length === 0 ? [] : [{ code: 'host_variables', message: variablesText(name, variables) } as const]),
+    ...(variables.length === 0 ? [] : [{ code: 'host_variables', message: variablesText(name, variables, forwarded) } as const]),
     ...(remedy === null ? [] : [{ code: 'host_logout', message: ends } as const]),
   ]
 }

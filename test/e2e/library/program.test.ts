@@ -56,12 +56,15 @@ await train(Stuck, { steps: 100 }).catch((error) => console.log(open, error.mess
     assert.deepEqual(readdirSync(join(cwd, '.grapevine')), [])
   })
 
-  test('an asynchronous file trains on two hosts, which end with the call', async (context) => {
+  test('an asynchronous file trains on two hosts, which get envVars and end with the call', async (context) => {
     const hosts = new FakeHosts(context)
-    for (const name of ['a', 'b']) hosts.add(name)
-    const code = `let peers = 0
+    for (const name of ['a', 'b']) hosts.add(name, 'unset COIN_KEY')
+    const code = `import { appendFileSync } from 'node:fs'
+appendFileSync('coins.mts', "if (process.env.COIN_KEY !== 'sesame') throw new Error('no key')")
+process.env.COIN_KEY = 'sesame'
+let peers = 0
 const callback = (now) => (peers = Math.max(peers, now.peers)) < 2 || now.returnMean < 0.95
-const policy = await train('./coins.mts', { hosts: ['a', 'b'], callback, envKwargs: { prize: 1 } })
+const policy = await train('./coins.mts', { hosts: ['a', 'b'], envVars: 'COIN_KEY', callback, envKwargs: { prize: 1 } })
 console.log(peers, ...[0, 1].map((side) => policy.act({ side }, { deterministic: true })))`
     const { ended, last, stderr } = await program(context, code, { env: { GRAPEVINE_SSH: hosts.ssh } })
     assert.deepEqual([ended, last], [[0, null], '2 5 6'], stderr)

@@ -19,6 +19,9 @@ const READING = /\b(?:(?:environ(?:\.get)?|getenv|process\.env)\s*[[(]\s*["'`]|p
 const OF_MACHINE =
   /^(_|HOME|USER|USERNAME|USERPROFILE|LOGNAME|HOSTNAME|PATH|PYTHONPATH|PWD|OLDPWD|SHELL|SHLVL|TERM|TMP|TEMP|TMPDIR|DISPLAY|CUDA_VISIBLE_DEVICES|(SSH|XDG|GRAPEVINE)(_\w+)?)$/
 
+/** In a launched peer, this variable has the names that `--env-vars` has forwarded, separated by commas. */
+export const FORWARDED_VARIABLE = 'GRAPEVINE_FORWARDED'
+
 /** The sorted names in those of `paths` that are source files. A file that cannot be read names nothing. */
 export function namedVariables(paths: Iterable<string>): string[] {
   const sources = [...paths].filter((path) => SOURCE_FILE.test(path)).map(textOf)
