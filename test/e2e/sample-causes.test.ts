@@ -1,11 +1,11 @@
 /** Ten ways in which a machine can differ, of which the sources know none. Each is named on the joiner and on the run's creator. */
 import assert from 'node:assert/strict'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
-import { program } from '../support/hosts.ts'
+import { eventually, program } from '../support/hosts.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const DEADLINE_MS = 120_000
@@ -36,7 +36,7 @@ const CAUSES: Readonly<Record<string, readonly [string, { env?: NodeJS.ProcessEn
   'another program on the path': ['int(subprocess.check_output("solver"))', { env: solver(2) }],
   'assertions that are turned off': ['__debug__', { env: { PYTHONOPTIMIZE: '1' } }],
   'the name of the user': ['len(getpass.getuser())', { env: { LOGNAME: 'someone-else' } }],
-  'the permissions of new files': ['os.umask(os.umask(0o22))', afterShell('umask 077')],
+  'the permissions of new files': ['(mask := os.umask(0o22), os.umask(mask))[0]', afterShell('umask 077')],
   'a limit on open files': ['resource.getrlimit(resource.RLIMIT_NOFILE)[1] < 1000', afterShell('ulimit -n 900')],
   'a file left in the temporary folder': [
     '(Path(tempfile.gettempdir()) / "cached").exists()',
@@ -73,17 +73,26 @@ test('each cause is named by its element, and an equal joiner is not accused', {
   const local = ['--env', './plant.py', '--listen', '127.0.0.1:0', '--no-http', '--cores', '1', '--eval-every', '0']
   const creator = TestDaemon.spawn(context, ['start', ...local], { cwd, env, stepsPerSecond: 100, ...afterShell('umask 022') })
   const { addresses } = await creator.event('listening', DEADLINE_MS)
-  const differences = async (name: string, other: (typeof CAUSES)[string][1]) => {
-    const args = ['join', addresses[0]!, ...local, '--peer-name', name, '--until', 'steps=1']
-    const joiner = TestDaemon.spawn(context, args, { cwd, ...afterShell('umask 022'), ...other, env: { ...env, ...other.env } })
-    assert.equal((await joiner.ended).code, 0, joiner.log.join('\n'))
+  const differences = async (name: string, other: (typeof CAUSES)[string][1], heard?: () => Promise<unknown>) => {
+    const args = ['join', addresses[0]!, ...local, '--peer-name', name]
+    const joiner = TestDaemon.spawn(context, args, {
+      cwd,
+      stepsPerSecond: 100,
+      ...afterShell('umask 022'),
+      ...other,
+      env: { ...env, ...other.env },
+    })
+    // A joiner stores the sample once it has played it. One that ended at a step limit would wait only a few seconds for that.
+    await eventually(`${name} has played the sample`, DEADLINE_MS, () => existsSync(join(joiner.dataDir, 'samples')))
+    await heard?.()
+    assert.equal(await joiner.terminate(), 0, joiner.log.join('\n'))
     return joiner.all('warning').flatMap(({ code, message }) => (code === 'environment_differs' ? message : []))
   }
   assert.deepEqual(await differences('equal', {}), [])
   for (const [element, [cause, [, other]]] of Object.entries(CAUSES).entries()) {
     const named = new RegExp(`joiner-${element}\\b.* first observation\\[${element}\\] in episode 1 is \\d+ t?here and \\d+ where`)
-    assert.match((await differences(`joiner-${element}`, other)).join(), named, cause)
-    await creator.event('warning', DEADLINE_MS, ({ message }) => named.test(message))
+    const heard = () => creator.event('warning', DEADLINE_MS, ({ message }) => named.test(message))
+    assert.match((await differences(`joiner-${element}`, other, heard)).join(), named, cause)
   }
   assert.equal(creator.all('warning').filter(({ code }) => code === 'environment_differs').length, 10)
 })
