@@ -84,6 +84,7 @@ const membersOf = (owner: Member, of: Member) =>
 const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly [string, keyof typeof RUNS, Probe][]> = {
   open: [
     ['gives heartbeats', 'sampled', (owner) => owner.peer.alive === 1],
+    ['claims a name', 'sampled', (owner, other) => owner.peer.membership.names().has(other.network.id)],
     ['gets heartbeats', 'sampled', (_, other) => other.peer.alive === 1],
     ['gives parameters', 'sampled', (owner) => owner.of('mix').length > 0],
     ['gets parameters', 'sampled', (_, other) => other.of('mix').length > 0],
@@ -112,7 +113,7 @@ const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly 
   totals: [['gives', 'timed', givesSteps]],
   time: [['gives', 'timed', movesClock]],
   name: [
-    ['gives', 'sampled', (owner, other) => owner.peer.membership.names().has(other.network.id)],
+    ['gives', 'sampled', (owner, other) => owner.peer.trusted.nameOf(other.network.id) !== null],
     ['gets', 'sampled', (owner, other) => other.peer.membership.names().has(owner.network.id)],
   ],
 }

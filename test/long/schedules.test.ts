@@ -81,7 +81,10 @@ test("a total leaves out a guest's steps, and keeps those of a trusted peer acro
   const resumed = await swarm.add({ ...PACE, storage, credential, resume: { as: 1 }, flags: { until: 'total=1300' } })
   await wait(() => progressOf(resumed).steps > steps && progressOf(resumed).holding)
   assert.ok(Math.abs(progressOf(resumed).steps - steps - 300) < 80)
-  assert.equal(resumed.peer.stats.swarm().steps, progressOf(resumed).totalSteps)
+  const { trustedSteps, steps: withClaims } = resumed.peer.ledger.describe()
+  assert.equal(trustedSteps, progressOf(resumed).totalSteps)
+  // The guest trained on after the creator had last heard it.
+  assert.ok(Math.abs(withClaims - trustedSteps - progressOf(peers[2]!).steps) < 80, `${withClaims}`)
   await resumed.leave()
 })
 
@@ -106,8 +109,11 @@ test('after a member crashed and lost steps, the swarm shows the total at which 
   const running = [first, peers[1]!, resumed]
   await wait(() => running.every((peer) => progressOf(peer).holding))
   assert.ok(running.reduce((sum, peer) => sum + progressOf(peer).steps, 0) < 2_800, 'steps were lost')
-  for (const { peer } of running)
-    assert.ok(peer.stats.swarm().steps >= 3_000 && peer.stats.swarm().steps < 3_100, `${peer.stats.swarm().steps}`)
+  for (const { peer } of running) assert.ok(peer.stats.swarm().steps >= 3_000, `${peer.stats.swarm().steps}`)
+  await swarm.clock.run(3_000)
+  // The crashed peer's only checkpoint was that of its start.
+  const made = [...running, peers[2]!].reduce((sum, peer) => sum + progressOf(peer).steps, 0)
+  for (const { peer } of running) assert.ok(peer.stats.swarm().steps === made && made < 3_150, `${peer.stats.swarm().steps} of ${made}`)
   for (const peer of running) await peer.leave()
 })
 

@@ -116,10 +116,10 @@ export class LedgerExchange {
     return !signal.aborted
   }
 
-  /** Gossips this peer's entry. Never rejects. */
+  /** Gossips this peer's entry. A failure is ignored like a lost message, which the next report or comparison makes up for. */
   async publish(): Promise<void> {
-    const { network, run, onFailure } = this.#context
-    await network.publish(ledgerTopic(run.id), this.#news(null)).catch(onFailure)
+    const { network, run } = this.#context
+    await network.publish(ledgerTopic(run.id), this.#news(null)).catch(() => undefined)
   }
 
   /** Swaps entries and terms with `peer`, and with `compares` takes its ledger if that differs. Fails like any request. */
