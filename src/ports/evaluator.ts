@@ -15,6 +15,10 @@ export interface EvaluationWarning {
 export interface Outcome {
   readonly value: number
   readonly isCut: boolean
+  /** The episode's steps. */
+  readonly length?: number
+  /** The episode's `is_success`, as 0 or 1. Absent if it reported none. */
+  readonly success?: number
 }
 
 /** The mean unnormalised returns of one evaluation. The metrics from `info` come from the greedy episodes. */

@@ -12,6 +12,7 @@
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { hasIndex } from '../../envs/indexed.ts'
+import { SUCCESS } from '../../envs/infos/read.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
 import { Repeats } from '../../envs/module/repeats.ts'
 import type { Baseline, EvaluationPlan, EvaluationWarning, EvaluatorFacts, Outcome, Seeding } from '../../ports/evaluator.ts'
@@ -261,7 +262,10 @@ export class Evaluator {
     const squares = played.reduce((sum, value) => sum + (value - mean) * (value - mean), 0)
     return {
       returns: played,
-      outcomes: Array.from(returns, (value, episode) => (lengths[episode]! > 0 ? { value, isCut: cut.has(episode) } : null)),
+      outcomes: Array.from(returns, (value, episode) => {
+        const [length, success] = [lengths[episode]!, infos?.get(episode)?.[SUCCESS]]
+        return length > 0 ? { value, isCut: cut.has(episode), length, ...(success !== undefined && { success }) } : null
+      }),
       lengths: lengths.filter((length) => length > 0),
       mean,
       deviation: played.length < 2 ? 0 : Math.sqrt(squares / (played.length - 1)),

@@ -14,16 +14,24 @@ import { CONSTANTS, SURE_EPISODES } from './limits.ts'
 import { beats, type Sample, sampleOf } from './verdict.ts'
 
 export interface Baselines {
-  readonly random: Sample
+  readonly random: Sample & Conduct
   /** The returns of the best constant action. `constants` is the number of constant actions that were tried. */
-  readonly constant: Sample
+  readonly constant: Sample & Conduct
   readonly constants: number
   /** True if every possible constant action was tried. */
   readonly hasAllConstants: boolean
 }
 
+/** What a player's episodes did, apart from their returns. */
+export interface Conduct {
+  /** The mean length of the episodes, in steps. */
+  readonly length?: number
+  /** The mean of `is_success` over the `count` episodes that reported it. Absent if none did. */
+  readonly success?: { readonly rate: number; readonly count: number }
+}
+
 /** Statistics of a policy's returns. `cut` counts the episodes that were stopped at the step limit, which enter with their return so far. */
-export interface Score extends Sample {
+export interface Score extends Sample, Conduct {
   readonly cut: number
   /** Set if all those episodes were gaining, which makes the mean a lower bound, or all were losing. */
   readonly bound?: Bound
@@ -55,7 +63,18 @@ export function scoreOf(outcomes: readonly (Outcome | null)[]): Score {
   // If no episode has ended or earned anything, their rewards may all be still to come.
   const isUnknown = played.every(({ isCut, value }) => isCut && value === 0)
   const bound = boundOf(soFar)
-  return { ...sampleOf(isUnknown ? [] : played.map(({ value }) => value)), cut: soFar.length, ...(bound && { bound }) }
+  return {
+    ...sampleOf(isUnknown ? [] : played.map(({ value }) => value)),
+    cut: soFar.length,
+    ...(bound && { bound }),
+    ...conductOf(played),
+  }
+}
+
+function conductOf(played: readonly Outcome[]): Conduct {
+  const lengths = sampleOf(played.flatMap(({ length }) => length ?? []))
+  const { mean: rate, count } = sampleOf(played.flatMap(({ success }) => success ?? []))
+  return { ...(lengths.count > 0 && { length: lengths.mean }), ...(count > 0 && { success: { rate, count } }) }
 }
 
 /** The verdict on a policy that was compared with nothing. */
