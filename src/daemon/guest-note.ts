@@ -8,10 +8,8 @@ const MESSAGE =
 /** The returned function stops watching. */
 export function watchGuest({ run, trusted, observing, membership }: Peer, emit: Running['emit']): () => void {
   if (!run.joined || observing || membership.hasSecret) return () => undefined
-  // A peer that trusts all is still a guest if its source peer does not, which only that peer's credential shows.
-  const isGuest = () => trusted.scope === 'none' || (run.source !== undefined && trusted.has(run.source) && !trusted.isMutual(run.source))
   const check = () => {
-    if (!isGuest()) return
+    if (!trusted.isGuestOf(run.source)) return
     release()
     emit({ event: 'note', code: 'guest', message: MESSAGE })
   }

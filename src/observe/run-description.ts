@@ -22,7 +22,8 @@ const STATES_ON_HOST: Readonly<Partial<Record<HostRow['state'], PeerDescription[
 /** The entry with the time that its peer has trained since its last report, which the clock in its heartbeats shows. */
 export function timedNow(entry: Entry): Entry {
   const { heartbeat, report } = entry
-  if (!report?.isTraining || heartbeat?.incarnation !== report.incarnation || heartbeat.state !== 'running') return entry
+  // A peer that has left trained until then, if its last report was lost.
+  if (!report?.isTraining || heartbeat?.incarnation !== report.incarnation || heartbeat.state === 'paused') return entry
   const since = Math.max(0, heartbeat.clockMs - report.clockMs) / 1_000
   const secondsLeft = report.secondsLeft && Math.max(0, report.secondsLeft - since)
   const spans = report.spans.map(([start, length], i): Span => [start, i === report.spans.length - 1 ? length + since : length])

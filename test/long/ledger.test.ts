@@ -166,3 +166,25 @@ test("peers whose clocks are an hour apart agree on the run's time", async () =>
   await pass(20)
   for (const { seconds } of [first, joiner].map(described)) assert.ok(Math.abs(seconds - 30) < 2, `${seconds}`)
 })
+
+test('a joiner that trusts all, but is not trusted, describes itself as the guest that it is', async () => {
+  const { first, join, pass } = await created('total=10000')
+  const guest = await join({ ...GUEST, flags: { trust: true } })
+  await pass(20)
+  const [own, theirs] = [first, guest].map(described)
+  assert.deepEqual(
+    theirs!.peers.map((peer) => peer.trusted),
+    [true, false],
+  )
+  assert.ok(Math.abs(theirs!.secondsLeft! / own!.secondsLeft! - 1) < 0.05, `${theirs!.secondsLeft} and ${own!.secondsLeft}`)
+})
+
+test('a peer that leaves sends its last entry', async () => {
+  const { first, join, pass } = await created()
+  const joiner = await join()
+  await pass(17)
+  await joiner.leave()
+  await pass(1)
+  const { steps, report } = first.peer.ledger.held().ledger.trusted.byPeer[joiner.network.id]!
+  assert.deepEqual([steps, report?.isTraining], [stepsOf(joiner), false])
+})

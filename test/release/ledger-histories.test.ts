@@ -1,7 +1,7 @@
-/** The seeds below 1,000 served to develop the ledger. */
+/** The seeds below 2,000 served to develop the ledger. */
 import { test } from 'node:test'
 import { checkHistories } from '../support/ledger-history.ts'
 
 test('after 500 drawn histories, all peers give the same true description', { timeout: 1_200_000 }, async (t) => {
-  t.diagnostic(await checkHistories(1_000, 500))
+  t.diagnostic(await checkHistories(2_000, 500))
 })

@@ -216,7 +216,7 @@ class History {
   #checkGain(): void {
     for (const { life } of this.#up) {
       const { steps, seconds, aloneStepsPerSecond, peers } = life!.peer.ledger.describe()
-      const known = this.#machines.filter(({ number }) => peers.some(({ id }) => id === examplePeerId(number)))
+      const known = this.#machines.filter(({ number }) => peers.some((peer) => peer.id === examplePeerId(number) && peer.steps > 0))
       const speeds = known.map(({ updateMs }) => 1 / updateMs)
       const allowed = speeds.reduce((sum, speed) => sum + speed, 0) / Math.max(...speeds)
       if (aloneStepsPerSecond !== null) this.#gainShare = Math.max(this.#gainShare, steps / seconds / aloneStepsPerSecond / allowed)

@@ -20,11 +20,12 @@ export interface RunInFolder {
 /** Without `answers`, the hosts' stored answers apply. */
 export async function describeFolder({ folder, storage, run, record }: RunInFolder, answers?: HostAnswers): Promise<RunDescription> {
   const { rows, ledgers } = answers ?? { rows: await launchedRows(storage, run), ledgers: [] }
-  const recorded = record === null ? [] : [{ ledger: ledgerOfRecord(record), heard: [] }]
+  const held = await ledgerOfFolder(folder, run, storage)
+  const recorded = record === null ? [] : [{ ledger: ledgerOfRecord(record, held.ledger), heard: [] }]
   // Only this folder says whether its own peer runs, because the hosts still hear a killed peer for some seconds.
   const isOwn = (id: string | null) => id === record?.run?.peer
   const ofHosts = ledgers.map(({ ledger, heard }) => ({ ledger, heard: heard.filter((id) => !isOwn(id)) }))
-  const description = describeRun(mergedHeld([await ledgerOfFolder(folder, run, storage), ...recorded, ...ofHosts]), rows)
+  const description = describeRun(mergedHeld([held, ...recorded, ...ofHosts]), rows)
   return {
     ...description,
     peers: description.peers.map((peer) => (isOwn(peer.id) && peer.state === 'unknown' ? { ...peer, state: 'finished' } : peer)),
@@ -37,13 +38,14 @@ export function describeReleased(live: PeerStatus): RunDescription {
   return describeRun({ ledger: ledgerOfStatus(live, live.steps, live.uptimeSeconds, true), heard }, live.launched)
 }
 
-/** What the record of a release without a ledger says about its run. A record of this version adds only its peer's last step count. */
-function ledgerOfRecord({ lastStatus, curves, seconds: uptime }: RunRecord): Ledger {
+/** The record stands in for a `stored` ledger that is missing or damaged. Otherwise it adds only its peer's last step count. */
+function ledgerOfRecord({ lastStatus, curves, seconds: uptime }: RunRecord, stored: Ledger): Ledger {
   if (lastStatus === null) return ledgerOf('trusted', {})
   const { status } = lastStatus
   const steps = Math.max(status.steps, curves.points.at(-1)?.steps ?? 0)
-  if (status.wholeRun === undefined) return ledgerOfStatus(status, steps, uptime, false)
-  return ledgerOf(status.trusts === 'none' ? 'guests' : 'trusted', { [status.peer]: { steps } })
+  const side = (['trusted', 'guests'] as const).find((one) => stored[one].byPeer[status.peer]?.report)
+  if (side === undefined || status.wholeRun === undefined) return ledgerOfStatus(status, steps, uptime, false)
+  return ledgerOf(side, { [status.peer]: { steps } })
 }
 
 function ledgerOfStatus(status: PeerStatus, steps: number, uptime: number, isLive: boolean): Ledger {

@@ -89,9 +89,9 @@ export class LedgerCopy {
 
   /** The entries of all peers, this one's included. */
   value(): Pick<Ledger, Side> {
-    const { network, trusted } = this.#context
+    const { network } = this.#context
     const sides = { trusted: this.#entries('trusted'), guests: this.#entries('guests') }
-    const own = trusted.scope === 'none' ? 'guests' : 'trusted'
+    const own = this.#isGuest ? 'guests' : 'trusted'
     return { ...sides, [own]: { ...sides[own], byPeer: { ...sides[own].byPeer, [network.id]: this.#own.entry() } } }
   }
 
@@ -130,7 +130,7 @@ export class LedgerCopy {
 
   /** Whether a guest claims more time than has passed in the run. Such an entry is left out, and the guest's heartbeats still count. */
   #isOlderThanRun({ seconds, runSeconds, report }: Entry): boolean {
-    if (this.#context.trusted.scope === 'none') return false
+    if (this.#isGuest) return false
     const { timeline } = this.#own
     const spans = [timeline.spans(), ...[...this.#byPeer.trusted.values()].map((entry) => entry.report?.spans ?? [])]
     const { seconds: now, ageSeconds } = timeline.reading()
@@ -153,8 +153,11 @@ export class LedgerCopy {
 
   /** A guest cannot check proofs of trust, so it files another peer as the trusted peers' ledger does. */
   #sideOf(id: PeerId): Side {
-    const { trusted, isGuest } = this.#context
-    return (trusted.scope === 'none' ? this.#byPeer.trusted.has(id) : !isGuest(id)) ? 'trusted' : 'guests'
+    return (this.#isGuest ? this.#byPeer.trusted.has(id) : !this.#context.isGuest(id)) ? 'trusted' : 'guests'
+  }
+
+  get #isGuest(): boolean {
+    return this.#context.trusted.isGuestOf(this.#context.run.source)
   }
 
   /** Whether the peer's heartbeats count. Those of a departed peer do not if a sum has replaced its entry. */

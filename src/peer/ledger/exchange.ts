@@ -7,7 +7,7 @@
  *
  * Any peer is believed about itself. The terms and other peers' entries are taken only from a peer that this one `#believes`.
  */
-import type { Entry, Ledger } from '../../ports/ledger.ts'
+import type { Entries, Entry, Ledger } from '../../ports/ledger.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { digestOf } from '../../util/digest.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
@@ -33,6 +33,8 @@ export class LedgerExchange {
   readonly #context: PeerContext
   readonly #parts: LedgerParts
   readonly #heartbeatMs: () => number
+  /** The entry that was gossiped last. A guest gets no later one, because it could not pass that on to trusted peers after a crash. */
+  #published: Entry | null = null
   readonly #perPeer = new KeyedGcra(limits.NEWS_RATE, MAX_AUTHORS)
   readonly #ofGuests = new Gcra(TOTAL_BEACON_RATE)
   readonly #wholeLedgers = new KeyedGcra(limits.WHOLE_LEDGER_RATE, MAX_AUTHORS)
@@ -53,7 +55,7 @@ export class LedgerExchange {
       const { digest } = this.#receive(peer, bytes) === 'accept' ? decodeNews(bytes)! : {}
       const ledger = digest === undefined ? null : this.#ledger()
       const sendsLedger = ledger !== null && digest !== this.#digest(ledger) && this.#wholeLedgers.take(peer, clock.now()) === 0
-      const shown = sendsLedger && { ledger: trusted.has(peer) ? ledger : withoutTrustedNames(ledger) }
+      const shown = sendsLedger && { ledger: trusted.has(peer) ? ledger : this.#shownToGuest(ledger) }
       return this.#news(peer, { ...shown, clock: this.#parts.own.timeline.reading() })
     })
   }
@@ -142,7 +144,9 @@ export class LedgerExchange {
     const { own, terms } = this.#parts
     const isNamed = trusted.scope !== 'invited' || (peer !== null && trusted.has(peer))
     const hasTerms = peer !== null || !run.joined || terms.value?.ended != null
-    const entry = isNamed ? own.entry() : { ...own.entry(), name: null }
+    const fresh = own.entry()
+    const entry = { ...(peer === null || trusted.has(peer) ? fresh : (this.#published ?? fresh)), name: isNamed ? fresh.name : null }
+    if (peer === null) this.#published = entry
     return encodeNews({ entry, terms: hasTerms ? terms.value : null, endsWithRun: terms.endsWithRun, ...more })
   }
 
@@ -188,10 +192,23 @@ export class LedgerExchange {
     return { terms: this.#parts.terms.value, ...this.#parts.copy.value() }
   }
 
+  /** The names of trusted peers often hold their machines' names, which guests do not get to see. */
+  #shownToGuest({ terms, trusted, guests }: Ledger): Ledger {
+    const shown = (id: PeerId, entry: Entry): Entry => {
+      const sent = id === this.#context.network.id ? (this.#published ?? entry) : entry
+      return id in trusted.byPeer ? { ...sent, name: null } : sent
+    }
+    const side = ({ byPeer, summed }: Entries) => ({
+      byPeer: Object.fromEntries(Object.entries(byPeer).map(([id, entry]) => [id, shown(id, entry)])),
+      summed,
+    })
+    return { terms, trusted: side(trusted), guests: side(guests) }
+  }
+
   /** Covers what heartbeats do not keep up to date: who is trusted, what has changed in kind, and the counts of peers that are gone. */
   #digest({ trusted, guests }: Ledger): number {
     const heard = new Set(this.#parts.copy.heard())
-    const ofEntry = (id: PeerId, { steps, seconds, heartbeat, report }: Entry) => {
+    const ofEntry = (id: PeerId, { steps, heartbeat, report }: Entry) => {
       const { incarnation = 0, isTraining = false, warnings = [], spans = [] } = report ?? {}
       const ofKind = [
         Number(id in trusted.byPeer),
@@ -200,7 +217,8 @@ export class LedgerExchange {
         ...warnings.map((warning) => warning.steps),
         ...spans.map(([start]) => start),
       ]
-      const ofCounts = heard.has(id) && isTraining ? [] : [steps, seconds, Number(heartbeat?.state === 'left')]
+      const lastSent = [report?.clockMs ?? 0, heartbeat?.clockMs ?? 0, Number(heartbeat?.state === 'left')]
+      const ofCounts = heard.has(id) && isTraining ? [] : [steps, ...(heard.has(id) ? [] : lastSent)]
       const isOnlyHeard = heard.has(id) && report === null
       return digestOf(
         Float64Array.of(...Array.from(id.slice(-8), (letter) => letter.charCodeAt(0)), ...ofKind, ...(isOnlyHeard ? [] : ofCounts)),
@@ -209,15 +227,4 @@ export class LedgerExchange {
     const ofSums = digestOf(Float64Array.of(trusted.summed.steps, guests.summed.steps))
     return Object.entries(mergedEntries(trusted, guests).byPeer).reduce((sum, [id, entry]) => (sum + ofEntry(id, entry)) >>> 0, ofSums)
   }
-}
-
-/** The names of trusted peers often hold their machines' names, which guests do not get to see. */
-function withoutTrustedNames({ terms, trusted, guests }: Ledger): Ledger {
-  const unnamed = (entries: Ledger['trusted']) => ({
-    ...entries,
-    byPeer: Object.fromEntries(
-      Object.entries(entries.byPeer).map(([id, entry]) => [id, id in trusted.byPeer ? { ...entry, name: null } : entry]),
-    ),
-  })
-  return { terms, trusted: unnamed(trusted), guests: unnamed(guests) }
 }

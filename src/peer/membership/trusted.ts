@@ -111,6 +111,11 @@ export class TrustedPeers {
     return this.has(peer) && this.#unproved.get(peer)?.trustsAll !== false
   }
 
+  /** Whether this peer is a guest. One that trusts all is still a guest if `source`, through which it joined, does not trust it. */
+  isGuestOf(source: PeerId | undefined): boolean {
+    return this.scope === 'none' || (source !== undefined && this.has(source) && !this.isMutual(source))
+  }
+
   /** Whether another peer has proved the same secret as this one's. */
   get isSecretConfirmed(): boolean {
     return this.#proved.size > 0
