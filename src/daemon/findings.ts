@@ -1,13 +1,15 @@
 /**
  * Gathers the findings that a run's summary reports beside the return: that the environment has a hidden state (is partially observable),
- * that an action is stuck at its bound, or that episodes end almost immediately.
+ * that an action is stuck at its bound, or that episodes end almost immediately. episode-findings.ts adds those that need baselines.
  */
 import { setImmediate } from 'node:timers/promises'
 import { createEngine } from '../engines/create.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import { hasHiddenState } from '../learn/hidden-state.ts'
+import type { Verdict } from '../peer/evaluating/baselines.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Findings } from '../ports/summary.ts'
+import { episodeFindings, MOSTLY_SUCCEEDS } from './episode-findings.ts'
 
 /** The test for a hidden state runs at the end of a run, or after this many steps, because a long run may be ended by a signal. */
 const EXAMINED_AT_STEPS = 100_000
@@ -44,10 +46,20 @@ export class Examiner {
     return this.#examined
   }
 
-  findings(learned: boolean | null): Findings {
-    const { signs, lengthMean } = this.#run.learner.progress()
-    const quits = signs?.lengthsDiffer === true && lengthMean !== null && lengthMean <= QUITTING_STEPS[learned ? 'learned' : 'otherwise']
-    return { hiddenState: this.#hiddenState, stuck: signs?.stuck, quits }
+  /** The findings on the policy that got `verdict`, which is null if it was not evaluated. A game has none, because it has two players. */
+  findings(verdict: Verdict | null): Findings {
+    const { learner, manifest } = this.#run
+    if (manifest.environment?.players) return {}
+    const { signs, lengthMean, successRate = 0, hints = {}, actors } = learner.progress()
+    const isShort = lengthMean !== null && lengthMean <= QUITTING_STEPS[verdict?.learned ? 'learned' : 'otherwise']
+    return {
+      hiddenState: this.#hiddenState,
+      stuck: signs?.stuck,
+      quits: signs?.lengthsDiffer === true && isShort && successRate < MOSTLY_SUCCEEDS,
+      // An episode is also truncated when its environment fails.
+      ...('truncations_vary' in hints && !actors?.restarts && { truncationsVary: true }),
+      ...(verdict && episodeFindings(verdict)),
+    }
   }
 
   async #test(): Promise<void> {

@@ -5,6 +5,7 @@
 
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { count, mean } from '../observe/format.ts'
+import { ADVICE, earlyEndText } from '../observe/next-step.ts'
 import { unfinishedText } from '../observe/summary-text.ts'
 import { LEAST_JUDGED_STEPS, SURE_EPISODES } from '../peer/evaluating/limits.ts'
 import { beats } from '../peer/evaluating/verdict.ts'
@@ -12,8 +13,10 @@ import type { Peer } from '../peer/peer.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
+import type { Findings } from '../ports/summary.ts'
 import { startOverWith } from '../settings/machines/commands.ts'
 import type { Until } from '../settings/settings.ts'
+import { episodeFindings, MOSTLY_SUCCEEDS } from './episode-findings.ts'
 import { ENDLESS_STEPS, NOT_LEARNING } from './limits.ts'
 import type { Running } from './running.ts'
 
@@ -22,6 +25,9 @@ export interface Situation {
   readonly elapsedMs: number
   /** The returns of the policy and of the baselines as text, if the policy does not beat the baselines. Otherwise null. */
   readonly unlearned: string | null
+  /** What the policy's episodes show beside those of the baselines. */
+  readonly findings?: Findings
+  readonly normalisesObservations?: boolean
   /**
    * True if the run trains one policy from scratch, and not in a game. In other runs, a return that never varies may mean that the policy
    * is already good.
@@ -47,7 +53,7 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   const spent = budgetSpent(progress, situation)
   if (episodes === 0) return withoutEpisodes(steps, spent, situation)
   if (signs === undefined || progress.updates === 0 || (spent < NOT_LEARNING.budgetShare && steps < NOT_LEARNING.mostSteps)) return null
-  const { hyperparameters, unlearned } = situation
+  const { hyperparameters, unlearned, findings = {} } = situation
   // `signs` covers only the episodes since the last start. In a resumed run its episode count is lower than the run's, and this check is
   // skipped.
   if (signs.onlyReturn !== null && situation.fromScratch && signs.episodes === episodes && episodes >= NOT_LEARNING.leastEpisodes) {
@@ -57,16 +63,23 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   }
   if (unlearned === null || steps < NOT_LEARNING.leastSteps) return null
   const flat = `After ${count(steps)} steps the policy is no better than random or constant actions (${unlearned})`
+  if (findings.endsEarly) return { code: 'not_learning', text: `${flat}. ${earlyEndText(findings.endsEarly)} Next: ${ADVICE.quitting}.` }
+  // The constant action may be the best policy. Certain actions, even at their bounds, are then right.
+  if (findings.likeConstant || (progress.successRate ?? 0) >= MOSTLY_SUCCEEDS) return null
   const learningRate = Number(Math.min(Number(hyperparameters.learningRate) / 3, NOT_LEARNING.safeLearningRate).toPrecision(1))
   if (signs.atBounds > NOT_LEARNING.atBounds) {
-    const text = `${flat}, and ${Math.round(100 * signs.atBounds)}% of the actions are at their bounds. Scale the action space to [-1, 1] and observations to about that range. If they are, the learning rate is probably too high`
+    const unscaled = [signs.hasUnscaledActions && 'the action space', !situation.normalisesObservations && 'any large observations'].filter(
+      Boolean,
+    )
+    const scaling = unscaled.length === 0 ? 'The' : `Scale ${unscaled.join(' and ')} to [-1, 1]. Otherwise the`
+    const text = `${flat}, and ${Math.round(100 * signs.atBounds)}% of the actions are at their bounds. ${scaling} learning rate is probably too high`
     return { code: 'actions_at_bounds', text, set: { learningRate } }
   }
   const { 'train/std': std, 'train/entropy_loss': loss = Number.NEGATIVE_INFINITY } = statistics
   const isCertain = std === undefined ? -loss < NOT_LEARNING.entropy : std < NOT_LEARNING.std
   // Algorithms without an entropy coefficient keep their exploration at a set level, so this advice does not apply.
   if (!isCertain || !('entropyCoefficient' in hyperparameters)) {
-    const text = `${flat}. Check that the reward depends on the actions, and that the observation shows what the policy needs. A hard task may just need more steps.`
+    const text = `${flat}. Next: ${findings.actionsMatter ? ADVICE.observation : ADVICE.reward}. A hard task may just need more steps.`
     return { code: 'not_learning', text }
   }
   const text = `${flat}, and the policy's entropy is gone, so it no longer explores. The learning rate is probably too high, or the entropy bonus too low`
@@ -110,12 +123,15 @@ export function watchLearning(
       manifest.search === undefined &&
       manifest.environment.players === undefined,
     hasTimeLimit: maxEpisodeSteps !== null,
+    normalisesObservations: manifest.wrappers.some(({ id }) => id === 'normaliseObservations'),
     environments: learner.describe().machine?.environments ?? Number(manifest.algorithm.hyperparameters.environments),
     hyperparameters: resolveHyperparameters(manifest.algorithm.id, manifest.algorithm.hyperparameters),
   }
-  const unlearned = () => {
+  const unlearned = (findings: Findings) => {
+    // Self-play does not aim to exploit the fixed opponent against which a game's returns are measured.
+    if (manifest.environment.players || !(evaluations?.latest?.learned === false || (findings.narrowWin && findings.endsEarly))) return null
     // A poor return in a separate evaluation environment is no sign that training has failed.
-    if (evaluations?.latest?.learned !== false || evaluations.inEvalEnv || evaluations.earlierBest?.learned) return null
+    if (!evaluations?.latest || evaluations.inEvalEnv || evaluations.earlierBest?.learned) return null
     const { greedy, baselines } = evaluations.latest
     // Over a few noisy episodes, a good policy often scores below a baseline by chance, so wait for clearer evidence.
     const isBeaten = beats(baselines!.random, greedy) || beats(baselines!.constant, greedy)
@@ -124,7 +140,8 @@ export function watchLearning(
     return `${own}, and they return ${mean(baselines!.random.mean)} and ${mean(baselines!.constant.mean)}`
   }
   const look = (progress: Progress) => {
-    const found = diagnose(progress, { ...situation, unlearned: unlearned(), elapsedMs: clock.now() - startMs })
+    const findings = evaluations?.latest ? episodeFindings(evaluations.latest) : {}
+    const found = diagnose(progress, { ...situation, findings, unlearned: unlearned(findings), elapsedMs: clock.now() - startMs })
     if (found === null) return
     stop()
     const { code, text, set } = found

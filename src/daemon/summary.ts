@@ -8,6 +8,7 @@ import { FLAT, RISING, TREND } from '../peer/evaluating/limits.ts'
 import { isImproving, type Measured, wasFlat } from '../peer/evaluating/trend.ts'
 import type { Judged } from '../peer/evaluations.ts'
 import type { Peer } from '../peer/peer.ts'
+import type { StatedEnvironment } from '../ports/files.ts'
 import { hasEnded } from '../ports/hosts.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { RunDescription } from '../ports/ledger.ts'
@@ -84,7 +85,8 @@ export class Summariser {
     const judged = latest !== null && latest.steps >= (reason === null ? RECENT : 1) * progress.steps ? latest : null
     const ofRun = {
       improving: this.#isImproving(judged, history, reason),
-      findings: this.examiner.findings(judged?.learned ?? null),
+      findings: this.examiner.findings(judged),
+      ...gameFigures(run.manifest.environment, progress),
       ...runFigures(wholeRun),
       ...this.#continuing(wholeRun, status.peer, reason && endOf(reason)),
       reason: reason && endOf(reason),
@@ -103,9 +105,20 @@ export class Summariser {
       const { mean = null, std = null, count: episodes = 0 } = trainingPoint(progress) ?? {}
       const why = evaluations?.obstacle ?? (isStopped ? 'the run was stopped first' : 'evaluations get only a small share of the time')
       const unknown = { randomMean: null, constantMean: null, learned: null }
+      const { successRate, successes } = progress
       return summary(
-        { source: 'training', mean, trainingMean: mean, std, episodes, ...unknown, ...ofRun },
         {
+          source: 'training',
+          mean,
+          trainingMean: mean,
+          std,
+          episodes,
+          ...(successRate !== undefined && { successRate }),
+          ...unknown,
+          ...ofRun,
+        },
+        {
+          reportedSuccess: successes && episodes - successes.unreported,
           unevaluated: this.#unevaluated ?? why,
           noReturn: this.#whyNoReturn(progress),
           outdated: history.at(-1),
@@ -118,9 +131,9 @@ export class Summariser {
       { ...figuresOf(judged, this.#trainingMeanAt(judged.steps, progress)), ...ofRun },
       { ...notesOf(judged, progress.steps), bestMean: best?.mean ?? undefined },
     )
-    return best === null
-      ? last
-      : summary({ ...best, ...ofRun, last, ...(evaluations!.hasFallen && { hasFallen: true }) }, notesOf(earlierBest!, progress.steps))
+    if (best === null) return last
+    const ofBest = { findings: this.examiner.findings(earlierBest), last, ...(evaluations!.hasFallen && { hasFallen: true as const }) }
+    return summary({ ...best, ...ofRun, ...ofBest }, notesOf(earlierBest!, progress.steps))
   }
 
   #continuing({ peers }: RunDescription, self: string, end: string | null): Pick<RunSummary, 'continuingPeers'> {
@@ -163,13 +176,14 @@ export class Summariser {
 
 function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFigures, 'improving' | 'steps' | 'reason'> {
   const { baselines, learned, needsSampling, version } = judged
-  const { mean, std, count, cut } = needsSampling ? judged.sampled! : judged.greedy
+  const { mean, std, count, cut, success } = needsSampling ? judged.sampled! : judged.greedy
   return {
     source: 'evaluation',
     trainingMean,
     mean: count === 0 ? null : mean,
     std: count === 0 ? null : std,
     episodes: count,
+    ...(success && { successRate: success.rate }),
     cutEpisodes: cut,
     sampled: needsSampling,
     version,
@@ -179,9 +193,19 @@ function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFig
   }
 }
 
+function gameFigures(
+  { players, opponent = 'random' }: StatedEnvironment,
+  { statistics }: Progress,
+): Pick<RunSummary, 'opponent' | 'exploitability'> {
+  if (!players) return {}
+  const exploitability = statistics['game/exploitability']
+  return { opponent, ...(Number.isFinite(exploitability) && { exploitability }) }
+}
+
 function notesOf({ baselines, greedy, sampled, needsSampling, steps }: Judged, presentSteps: number): ResultNotes {
   return {
     bound: (needsSampling ? sampled! : greedy).bound,
+    reportedSuccess: (needsSampling ? sampled! : greedy).success?.count,
     constants: baselines?.hasAllConstants ? undefined : baselines?.constants,
     sampling: sampled?.count ? { greedy: greedy.count <= greedy.cut ? null : greedy.mean, sampled: sampled.mean } : undefined,
     earlierSteps: steps < presentSteps ? steps : undefined,

@@ -1,20 +1,47 @@
 /** The advice at the end of a summary, and the findings that it rests on. */
-import type { RunSummary } from '../ports/summary.ts'
-import { assignment } from '../util/advice.ts'
+import type { Findings, RunSummary } from '../ports/summary.ts'
+import { assignment, byCaller } from '../util/advice.ts'
+import { count, percent, plural } from './format.ts'
 
 type Figures = Omit<RunSummary, 'lines'>
 
 /** The units of the recurrent layer that is advised. */
 const MEMORY_UNITS = 64
 
+/** The most pieces of advice in a summary. A longer list hides the most probable cause. */
+const MOST_PIECES = 2
+
+/** What a summary can advise. Each text is a clause that can follow "Next: " and "Otherwise ". */
+export const ADVICE = {
+  truncation: 'report a failure as terminated, and only a time limit as truncated',
+  quitting: 'if these early ends are failures, quitting pays: make ending an episode cost more than continuing it, or reward each step',
+  invalid: 'check that ending an episode costs more than continuing it, and mask the actions that are invalid',
+  misleading: 'check the sign of the reward, and that success pays more than anything that the policy can collect without it',
+  exploring: 'help the policy to its first success, with demonstrations, a curriculum, or a reward that pays for progress',
+  unrewarded: 'check that the reward is ever paid; if it is rare, give demonstrations, a curriculum, or a reward that pays for progress',
+  stuck: "if that bound is not the best action, narrow the action's range to what is useful, and check the reward",
+  constant: 'unless one action is always best, check that the observation shows when to choose another, and that the reward pays for that',
+  generalising: 'if the training return is good, the policy does not generalise, so train on more varied data',
+  observation: 'check that the observation shows what the policy needs',
+  reward: 'check that the reward depends on the actions, and that the observation shows what the policy needs',
+  longer: 'train for longer',
+} as const
+
 /** One sentence for each problem that training has noticed. Each sentence begins with a space. */
-export function findingsText({ findings: { hiddenState, stuck, quits } = {} }: Figures): string {
+export function findingsText({ findings = {} }: Figures): string {
+  const { hiddenState, stuck, quits, endsEarly, randomSuccessRate } = findings
   const sentences = [
-    stuck && ` The policy keeps action ${stuck.action} at its ${stuck.bound} bound.`,
-    quits && ' The policy ends its episodes at once.',
-    hiddenState && ' Earlier observations predict what the present one does not.',
+    stuck && !endsEarly && ` The policy keeps action ${stuck.action} at its ${stuck.bound} bound.`,
+    endsEarly ? ` ${earlyEndText(endsEarly)}` : quits && ' The policy ends its episodes at once.',
+    randomSuccessRate !== undefined && ` Random actions succeed more often (${percent(randomSuccessRate)}), but earn no more.`,
+    hiddenState && !endsEarly && ' Earlier observations predict what the present one does not.',
   ]
   return sentences.filter(Boolean).join('')
+}
+
+export function earlyEndText({ length, randomLength }: NonNullable<Findings['endsEarly']>): string {
+  const [own, random] = [plural(Math.round(length), 'step'), count(Math.round(randomLength))]
+  return `Steps cost reward, and the policy ends its episodes after ${own}, where random actions last ${random}.`
 }
 
 /**
@@ -22,25 +49,55 @@ export function findingsText({ findings: { hiddenState, stuck, quits } = {} }: F
  * be better than chance. `wasSolved` is true if the run reached its threshold and then continued training.
  */
 export function nextStep(figures: Figures, taking: string, wasSolved = false): string {
-  const { mean, learned, improving, reason, randomMean, findings = {} } = figures
+  const { mean, learned, improving, reason, randomMean, successRate, opponent } = figures
+  const hasReachedGoal = reason === 'solved' || reason === 'success'
   if (reason === 'failed') return 'follow the advice of the error, or fix its cause and resume the run.'
-  if (wasSolved && learned === null) return taking
+  if (successRate !== 0 && ((wasSolved && learned === null) || (mean !== null && hasReachedGoal && learned !== false))) return taking
   if (mean === null) return 'train for longer. If the episodes never end, give them a time limit.'
-  if ((reason === 'solved' || reason === 'success') && learned !== false) return taking
-  const memory = `a new run with a recurrent layer (${assignment('memory', MEMORY_UNITS)})`
-  if (findings.hiddenState) return `try ${memory}${improving || !learned ? ', or train for longer' : ''}.`
-  if (learned === false) return `${remedy(figures)} Also try more steps${findings.hiddenState === false ? `, or ${memory}` : ''}.`
-  if (improving) return 'train for longer.'
+  if (opponent !== undefined && !learned) return gameAdvice(figures)
+  const pieces = remedies(figures).slice(0, MOST_PIECES)
+  if (pieces.length > 0) return `${pieces.join('. Otherwise ')}.`
+  if (improving) return `${ADVICE.longer}.`
   if (learned) return taking
   if (randomMean !== null) return 'train for longer, which also leaves time for more episodes.'
   return 'compare the return with that of random actions or a rule, because the policy may be no better.'
 }
 
-/** The advice for a policy that does not beat random or constant actions. */
-function remedy({ inEvalEnv, findings: { quits, stuck } = {} }: Figures): string {
-  if (quits) return 'check that ending an episode costs more than continuing it, and mask the actions that are invalid.'
-  if (stuck) return "if that bound is not the best action, narrow the action's range to what is useful, and check the reward."
-  if (inEvalEnv)
-    return 'if the training return is good, the policy does not generalise, so train on more varied data; otherwise check the reward.'
-  return 'check that the reward depends on the actions, and that the observation shows what the policy needs.'
+/** Self-play does not aim to exploit a fixed opponent, so a return against one is no evidence of a fault in the game. */
+function gameAdvice({ exploitability }: Figures): string {
+  if (exploitability !== undefined) return 'judge the policy by its exploitability, and train for longer while that falls.'
+  const how = byCaller({
+    shell: 'grapevine eval --opponent',
+    python: 'policy.evaluate(opponent=...)',
+    typescript: 'policy.evaluate({ opponent })',
+  })
+  return `play the policy against an earlier one (${how}), and train for longer while it wins.`
+}
+
+/** The advice for which the run has given evidence, the most probable cause first. Empty if nothing is known to be wrong. */
+function remedies(figures: Figures): string[] {
+  const { learned, improving, successRate, inEvalEnv, findings = {} } = figures
+  const { hiddenState, stuck, quits, endsEarly, truncationsVary, randomSuccessRate, likeConstant, actionsMatter } = findings
+  const isUnlearned = learned === false || findings.narrowWin === true
+  const neverSucceeds = successRate === 0
+  const isMisled = randomSuccessRate !== undefined
+  const isUnrewarded = isUnlearned && figures.std === 0 && figures.mean === figures.randomMean && figures.mean === figures.constantMean
+  const causes = [
+    truncationsVary && (isUnlearned || neverSucceeds || endsEarly) && ADVICE.truncation,
+    endsEarly ? ADVICE.quitting : quits && isUnlearned && ADVICE.invalid,
+    isMisled && ADVICE.misleading,
+    neverSucceeds ? ADVICE.exploring : isUnrewarded && ADVICE.unrewarded,
+    // The test for a hidden state has seen only the few steps of the failing episodes.
+    hiddenState && !endsEarly && `try a new run with a recurrent layer (${assignment('memory', MEMORY_UNITS)})`,
+    neverSucceeds && learned && !improving && !isMisled && !endsEarly && ADVICE.misleading,
+  ].filter((piece) => typeof piece === 'string')
+  if (causes.length === 0 && isUnlearned) {
+    if (stuck) causes.push(ADVICE.stuck)
+    else if (inEvalEnv) causes.push(ADVICE.generalising, 'check the reward')
+    else if (likeConstant) causes.push(ADVICE.constant)
+    else causes.push(actionsMatter ? ADVICE.observation : ADVICE.reward)
+  }
+  // More steps do not help a policy that the reward leads astray.
+  const mayNeedSteps = causes.length > 0 && !endsEarly && !isMisled && (improving || !learned)
+  return mayNeedSteps ? [...causes, ADVICE.longer] : causes
 }

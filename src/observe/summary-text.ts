@@ -3,7 +3,7 @@ import type { Bound } from '../ports/info.ts'
 import type { RunSummary } from '../ports/summary.ts'
 import { assignment, byCaller } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
-import { bounded, count, duration, mean, plural } from './format.ts'
+import { bounded, count, duration, mean, percent, plural } from './format.ts'
 import { findingsText, nextStep } from './next-step.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
@@ -20,6 +20,8 @@ export interface ResultNotes {
   readonly judging?: string | undefined
   /** True if the evaluation's episodes were not drawn from its seeds. */
   readonly ignoresSeed?: boolean | undefined
+  /** The number of episodes that reported `is_success`. */
+  readonly reportedSuccess?: number | undefined
   /** Set if the mean is a bound, because episodes were cut short. */
   readonly bound?: Bound | undefined
   /** The number of constant actions that were tried as a baseline. Absent if every possible constant action was tried. */
@@ -93,6 +95,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   const keeping = byCaller({ shell: '--of best', python: 'keep="best"', typescript: 'keep: "best"' })
   const sentences = [
     verdictText(figures, notes),
+    figures.exploitability !== undefined && `Its exploitability is ${mean(figures.exploitability)}, where 0 is an equilibrium.`,
     figures.inEvalEnv && figures.source === 'evaluation' && evalEnvText(figures),
     cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(episodes || cutEpisodes, 'episode')} short${counted}.`,
     sampling !== undefined && samplingText(sampling),
@@ -105,18 +108,38 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   return sentences.filter(Boolean).join(' ')
 }
 
-function verdictText(figures: SummaryFigures, { unevaluated, constants, ignoresSeed, noReturn, bound }: ResultNotes): string {
-  const { source, std, episodes, randomMean, constantMean, learned, sampled } = figures
+function verdictText(figures: SummaryFigures, notes: ResultNotes): string {
+  const { source, std, episodes, randomMean, constantMean, sampled } = figures
+  const { unevaluated, constants, ignoresSeed, noReturn, bound } = notes
   if (figures.mean === null && randomMean === null) return noReturn ?? 'No episode has ended, so the return is unknown.'
   const error = episodes > 1 && std !== null && !ignoresSeed ? ` ± ${mean(std / Math.sqrt(episodes))} (standard error)` : ''
   const result = `${bounded(figures.mean, bound)}${error} over ${plural(episodes, 'episode')}`
-  if (source === 'training') return `The training return is ${result}. The policy was not evaluated, because ${unevaluated}.`
-  if (randomMean === null) return `With greedy actions the policy returns ${result}. No baseline was measured.`
-  const own = figures.mean === null ? 'its return is not known' : `${sampled ? 'with sampled actions ' : ''}it returns ${result}`
+  const rate = successText(figures, notes)
+  if (source === 'training') {
+    const opening = rate ? `The success rate in training is ${rate}, and the return` : 'The training return'
+    return `${opening} is ${result}. The policy was not evaluated, because ${unevaluated}.`
+  }
+  if (randomMean === null)
+    return `With greedy actions the policy ${rate && `has a success rate of ${rate}, and `}returns ${result}. No baseline was measured.`
+  const returns = figures.mean === null ? 'its return is not known' : `it returns ${result}`
+  const own = `${sampled && figures.mean !== null ? 'with sampled actions ' : ''}${rate && `its success rate is ${rate}, `}${returns}`
   const constant = constants === undefined ? 'the best constant action' : `the best of ${plural(constants, 'constant action')}`
-  const verdict = learned ? 'The policy has learned' : 'The policy does not beat the baselines beyond noise'
-  const open = 'Too few episodes have ended to know whether the policy has learned'
-  return `${learned === null ? open : verdict}: ${own}, random actions return ${mean(randomMean)}, and ${constant} ${mean(constantMean)}.`
+  return `${headline(figures)}: ${own}, random actions return ${mean(randomMean)}, and ${constant} ${mean(constantMean)}.`
+}
+
+/** The success rate, or the empty string if the environment reports none. */
+function successText({ successRate, episodes }: SummaryFigures, { reportedSuccess = episodes }: ResultNotes): string {
+  if (successRate === undefined) return ''
+  return `${percent(successRate)}${reportedSuccess < episodes ? ` (of the ${plural(reportedSuccess, 'episode')} with is_success)` : ''}`
+}
+
+function headline({ learned, successRate, opponent, findings }: SummaryFigures): string {
+  if (successRate === 0) return 'The policy never succeeds'
+  if (opponent !== undefined && !learned) return `The policy has played against the opponent "${opponent}"`
+  if (learned === null) return 'Too few episodes have ended to know whether the policy has learned'
+  if (findings?.narrowWin) return 'The policy beats the baselines by too little to matter'
+  if (learned && findings?.randomSuccessRate !== undefined) return 'The policy earns more than the baselines, but succeeds less often'
+  return learned ? 'The policy has learned' : 'The policy does not beat the baselines beyond noise'
 }
 
 /**

@@ -106,6 +106,8 @@ export interface LearningSigns {
   /** The first continuous action that is nearly always at the same bound. */
   readonly stuck?: Findings['stuck']
   readonly lengthsDiffer?: boolean
+  /** True if the policy's continuous actions are known to have other bounds than [-1, 1]. */
+  readonly hasUnscaledActions?: boolean
 }
 
 /** T consecutive steps of B `environments`, as the policy saw them. Step t of environment b is row t * B + b. */

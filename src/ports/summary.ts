@@ -8,6 +8,12 @@ export interface RunSummary {
   readonly mean: number | null
   readonly std: number | null
   readonly episodes: number
+  /** The mean of `is_success` over those of the same episodes that reported it. Absent if none did. */
+  readonly successRate?: number | undefined
+  /** In a game, the fixed opponent against which all returns were measured. */
+  readonly opponent?: string | undefined
+  /** In a game that can measure it, what a best response wins against the last policy. It is 0 at an equilibrium. */
+  readonly exploitability?: number | undefined
   /** The mean return of the last training episodes at the time when the policy was saved. Null if unknown; absent in earlier releases. */
   readonly trainingMean?: number | null | undefined
   /** True if evaluations play the environment of `--eval-env`. */
@@ -59,6 +65,18 @@ export interface Findings {
   readonly stuck?: { readonly action: number; readonly bound: 'lower' | 'upper' } | undefined
   /** True if the policy ends its episodes at once, although they can last longer. */
   readonly quits?: boolean | undefined
+  /** The mean episode lengths of the policy and of random actions, if steps cost reward and the policy seems to avoid them by failing. */
+  readonly endsEarly?: { readonly length: number; readonly randomLength: number } | undefined
+  /** True if `learned` is true, but the lead over the best baseline is too small to matter. */
+  readonly narrowWin?: boolean | undefined
+  /** True if a constant action beats random actions, and the policy does about as well as that action. */
+  readonly likeConstant?: boolean | undefined
+  /** True if the baselines' returns differ, which shows that the reward depends on the actions. */
+  readonly actionsMatter?: boolean | undefined
+  /** The success rate of random actions, if they succeed clearly more often than the policy although they earn no more. */
+  readonly randomSuccessRate?: number | undefined
+  /** True if episodes are truncated at varying steps, as when a failure is reported as a truncation. */
+  readonly truncationsVary?: boolean | undefined
 }
 
 /** What one trusted peer has contributed to a run, whether it is running or has finished. */

@@ -32,8 +32,15 @@ const flag = z.nullable(z.boolean())
 
 const stuck = z.object({ action: z.number(), bound: z.enum(['lower', 'upper']) })
 
+const findings = z.object({
+  ...{ hiddenState: z.boolean(), stuck, quits: z.boolean(), endsEarly: z.object({ length: z.number(), randomLength: z.number() }) },
+  ...{ narrowWin: z.boolean(), likeConstant: z.boolean(), actionsMatter: z.boolean() },
+  ...{ randomSuccessRate: z.number(), truncationsVary: z.boolean() },
+})
+
 const summaryFields = {
-  findings: z.optional(z.partial(z.object({ hiddenState: z.boolean(), stuck, quits: z.boolean() }))),
+  findings: z.optional(z.partial(findings)),
+  ...{ successRate: z.optional(z.number()), opponent: z.optional(z.string()), exploitability: z.optional(z.number()) },
   ...{ source: z.enum(['evaluation', 'training']), mean: number, std: number, episodes: z.number(), steps: z.number(), reason: text },
   ...{ randomMean: number, constantMean: number, learned: flag, improving: flag, lines: z.array(z.string()) },
   ...{ trainingMean: z.optional(number), inEvalEnv: z.optional(z.boolean()), peerSteps: z.optional(z.array(z.number())) },

@@ -54,12 +54,12 @@ test('a run that was solved and then stopped is not doubted, unless an evaluatio
   assert.match(nextStep({ ...stopped, learned: false }, 'save it.', true), /^check that the reward/)
 })
 
-test('only a policy that has learned is told to save itself, and memory is named only where the run can have it', () => {
+test('only a policy that has learned is told to save itself, and memory is named only with evidence', () => {
   const next = (more: object) => nextStep({ ...summaryAfter(risesUntil(0.2), constant), ...more }, 'save it.')
   assert.equal(next({ learned: true }), 'save it.')
   assert.equal(next({ learned: true, findings: { hiddenState: true } }), 'try a new run with a recurrent layer (--set memory=64).')
-  for (const reason of ['steps', 'solved', 'stopped']) assert.match(next({ learned: false, reason }), /^check that the reward.*memory=64/)
-  assert.doesNotMatch(next({ learned: false, findings: {} }), /memory/)
+  for (const reason of ['steps', 'solved', 'stopped']) assert.match(next({ learned: false, reason }), /^check that the reward/)
+  assert.doesNotMatch(next({ learned: false, findings: { hiddenState: false } }), /memory/)
 })
 
 test('a summary names an action that stays at one bound, and episodes that end at once', () => {

@@ -101,6 +101,8 @@ class Summaries(unittest.TestCase):
         summary = policy.summary
         self.assertEqual((levels, summary.learned, summary.reason, summary.source), ([1, 2], False, "steps", "evaluation"))
         self.assertAlmostEqual(summary.random_mean, 10, delta=1.5)
+        self.assertEqual(summary.success_rate, 1)  # Evaluations play the first level.
+        self.assertRegex(summary.text, "^[^.]*its success rate is 100%")
         self.assertEqual(len([text for text in warnings if "no better than random or constant actions" in text]), 1)
 
     def test_learning_within_the_first_long_episodes_is_no_false_alarm(self):

@@ -35,6 +35,7 @@ export class Signs {
   #first: EpisodeSigns['first'] = null
   #returnsDiffer = false
   #lengthsDiffer = false
+  #hasUnscaledActions = false
 
   noteEpisode(episodeReturn: number, length: number): void {
     this.#episodes++
@@ -66,6 +67,7 @@ export class Signs {
   noteActions(actions: ArrayLike<number>, space: Space): void {
     if (space.kind !== 'box') return
     const { low, high } = space
+    this.#hasUnscaledActions = low.some((bound, k) => bound !== -1 || high[k] !== 1)
     // The stride is an odd number of rows, so that it does not always hit the same environment if their number is a power of two.
     const stride = low.length * (Math.ceil(actions.length / low.length / SAMPLED_ROWS) | 1)
     for (let at = 0; at < actions.length; at += stride) {
@@ -91,6 +93,7 @@ export class Signs {
       onlyReturn: same === 0 || !lengthsDiffer ? same : null,
       atBounds: this.atBounds,
       stuck,
+      hasUnscaledActions: this.#hasUnscaledActions,
       lengthsDiffer,
     }
   }

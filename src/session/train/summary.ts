@@ -1,6 +1,6 @@
 /** Finds the summary of the policy that `train` returns, which need not be the policy that the daemon's summary describes. */
 import type { Chosen } from '../../daemon/results/run-policy.ts'
-import { count } from '../../observe/format.ts'
+import { count, percent } from '../../observe/format.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
 
@@ -20,8 +20,21 @@ export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps'>, c
   const { count: episodes = 0, cut: cutEpisodes = 0 } = score ?? {}
   const [mean, std] = episodes > 0 ? [score!.mean, score!.std] : [null, null]
   const shown = mean?.toLocaleString('en-US', { minimumFractionDigits: 2, maximumFractionDigits: 2 })
-  const result = mean === null ? 'Its return is not known' : `With greedy actions it returns ${shown} over ${count(episodes)} episodes`
+  const success = score?.success && { successRate: score.success.rate }
+  const rate = success ? `its success rate is ${percent(success.successRate)}, and ` : ''
+  const result =
+    mean === null ? 'Its return is not known' : `With greedy actions ${rate}it returns ${shown} over ${count(episodes)} episodes`
   const line = `This is the policy from step ${count(facts.steps)}. ${result}, and it was not compared with the baselines.`
   const unknown = { randomMean: null, constantMean: null, learned: null }
-  return { source: 'evaluation', mean, std, episodes, cutEpisodes, ...ofRun, ...unknown, lines: [line, ...run.lines.slice(1, 2)] }
+  return {
+    source: 'evaluation',
+    mean,
+    std,
+    episodes,
+    cutEpisodes,
+    ...success,
+    ...ofRun,
+    ...unknown,
+    lines: [line, ...run.lines.slice(1, 2)],
+  }
 }

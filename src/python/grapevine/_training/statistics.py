@@ -104,6 +104,8 @@ class Summary:
     seconds: float | None = None
     #: The speed of the fastest peer alone. None with one peer, or if no speed alone was measured.
     alone_steps_per_second: float | None = None
+    #: The mean of `is_success` over those of the episodes that reported it. None if none did.
+    success_rate: float | None = None
 
     def __str__(self) -> str:
         return self.text
@@ -114,6 +116,7 @@ def summary_of(said: Mapping[str, Any]) -> Summary:
     mean, std, random, constant = (None if said[name] is None else float(said[name]) for name in ("mean", "std", "randomMean", "constantMean"))
     same = {name: said[name] for name in ("learned", "improving", "steps", "reason", "episodes", "source")}
     same["training_mean"] = None if said.get("trainingMean") is None else float(said["trainingMean"])
+    same["success_rate"] = None if said.get("successRate") is None else float(said["successRate"])
     same["peer_steps"] = tuple(said.get("peerSteps", ()))
     same.update(seconds=said.get("seconds"), alone_steps_per_second=said.get("aloneStepsPerSecond"))
     return Summary(mean, std, random, constant, text="\n".join(said["lines"]), sampled=said.get("sampled", False), cut_episodes=said.get("cutEpisodes", 0), **same)
