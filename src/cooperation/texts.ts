@@ -44,7 +44,7 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
     untrusted: 'only trusted peers share gradients or transitions, and no other peer has mutual trust with this one',
     late_rollouts: "too few of the other peers' transitions arrive in time",
     observing: 'this peer only observes',
-    none_ready: 'no other is ready for that yet',
+    none_ready: 'no other peer can average gradients with this one yet',
     no_gradients: `${algorithm} cannot average gradients in a group`,
     group_off: `gradient averaging is turned off (${assignment('averageGradients', false)})`,
     own_pace: 'your program steps the agents at its own pace',

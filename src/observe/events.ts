@@ -195,6 +195,8 @@ export interface PeerStatus extends InfoMetrics {
   readonly steps: number
   readonly updates: number
   readonly stepsPerSecond: number | null
+  /** The mean speed since it last changed markedly, over about half a minute at most. Absent from the status of older daemons. */
+  readonly steadyStepsPerSecond?: number | null | undefined
   readonly returnMean: number | null
   /** Set if `returnMean` includes episodes that may never end. */
   readonly returnBound?: Bound

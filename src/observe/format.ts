@@ -46,6 +46,14 @@ export function distance(value: number | null): string {
   return value === 0 ? '0' : value >= 0.001 ? Number(value.toPrecision(2)).toString() : value.toExponential(1)
 }
 
+/** The steps per second to print for a peer. An older daemon reports no steady speed. */
+export function shownSpeed(peer: {
+  readonly stepsPerSecond: number | null
+  readonly steadyStepsPerSecond?: number | null | undefined
+}): number | null {
+  return peer.steadyStepsPerSecond ?? peer.stepsPerSecond
+}
+
 /** 4.13 -> "4.1 s", 125 -> "2 min 5 s", 11520 -> "3 h 12 min" */
 export function duration(seconds: number): string {
   if (seconds < 59.95) return `${seconds.toFixed(1)} s`

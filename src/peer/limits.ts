@@ -15,6 +15,15 @@ export const OBSERVE_REST = 10
 /** Milliseconds between `stats` events. */
 export const STATS_PERIOD_MS = 2_000
 
+/** The time over which a steady speed is averaged, in milliseconds. With a batch of steps each second, one batch more or less is 3 %. */
+export const STEADY_SPEED_MS = 30_000
+
+/**
+ * A speed that differs from the mean by more than this factor has changed, and the mean starts again. Batches alone cause a factor of up to
+ * 2, because an interval may hold one batch or two.
+ */
+export const STEADY_SPEED_FACTOR = 2.2
+
 /**
  * Milliseconds that a peer's loops get to finish when it stops. They finish immediately unless one is waiting for the learner, and the
  * whole shutdown has 1.5 s.

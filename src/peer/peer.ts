@@ -80,7 +80,7 @@ export class Peer {
     const context = contextOf(run, ports, options, this.#stopping.signal)
     this.#context = context
     const measured = () => ({
-      stepsPerSecond: this.stats.stepsPerSecond,
+      stepsPerSecond: this.stats.steadyStepsPerSecond,
       successRate: infoMetrics(run.learner.progress()).successRate ?? null,
       aloneStepsPerSecond: this.gain.ownAlone,
       fastestStepsPerSecond: this.gain.meanAlone,

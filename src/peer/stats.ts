@@ -5,6 +5,7 @@ import type { GainMeter } from './gain.ts'
 import { STATS_PERIOD_MS } from './limits.ts'
 import type { PeerContext } from './membership/context.ts'
 import { roundedRate, swarmSpeed } from './membership/totals.ts'
+import { type Interval, steadyIntervals, steadySpeed } from './steady-speed.ts'
 
 interface StatsOptions extends PeerContext {
   /** The number of other live peers that train and average. */
@@ -22,6 +23,9 @@ export class Stats {
   #last: { readonly atMs: number; readonly steps: number; readonly made: number; readonly tookMs: number } | null = null
   /** The rate of the most recent steps. Null until there have been two events. */
   stepsPerSecond: number | null = null
+  /** The rate that is shown to people, which does not jump with each batch of steps. */
+  steadyStepsPerSecond: number | null = null
+  #intervals: readonly Interval[] = []
 
   constructor(options: StatsOptions) {
     this.#options = options
@@ -84,6 +88,10 @@ export class Stats {
     const earlier = isBrief ? last : { made: 0, tookMs: 0 }
     const { made, tookMs } = steps === last.steps ? last : { made: earlier.made + steps - last.steps, tookMs: earlier.tookMs + sinceMs }
     this.stepsPerSecond = roundedRate((made / Math.max(tookMs, sinceMs)) * 1_000)
-    if (steps !== last.steps) this.#last = { atMs, steps, made, tookMs }
+    if (steps !== last.steps) {
+      this.#last = { atMs, steps, made, tookMs }
+      if (!isBrief) this.#intervals = steadyIntervals(this.#intervals, { made, tookMs })
+    }
+    this.steadyStepsPerSecond = roundedRate(steadySpeed(this.#intervals, steps === last.steps ? sinceMs : 0) ?? this.stepsPerSecond)
   }
 }

@@ -75,6 +75,7 @@ export function peerStatus(
     steps: progress.steps,
     updates: progress.updates,
     stepsPerSecond: peer.stats.stepsPerSecond,
+    steadyStepsPerSecond: peer.stats.steadyStepsPerSecond,
     returnMean: progress.returnMean,
     ...(progress.returnBound && { returnBound: progress.returnBound }),
     ...infoMetrics(progress),

@@ -21,6 +21,12 @@ export const LIVE_ROWS = 20
 /** The interval between progress lines when the output is not a terminal, in milliseconds. */
 export const PLAIN_PERIOD_MS = 5_000
 
+/**
+ * How often to look for the first return when the output is not a terminal, in milliseconds. The first return is printed without waiting
+ * for PLAIN_PERIOD_MS, because it shows that training works.
+ */
+export const FIRST_RETURN_POLL_MS = 1_000
+
 /** The width in characters of the small return curve in the progress line. The line of a CartPole run then still fits 80 columns. */
 export const SPARKLINE_WIDTH = 16
 

@@ -14,7 +14,7 @@ import type { HostRow } from '../ports/hosts.ts'
 import type { Look } from '../util/control-characters.ts'
 import { logTime } from '../util/log-time.ts'
 import { colourOn, type Io } from './io.ts'
-import { LIVE_PERIOD_MS, LIVE_ROWS, NAME_WAIT_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
+import { FIRST_RETURN_POLL_MS, LIVE_PERIOD_MS, LIVE_ROWS, NAME_WAIT_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
 import { withProgram } from './program-words.ts'
 
 export interface Presenter {
@@ -71,6 +71,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
   let cancel = () => {}
   let last: LiveStatus | null = null
   let shownSteps = 0
+  let hasShownReturn = false
   /** The peers' states in the last printed table. Without a terminal, the table is printed again only when they change. */
   let shownStates = ''
 
@@ -130,12 +131,21 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
         shownStates = states
         io.out.write(`${plainLine(progress)}\n`)
         shownSteps = progress.steps
+        hasShownReturn ||= progress.returnMean !== null
       }
     }
     showProgressLater()
   }
   const showProgressLater = () => {
-    cancel = clock.after(io.out.isTerminal ? LIVE_PERIOD_MS : PLAIN_PERIOD_MS, showProgress)
+    if (io.out.isTerminal || hasShownReturn) cancel = clock.after(io.out.isTerminal ? LIVE_PERIOD_MS : PLAIN_PERIOD_MS, showProgress)
+    else awaitReturn(PLAIN_PERIOD_MS)
+  }
+  /** Shows the progress as soon as there is a return, and after `leftMs` at the latest. */
+  const awaitReturn = (leftMs: number) => {
+    cancel = clock.after(FIRST_RETURN_POLL_MS, () => {
+      if (leftMs <= FIRST_RETURN_POLL_MS || options.status()?.returnMean != null) showProgress()
+      else awaitReturn(leftMs - FIRST_RETURN_POLL_MS)
+    })
   }
   const greet = () => {
     const status = options.status()
@@ -175,7 +185,7 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
           else if (!options.quiet && (event.state !== 'copying' || io.out.isTerminal)) print(`${eventLine(event)}\n`)
           break
         case 'stats':
-          last = event
+          if (!io.out.isTerminal && !options.quiet) last = { ...event, steadyStepsPerSecond: options.status()?.steadyStepsPerSecond }
           break
         case 'listening':
           if (!options.quiet) greet()

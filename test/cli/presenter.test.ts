@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { LIVE_PERIOD_MS, NAME_WAIT_MS, PLAIN_PERIOD_MS } from '../../src/session/limits.ts'
+import { FIRST_RETURN_POLL_MS, LIVE_PERIOD_MS, NAME_WAIT_MS, PLAIN_PERIOD_MS } from '../../src/session/limits.ts'
 import { jsonPresenter, type TextOptions, textPresenter } from '../../src/session/presenter.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { type FakeIo, fakeIo, listening, status } from './fake.ts'
@@ -79,13 +79,26 @@ test('colours on a terminal unless NO_COLOR asks for none', () => {
   assert.equal(plain.written.out, `${text}\n`)
 })
 
-test('off a terminal a plain line every five seconds and no escape sequences', async () => {
+test('off a terminal the first return at once, then a plain line every five seconds, and no escape sequences', async () => {
   const { clock, presenter, fresh } = watch(fakeIo())
   presenter.event(listening)
   presenter.event({ event: 'warning', code: 'x', message: 'watch out' })
   await clock.run(2 * PLAIN_PERIOD_MS)
   const line = '12,000 steps (6,000/s), 100 episodes, mean return 42.0, 1 other peer\n'
   assert.equal(fresh(), `hello\nwarning: watch out\n${line}${line}`)
+})
+
+test('off a terminal the first return does not wait for the next line, and the speed is the steady one', async () => {
+  let returnMean: number | null = null
+  const { clock, presenter, fresh } = watch(fakeIo(), { status: () => ({ ...status, returnMean, steadyStepsPerSecond: 5_900 }) })
+  presenter.event(listening)
+  await clock.run(PLAIN_PERIOD_MS + 1)
+  assert.equal(fresh(), 'hello\n12,000 steps (5,900/s), 100 episodes, mean return -, 1 other peer\n')
+  returnMean = 7
+  await clock.run(FIRST_RETURN_POLL_MS)
+  assert.equal(fresh(), '12,000 steps (5,900/s), 100 episodes, mean return 7.00, 1 other peer\n')
+  await clock.run(PLAIN_PERIOD_MS - 2)
+  assert.equal(fresh(), '')
 })
 
 test('quiet: solved, warnings and errors', async () => {

@@ -78,16 +78,16 @@ test('what a person sees of a status', () => {
     'training     CartPole-v1 with a2c (tfjs wasm)',
     'progress     143,000 steps, 35,214/s, 3,575 updates, 1,200 episodes',
     'mean return  476.2 over the last 100 episodes',
-    'averaging    broadcast, consensus distance 0.0031',
+    "averaging    broadcast; the peers' weights differ by 0.31%",
     'peer         12D3KooWself',
     'addresses    /ip4/127.0.0.1/tcp/4001/p2p/12D3KooWself',
     '             /ip4/10.0.0.2/tcp/4001/p2p/12D3KooWself',
     'up           3 min 4 s',
     'others       1 alive of 2 known',
     '',
-    'PEER         STATE     STEPS  RETURN  MIXES  REFUSED  TRUST       BECAUSE OF',
-    '12D3KooWone  alive   140,000   470.2     45        0  1.00',
-    '12D3KooWtwo  silent        -       -      0        3  0.13 muted  not_finite 3',
+    'PEER         STATE     STEPS  RETURN  MIXES  REFUSED  CONDUCT           BECAUSE OF',
+    '12D3KooWone  alive   140,000   470.2     45        0  good',
+    '12D3KooWtwo  silent        -       -      0        3  score 0.13 muted  not_finite 3',
   ])
   assert.equal(statusText({ ...status, peers: [] }).at(-1), 'others       0 alive of 0 known')
 })

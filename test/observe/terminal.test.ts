@@ -46,7 +46,10 @@ test('the greeting on loopback says how others could reach it and ends with the 
 
 test('a peer that listens on every interface says so, whatever it announces, and where a joiner finds its files', () => {
   const lines = greeting({ ...facts, addresses: [HERE], isExposed: true, joinFlags: ['--env', './my.py'] })
-  assert.equal(lines[2], "  open to      other machines that reach the addresses of --listen, and have the command's files")
+  assert.equal(
+    lines[2],
+    '  open to      other machines that reach the addresses of --listen, and have their own copy of each file in the command below',
+  )
 })
 
 test('the dashboard’s token is shown on a terminal only', () => {
@@ -83,7 +86,7 @@ test('the line to paste has what a joiner of this run must add', () => {
 })
 
 test('the live line fits its terminal', () => {
-  assert.equal(liveLine(stats, '▁▄█', 80), '143k steps  35.2k/s  return 476.2 ▁▄█  2 other peers  distance 0.0031')
+  assert.equal(liveLine(stats, '▁▄█', 80), '143k steps  35.2k/s  return 476.2 ▁▄█  2 other peers')
   assert.equal(
     liveLine({ ...stats, returnMean: null, stepsPerSecond: null, consensusDistance: null, peers: 1 }, '', 80),
     '143k steps  return -  1 other peer',
@@ -92,7 +95,7 @@ test('the live line fits its terminal', () => {
 })
 
 test('the plain line has whole numbers', () => {
-  assert.equal(plainLine(stats), '143,000 steps (35,214/s), 1,200 episodes, mean return 476.2, 2 other peers, consensus distance 0.0031')
+  assert.equal(plainLine(stats), '143,000 steps (35,214/s), 1,200 episodes, mean return 476.2, 2 other peers')
   assert.equal(
     plainLine({ ...stats, stepsPerSecond: null, consensusDistance: null, peers: 0 }),
     '143,000 steps, 1,200 episodes, mean return 476.2, 0 other peers',
@@ -124,7 +127,7 @@ test('events a person wants to know of', () => {
     ] as const
   ).map((event) => eventLine(event))
   assert.deepEqual(lines, [
-    "took over the run's weights at version 1,500",
+    "copied the run's current weights (1,500 updates so far)",
     'gave the weights to a joining peer',
     'peer ..eQAJU5SA is here',
     'peer ..eQAJU5SA has fallen silent',

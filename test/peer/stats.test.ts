@@ -7,7 +7,12 @@ import { Stats } from '../../src/peer/stats.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 
 /** Steps a second as told every two seconds, of a learner that has made `stepsAt` steps after so many seconds. */
-async function ratesOf(stepsAt: (seconds: number) => number, events: number, endsAfterMs?: number): Promise<readonly (number | null)[]> {
+async function ratesOf(
+  stepsAt: (seconds: number) => number,
+  events: number,
+  endsAfterMs?: number,
+  isShown = false,
+): Promise<readonly (number | null)[]> {
   const clock = new VirtualClock()
   const over = new AbortController()
   const rates: (number | null)[] = []
@@ -17,9 +22,9 @@ async function ratesOf(stepsAt: (seconds: number) => number, events: number, end
     authors: new Authors(),
     network: { counters: () => ({}) },
     signal: over.signal,
-    emit: (event: PeerEvent) => event.event === 'stats' && rates.push(event.stepsPerSecond),
+    emit: (event: PeerEvent) => event.event === 'stats' && rates.push(isShown ? stats.steadyStepsPerSecond : event.stepsPerSecond),
   }
-  const stats = new Stats({
+  const stats: Stats = new Stats({
     ...(context as unknown as PeerContext),
     allSteps: () => 0,
     peers: () => 0,
@@ -52,4 +57,26 @@ test('a learner that makes no more steps comes to nothing', async () => {
   const rates = await ratesOf((seconds) => Math.min(100, 10 * seconds), 20)
   assert.deepEqual(rates.slice(0, 6), [null, 10, 10, 10, 10, 10])
   assert.equal(rates.at(-1), 0.7)
+})
+
+const shownRates = (stepsAt: (seconds: number) => number, events: number) => ratesOf(stepsAt, events, undefined, true)
+
+test('a steady speed is shown as steady, however its batches fall between the events', async () => {
+  for (const batch of [80, 128, 256]) {
+    const stepsAt = (seconds: number) => batch * Math.floor((92 * seconds) / batch)
+    const isNear = (rate: number | null) => Math.abs(rate! - 92) < 5
+    assert.ok(!(await ratesOf(stepsAt, 60)).slice(16).every(isNear))
+    assert.deepEqual(
+      (await shownRates(stepsAt, 60)).slice(16).filter((rate) => !isNear(rate)),
+      [],
+      `batches of ${batch}`,
+    )
+  }
+})
+
+test('the shown speed follows a marked change at once, a small one within half a minute, and a standstill', async () => {
+  const changing = (after: number) => (seconds: number) => 1_000 * Math.min(seconds, 40) + after * Math.max(0, seconds - 40)
+  assert.deepEqual((await shownRates(changing(300), 21)).slice(-2), [1_000, 300])
+  assert.equal((await shownRates(changing(800), 35)).at(-1), 800)
+  assert.deepEqual(await shownRates(changing(0), 30), await ratesOf(changing(0), 30))
 })

@@ -1,10 +1,10 @@
 /**
  * The output of `train`, all on stderr: a few lines, warnings, and a progress bar. Without a terminal, the progress is printed as a plain
- * line every PLAIN_PERIOD_MS.
+ * line at the first return, and every PLAIN_PERIOD_MS.
  */
 
 import { bounded, compact, count, duration, mean, percent, terminalSafeLines } from '../../observe/format.ts'
-import { PLAIN_PERIOD_MS } from '../../session/limits.ts'
+import { FIRST_RETURN_POLL_MS, PLAIN_PERIOD_MS } from '../../session/limits.ts'
 import type { Ready } from '../../session/train/events.ts'
 import { drawn } from '../../util/control-characters.ts'
 import type { Statistics } from './options.ts'
@@ -24,6 +24,7 @@ export class Display {
   /** The progress line that is on the terminal now. Without a terminal, it is the latest progress line that has not been printed. */
   #live = ''
   #printedAtSeconds = 0
+  #hasShownReturn = false
 
   constructor(isVerbose: boolean, steps: number | null) {
     this.#isVerbose = isVerbose
@@ -43,7 +44,8 @@ export class Display {
     const made = totalLeft === null || this.steps === null ? now.steps - this.#firstSteps : this.steps - totalLeft
     this.#live = progressLine(now, made, this.steps, this.#isTerminal ? (process.stderr.columns || 80) - 1 : undefined)
     if (this.#isTerminal) process.stderr.write(drawn(this.#live, { erase: 1 }))
-    else if (now.seconds - this.#printedAtSeconds >= PLAIN_PERIOD_MS / 1_000) {
+    else if (now.seconds - this.#printedAtSeconds >= this.#pauseMs(now) / 1_000) {
+      this.#hasShownReturn ||= now.returnMean !== null
       this.#printedAtSeconds = now.seconds
       this.close()
     }
@@ -61,6 +63,11 @@ export class Display {
   close(): void {
     if (this.#live !== '') process.stderr.write(this.#isTerminal ? '\n' : `${this.#live}\n`)
     this.#live = ''
+  }
+
+  /** The least time between two plain lines, which is shorter before the first line that has a return. */
+  #pauseMs({ returnMean }: Statistics): number {
+    return returnMean === null || this.#hasShownReturn ? PLAIN_PERIOD_MS : FIRST_RETURN_POLL_MS
   }
 
   #print(text: string): void {

@@ -194,7 +194,7 @@ function messageOf(event: PeerEvent, peers: PeerCurves): string {
       return `peer ${labelOf(event.id, peers)} ${event.notJoined ? 'did not join' : `is ${event.state}`}`
     case 'joined':
     case 'caught_up':
-      return `took over the weights of ${labelOf(event.from, peers)} at version ${count(event.version)}`
+      return `copied the weights of ${labelOf(event.from, peers)} at update ${count(event.version)}`
     case 'served':
       return `gave the weights of version ${count(event.version)} to ${labelOf(event.peer, peers)}`
     default:

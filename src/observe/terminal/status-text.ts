@@ -1,7 +1,7 @@
 /** The terminal output of `grapevine status`: the run, this peer's progress, and a table of the other peers. */
 
 import type { Gain, PeerStatus, TrustScope } from '../events.ts'
-import { bounded, compact, count, distance, duration, mean, percent, plural, terminalSafe } from '../format.ts'
+import { bounded, compact, count, duration, mean, percent, plural, shownSpeed, terminalSafe } from '../format.ts'
 import { candidateRows, namesIn, spaceText } from '../search/text.ts'
 import { addressLines } from './addresses-text.ts'
 import { infoTexts } from './info-text.ts'
@@ -25,7 +25,8 @@ function trustsText(trusts: TrustScope, search: PeerStatus['search']): string {
 /** `ofPeers` replaces the table of the run's peers. */
 export function statusText(status: PeerStatus, ofPeers = runPeers(status)): string[] {
   const alive = status.peers.filter((peer) => peer.state === 'alive').length
-  const rate = status.stepsPerSecond === null ? '' : `, ${count(status.stepsPerSecond)}/s`
+  const speed = shownSpeed(status)
+  const rate = speed === null ? '' : `, ${count(speed)}/s`
   const rows: [string, string][] = [
     ['run', `${terminalSafe(status.name)} (${status.run.slice(0, 12)})`],
     [
@@ -44,7 +45,7 @@ export function statusText(status: PeerStatus, ofPeers = runPeers(status)): stri
     ...summaryRows(status.summary),
     ...infoTexts(status).map((text, i): [string, string] => [i === 0 ? 'info' : '', text]),
     status.search === undefined
-      ? ['averaging', `${terminalSafe(status.averaging ?? status.strategy)}, consensus distance ${distance(status.consensusDistance)}`]
+      ? ['averaging', `${terminalSafe(status.averaging ?? status.strategy)}${agreementText(status.consensusDistance)}`]
       : ['search', spaceText(status.search.space)],
     ...row('sharing', status.cooperation),
     ...row('trusts', status.trusts && trustsText(status.trusts, status.search)),
@@ -62,6 +63,12 @@ export function statusText(status: PeerStatus, ofPeers = runPeers(status)): stri
   const lines = rows.map(([name, value]) => `${name.padEnd(12)} ${value}`)
   const tables = [candidateTable(status), ofPeers, status.peers.length === 0 ? [] : peerTable(status)]
   return [...lines, ...tables.flatMap((rows) => (rows.length === 0 ? [] : ['', ...rows]))]
+}
+
+/** The relative consensus distance in plain words, as a clause. Empty if the distance is not known. */
+function agreementText(distance: number | null): string {
+  if (distance === null) return ''
+  return `; the peers' weights ${distance === 0 ? 'are identical' : `differ by ${Number((100 * distance).toPrecision(2))}%`}`
 }
 
 function runPeers({ wholeRun }: PeerStatus): string[] {
@@ -115,7 +122,7 @@ function reach({ relayedOnly, reachable }: PeerStatus): [string, string][] {
 function peerTable(status: PeerStatus): string[] {
   const { peers } = status
   const [named = [], ...names] = nameColumns(peers)
-  const head = ['PEER', ...named, 'STATE', 'STEPS', 'RETURN', ...unlessSearch(status, 'MIXES'), 'REFUSED', 'TRUST', 'BECAUSE OF']
+  const head = ['PEER', ...named, 'STATE', 'STEPS', 'RETURN', ...unlessSearch(status, 'MIXES'), 'REFUSED', 'CONDUCT', 'BECAUSE OF']
   const body = peers.map((peer, i) => [
     peer.id,
     ...names[i]!,
@@ -124,7 +131,7 @@ function peerTable(status: PeerStatus): string[] {
     mean(peer.returnMean),
     ...unlessSearch(status, count(peer.mixes)),
     count(peer.refused),
-    trust(peer),
+    trust(peer) === '1.00' ? 'good' : `score ${trust(peer)}`,
     causes(peer),
   ])
   return table([head, ...body], [false, ...named.map(() => false), false, true, true, ...unlessSearch(status, true), true, false, false])

@@ -9,12 +9,12 @@ import {
   bounded,
   compact,
   count,
-  distance,
   duration,
   mean,
   peerLabel,
   percent,
   plural,
+  shownSpeed,
   terminalSafe,
   terminalSafeLines,
 } from '../format.ts'
@@ -62,7 +62,7 @@ export function greeting(facts: Greeting): string[] {
   const isLocal = isAnnouncedLocally && !facts.isExposed
   const program = isLocal ? facts.program : (facts.remoteProgram ?? facts.program)
   const namesFiles = facts.joinFlags.some((word) => ['--env', '--network', '--swarm-key', '--allow'].includes(word))
-  const others = `other machines that reach ${isAnnouncedLocally ? 'the addresses of --listen' : best}${namesFiles ? ", and have the command's files" : ''}`
+  const others = `other machines that reach ${isAnnouncedLocally ? 'the addresses of --listen' : best}${namesFiles ? ', and have their own copy of each file in the command below' : ''}`
   const trials = facts.trialEpisodes === undefined ? [] : [`a trial of ${facts.trialEpisodes} episodes counts as one episode`]
   const settings = [facts.choice?.settings ?? [], trials].flat().join('; ')
   return [
@@ -98,8 +98,8 @@ function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
 }
 
 /** A peer's progress: the fields that a `stats` event and a status have in common. */
-export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers' | 'consensusDistance'> &
-  Pick<PeerStatus, 'observing' | 'returnBound' | 'swarm' | 'successRate' | 'info' | 'search'> & {
+export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers'> &
+  Pick<PeerStatus, 'steadyStepsPerSecond' | 'observing' | 'returnBound' | 'swarm' | 'successRate' | 'info' | 'search'> & {
     /** The names of the other peers, for those that have a name. */
     readonly names?: readonly string[]
   }
@@ -116,7 +116,8 @@ function partnerCount({ peers }: Pick<PeerStatus, 'peers'>): number {
 
 /** The line that a terminal keeps updating, at most `columns` wide. */
 export function liveLine(progress: LiveStatus, curve: string, columns: number): string {
-  const { steps, stepsPerSecond, returnMean, successRate, peers, consensusDistance } = progress
+  const { steps, returnMean, successRate, peers } = progress
+  const stepsPerSecond = shownSpeed(progress)
   const learned = [
     `${compact(steps)} steps`,
     ...(stepsPerSecond === null ? [] : [`${compact(stepsPerSecond)}/s`]),
@@ -128,7 +129,6 @@ export function liveLine(progress: LiveStatus, curve: string, columns: number): 
     ...searchText(progress),
     plural(peers, 'other peer'),
     ...swarmText(progress, (total, rate) => `swarm ${compact(total)}${rate === null ? '' : ` ${compact(rate)}/s`}`),
-    ...(consensusDistance === null || peers === 0 ? [] : [`distance ${distance(consensusDistance)}`]),
     ...namesText(progress),
   ]
   let line = parts.join('  ').slice(0, Math.max(0, columns))
@@ -143,9 +143,9 @@ export function liveLine(progress: LiveStatus, curve: string, columns: number): 
 
 /** The progress line for a file or a pipe, with unabbreviated numbers and no curve. */
 export function plainLine(progress: LiveStatus): string {
-  const { steps, stepsPerSecond, returnMean, episodes, peers, consensusDistance } = progress
+  const { steps, returnMean, episodes, peers } = progress
+  const stepsPerSecond = shownSpeed(progress)
   const rate = stepsPerSecond === null ? '' : ` (${count(stepsPerSecond)}/s)`
-  const apart = consensusDistance === null || peers === 0 ? '' : `, consensus distance ${distance(consensusDistance)}`
   const learned = [
     `mean return ${bounded(returnMean, progress.returnBound)}`,
     ...successText(progress),
@@ -154,7 +154,7 @@ export function plainLine(progress: LiveStatus): string {
   const own =
     progress.observing === true ? 'following' : `${plural(steps, 'step')}${rate}, ${plural(episodes, 'episode')}, ${learned.join(', ')},`
   const swarm = swarmText(progress, (total, rate) => `swarm ${plural(total, 'step')}${rate === null ? '' : ` (${count(rate)}/s)`}`)
-  return [`${own} ${plural(peers, 'other peer')}${apart}`, ...searchText(progress), ...swarm, ...namesText(progress)].join('; ')
+  return [`${own} ${plural(peers, 'other peer')}`, ...searchText(progress), ...swarm, ...namesText(progress)].join('; ')
 }
 
 /** The swarm's totals, or an empty list if this peer made all the steps. */
@@ -186,7 +186,7 @@ export function eventLine(event: PeerEvent, nameOf: (peer: string) => string | u
     // `joined` and `served` come before peers know each other's names. Their lines show no id, which would look like a different peer
     // later.
     case 'joined':
-      return `took over the run's weights at version ${count(event.version)}`
+      return `copied the run's current weights (${plural(event.version, 'update')} so far)`
     case 'caught_up':
       return `took over the weights of peer ${peerLabel({ id: event.from, name: nameOf(event.from) })}, which was ${count(event.version - event.before)} updates ahead; the former weights are in the data folder as ${event.kept}`
     case 'served':

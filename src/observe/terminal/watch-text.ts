@@ -2,7 +2,7 @@
  * The screen of `status --watch`: a few lines about this peer, then a row for each other peer, with sparklines of the values seen so far.
  */
 import type { PeerStatus } from '../events.ts'
-import { compact, count, distance, duration, mean, peerLabel, percent, terminalSafe } from '../format.ts'
+import { compact, count, distance, duration, mean, peerLabel, percent, shownSpeed, terminalSafe } from '../format.ts'
 import { Sparkline } from './sparkline.ts'
 import { candidateTable, stateOf, unlessSearch } from './status-text.ts'
 import { table } from './table.ts'
@@ -60,6 +60,7 @@ export class Watch {
   }
 }
 
-function rateOf({ stepsPerSecond }: Pick<PeerStatus, 'stepsPerSecond'>): string {
+function rateOf(status: Pick<PeerStatus, 'stepsPerSecond' | 'steadyStepsPerSecond'>): string {
+  const stepsPerSecond = shownSpeed(status)
   return stepsPerSecond === null ? '' : `  ${compact(stepsPerSecond)}/s`
 }

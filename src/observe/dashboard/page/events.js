@@ -74,7 +74,7 @@ function describe(event) {
     case 'listening':
       return event.addresses.join(' ')
     case 'joined':
-      return `took over the weights of ${peerLabel(event.from)} at version ${event.version}`
+      return `copied the weights of ${peerLabel(event.from)} at update ${count(event.version)}`
     case 'caught_up':
       return `took over the weights of ${peerLabel(event.from)}, which was ${count(event.version - event.before)} updates ahead`
     case 'served':

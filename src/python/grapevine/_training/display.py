@@ -24,6 +24,7 @@ class Display:
         self._verbose, self.steps = verbose, steps
         self._bar: Any = None
         self._first = self._shown = 0
+        self._has_shown_return = False
 
     def begin(self, ready: Message) -> None:
         self._first = ready["steps"]
@@ -44,7 +45,8 @@ class Display:
                 from tqdm.auto import tqdm
             is_live = "ipykernel" in sys.modules or sys.stderr.isatty()
             interval = 0 if is_live else PLAIN_SECONDS
-            self._bar = tqdm(total=self.steps, unit="step", unit_scale=True, dynamic_ncols=True, miniters=1, mininterval=interval)
+            # Steps arrive in batches, so only the mean over the whole call (no smoothing) shows a steady speed as steady.
+            self._bar = tqdm(total=self.steps, unit="step", unit_scale=True, dynamic_ncols=True, miniters=1, mininterval=interval, smoothing=0)
 
     def progress(self, now: Statistics, total_left: int | None = None) -> None:
         """`total_left`: the steps that all peers together have yet to make, where the bar counts those."""
@@ -63,6 +65,10 @@ class Display:
             made = max(self._shown, self.steps - max(0, total_left))
         self._bar.update(made - self._shown)
         self._shown = made
+        # The first return shows that training works, so it does not wait for the next line.
+        if now.return_mean is not None and not self._has_shown_return:
+            self._has_shown_return = True
+            self._bar.refresh()
 
     def line(self, text: str) -> None:
         if self._verbose:
