@@ -27,6 +27,7 @@ import { type Peer, ProgramPeer } from './library/peer.ts'
 import { Placement } from './library/placement.ts'
 import type { TrainingChoices } from './library/simulate/options.ts'
 import { type Simulated, simulateHere } from './library/simulate/simulate.ts'
+import type { WithKnownKinds } from './sim/scenario-types.ts'
 import type { SimulationHooks } from './sim/simulate.ts'
 import { GrapevineError, usageError } from './util/errors.ts'
 import { seededRandom } from './util/random.ts'
@@ -104,7 +105,7 @@ export type PeerChoices = Named<
  * The flags of `grapevine simulate`, with a list of steps as `scenario`, and the environment, steps and hyperparameters of `train`.
  * @interface
  */
-export type SimulationChoices<Env = unknown> = Named<Omit<SimulationFlags, 'env'>> & TrainingChoices<Env>
+export type SimulationChoices<Env = unknown, Options = never> = Named<Omit<SimulationFlags, 'env'>> & TrainingChoices<Env, Options>
 
 /**
  * Creates a peer in this program. Start it with `await peer.start()`, listen to events with `peer.on`, get the trained policy with
@@ -133,8 +134,11 @@ export function createPeer(choices: PeerChoices = {}): Peer {
  * GrapevineError that lists every problem in `choices`, or with the learner's error if learning fails in `lockstep` mode, in which all
  * peers update and average in step.
  */
-export function simulate<Env = unknown>(choices: SimulationChoices<Env> = {}, hooks: SimulationHooks = {}): Promise<Simulated<Env>> {
-  return simulateHere(choices, hooks)
+export function simulate<Env = unknown, Options = never, Kind extends string = string>(
+  choices: SimulationChoices<Env, Options> & { readonly scenario?: WithKnownKinds<Kind> } = {},
+  hooks: SimulationHooks = {},
+): Promise<Simulated<Env>> {
+  return simulateHere(choices as SimulationChoices<Env>, hooks)
 }
 
 /**

@@ -18,16 +18,26 @@ import { writtenSource } from './written-source.ts'
  * An environment, given as a class, as a function that creates an instance, or as an object whose method `make` creates an instance. The
  * function may be asynchronous, and gets the environment's options. A string is an id, or the path of a .ts, .js or .py file.
  */
-export type EnvironmentLike<Env = AnyEnvironment> =
+export type EnvironmentLike<Env = AnyEnvironment, Options = never> =
   | (new (
-      options: never,
+      options: Options,
     ) => Env)
-  | ((options: never) => Env | PromiseLike<Env>)
-  | { make(options: never): Env | PromiseLike<Env> }
+  | ((options: Options) => Env | PromiseLike<Env>)
+  | { make(options: Options): Env | PromiseLike<Env> }
   | string
   | URL
 
 export type Kwargs = Readonly<Record<string, unknown>>
+
+/**
+ * The `envKwargs` of an environment whose constructor or `make` takes `Options`. Only the names are checked, and only if the type lists
+ * some. Grapevine itself reads the options of a time limit, of trials and of a Sequence.
+ */
+export type KwargsFor<Options> = [NamesIn<Options>] extends [never]
+  ? Kwargs
+  : { readonly [Name in NamesIn<Options> | 'maxEpisodeSteps' | 'trialEpisodes' | 'sequenceMaxRows']?: unknown }
+
+type NamesIn<Options> = Options extends object ? keyof Options : never
 
 /**
  * An environment in a form that another thread can use. It has either `flag`, the value of `--env` from which that thread loads it, or

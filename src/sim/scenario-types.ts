@@ -45,3 +45,13 @@ export type ScenarioFault =
   | (OfLinks & { readonly do: 'bandwidth'; readonly rate: `${number}${'kbit/s' | 'Mbit/s' | 'Gbit/s'}` })
   | (OfLinks & { readonly do: 'loss' | 'duplicate'; readonly probability: number })
   | (OfLinks & { readonly do: 'reorder'; readonly probability: number; readonly late: Duration })
+
+/**
+ * A scenario whose faults name the kinds `Kind`, which must all exist. A scenario from a variable without `as const` has the kind `string`,
+ * and is checked only when it runs.
+ */
+export type WithKnownKinds<Kind extends string> = readonly (OfKnownKind<Kind> & (object | Readonly<Record<string, unknown>>))[]
+
+interface OfKnownKind<Kind extends string> {
+  readonly do?: string extends Kind ? unknown : Kind extends ScenarioFault['do'] ? Kind : ScenarioFault['do']
+}

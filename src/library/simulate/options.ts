@@ -9,13 +9,13 @@ import { EXTRA_ASSIGNMENTS } from '../../settings/new-run.ts'
 import { resolveSimulation, SIMULATION_FLAGS, type SimulateSettings } from '../../sim/options.ts'
 import { camelCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
-import type { EnvironmentLike } from '../environments.ts'
+import type { EnvironmentLike, KwargsFor } from '../environments.ts'
 import type { Hyperparameters } from '../train/hyperparameters.ts'
 import { type OwnOptions, requestOf } from '../train/options.ts'
 
-export interface TrainingChoices<Env> extends Pick<OwnOptions, 'envKwargs'>, Hyperparameters {
+export interface TrainingChoices<Env, Options = never> extends Pick<OwnOptions<NoInfer<KwargsFor<Options>>>, 'envKwargs'>, Hyperparameters {
   /** A class, a function, a file or an id, as for `train`. Only a file may be asynchronous. */
-  readonly env?: EnvironmentLike<Env>
+  readonly env?: EnvironmentLike<Env, Options>
   /**
    * The environment steps per peer. The hyperparameter schedules end there, and the simulation ends with the round that reaches this count.
    */

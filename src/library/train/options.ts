@@ -65,7 +65,7 @@ export interface Statistics {
 /** The flags that `train` sets itself, or with which it could not return a policy. */
 type NotInTrain = 'env' | 'evalEnv' | 'dataDir' | 'set' | 'resume' | 'continue' | 'observe' | 'network'
 
-export interface OwnOptions {
+export interface OwnOptions<EnvKwargs = Kwargs> {
   /**
    * The environment steps that this peer, and each peer on `hosts`, makes. A continued run makes this many further steps. A new run's
    * hyperparameter schedules end at this count.
@@ -81,7 +81,7 @@ export interface OwnOptions {
    */
   readonly config?: string | URL | Kwargs
   /** The options that the environment's constructor or `make` gets. */
-  readonly envKwargs?: Kwargs
+  readonly envKwargs?: EnvKwargs
   /**
    * The environment in which evaluations, baselines, the best policy and the summary are measured. Its episodes are never used for
    * training.
@@ -117,7 +117,7 @@ export interface OwnOptions {
  * The options of Python's `train`, in camel case: the options of the call itself, the flags of `grapevine start`, and hyperparameters.
  * @interface
  */
-export type TrainOptions = OwnOptions & Omit<PeerFlags, NotInTrain> & Hyperparameters
+export type TrainOptions<EnvKwargs = Kwargs> = OwnOptions<EnvKwargs> & Omit<PeerFlags, NotInTrain> & Hyperparameters
 
 /** Validates `options`, and returns the part of the session's request that does not depend on the environment. Throws `usage`. */
 export function requestOf(options: TrainOptions): Omit<TrainRequest, 'env' | 'set' | 'dataDir' | 'config'> {

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 import type { AnyEnvironment } from '../../envs/module/declared.ts'
 import { namedSource } from '../../envs/source.ts'
 import { usageError } from '../../util/errors.ts'
-import { type EnvironmentLike, livesHere, type Named, named, travels } from '../environments.ts'
+import { type EnvironmentLike, type KwargsFor, livesHere, type Named, named, travels } from '../environments.ts'
 import { requireUsableInThread } from '../thread/usable.ts'
 import { Call } from './call.ts'
 import { configFile, pathOf, requestOf, type TrainOptions } from './options.ts'
@@ -22,12 +22,15 @@ import { type TrainedPolicy, trainedPolicy } from './policy.ts'
  * `hosts`; `train<Shop>('./shop.ts')` gives its policy the types of `Shop`. Rejects with a GrapevineError, whose `cause` is the
  * environment's own error if that ended training.
  */
-export function train<Env extends AnyEnvironment>(
-  env: Exclude<EnvironmentLike<Env>, string | URL>,
-  options: TrainOptions,
+export function train<Env extends AnyEnvironment, Options = never>(
+  env: Exclude<EnvironmentLike<Env, Options>, string | URL>,
+  options: TrainOptions<NoInfer<KwargsFor<Options>>>,
 ): Promise<TrainedPolicy<Env>>
 export function train<Env = unknown>(env: string | URL, options: TrainOptions): Promise<TrainedPolicy<Env>>
-export function train(env: EnvironmentLike, options: TrainOptions): Promise<TrainedPolicy>
+export function train<Options = never>(
+  env: EnvironmentLike<AnyEnvironment, Options>,
+  options: TrainOptions<NoInfer<KwargsFor<Options>>>,
+): Promise<TrainedPolicy>
 export async function train(env: EnvironmentLike, options: TrainOptions = {}): Promise<TrainedPolicy> {
   const asked = requestOf(options)
   const { config, dataDir, envKwargs, processes, keep, signal } = options
