@@ -54,6 +54,7 @@ import { EvalEnv } from './eval-env/eval-env.ts'
 import { evaluationOf } from './evaluation-choice.ts'
 import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
 import { openControl, writeMetrics } from './interfaces.ts'
+import { tellKeptSettings } from './kept-settings.ts'
 import { kernelsInUse } from './kernels.ts'
 import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
@@ -228,7 +229,7 @@ class Daemon implements PeerDaemon {
       this.#settings = settings
       return loaded
     }
-    const { run, joined, secret, trust } = await obtainRun({
+    const { run, joined, secret, trust, isNew } = await obtainRun({
       settings,
       ports: { ...ports, workers: evalEnv.checking(ports.workers), withDemonstrations: demonstrations.forLearner, withEnvironment },
       folder,
@@ -241,6 +242,7 @@ class Daemon implements PeerDaemon {
     const cloned = await demonstrations.clone(run)
     signal.throwIfAborted()
     const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn }
+    if (!isNew) tellKeptSettings(run.manifest, common)
     watchLearner(run, common)
     run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())

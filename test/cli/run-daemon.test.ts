@@ -145,10 +145,10 @@ test('a failure that it did not tell of is thrown', async () => {
   await assert.rejects(code, { code: 'failed' })
 })
 
-test('a person is greeted, told of progress every five seconds, and of the end', async () => {
+test('a person is greeted, told of the first return within a second, and of the end', async () => {
   const { daemon, io, clock, code } = session({ json: false }, fakeIo(), 'steps=20000')
   daemon.started.resolve()
-  await clock.run(4_999)
+  await clock.run(999)
   assert.match(
     io.written.out,
     /^Grapevine 0\.1\.0: training CartPole-v1 with a2c, resuming from step 12,000\n {2}data folder {2}\/home\/u\/\.grapevine\/default\n/,

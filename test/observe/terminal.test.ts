@@ -87,19 +87,13 @@ test('the line to paste has what a joiner of this run must add', () => {
 
 test('the live line fits its terminal', () => {
   assert.equal(liveLine(stats, '▁▄█', 80), '143k steps  35.2k/s  return 476.2 ▁▄█  2 other peers')
-  assert.equal(
-    liveLine({ ...stats, returnMean: null, stepsPerSecond: null, consensusDistance: null, peers: 1 }, '', 80),
-    '143k steps  return -  1 other peer',
-  )
+  assert.equal(liveLine({ ...stats, returnMean: null, stepsPerSecond: null, peers: 1 }, '', 80), '143k steps  return -  1 other peer')
   assert.equal(liveLine(stats, '▁▄█', 20).length, 20)
 })
 
 test('the plain line has whole numbers', () => {
   assert.equal(plainLine(stats), '143,000 steps (35,214/s), 1,200 episodes, mean return 476.2, 2 other peers')
-  assert.equal(
-    plainLine({ ...stats, stepsPerSecond: null, consensusDistance: null, peers: 0 }),
-    '143,000 steps, 1,200 episodes, mean return 476.2, 0 other peers',
-  )
+  assert.equal(plainLine({ ...stats, stepsPerSecond: null, peers: 0 }), '143,000 steps, 1,200 episodes, mean return 476.2, 0 other peers')
 })
 
 test('solved', () => {

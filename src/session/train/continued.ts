@@ -2,20 +2,17 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
-import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
-import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
 import { schedulePosition } from '../../learn/maths/schedules.ts'
 import { GIVEN_HORIZON_FIELD, savedRunMs, savedScheduleSteps } from '../../learn/state.ts'
 import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/create.ts'
+import { type Compared, learningSettings } from '../../peer/joining/unused-settings.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
-import type { SearchSpace } from '../../ports/search-space.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import { underOurNames } from '../../settings/hyperparameters.ts'
 import { readJoinWords } from '../../settings/join-words.ts'
 import type { NewRun } from '../../settings/new-run.ts'
 import { TASK_ASSIGNMENTS } from '../../settings/readers.ts'
-import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { loadLedger, othersSteps } from '../../store/ledger.ts'
@@ -54,8 +51,8 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runM
 }
 
 /**
- * Throws `usage` if the call's settings differ from those of the stored run. The call resumes the run with `--continue`, which would
- * silently ignore such settings.
+ * Throws `usage` if the call's settings for learning differ from those of the stored run. The call resumes the run with `--continue`,
+ * which only warns of such settings.
  */
 export function requireSameRun({ manifest }: Continued, newRun: NewRun, settings: PeerSettings): void {
   const differences = fewestDifferences(newRun, manifest.algorithm.id, (described) => differencesOf(manifest, described, settings))
@@ -64,42 +61,19 @@ export function requireSameRun({ manifest }: Continued, newRun: NewRun, settings
   throw new GrapevineError('usage', 'local', message)
 }
 
-function searchText(space: SearchSpace | undefined): string {
-  return space === undefined ? 'off' : spaceText(space)
-}
-
 function differencesOf(manifest: Manifest, newRun: NewRun, settings: PeerSettings): string[] {
-  const { environment, algorithm, seed } = manifest
-  const differing = (pairs: readonly (readonly [string, unknown, unknown])[]) =>
+  const { environment, algorithm } = manifest
+  const differing = (pairs: readonly Compared[]) =>
     pairs.filter(([, there, here]) => there !== here).map(([name, there, here]) => `${name} is ${there} there and ${here} here`)
   const causes = differing([
     ['the environment', environment.id, newRun.environment],
     ['algo', algorithm.id, newRun.algorithm],
   ])
   if (causes.length > 0) return causes
-  const { opponent = DEFAULT_OPPONENT } = environment
-  const { horizonSteps, horizonCounts = manifest.search === undefined ? 'not set' : 'peer' } = algorithm
-  const theirs: Readonly<Record<string, unknown>> = {
-    ...resolveHyperparameters(algorithm.id, algorithm.hyperparameters),
-    horizonSteps,
-    horizonCounts,
-    horizonSeconds: algorithm.horizonSeconds ?? 'not set',
-    horizonOpen: algorithm.horizonOpen ?? false,
-    opponent,
-  }
-  const given = Object.entries(underOurNames(algorithm.id, newRun.asked.sets, undefined, algorithm.hyperparameters))
-  const { asked } = newRun
-  // The default ranges of a hyperparameter search depend on settings that a later call need not repeat, so `search=True` matches any stored
-  // space.
-  const isAsStored = asked.given.search === undefined || (asked.given.search === true && manifest.search !== undefined)
+  const values = differing(learningSettings(manifest, newRun, settings).map(([name, there, here]) => [keywordName(name), there, here]))
+  const given = underOurNames(algorithm.id, newRun.asked.sets, undefined, algorithm.hyperparameters)
+  if (!TASK_ASSIGNMENTS.some((name) => name in given)) return values
   const maxRows = maxRowsIn(environment.options)
-  const values = differing([
-    ['search', searchText(manifest.search), searchText(isAsStored ? manifest.search : newRun.search)],
-    [keywordName('max_rows'), maxRows ?? 'not set', settings.environmentOptions[MAX_ROWS_OPTION] ?? maxRows ?? 'not set'],
-    ['seed', seed, asked.given.seed === undefined ? seed : newRun.seed],
-    ...given.filter(([name]) => Object.hasOwn(theirs, name)).map(([name, value]) => [keywordName(name), theirs[name], value] as const),
-  ])
-  if (!given.some(([name]) => TASK_ASSIGNMENTS.includes(name))) return values
   // Settings that the call leaves open take their stored values, not today's defaults.
   const environmentOptions = { ...newRun.environmentOptions, ...(maxRows && { [MAX_ROWS_OPTION]: maxRows }) }
   const planned = planRun(

@@ -44,7 +44,7 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
   const config = request.config == null ? null : await readTrainConfig(request.config, request.env, beside)
   const { flags, ignored, steps } = callOf(request, continued, config)
   if (steps !== request.steps) say({ event: 'steps', steps })
-  if (ignored.length > 0) say({ event: 'line', text: `The run that is joined decides ${listed(ignored)}.` })
+  if (ignored.length > 0) say({ event: 'warning', code: 'settings_kept', message: `The run that is joined decides ${listed(ignored)}.` })
   const doing = (text: string) => say({ event: 'line', text })
   let reporter: Reporter | undefined
   let resolved: PeerSettings | undefined
