@@ -17,7 +17,7 @@ import { ROOT } from '../support/tiers.ts'
 const read = (path: string) => readFileSync(join(ROOT, 'src', path), 'utf8')
 const between = (text: string, from: string, to: RegExp) => text.slice(text.indexOf(from)).split(to)[0]!
 const membersOf = (path: string, type: string) =>
-  [...between(read(path), `interface ${type} {`, /^}/m).matchAll(/^ {2}(?:readonly )?(\w+)\??[:(]/gm)].map(([, name]) => name!)
+  [...between(read(path), `interface ${type}`, /^}/m).matchAll(/^ {2}(?:readonly )?(\w+)\??[:(]/gm)].map(([, name]) => name!)
 const fieldsOf = (text: string) => [...text.matchAll(/^ {4}(?:def )?([a-z]\w*)[:(]/gm)].map(([, name]) => camelCase(name!))
 const lacking = (names: readonly string[], others: readonly string[]) => names.filter((name) => !others.includes(name))
 
