@@ -52,6 +52,7 @@ import { Demonstrations } from './demonstrations.ts'
 import { watchFolder } from './emptied-folder.ts'
 import { EvalEnv } from './eval-env/eval-env.ts'
 import { evaluationOf } from './evaluation-choice.ts'
+import { warnOfIdleSettings } from './idle-settings.ts'
 import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
 import { openControl, writeMetrics } from './interfaces.ts'
 import { tellKeptSettings } from './kept-settings.ts'
@@ -242,7 +243,8 @@ class Daemon implements PeerDaemon {
     const cloned = await demonstrations.clone(run)
     signal.throwIfAborted()
     const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn }
-    if (!isNew) tellKeptSettings(run.manifest, common)
+    if (isNew) warnOfIdleSettings(run, common)
+    else tellKeptSettings(run.manifest, common)
     watchLearner(run, common)
     run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())

@@ -29,7 +29,7 @@ import type { Argument } from './options.ts'
 export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTimeoutMs', 'stepTimeoutMs']
 
 /** Options that Grapevine handles itself, and never passes to the environment. */
-const GRAPEVINE_OPTIONS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
+export const GRAPEVINE_OPTIONS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
 
 /**
  * Whether a value for a custom JavaScript environment is parsed as a Python literal. That holds for True, False, None, lists and maps, with

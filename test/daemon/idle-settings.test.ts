@@ -1,0 +1,48 @@
+/** A setting that has no effect on a new run gets a warning, and one that has an effect gets none. */
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { warnOfIdleSettings } from '../../src/daemon/idle-settings.ts'
+import { findEnvironment } from '../../src/envs/registry.ts'
+import { resolveSettings } from '../../src/settings/settings.ts'
+import { scratchFolder } from '../support/scratch.ts'
+
+/** The warnings of a run with `flags`. The environment has the `options`, and its code is in the files `paths`. */
+function warnings(flags: Record<string, unknown>, options = {}, [named, ...others]: readonly string[] = []): string[] {
+  const resolved = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 })
+  assert.ok('newRun' in resolved.run)
+  const settings = { ...resolved, run: { newRun: { ...resolved.run.newRun, environmentOptions: options } } }
+  const used = () => (named === undefined ? null : { named, folder: '.', modules: others.map((path) => ({ path })), opened: [] })
+  const texts: string[] = []
+  warnOfIdleSettings(
+    { environment: { ...findEnvironment('CartPole-v1'), files: { used, earlierVersions: () => [] } } },
+    { settings, warn: (_, text) => void texts.push(text) },
+  )
+  return texts
+}
+
+test('flags that the rest of the command makes idle', () => {
+  assert.deepEqual(warnings({ strategy: 'none', codec: 'int8', period: 5, robust: 'clip' }), [
+    'With --strategy none nothing is averaged, so you can leave out --codec and --period.',
+  ])
+  assert.deepEqual(warnings({ algo: 'ppo', 'share-experience': 'all' }), [
+    'ppo has no replay buffer to share, so its peers cooperate as they do without --share-experience.',
+  ])
+  const sound = [{ strategy: 'none' }, { codec: 'int8' }, { algo: 'apex', 'share-experience': 'all' }, { 'share-experience': 'auto' }]
+  assert.deepEqual(
+    sound.flatMap((flags) => warnings(flags)),
+    [],
+  )
+})
+
+test('a misspelt option of a module, but none that a helper reads, Grapevine handles or a package may take', () => {
+  const folder = scratchFolder()
+  const paths = [join(folder, 'shop.js'), join(folder, 'helper.js')]
+  writeFileSync(paths[0]!, 'export const make = ({ fee, maxSteps, ...rest }) => shop(fee, maxSteps, rest)')
+  writeFileSync(paths[1]!, 'export const rests = (options) => options.fees2')
+  assert.deepEqual(warnings({}, { fees: 2 }, paths.slice(0, 1)), [
+    'The code of CartPole-v1 never names the option "fees", so it may have no effect; did you mean "fee"?',
+  ])
+  assert.deepEqual(warnings({}, { fee: 1, fees2: 2, maxEpisodeSteps: 5, gravity: 9.8 }, paths), [])
+})
