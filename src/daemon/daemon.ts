@@ -34,6 +34,7 @@ import type { Storage } from '../ports/storage.ts'
 import { resumeCommand, takingAdvice, verdictAdvice } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
+import { baselinesStore } from '../store/baselines.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
@@ -62,7 +63,15 @@ import { shownSettings } from './observed.ts'
 import { PeerIndices, whileChecking } from './peer-indices.ts'
 import { Life } from './process/life.ts'
 import { type Opened, type Opener, openFolder, openPorts } from './process/opening.ts'
-import { concludeBriefly, identityInUse, isFolderLost, learnerIsWell, watchUntil, withContinuation } from './process/reasons-to-leave.ts'
+import {
+  concludeBriefly,
+  identityInUse,
+  isFolderLost,
+  learnerIsWell,
+  VERDICT_TIME,
+  watchUntil,
+  withContinuation,
+} from './process/reasons-to-leave.ts'
 import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import { withRunEnvironment } from './run-environment.ts'
@@ -100,6 +109,8 @@ class Daemon implements PeerDaemon {
   #summariser: Summariser | null = null
   #curriculum: CurriculumWatch | null = null
   #sample: SampleWatch | null = null
+  /** Evaluates the policy after a signal. Null until the peer has started. */
+  #judgeInterrupted: (() => Promise<void>) | null = null
 
   readonly #emit = (event: PeerEvent) => {
     // Once another daemon has taken over the data folder, every write fails. An error event has already said so, so drop the warnings.
@@ -168,7 +179,11 @@ class Daemon implements PeerDaemon {
    * Emits the final statistics and the summary. Training is ended first, so that both report the same step count as the last checkpoint.
    */
   async #conclude({ run, stats }: Peer, reason: string): Promise<void> {
-    await run.learner.settle?.(keepsReplay(run, this.#settings) ? SETTLE_MS.withReplay : SETTLE_MS.usual)
+    const beganAtMs = systemClock.now()
+    if (reason === 'interrupted' && this.#life.failure === null) await this.#judgeInterrupted?.()
+    // The learner has been asked to pause for the evaluation, so that time counts towards the wait for its iteration.
+    const replayMs = keepsReplay(run, this.#settings) ? SETTLE_MS.withReplay - (systemClock.now() - beganAtMs) : 0
+    await run.learner.settle?.(Math.max(SETTLE_MS.usual, replayMs))
     stats.tell()
     const summary = this.#summariser?.of(this.status(), this.#life.failure === null ? reason : 'failed')
     if (summary?.reason) this.#emit({ event: 'summary', ...summary })
@@ -362,12 +377,14 @@ class Daemon implements PeerDaemon {
     if (!run.joined) await keeper.checkpoint()
     this.#life.closers.push(await keepSnapshots(peer, keeper, ports))
     const deadline = await loadDeadline(storage, run.id, systemClock)
+    await peer.evaluations?.keepBaselinesIn(baselinesStore(storage, run.id))
     signal.throwIfAborted()
     peer.evaluations?.keepBestIn(keeper)
     this.#sample = watchSample(running)
     this.#sample?.start()
     await peer.start()
     keeper.start()
+    this.#judgeInterrupted = () => concludeBriefly(peer, keeper, systemClock, VERDICT_TIME.signal)
     watchSwarm(running, knownAddresses.length)
     const settled = () => this.#summariser!.examiner.examine().then(() => this.#sample?.settled())
     const stop = (reason: string) => void settled().then(() => this.#end(reason, true))

@@ -2,7 +2,8 @@
  * Evaluates the policy in parallel with training: at intervals of this peer's environment steps, or by default as often as a share of the
  * run's time allows. Evaluations run one at a time on a copy of the replica, each with new episodes, so they cost the learner only a
  * snapshot. If they take longer than the interval, some are skipped. Each evaluated policy is compared with the best one so far
- * (evaluating/best.ts), and some are compared with baselines, which take random or constant actions (evaluating/baselines.ts).
+ * (evaluating/best.ts), and some are compared with baselines, which take random or constant actions (evaluating/baselines.ts). The
+ * baselines play once for a run, while no evaluation is due (evaluating/early-baselines.ts).
  *
  * ASKED is the plan of evaluations that the user asked for, and a plan's `mostLength` is its step limit per episode. The learner is
  * `holding` while paused. With `waitsForEnd`, the only evaluation runs after the training environments have closed. An `ordered`
@@ -13,6 +14,7 @@ import { infoMetrics } from '../envs/infos/metrics.ts'
 import { seedingWarnings } from '../learn/evaluate/warnings.ts'
 import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
+import type { BaselinesStore } from '../store/baselines.ts'
 import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
@@ -20,7 +22,17 @@ import { type Constants, carriedOver, clearWin, judge, scoreOf, tryConstants, un
 import { BestPolicy, type BestStore, fallWarning } from './evaluating/best.ts'
 import type { EvaluationBudget } from './evaluating/budget.ts'
 import type { Patience } from './evaluating/contest.ts'
-import { CHALLENGE_ROUNDS, CUT, EPISODES, FINAL_PATIENCE, GLANCE, LEAST_JUDGED_STEPS, MOST_FAILURES } from './evaluating/limits.ts'
+import { earlyBaselines } from './evaluating/early-baselines.ts'
+import {
+  CHALLENGE_ROUNDS,
+  CUT,
+  EPISODES,
+  FINAL_PATIENCE,
+  GLANCE,
+  LEAST_JUDGED_STEPS,
+  MOST_FAILURES,
+  SAVED_EXCESS,
+} from './evaluating/limits.ts'
 import { ASKED, hasCut, type Played, type Policy, type PolicyContest, Referee } from './evaluating/referee.ts'
 import type { Measured } from './evaluating/trend.ts'
 import { sampleOf } from './evaluating/verdict.ts'
@@ -49,6 +61,8 @@ interface EvaluationsOptions extends PeerContext {
   readonly playsBaselines?: boolean | undefined
   /** Whether the evaluator plays another environment than training, whose episodes may be far longer or slower. */
   readonly inEvalEnv?: boolean | undefined
+  /** Describes the environment in which the evaluator plays. */
+  readonly playedIn?: string
 }
 
 export class Evaluations {
@@ -80,6 +94,10 @@ export class Evaluations {
   #compared: Verdict | null = null
   #best: BestPolicy | null = null
   #running: Promise<void> | null = null
+  /** The baselines that have yet to play, or null before the first. */
+  #baselines: AsyncGenerator<number, void> | null = null
+  /** The run's time from which the next baseline may play. It is infinite after the last. */
+  #baselinesAtMs = 0
   /** Whether an evaluation has found a step limit within which the evaluation environment's episodes finish. */
   #knowsLength = false
   #isPrepared = false
@@ -89,7 +107,7 @@ export class Evaluations {
 
   constructor(options: EvaluationsOptions) {
     this.#options = options
-    this.#referee = new Referee(options)
+    this.#referee = new Referee({ ...options, isSound: () => !options.obstacle?.() && !this.#isAway })
     this.inEvalEnv = options.inEvalEnv ?? false
     this.#nextSteps = options.everySteps ?? 1
   }
@@ -118,6 +136,13 @@ export class Evaluations {
     return budget?.final() ? null : 'its episodes take too long'
   }
 
+  /** Why no evaluation has been made lately although there is no obstacle. The text completes the same sentence as `obstacle`. */
+  get delay(): string {
+    const { waitsForEnd, everySteps } = this.#options
+    if (waitsForEnd) return 'with so few instances of the environment it is evaluated only when training ends'
+    return everySteps === null ? 'evaluations get only a small share of the time' : 'the next evaluation has not been made yet'
+  }
+
   /** Whether the learner is waiting for the environment in which evaluations would play. */
   get #isAway(): boolean {
     return !this.inEvalEnv && this.#options.learner.progress().outage !== undefined
@@ -126,6 +151,21 @@ export class Evaluations {
   /** From now on, evaluations choose the best policy, and keep it in `store`. */
   keepBestIn(store: BestStore): void {
     this.#best = new BestPolicy(store, () => this.latest?.baselines?.random.mean)
+  }
+
+  /** From now on, the baselines' results are kept in `store`, and those that it has are used. Call this before `watch`. */
+  keepBaselinesIn(store: BaselinesStore): Promise<void> {
+    return this.#referee.saved.keepIn(store)
+  }
+
+  /**
+   * Makes comparisons end within `wantedMs`, as far as their first rounds allow. Returns false if not even the smallest evaluation is
+   * expected to end within `mostMs`.
+   */
+  hurry(wantedMs: number, mostMs: number): boolean {
+    const { budget } = this.#options
+    budget?.hurry(wantedMs)
+    return budget?.fits(mostMs) ?? true
   }
 
   /** The returned function unsubscribes. */
@@ -189,7 +229,36 @@ export class Evaluations {
       this.#failed(new Error('The final evaluation took too long and was given up; grapevine eval has no time limit.'))
   }
 
-  #consider({ steps, holding }: Progress): void {
+  #consider(progress: Progress): void {
+    this.#considerEvaluation(progress)
+    if (!progress.holding) this.#considerBaseline()
+  }
+
+  /** The baselines are not charged to the budget, because the final evaluation would otherwise have to play them. */
+  #considerBaseline(): void {
+    const { budget, playsBaselines, waitsForEnd, learner } = this.#options
+    if (!budget || !playsBaselines || waitsForEnd || this.#running !== null || this.#stopped || this.#concluding) return
+    if (budget.elapsedMs < this.#baselinesAtMs || (this.inEvalEnv && this.history.length === 0)) return
+    const plan = this.obstacle === null ? budget.final()?.plan : undefined
+    if (plan === undefined) return
+    this.#running = this.#playBaseline(plan)
+      // After a failure the baselines wait for a comparison, which plays them and reports the error.
+      .catch(() => Number.POSITIVE_INFINITY)
+      .then((nextAtMs) => {
+        this.#baselinesAtMs = nextAtMs
+        this.#running = null
+        this.#consider(learner.progress())
+      })
+  }
+
+  /** Plays one baseline, and returns the run's time from which the next may play. */
+  async #playBaseline(plan: EvaluationPlan): Promise<number> {
+    const { budget, snapshots } = this.#options
+    this.#baselines ??= earlyBaselines(this.#referee, budget!, { replica: await snapshots.take() }, plan)
+    return (await this.#baselines.next()).value ?? Number.POSITIVE_INFINITY
+  }
+
+  #considerEvaluation({ steps, holding }: Progress): void {
     const { budget, everySteps } = this.#options
     if (this.#stopped || this.#concluding || steps < this.#nextSteps) return
     if (this.#running !== null) {
@@ -260,7 +329,8 @@ export class Evaluations {
     const plan = budget.plan(0, Number.POSITIVE_INFINITY)
     if (plan === null) return
     const policy = await this.#currentPolicy()
-    const contest = this.#referee.contestAfter(policy, await this.#referee.evaluate(policy, plan))
+    const saved = await this.#savedRound(policy, { ...plan, episodes: Math.max(plan.episodes, budget.final()?.plan.episodes ?? 0) })
+    const contest = this.#referee.contestAfter(policy, await this.#referee.evaluate(policy, saved?.plan ?? plan, 0, saved?.seed))
     const verdictOn = await this.#judgeIn(contest, wantedMs, wantedMs)
     this.#compared = this.latest = await verdictOn(policy)
   }
@@ -275,18 +345,23 @@ export class Evaluations {
     // Episodes that were cut short may be played again with CUT.times as many steps, so the first try gets only that share of the time.
     const few = needsTiming ? await this.#play(last, budget.plan(0, Number.POSITIVE_INFINITY)!, budget.slowFinalMs / CUT.times) : null
     const { plan, mostMs = 0 } = budget.final() ?? {}
-    const played = plan ? await this.#play(last, plan, mostMs) : few
+    // The first round is small, because the episodes of a baseline may be far longer than those of the policy.
+    const episodes = Math.min(plan?.episodes ?? 0, budget.roundUpToWorkers(EPISODES.first))
+    const saved = plan ? await this.#savedRound(last, { ...plan, episodes }) : null
+    // One evaluation serves as the result and as the first round, unless there is time for a much larger one.
+    const isOne = saved !== null && (budget.isHurried || plan!.episodes <= SAVED_EXCESS * saved.plan.episodes)
+    const played = isOne ? await this.#play(last, saved.plan, mostMs, saved.seed) : plan ? await this.#play(last, plan, mostMs) : few
     if (played === null) return
     if (this.#options.everySteps === null || played === few) await this.#report(last, played)
-    // The first round is small, because the episodes of a baseline may be far longer than those of the policy.
-    const episodes = budget.roundUpToWorkers(EPISODES.first)
-    const isLarge = played.plan.episodes > episodes && this.#referee.seeding !== 'ordered'
-    const first = isLarge ? await this.#referee.evaluate(last, { ...played.plan, episodes }) : played
+    const size = saved?.plan.episodes ?? budget.roundUpToWorkers(EPISODES.first)
+    const isLarge = played.plan.episodes > size && this.#referee.seeding !== 'ordered'
+    const first = isLarge ? await this.#referee.evaluate(last, { ...played.plan, episodes: size }, 0, saved?.seed) : played
     const contest = this.#referee.contestAfter(last, first, budget.finalMs)
     const fewest = { ...first.plan, episodes: budget.roundUpToWorkers(GLANCE.episodes) }
-    const triesQuickContest = fewest.episodes < first.episodes && first.episodes < GLANCE.below && this.#referee.seeding !== 'ordered'
+    const isFew = fewest.episodes < first.episodes && Math.max(first.episodes, episodes) < GLANCE.below
+    const triesQuickContest = isFew && this.#referee.seeding !== 'ordered' && !contest.knows('random')
     const quickContest = triesQuickContest ? this.#referee.contestAfter(last, { ...first, plan: fewest }) : undefined
-    const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs, quickContest)
+    const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs, quickContest, episodes)
     this.latest = await verdictOn(last)
     const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
     await contest.played(atItsBest)
@@ -296,14 +371,29 @@ export class Evaluations {
   }
 
   /**
+   * The seed and plan with which `policy` plays the same episodes as the saved baselines, where it has time for those of `plan`. Null if
+   * this run saves no baselines.
+   */
+  async #savedRound(policy: Policy, plan: EvaluationPlan): Promise<{ readonly seed: number; readonly plan: EvaluationPlan } | null> {
+    const { budget, playsBaselines } = this.#options
+    const { first } = this.#referee.saved
+    if (!playsBaselines || first === null || this.#referee.seeding === 'ordered') return null
+    // An error is left to the comparison, so that the policy is evaluated even in an environment that fails on random actions.
+    const facts = await this.#referee.probe(policy, { ...plan, episodes: budget!.roundUpToWorkers(GLANCE.episodes) }).catch(() => null)
+    if (facts === null || facts.seeding === 'ordered') return null
+    return { seed: first.seed, plan: first.episodes > SAVED_EXCESS * plan.episodes ? plan : { ...plan, episodes: first.episodes } }
+  }
+
+  /**
    * Returns a function that judges a policy against the baselines, if those may be played and there is time. `quickContest` has fewer
-   * episodes than `contest`, and is tried first in case the policy wins clearly.
+   * episodes than `contest`, and is tried first in case the policy wins clearly. Any other win is confirmed on about `leastEpisodes`.
    */
   async #judgeIn(
     contest: PolicyContest,
     wantedMs: number,
     mostMs: number,
     quickContest?: PolicyContest,
+    leastEpisodes = 0,
   ): Promise<(policy: Policy) => Promise<Judged>> {
     const { evaluator, playsBaselines, budget } = this.#options
     const facts = await evaluator.describe()
@@ -312,11 +402,11 @@ export class Evaluations {
       await contest.played(greedy)
       const score = scoreOf(contest.outcomesOf(greedy))
       if (!playsBaselines || mostMs <= 0) return unjudged(score)
-      const won = quickContest && (await clearWin(score, quickContest, facts, wantedMs / 2))
+      const won = quickContest && (await clearWin(score, quickContest, facts, Math.min(wantedMs / 2, budget!.untilEndMs)))
       if (won) return won
-      constants ??= await tryConstants(contest, facts, wantedMs)
+      constants ??= await tryConstants(contest, facts, Math.min(wantedMs, budget!.untilEndMs))
       const sampled: Policy | null = facts.samples ? { ...greedy, samples: true } : null
-      return judge(contest, { greedy, sampled }, constants, budget!.patience(wantedMs / 2, mostMs))
+      return judge(contest, { greedy, sampled }, constants, budget!.patience(wantedMs / 2, mostMs, leastEpisodes))
     }
     return async (greedy) => ({ ...(await verdictOn(greedy)), steps: greedy.steps, version: greedy.replica.version })
   }
@@ -329,9 +419,9 @@ export class Evaluations {
     return { replica, steps }
   }
 
-  async #play(policy: Policy, plan: EvaluationPlan, retryMs: number): Promise<Played> {
+  async #play(policy: Policy, plan: EvaluationPlan, retryMs: number, seed?: number): Promise<Played> {
     const { budget } = this.#options
-    const played = await this.#referee.evaluate(policy, plan, retryMs)
+    const played = await this.#referee.evaluate(policy, plan, retryMs, seed)
     const obstacle = this.#options.obstacle?.()
     if (obstacle) throw new Error(obstacle)
     // Episodes that the outage cut short say nothing about the policy.

@@ -62,5 +62,6 @@ export function evaluationsOf(context: PeerContext, choice: EvaluationChoice): E
   const { actorSeed: seed, inEvalEnv } = settings
   const evaluator = context.workers.evaluator(settings)
   const budget = allowance && new EvaluationBudget(context.clock, context.learner, allowance, evaluationWorkers(settings), inEvalEnv)
-  return new Evaluations({ ...context, ...choice, evaluator, seed, inEvalEnv, ...(budget && { budget }) })
+  const playedIn = JSON.stringify([settings.environment, settings.wrappers, settings.modules.map(({ version }) => version)])
+  return new Evaluations({ ...context, ...choice, evaluator, seed, inEvalEnv, playedIn, ...(budget && { budget }) })
 }

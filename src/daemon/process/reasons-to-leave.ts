@@ -24,24 +24,25 @@ const GIB = 1_073_741_824
 const CLOCK_LOOK_MS = 1_000
 
 /**
- * The time that a peer has for its final evaluation when it is asked to stop, in milliseconds. Together with the shutdown, this must fit in
- * PEER_STOP_MS (launch/limits.ts), after which a launched peer is killed.
+ * The time that a peer has for its final evaluation after the command `stop` or a signal, in milliseconds. Comparisons are planned to end
+ * within `wantedMs`, and the peer waits at most `mostMs`. Together with the shutdown, that must fit in PEER_STOP_MS (launch/limits.ts),
+ * after which a launched peer is killed, and in LEAVE_MS (session/limits.ts).
  */
-const STOP_VERDICT_MS = 3_000
+export const VERDICT_TIME = { stop: { wantedMs: 1_500, mostMs: 3_000 }, signal: { wantedMs: 800, mostMs: 1_800 } }
 
 /** The longest that a peer delays its end, in milliseconds, until its neighbours have heard that the run is over. */
 const INFORM_MS = 1_000
 
 /**
- * Pauses training for the final evaluation, and waits up to STOP_VERDICT_MS for that evaluation. An error from pausing is ignored, because
+ * Pauses training for the final evaluation, and waits for that evaluation if it can end in time. An error from pausing is ignored, because
  * the daemon reports a failed learner elsewhere.
  */
-export async function concludeBriefly(peer: Peer, keeper: Keeper, clock: Clock): Promise<void> {
+export async function concludeBriefly(peer: Peer, keeper: Keeper, clock: Clock, { wantedMs, mostMs } = VERDICT_TIME.stop): Promise<void> {
   const { evaluations, run } = peer
-  if (evaluations?.obstacle !== null) return
+  if (evaluations?.obstacle !== null || !evaluations.hurry(wantedMs, mostMs)) return
   const held = run.learner.hold().catch(() => undefined)
   const concluded = held.then(() => evaluations.conclude(false, () => closeTraining(peer, keeper)))
-  await within(clock, STOP_VERDICT_MS, concluded)
+  await within(clock, mostMs, concluded)
 }
 
 /**

@@ -111,10 +111,15 @@ export async function tryConstants<Policy>(
   const { few, grid } = constantsOf(facts)
   let eachMs = 0
   for (const action of few) eachMs += (await contest.played(action)).ms / few.length
-  if (grid === null || (grid.length > CONSTANTS.always && eachMs * (grid.length - few.length) > cheapMs))
+  if (grid === null || !isGridCheap(grid, eachMs * grid.filter((action) => !contest.knows(action)).length, cheapMs))
     return { tried: few, areAll: false }
   for (const action of grid) await contest.played(action)
   return { tried: grid, areAll: facts.continuous === 0 && !facts.isMasked }
+}
+
+/** Whether all constant actions of `grid` are tried, if those that have not played yet need `neededMs`. */
+export function isGridCheap(grid: readonly Baseline[], neededMs: number, cheapMs: number): boolean {
+  return grid.length <= CONSTANTS.always || neededMs <= cheapMs
 }
 
 /**

@@ -35,6 +35,8 @@ export class EvaluationBudget {
   #episodeMs: number | null = null
   /** The step limit of the evaluation in which `#episodeMs` was measured. */
   #timedLength = Number.POSITIVE_INFINITY
+  /** The time on the clock by which all comparisons must be over. */
+  #endMs = Number.POSITIVE_INFINITY
 
   /**
    * `workers` is the number of processes or threads that play episodes in parallel. `inEvalEnv` is true if evaluations use a separate
@@ -75,7 +77,26 @@ export class EvaluationBudget {
 
   /** The usual time for the final evaluation and its comparisons. */
   get finalMs(): number {
-    return Math.max(FINAL_TIME.leastMs, FINAL_TIME.share * this.elapsedMs)
+    return this.isHurried ? FINAL_TIME.leastMs : Math.max(FINAL_TIME.leastMs, FINAL_TIME.share * this.elapsedMs)
+  }
+
+  get isHurried(): boolean {
+    return Number.isFinite(this.#endMs)
+  }
+
+  /** The time until the deadline that `hurry` has set. */
+  get untilEndMs(): number {
+    return Math.max(0, this.#endMs - this.#clock.now())
+  }
+
+  /** From now on, no comparison begins a round that would end more than `ms` from now. */
+  hurry(ms: number): void {
+    this.#endMs = Math.min(this.#endMs, this.#clock.now() + ms)
+  }
+
+  /** Whether the smallest evaluation is expected to take at most `ms`. */
+  fits(ms: number): boolean {
+    return this.plan(0, ms) !== null
   }
 
   /** The time limit for the final evaluation and its comparisons if the environment is slow. */
@@ -104,12 +125,13 @@ export class EvaluationBudget {
 
   /**
    * Returns a check of whether a comparison of two policies has time for another round. It allows `wantedMs` from now, or `mostMs` while
-   * the first policy is not behind and too few episodes have been played to be sure.
+   * the first policy is not behind and too few episodes have been played to be sure. A win is confirmed until it rests on `leastEpisodes`.
    */
-  patience(wantedMs: number, mostMs = wantedMs): Patience {
+  patience(wantedMs: number, mostMs = wantedMs, leastEpisodes = 0): Patience {
     const beganAtMs = this.#clock.now()
     return ({ state, episodes, nextMs }) => {
-      if (state === 'won') return nextMs <= FOLLOW_UP_SHARE * wantedMs
+      if (nextMs > this.untilEndMs) return false
+      if (state === 'won') return 2 * episodes <= leastEpisodes || nextMs <= FOLLOW_UP_SHARE * wantedMs
       const isUnsure = state !== 'trails' && episodes < SURE_EPISODES
       return this.#clock.now() - beganAtMs + nextMs <= (isUnsure ? Math.max(wantedMs, mostMs) : wantedMs)
     }

@@ -34,14 +34,19 @@ export interface Round {
   readonly ms: number
 }
 
+/** A round that `player` has played before this contest, on the same episodes. */
+export type SavedRound<Player> = (player: Player, round: number, episodes: number) => Round | undefined
+
 export class Contest<Player> {
+  readonly #saved: SavedRound<Player>
   readonly #play: PlayRound<Player>
   readonly #firstEpisodes: number
   readonly #clock: Pick<Clock, 'now'>
   readonly #rounds = new Map<Player, Round[]>()
 
   /** `firstEpisodes` is the size of the first round. Players are used as Map keys, so pass the same object for the same player. */
-  constructor(play: PlayRound<Player>, firstEpisodes: number, clock: Pick<Clock, 'now'>) {
+  constructor(play: PlayRound<Player>, firstEpisodes: number, clock: Pick<Clock, 'now'>, saved: SavedRound<Player> = () => undefined) {
+    this.#saved = saved
     this.#play = play
     this.#firstEpisodes = firstEpisodes
     this.#clock = clock
@@ -50,6 +55,15 @@ export class Contest<Player> {
   /** Enters a player that has already played the first round. */
   enter(player: Player, first: Round): void {
     this.#rounds.set(player, [first])
+  }
+
+  /** Whether `round` of `player` is known, and so takes no time. */
+  knows(player: Player, round = 0): boolean {
+    return (this.#rounds.get(player)?.length ?? 0) > round || this.#saved(player, round, this.#sizeOf(round)) !== undefined
+  }
+
+  #sizeOf(round: number): number {
+    return this.#firstEpisodes << Math.max(0, round - 1)
   }
 
   /** All episodes that `player` has played. */
@@ -69,9 +83,9 @@ export class Contest<Player> {
     const all = this.#rounds.get(player) ?? []
     this.#rounds.set(player, all)
     while (all.length < count) {
-      const beganAtMs = this.#clock.now()
-      const outcomes = await this.#play(player, all.length, this.#firstEpisodes << Math.max(0, all.length - 1))
-      all.push({ outcomes, ms: this.#clock.now() - beganAtMs })
+      const [beganAtMs, episodes] = [this.#clock.now(), this.#sizeOf(all.length)]
+      const saved = this.#saved(player, all.length, episodes)
+      all.push(saved ?? { outcomes: await this.#play(player, all.length, episodes), ms: this.#clock.now() - beganAtMs })
     }
     const rounds = all.slice(0, count)
     return { outcomes: rounds.flatMap(({ outcomes }) => outcomes), ms: rounds.reduce((sum, { ms }) => sum + ms, 0) }
@@ -87,7 +101,7 @@ export class Contest<Player> {
       const gains = gainsOf(ofOwn, ofRival)
       const [state, episodes] = [stateOf(gains), ofOwn.outcomes.length]
       if (gains.length === 0 || isGain(gainsOf(ofRival, ofOwn))) return false
-      const msOf = (player: Player, { ms }: Round): number => (this.#rounds.get(player)!.length > rounds ? 0 : ms)
+      const msOf = (player: Player, { ms }: Round): number => (this.knows(player, rounds) ? 0 : ms)
       const nextMs = msOf(own, ofOwn) + msOf(rival, ofRival)
       // CONTEST gives the most episodes for a comparison in each state.
       if (episodes >= CONTEST[state] || !mayGoOn({ state, rounds, episodes, nextMs })) return state === 'won'

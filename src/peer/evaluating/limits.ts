@@ -56,6 +56,15 @@ export const EPISODES = { least: 4, retried: 8, first: 20, most: 100 }
  */
 export const GLANCE = { below: 8, episodes: 2 }
 
+/** Episodes of the baselines that a clear win would not need are played once they cost at most this share of the run's time so far. */
+export const UNNEEDED_SHARE = 0.04
+
+/**
+ * A policy plays the episodes that the baselines have played, unless those are more than this many times as many as it has time for. The
+ * policy's episodes have then become much longer than those of the baselines, which are cheap to play again.
+ */
+export const SAVED_EXCESS = 2
+
 /**
  * An `ordered` environment plays a fixed sequence of episodes, such as a validation set. All its evaluations have the same number of
  * episodes: as many as fit into this many milliseconds at the speed of the first evaluation.
