@@ -1,6 +1,7 @@
 /**
- * The seconds of a whole call with the built package: Python's `train` on three robots and the README's corridor, split into before, in
- * and after training, and the README's two corridor programs from start to exit.
+ * The seconds of a whole call with the built package: Python's `train` on four robots and the README's corridor, split into before, in
+ * and after training, and the README's two corridor programs from start to exit. The task `Ctrl-C` interrupts Swimmer halfway, and
+ * takes the seconds until the call returns with its verdict.
  * It needs idle cores, and Gymnasium with MuJoCo.
  */
 import { execFile } from 'node:child_process'
@@ -29,7 +30,7 @@ export const study: Study<Run<'env' | 'steps' | 'python'>> = {
   setup: { steps: 100_000, python: 'python3' },
   tasks: {
     Corridor: { env: 'Corridor', steps: 10_000 },
-    ...Object.fromEntries(['Hopper-v5', 'HalfCheetah-v5', 'Walker2d-v5', 'train.ts', 'train.py'].map((env) => [env, { env }])),
+    ...Object.fromEntries(['Swimmer-v5', 'Hopper-v5', 'HalfCheetah-v5', 'Walker2d-v5', 'Ctrl-C', 'train.ts', 'train.py'].map((env) => [env, { env }])),
   },
   seeds: { first: 1, count: 3 },
   figure: { name: 'seconds', better: 'lower' },

@@ -103,7 +103,7 @@ export class Summariser {
       )
     if (judged === null) {
       const { mean = null, std = null, count: episodes = 0 } = trainingPoint(progress) ?? {}
-      const why = evaluations?.obstacle ?? (isStopped ? 'the run was stopped first' : evaluations?.delay)
+      const why = evaluations?.obstacle ?? (isStopped ? 'the run was stopped first' : (evaluations?.delay ?? ''))
       const unknown = { randomMean: null, constantMean: null, learned: null }
       const { successRate, successes } = progress
       return summary(

@@ -406,7 +406,8 @@ export class Evaluations {
       if (won) return won
       constants ??= await tryConstants(contest, facts, Math.min(wantedMs, budget!.untilEndMs))
       const sampled: Policy | null = facts.samples ? { ...greedy, samples: true } : null
-      return judge(contest, { greedy, sampled }, constants, budget!.patience(wantedMs / 2, mostMs, leastEpisodes))
+      const sampledMean = this.inEvalEnv ? null : (this.trainingMeans.get(greedy.steps) ?? null)
+      return judge(contest, { greedy, sampled, sampledMean }, constants, budget!.patience(wantedMs / 2, mostMs, leastEpisodes))
     }
     return async (greedy) => ({ ...(await verdictOn(greedy)), steps: greedy.steps, version: greedy.replica.version })
   }

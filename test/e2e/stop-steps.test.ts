@@ -35,6 +35,17 @@ for (const algo of ['ppo', 'sac'])
     assert.equal('algorithm/replay/counters' in state, algo === 'sac')
   })
 
+test('a signal gives the last policy a verdict, and the baselines are saved', async (context) => {
+  const peer = TestDaemon.spawn(context, ['start', '--no-http', '--cores', '1'], { stepsPerSecond: 2_000 })
+  await peer.event('listening', DEADLINE_MS)
+  while (!peer.events.some((event) => event.event === 'stats' && event.steps > 6_000)) await sleep(50)
+  await peer.terminate()
+  const summary = await peer.event('summary', DEADLINE_MS)
+  const { facts } = await loadCheckpoint(folderStorage(peer.dataDir), peer.dataDir)
+  assert.deepEqual([summary.source, summary.version, typeof summary.randomMean], ['evaluation', facts.version, 'number'])
+  assert.equal((await folderStorage(peer.dataDir).list('baselines')).length, 1)
+})
+
 test('a folder whose first checkpoint was cut short joins again', async (context) => {
   const creator = TestDaemon.spawn(context, ['start', '--no-http'], { stepsPerSecond: 100 })
   const { addresses, run } = await creator.event('listening', DEADLINE_MS)

@@ -144,11 +144,11 @@ export async function clearWin<Policy>(
 
 /**
  * Compares the policy `greedy` with all baselines, for as long as `mayGoOn` allows. `sampled` is the same policy with sampled actions, or
- * null if the policy cannot sample.
+ * null if the policy cannot sample. `sampledMean` is a hint at its return, such as the training return.
  */
 export async function judge<Policy>(
   contest: Contest<Policy | Baseline>,
-  { greedy, sampled }: { readonly greedy: Policy; readonly sampled: Policy | null },
+  { greedy, sampled, sampledMean }: { readonly greedy: Policy; readonly sampled: Policy | null; readonly sampledMean?: number | null },
   { tried, areAll }: Constants,
   mayGoOn: Patience,
 ): Promise<Verdict> {
@@ -168,7 +168,9 @@ export async function judge<Policy>(
   // small time budget for confirming a win.
   const whileLeading: Patience = (standing) => standing.state === 'leads' && mayGoOn(isWon ? { ...standing, state: 'won' } : standing)
   const { outcomes, ms } = await contest.played(greedy)
-  const triesSampled = !isWon || mayGoOn({ state: 'trails', rounds: 0, episodes: outcomes.length, nextMs: ms })
+  // If the hint is below the greedy return, even the first round of sampled actions must fit into that small budget.
+  const state = (sampledMean ?? Number.POSITIVE_INFINITY) < contest.meanOf(greedy) ? 'won' : 'trails'
+  const triesSampled = !isWon || mayGoOn({ state, rounds: 0, episodes: outcomes.length, nextMs: ms })
   const samplesBetter = sampled !== null && triesSampled && (await contest.wins(sampled, greedy, whileLeading))
   const needsSampling = !isWon && sampled !== null && (samplesBetter || score(greedy).cut > 0) && (await beatsAll(sampled))
   const baselines = { random: score('random'), constant: score(ranked(tried)[0]!), constants: tried.length, hasAllConstants: areAll }
