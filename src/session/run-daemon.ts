@@ -1,8 +1,8 @@
 /**
- * Runs one daemon in the foreground from start to exit, and shows its events. A signal makes the daemon evaluate its policy briefly
- * and exit, within LEAVE_MS, and a second signal makes it exit at once. Ctrl-C first stops the peers that were launched with `--hosts`, and gets extra time for that; after any
- * other signal those peers keep running. `runDaemon` returns the exit code, and throws errors that occur before the daemon can report them
- * itself.
+ * Runs one daemon in the foreground from start to exit, and shows its events. A signal makes the daemon evaluate its policy briefly and
+ * exit, within LEAVE_MS, and a second signal makes it exit at once. Ctrl-C first stops the peers that were launched with `--hosts`, and
+ * gets extra time for that; after any other signal those peers keep running. `runDaemon` returns the exit code, and throws errors that
+ * occur before the daemon can report them itself.
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
