@@ -2,7 +2,7 @@
 
 /**
  * The time for the ordered shutdown (leaving the swarm, stopping workers, flushing files), in milliseconds. The rest of the 2 s allowed
- * after Ctrl-C is for the process to exit.
+ * after the verdict that follows Ctrl-C is for the process to exit.
  */
 export const STOP_TIMEOUT_MS = 1_500
 

@@ -52,7 +52,7 @@ export const HEAD_START_MS = 100
 export const POLL_MS = 100
 export const WATCH_MS = 1_000
 
-/** The time between SIGTERM and SIGKILL, in milliseconds. A peer normally exits within 2 s. */
+/** The time between SIGTERM and SIGKILL, in milliseconds. A peer normally takes up to 2 s for its verdict, and 2 s to exit. */
 export const PEER_STOP_MS = 5_000
 
 /**
