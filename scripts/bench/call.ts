@@ -30,7 +30,9 @@ export const study: Study<Run<'env' | 'steps' | 'python'>> = {
   setup: { steps: 100_000, python: 'python3' },
   tasks: {
     Corridor: { env: 'Corridor', steps: 10_000 },
-    ...Object.fromEntries(['Swimmer-v5', 'Hopper-v5', 'HalfCheetah-v5', 'Walker2d-v5', 'Ctrl-C', 'train.ts', 'train.py'].map((env) => [env, { env }])),
+    ...Object.fromEntries(
+      ['Swimmer-v5', 'Hopper-v5', 'HalfCheetah-v5', 'Walker2d-v5', 'Ctrl-C', 'train.ts', 'train.py'].map((env) => [env, { env }]),
+    ),
   },
   seeds: { first: 1, count: 3 },
   figure: { name: 'seconds', better: 'lower' },
