@@ -51,7 +51,9 @@ describe('in Python', { skip: withoutGymnasium() }, () => {
     await daemon.event('solved', PATIENCE_MS)
     const pythons = processTree(daemon.pid).filter(({ command }) => command.includes('bridge.py'))
     const templates = process.platform === 'linux' ? 1 : 0
-    assert.equal(pythons.length, machine.workers + templates)
+    // The baselines play early, in the processes that the plan allows for evaluations.
+    const evaluating = pythons.length - machine.workers - templates
+    assert.ok(evaluating >= 0 && evaluating <= (machine.evaluationWorkers ?? machine.workers), `${evaluating} further processes`)
     assert.ok(residentBytes(daemon.pid) < 1e9, `${residentBytes(daemon.pid)} bytes`)
     assert.deepEqual((await daemon.status(PATIENCE_MS)).machine, machine)
     assert.equal(await daemon.terminate(), 0)
