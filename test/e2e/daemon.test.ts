@@ -27,11 +27,12 @@ function subject(
   flags: Readonly<Record<string, unknown>> = {},
   addresses: readonly string[] = [],
   modules: readonly OwnModule[] = [],
+  more: { readonly endsAtOutage?: true } = {},
 ): Subject {
   const dataDir = scratchFolder()
   const command = addresses.length === 0 ? 'start' : 'join'
   const settings = resolveSettings({ command, addresses, flags: { 'data-dir': dataDir, ...flags }, file: null, modules, randomSeed: 1 })
-  const daemon = createPeer(settings, { log: quiet })
+  const daemon = createPeer({ ...settings, ...more }, { log: quiet })
   const events: PeerEvent[] = []
   daemon.on((event) => events.push(event))
   return { daemon, events, dataDir }
@@ -211,7 +212,7 @@ test('a learner that fails for good is told of once, and everything is undone be
   const file = join(folder, 'stuck.mjs')
   writeFileSync(file, STUCK)
   const { id, module } = await loadOwnModule(file)
-  const each = subject({ env: id }, [], [module])
+  const each = subject({ env: id }, [], [module], { endsAtOutage: true })
   await each.daemon.start()
   await assert.rejects(each.daemon.finished, /the door is stuck/)
   const names = each.events.map(({ event }) => event)
