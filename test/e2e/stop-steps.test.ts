@@ -1,6 +1,7 @@
 /** What a peer leaves behind when it is stopped in the middle of its work. */
 import assert from 'node:assert/strict'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -44,6 +45,24 @@ test('a signal gives the last policy a verdict, and the baselines are saved', as
   const { facts } = await loadCheckpoint(folderStorage(peer.dataDir), peer.dataDir)
   assert.deepEqual([summary.source, summary.version, typeof summary.randomMean], ['evaluation', facts.version, 'number'])
   assert.equal((await folderStorage(peer.dataDir).list('baselines')).length, 1)
+})
+
+test('a process that exits while its learner is paused, as at a second Ctrl-C, closes the environments without waiting', () => {
+  const cwd = scratchFolder()
+  writeFileSync(
+    join(cwd, 'closing.mjs'),
+    SLOW.replace('reset()', "close() { process.getBuiltinModule('fs').writeFileSync('closed', '') }\n  reset()"),
+  )
+  const program = `import { rmSync } from 'node:fs'
+import { createPeer } from ${JSON.stringify(import.meta.resolve('../../src/index.ts'))}
+import { askDaemon } from ${JSON.stringify(import.meta.resolve('../../src/platform/node/control.ts'))}
+await (await createPeer({ env: './closing.mjs', dataDir: 'run', cores: 1, evalEvery: 0, set: { environments: 1, rolloutLength: 4, batchSize: 4 } })).start()
+await askDaemon('run', 'pause')
+rmSync('closed', { force: true })
+process.exit()`
+  writeFileSync(join(cwd, 'main.mjs'), program)
+  const { status, stderr } = spawnSync(process.execPath, ['main.mjs'], { cwd, encoding: 'utf8', timeout: DEADLINE_MS })
+  assert.deepEqual([status, existsSync(join(cwd, 'closed'))], [0, true], stderr)
 })
 
 test('a folder whose first checkpoint was cut short joins again', async (context) => {

@@ -10,8 +10,8 @@ import { isMainThread } from 'node:worker_threads'
 import { messageOf } from '../../../util/errors.ts'
 import { hasIndex, withIndex, withRole } from '../../indexed.ts'
 import type { Options } from '../../options.ts'
-import { CLOSING_NOTICE_MS } from './limits.ts'
-import { awaitThreads, claimIndex, countOpen, isLeaving, moved, releaseIndex } from './threads.ts'
+import { CLOSING_NOTICE_MS, IDLE_EXIT_POLL_MS } from './limits.ts'
+import { announceExit, awaitThreads, claimIndex, countOpen, isLeaving, isProcessExiting, moved, releaseIndex } from './threads.ts'
 import { HAS_WARDENS, newMark, Warden } from './warden.ts'
 
 type Call = 'make' | 'reset' | 'step'
@@ -23,6 +23,7 @@ let onCall: (call?: Call) => void = () => undefined
 /** The nesting depth of calls into a custom JavaScript environment. Above 0 while the user's code runs. */
 let depth = 0
 let watching = false
+let watchesIdle = false
 let exiting = false
 
 /** `listener` is told of each call of an instance in this thread, so that each call can get its own deadline. */
@@ -39,12 +40,19 @@ export function beforeCall(call?: Call): void {
   if (!exiting && isLeaving()) process.exit()
 }
 
+/** Call this every IDLE_EXIT_POLL_MS in a thread that calls no instance. It exits the thread if the exiting process waits for that. */
+export function whileIdle(): void {
+  if (isProcessExiting()) beforeCall()
+}
+
 /**
  * Registers an open instance. Returns a function that calls `close` at most once; the thread's exit calls that function if nothing else
  * did.
  */
 export function keepOpen(close: () => unknown): () => unknown {
   closeAtExit()
+  if (!isMainThread && !watchesIdle) setInterval(whileIdle, IDLE_EXIT_POLL_MS).unref()
+  watchesIdle = true
   const once = () => {
     if (!open.delete(once)) return undefined
     moved()
@@ -144,6 +152,7 @@ export function closeEverything(): void {
   exiting = true
   // Signal listeners cannot run during exit. Removing them lets a signal end the process at once.
   if (isMainThread) for (const signal of ['SIGINT', 'SIGTERM']) process.removeAllListeners(signal)
+  if (isMainThread) announceExit()
   closeInstances()
   let told = !isMainThread
   awaitThreads((ms) => {

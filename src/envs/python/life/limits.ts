@@ -9,6 +9,9 @@ export const LEFTOVER_GRACE_MS = 3_000
 /** The polling interval while waiting for threads and processes to end. */
 export const ENDING_POLL_MS = 50
 
+/** The interval at which an idle thread with open instances looks whether the process is exiting. */
+export const IDLE_EXIT_POLL_MS = 250
+
 /** After closing environments for this long, an exiting process tells the user what it is waiting for. */
 export const CLOSING_NOTICE_MS = 1_000
 

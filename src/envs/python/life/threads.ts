@@ -114,9 +114,18 @@ function closingWatch(words: Int32Array): () => boolean {
   }
 }
 
-/** Whether this thread or one of its ancestors was asked to exit. Never true in the main thread. */
+/** Whether this thread or one of its ancestors was asked to exit. In the main thread, true only during its exit. */
 export function isLeaving(): boolean {
   return shared.chain.some((words) => Atomics.load(words, SHOULD_EXIT) !== 0)
+}
+
+/** Call this in the main thread when the process exits. */
+export function announceExit(): void {
+  Atomics.store(own, SHOULD_EXIT, 1)
+}
+
+export function isProcessExiting(): boolean {
+  return Atomics.load(shared.chain.at(-1)!, SHOULD_EXIT) !== 0
 }
 
 /** The open instances in all threads of the process. A Python vector environment counts as one. */

@@ -17,7 +17,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { receiveMessageOnPort, workerData } from 'node:worker_threads'
 import { rankKernels } from '../../../engines/wasm/builds.ts'
 import { loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
-import { watchCalls } from '../../../envs/python/life/instances.ts'
+import { watchCalls, whileIdle } from '../../../envs/python/life/instances.ts'
+import { IDLE_EXIT_POLL_MS } from '../../../envs/python/life/limits.ts'
 import { hasTemplate } from '../../../envs/python/life/template.ts'
 import { inheritDescriptions } from '../../../envs/python/tasks/description.ts'
 import { type Answers, ARRIVING, answer, answersOf } from '../../../learn/calls.ts'
@@ -164,7 +165,7 @@ class LearnerThread {
 
   #sleep(mostMs?: number): void {
     this.#agents?.setPaused(this.#holding)
-    Atomics.wait(mailbox, MESSAGES, this.#handled, mostMs)
+    while (Atomics.wait(mailbox, MESSAGES, this.#handled, mostMs ?? IDLE_EXIT_POLL_MS) === 'timed-out' && mostMs === undefined) whileIdle()
     this.#agents?.setPaused(false)
   }
 
