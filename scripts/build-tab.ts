@@ -60,6 +60,14 @@ const withoutTraces: Plugin = {
   },
 }
 
+/** Only the catalogue gets the substitute, which itself imports the real module on demand. */
+const physicsOnDemand: Plugin = {
+  name: 'physics-on-demand',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^\.\/lander\/lander\.ts$/ }, () => ({ path: standIn('lander.ts') }))
+  },
+}
+
 const { metafile } = await build({
   absWorkingDir: root,
   entryPoints: { peer: 'src/platform/browser/peer.ts', connection: 'src/platform/browser/connection.ts', uplot: 'uplot' },
@@ -78,7 +86,7 @@ const { metafile } = await build({
     'node:path': standIn('files.ts'),
     'node:perf_hooks': standIn('perf-hooks.ts'),
   },
-  plugins: [withoutGossipMetrics, withoutHelp, withoutOtherKeys, withoutTraces],
+  plugins: [withoutGossipMetrics, withoutHelp, withoutOtherKeys, withoutTraces, physicsOnDemand],
   metafile: true,
   logLevel: 'warning',
 })

@@ -51,6 +51,8 @@ cpSync(join(root, 'src'), join(out, 'lib'), {
 })
 writePackage()
 for (const name of ['README.md', 'LICENSE']) copyFileSync(join(root, name), join(out, name))
+// Python caches its bytecode here when the build is run before it is packed.
+writeFileSync(join(out, '.npmignore'), '__pycache__\n')
 // Last, so that only a whole build says so.
 writeFileSync(join(out, BUILT_FROM), JSON.stringify(builtFrom))
 

@@ -41,6 +41,7 @@ import type { Beginning, FromPeer, LinkResult, LinkSignal, ToPeer } from './mess
 import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
+import { loadPhysics } from './substitutes/lander.ts'
 import { setDialledRun } from './substitutes/swarm/transport.ts'
 import { TimeShare } from './time-share.ts'
 
@@ -112,6 +113,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     log: console as Log,
     storage,
     workers: inlineWorkers(clock, pace, makeCore),
+    withEnvironment: (own, { environment }) => loadPhysics(environment.id).then(() => own),
   }
   await network.start(signal)
   const kept = (await storage.list(CHECKPOINTS)).length > 0

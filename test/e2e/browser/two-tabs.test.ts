@@ -36,3 +36,12 @@ test('two tabs that open at once are two peers, and go on averaging without a da
   const later = await statusWhere(first, ({ peers }) => mixesOf(peers) >= mixesOf(alone.peers) + 3)
   assert.ok(later.peers.some(({ id, state }) => id === other && state === 'alive'))
 })
+
+test('a tab fetches the physics of LunarLander when its run needs it', { skip: skipWithoutBrowser }, async (t) => {
+  const daemon = TestDaemon.spawn(t, ['start', '--browsers', '--env', 'LunarLander-v3'], { stepsPerSecond: 500 })
+  const [{ browsers }, browser] = await Promise.all([daemon.event('listening', START_MS), launchBrowser()])
+  t.after(() => browser.close())
+  const page = await browser.context.newPage()
+  await page.goto(browsers!)
+  assert.equal((await statusWhere(page, ({ steps }) => steps > 0)).environment, 'LunarLander-v3')
+})
