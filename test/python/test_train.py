@@ -124,9 +124,10 @@ class Policies(InHome):
 class Ends(InHome):
     def test_a_callback_ends_training_and_so_does_ctrl_c(self):
         run = self.folder / "run"
-        first = train("CartPole-v1", NO_END, data_dir=run, callback=lambda now: now.steps < 1_000)
+        # The steps of the last policy are those of the run. By default a policy that has just fallen would give way to an earlier one.
+        first = train("CartPole-v1", NO_END, data_dir=run, keep="last", callback=lambda now: now.steps < 1_000)
         self.assertGreaterEqual(first.facts["steps"], 1_000)
-        second = train("CartPole-v1", NO_END, data_dir=run, callback=lambda _: signal.raise_signal(signal.SIGINT))
+        second = train("CartPole-v1", NO_END, data_dir=run, keep="last", callback=lambda _: signal.raise_signal(signal.SIGINT))
         self.assertGreater(second.facts["steps"], first.facts["steps"])
         with self.assertRaisesRegex(ValueError, "the environment is CartPole-v1 there and Acrobot-v1 here"):
             train("Acrobot-v1", 100, data_dir=run)
