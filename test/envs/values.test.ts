@@ -178,15 +178,3 @@ test("a goal's first reward passes, also after rewards that rose beyond all earl
   const { rows, warnings } = played('screenOutliers', { length: () => 50, reward: (_, total) => approach[total] ?? total % 2 }, 207)
   assert.deepEqual([rows.at(-1)!.reward, warnings], [900, []])
 })
-
-test('one episode hardly changes the scale of normalised observations, and a lasting change does', () => {
-  const scaleAfter = (observed: NonNullable<Script['observed']>) => {
-    const last = played('normaliseObservations', { observed }, 20_000).rows.slice(-2)
-    return Math.abs(last[0]!.observed - last[1]!.observed)
-  }
-  const runaway = (_: number, total: number) => (total >= 10_000 && total < 10_020 ? 2 ** (total - 9_999) : total % 2)
-  assert.equal(scaleAfter((_, total) => total % 2).toFixed(2), '2.00')
-  assert.ok(scaleAfter(runaway) > 1.8)
-  // Of all values, a quarter would be 1,000 and the rest about 0, so the true deviation is 433.
-  assert.ok(Math.abs(scaleAfter((_, total) => (total % 2) * (total < 10_000 ? 1 : 1_000)) / (1_000 / 433) - 1) < 0.15)
-})

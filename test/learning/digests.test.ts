@@ -27,7 +27,7 @@ const OF_PPO = 'learning/collapse training/delayed training/invariance python/de
 const RUNS = [
   ['ppo', 'Small/Lottery', 20_000, '43c31f2bf8a3', OF_PPO],
   ['ppo', 'Small/Dispatch', 4_000, 'b01afb72074b', OF_PPO],
-  ['ppo', 'Small/Acrobot', 4_000, 'e8444bd5777b', OF_PPO],
+  ['ppo', 'Small/Acrobot', 4_000, 'f4fa4356b32f', OF_PPO],
   ['ppo', 'Small/Arm', 4_000, '59007e0b0eca', OF_PPO],
   ['ppo', 'Small/WideDials', 4_000, 'c9b348190d45', OF_PPO],
   ['ppo', 'Small/Portfolio', 2_000, 'ccc17e42bf24', 'learning/'],

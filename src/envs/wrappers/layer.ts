@@ -18,6 +18,8 @@ export interface WrapContext {
   readonly shared: readonly RunningMoments[]
   /** Null if the environment is used for evaluation or playing instead of training. */
   readonly training: Training | null
+  /** The `suspect` flags of an inner wrapper, if one has them. */
+  readonly suspect?: Uint8Array
 }
 
 export interface Training {
@@ -40,6 +42,11 @@ export interface Layer {
   readonly rawRewards?: Float32Array
   /** [n] For each row, a value of HELD if screenOutliers held the last step's values at the range of earlier episodes, and otherwise 0. */
   readonly held?: Uint8Array
+  /**
+   * [n] 1 for each row whose latest observation must not enter any statistics, because its episode has gone far beyond all earlier ones
+   * (ranges.ts).
+   */
+  readonly suspect?: Uint8Array
   readonly scaling?: Scaling
   /**
    * Offered by a reward normaliser with the option `deferred`, which passes rewards on unscaled. Scales stored rewards in place with the

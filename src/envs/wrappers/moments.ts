@@ -60,12 +60,6 @@ export function without(all: Moments, part: Moments): Moments {
   return { count, mean, m2: m2.map((value) => Math.max(0, value)) }
 }
 
-/**
- * The fewest samples before new values are winsorised (clipped to a number of standard deviations). Fewer samples mostly come from the
- * start of episodes, so their standard deviation is too unreliable to clip with.
- */
-const LEAST_WINSORISED = 1_000
-
 export class RunningMoments {
   readonly size: number
   /** While true, `add` does nothing. This is used for evaluation. */
@@ -91,7 +85,6 @@ export class RunningMoments {
   readonly #othersM2: Float64Array
   readonly #batchMean: Float64Array
   readonly #batchM2: Float64Array
-  readonly #before: readonly [mean: Float64Array, variance: Float64Array]
 
   constructor(size: number) {
     this.size = size
@@ -102,7 +95,6 @@ export class RunningMoments {
     this.#othersM2 = array()
     this.#batchMean = array()
     this.#batchM2 = array()
-    this.#before = [array(), array()]
     this.memory = [this.#count, this.#ownMean, this.#ownM2, this.#othersMean, this.#othersM2]
   }
 
@@ -187,39 +179,13 @@ export class RunningMoments {
     this.replace({ count: kept, mean, m2: m2.map((value) => (count === 0 ? 0 : (value * kept) / count)) })
   }
 
-  /**
-   * Adds the first `rows` samples of `values` [rows, size]. Each value is first clipped to within `mostDeviations` standard deviations of
-   * the mean so far, unless there are few earlier samples or they have all been equal.
-   */
-  add(values: Float32Array | Float64Array, rows: number, mostDeviations = Number.POSITIVE_INFINITY): void {
+  /** Adds the first `rows` samples of `values` [rows, size]. */
+  add(values: Float32Array | Float64Array, rows: number): void {
     if (this.frozen || rows === 0) return
     this.#describe(values, rows)
-    if (Number.isFinite(mostDeviations)) this.#winsorise(values, rows, mostDeviations)
     if (this.isStaging) this.#staged ??= new RunningMoments(this.size)
     const into = this.isStaging ? this.#staged! : this
     into.#count[0] = merge(into.#ownMean, into.#ownM2, into.#count[0]!, this.#batchMean, this.#batchM2, rows)
-  }
-
-  /**
-   * Recomputes the batch's moments from clipped values, for each element in which a value may lie more than `mostDeviations` standard
-   * deviations from the mean.
-   */
-  #winsorise(values: Float32Array | Float64Array, rows: number, mostDeviations: number): void {
-    const { size } = this
-    const [mean, variance] = this.#before
-    if (this.read(mean, variance) < LEAST_WINSORISED) return
-    for (let i = 0; i < size; i++) {
-      const apart = this.#batchMean[i]! - mean[i]!
-      const mostSquared = mostDeviations * mostDeviations * variance[i]!
-      if (this.#batchM2[i]! + rows * apart * apart <= mostSquared || mostSquared === 0) continue
-      const most = Math.sqrt(mostSquared)
-      const column = Float64Array.from({ length: rows }, (_, row) =>
-        Math.min(mean[i]! + most, Math.max(mean[i]! - most, values[row * size + i]!)),
-      )
-      const middle = column.reduce((sum, value) => sum + value) / rows
-      this.#batchMean[i] = middle
-      this.#batchM2[i] = column.reduce((sum, value) => sum + (value - middle) * (value - middle), 0)
-    }
   }
 
   /** Writes the moments of a batch to `#batchMean` and `#batchM2`. */

@@ -18,20 +18,14 @@ import { normalisedSpans } from './spans.ts'
 export const MOST_MEAN_RETURN = 5
 
 /**
- * An observed value enters the statistics as the network sees it, clipped to this many standard deviations. One extreme episode then cannot
- * inflate the deviation and squash the inputs of all other episodes. The deviation still grows while more than 1 % of the values lie beyond
- * the clip.
- */
-const COUNTED_DEVIATIONS = 10
-
-/**
  * Subtracts the running mean from observations, divides by the running standard deviation, and clips to +-`clip` (default 10). `epsilon`
  * (default 1e-8) is added to the variance. Each observation updates the statistics before it is normalised; final observations are
  * normalised but not counted. In an observation with several parts, images and parts bounded by 0 and 1 are left unchanged, unless there
  * are no other parts. A table has statistics for each column, and a Sequence's flags and padding are neither counted nor changed. An input
- * that has never varied in the statistics becomes 0, whatever its current value is.
+ * that has never varied in the statistics becomes 0, whatever its current value is. The statistics are exact, except that they leave out
+ * the rows that screenOutliers marks as `suspect`.
  */
-export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared }: WrapContext): Layer {
+export function normaliseObservations(inner: VectorEnvironment, options: Options, { shared, suspect }: WrapContext): Layer {
   const { clip, epsilon } = readOptions('normaliseObservations', options, { clip: 10, epsilon: 1e-8 })
   requirePositive('normaliseObservations', { clip, epsilon })
   const { count } = inner
@@ -42,7 +36,6 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
   const hasTables = spans.some(({ rows }) => rows !== undefined)
   const ofTable = spans.flatMap((span) => Array<boolean>(sampleSize([span])).fill(span.rows !== undefined))
   const moments = shared[0] ?? new RunningMoments(size)
-  const mostDeviations = Math.max(clip, COUNTED_DEVIATIONS)
   const mean = new Float64Array(size)
   const scale = new Float64Array(size)
   /** A buffer for the samples that one step adds to the statistics. */
@@ -53,13 +46,13 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
     if (hasTables) resolveColumns(spans, mean, scale)
     for (let i = 0; i < size; i++) scale[i] = isConstant(mean[i]!, scale[i]!, ofTable[i]) ? 0 : 1 / Math.sqrt(scale[i]! + epsilon)
   }
-  /** Adds the rows whose flag is 1 to the statistics. Null `flags` mean all rows. */
+  /** Adds the rows whose flag is 1 to the statistics, unless they are suspect. Null `flags` mean all rows. */
   const learnFrom = (observations: Float32Array, flags: Uint8Array | null): void => {
     let rows = 0
-    if (flags === null && size === width && !hasTables) moments.add(observations, count, mostDeviations)
+    if (flags === null && size === width && !hasTables && !suspect?.includes(1)) moments.add(observations, count)
     else {
       for (let row = 0; row < count; row++) {
-        if (flags !== null && flags[row] !== 1) continue
+        if ((flags !== null && flags[row] !== 1) || suspect?.[row] === 1) continue
         let to = rows++ * size
         for (const { from, size: floats, rows: table } of spans) {
           const start = row * width + from
@@ -70,7 +63,7 @@ export function normaliseObservations(inner: VectorEnvironment, options: Options
           }
         }
       }
-      moments.add(counted, rows, mostDeviations)
+      moments.add(counted, rows)
     }
     readMoments()
   }

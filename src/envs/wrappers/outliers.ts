@@ -30,7 +30,11 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
   const rawRewards = new Float32Array(inner.count)
   /** The step at which each row's episode began. */
   const began = new Float64Array(inner.count)
-  const changes = changingObservations(inner, (values, row) => observations.screen(values, row * width, row))
+  const suspect = new Uint8Array(inner.count)
+  const changes = changingObservations(inner, (values, row) => {
+    observations.screen(values, row * width, row)
+    suspect[row] = Number(observations.isSuspect(row))
+  })
   const beginEpisode = (row: number): void => {
     clock.longestEpisode = Math.max(clock.longestEpisode, Math.min(LONG_EPISODE.most, clock.steps[0]! - began[row]!))
     began[row] = clock.steps[0]!
@@ -55,5 +59,5 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
     },
     [clock.steps, ...rewards.memory, ...observations.memory],
   )
-  return { environment, rawRewards, held }
+  return { environment, rawRewards, held, suspect }
 }

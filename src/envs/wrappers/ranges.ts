@@ -48,6 +48,13 @@ const REMEMBERED_STEPS = { reward: 100_000, observation: 1_000, runaway: 1_000 }
  */
 const JUMP = { ranges: 3, near: 10, sudden: 30, runaway: 100 }
 
+/**
+ * An episode is suspect once a value lies more than this many widths outside the range of earlier episodes, however narrow that range is.
+ * Its later observations are left out of the statistics, where a fault would squash the inputs of all other episodes. An accepted value
+ * widens the range, so a value that is only rare counts in full from its second episode on.
+ */
+const SUSPECT_RANGES = 3
+
 export interface ScreenClock {
   /** The number of vector steps so far, as an array of one element so that it can be saved with the wrapper's state. */
   readonly steps: Float64Array
@@ -92,6 +99,8 @@ export class Ranges {
   readonly #since: Float64Array
   /** The excursions of the running episodes, by row and element. They are not saved, so a restored episode may make one more jump. */
   readonly #excursions: (Map<number, Excursion> | undefined)[] = []
+  /** For each row, 1 if its running episode is suspect (see SUSPECT_RANGES). */
+  readonly #suspect: Uint8Array
 
   /** A row's entry in `held` is set to a value of HELD when one of the row's values is clipped to the range from before its episode. */
   constructor(
@@ -107,6 +116,7 @@ export class Ranges {
     this.#clock = clock
     this.#warn = warn
     this.#held = held
+    this.#suspect = new Uint8Array(held.length)
     this.#low = new Float32Array(count).fill(Number.POSITIVE_INFINITY)
     this.#high = new Float32Array(count).fill(Number.NEGATIVE_INFINITY)
     this.#occasions = new Uint8Array(count)
@@ -116,6 +126,11 @@ export class Ranges {
 
   beginEpisode(row: number): void {
     this.#excursions[row] = undefined
+    this.#suspect[row] = 0
+  }
+
+  isSuspect(row: number): boolean {
+    return this.#suspect[row] === 1
   }
 
   /**
@@ -148,7 +163,9 @@ export class Ranges {
     if (now.low > now.high) return this.#accept(i, value)
     const excursion = this.#excursionOf(row, i)
     const [far, { jump, farthest }] = [distanceFrom(excursion, value) / this.#widthOf(excursion), excursion]
-    const isFar = far > JUMP.ranges && this.#clock.steps[0]! > OCCASION.steps
+    const knowsRanges = this.#clock.steps[0]! > OCCASION.steps
+    if (knowsRanges && distanceFrom(excursion, value) > SUSPECT_RANGES * exactWidthOf(excursion)) this.#suspect[row] = 1
+    const isFar = far > JUMP.ranges && knowsRanges
     const isJump = isFar && (jump === 0 || (farthest < JUMP.near && far > JUMP.sudden * farthest))
     excursion.farthest = Math.max(farthest, far)
     if (isJump) excursion.jump = far
@@ -214,8 +231,8 @@ export class Ranges {
    * The width of a range, which is at least 1 for an observation. An element that has hardly moved yet, such as a velocity at rest, says
    * little about its scale.
    */
-  #widthOf({ low, high }: Range): number {
-    return Math.max(this.#kind === 'observation' ? 1 : 0, high - low || UNKNOWN_RANGE)
+  #widthOf(range: Range): number {
+    return Math.max(this.#kind === 'observation' ? 1 : 0, exactWidthOf(range))
   }
 
   #excursionOf(row: number, i: number): Excursion {
@@ -230,6 +247,10 @@ export class Ranges {
     const what = this.#kind === 'reward' ? `the reward ${short(value)}` : `${short(value)} as element ${element} of an observation`
     return `gave ${what}, although ${earlier} lay between ${short(low)} and ${short(high)}. Training used the nearer of these instead, and takes such values as real if they keep coming. If the value is a fault, correct the environment.`
   }
+}
+
+function exactWidthOf({ low, high }: Range): number {
+  return high - low || UNKNOWN_RANGE
 }
 
 function nearestIn({ low, high }: Range, value: number): number {

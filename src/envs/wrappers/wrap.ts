@@ -109,19 +109,21 @@ export function wrapVector(
   let wrapped = environment
   let rawRewards: Float32Array | null = null
   let held: Uint8Array | null = null
+  let suspect: Layer['suspect']
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
   let scaleRewards: WrappedVector['scaleRewards'] = null
   let values: ValueNormaliser | null = null
   let discount: Layer['discount']
   for (const { id, options } of uses) {
-    const layer = findWrapper(id)(wrapped, options, { shared: shared.slice(moments.length), training })
+    const layer = findWrapper(id)(wrapped, options, { shared: shared.slice(moments.length), training, suspect })
     if (layer.environment.observationSpace !== wrapped.observationSpace) scaling = layer.scaling ?? null
     wrapped = layer.environment
     moments.push(...(layer.moments ?? []))
     values ??= layer.values ?? null
     rawRewards ??= layer.rawRewards ?? null
     held ??= layer.held ?? null
+    suspect ??= layer.suspect
     scaleRewards ??= layer.scaleRewards ?? null
     discount ??= layer.discount
     statistics = layer.statistics ?? statistics
