@@ -19,7 +19,7 @@ export interface WrapContext {
   /** Null if the environment is used for evaluation or playing instead of training. */
   readonly training: Training | null
   /** The `suspect` flags of an inner wrapper, if one has them. */
-  readonly suspect?: Uint8Array
+  readonly suspect?: Uint8Array | undefined
 }
 
 export interface Training {
