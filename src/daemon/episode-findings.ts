@@ -1,6 +1,7 @@
-/** Finds what a policy's episodes show beside those of the baselines (random and constant actions). These are pure functions. */
+/** Finds what a policy's episodes show, mostly beside those of the baselines (random and constant actions). These are pure functions. */
 import type { Conduct, Verdict } from '../peer/evaluating/baselines.ts'
 import { beats, combined, errorOf, type Sample } from '../peer/evaluating/verdict.ts'
+import type { Progress } from '../ports/learner.ts'
 import type { Findings } from '../ports/summary.ts'
 
 /** A lead over the best baseline is too small to matter below this share of both that baseline's return and the lead over the other one. */
@@ -15,6 +16,24 @@ const EARLY_SHARE = 0.7
 /** From this success rate on, the usual end of an episode is a success, so an early end is no fault. */
 export const MOSTLY_SUCCEEDS = 0.5
 
+/** Below this success rate a policy rarely succeeds. A policy that fails in nine of ten episodes is seldom what the user wanted. */
+const RARELY_SUCCEEDS = 0.1
+
+/**
+ * An instance whose `reset` forgets a step counter has at most about `episodes` episodes before the counter reaches the time limit. They
+ * must also be less than the `share` of all episodes, so that a short run proves nothing.
+ */
+const BEFORE_LIMIT = { episodes: 4, share: 0.02 }
+
+/**
+ * Whether only the first few episodes of each of the `environments` lasted longer than one step. A policy that learns to quit needs far
+ * more long episodes for that. A resumed run may have had them before its start, and so never counts.
+ */
+export function staysEnded({ signs, episodes }: Progress, environments: number): boolean {
+  if (!signs?.lasting || signs.episodes !== episodes) return false
+  return signs.lasting <= Math.min(BEFORE_LIMIT.episodes * environments, BEFORE_LIMIT.share * episodes)
+}
+
 /** Empty if no baselines were played. */
 export function episodeFindings({ greedy, sampled, needsSampling, baselines, learned }: Verdict): Findings {
   const own = needsSampling ? sampled! : greedy
@@ -27,12 +46,19 @@ export function episodeFindings({ greedy, sampled, needsSampling, baselines, lea
   const likeConstant = !hasWon && beats(constant, random) && own.mean >= constant.mean - margin
   // Reaching a goal ends an episode early too. Without `is_success`, the sign of a failure is that blind actions profit from it as well.
   const mayBeFailure = own.success ? own.success.rate < MOSTLY_SUCCEEDS : endsSooner(constant, random) || (learned !== null && !hasWon)
-  const isMisled = own.mean >= random.mean && own.success && random.success && beats(successesOf(random.success), successesOf(own.success))
+  const isRare = hasWon && own.success !== undefined && own.success.rate < RARELY_SUCCEEDS
+  // Rare successes are too few for a significant difference. It is then evidence enough that a higher return has brought no more of them.
+  const succeedsLess =
+    own.success &&
+    random.success &&
+    (isRare ? random.success.rate > own.success.rate : beats(successesOf(random.success), successesOf(own.success)))
+  const isMisled = own.mean >= random.mean && succeedsLess
   return {
     ...(narrowWin && { narrowWin }),
     ...(likeConstant && { likeConstant }),
     ...((beats(constant, random) || beats(random, constant)) && { actionsMatter: true }),
     ...(mayBeFailure && endsSooner(own, random) && { endsEarly: { length: own.length!, randomLength: random.length! } }),
+    ...(isRare && own.success!.rate > 0 && { rarelySucceeds: true }),
     ...(isMisled && { randomSuccessRate: random.success!.rate }),
   }
 }

@@ -9,7 +9,7 @@ import { hasHiddenState } from '../learn/hidden-state.ts'
 import type { Verdict } from '../peer/evaluating/baselines.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { Findings } from '../ports/summary.ts'
-import { episodeFindings, MOSTLY_SUCCEEDS } from './episode-findings.ts'
+import { episodeFindings, MOSTLY_SUCCEEDS, staysEnded } from './episode-findings.ts'
 
 /** The test for a hidden state runs at the end of a run, or after this many steps, because a long run may be ended by a signal. */
 const EXAMINED_AT_STEPS = 100_000
@@ -19,6 +19,11 @@ const EXAMINED_AT_STEPS = 100_000
  * because it may have good reasons for short episodes.
  */
 const QUITTING_STEPS = { learned: 1.1, otherwise: 3 }
+
+/** The number of environments among which a peer divides its steps. */
+export function environmentsOf({ learner, manifest }: Run): number {
+  return learner.describe().machine?.environments ?? Number(manifest.algorithm?.hyperparameters.environments ?? 1)
+}
 
 export class Examiner {
   readonly #run: Run
@@ -50,7 +55,11 @@ export class Examiner {
   findings(verdict: Verdict | null): Findings {
     const { learner, manifest } = this.#run
     if (manifest.environment?.players) return {}
-    const { signs, lengthMean, successRate = 0, hints = {}, actors } = learner.progress()
+    const progress = learner.progress()
+    const { signs, lengthMean, successRate = 0, hints = {}, actors } = progress
+    // Every other finding would rest on episodes that are no real ones.
+    if (verdict?.learned !== true && staysEnded(progress, environmentsOf(this.#run)))
+      return { hiddenState: this.#hiddenState, staysEnded: true }
     const isShort = lengthMean !== null && lengthMean <= QUITTING_STEPS[verdict?.learned ? 'learned' : 'otherwise']
     return {
       hiddenState: this.#hiddenState,

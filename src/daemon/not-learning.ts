@@ -5,7 +5,7 @@
 
 import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { count, mean } from '../observe/format.ts'
-import { ADVICE, earlyEndText } from '../observe/next-step.ts'
+import { ADVICE, earlyEndText, STAYS_ENDED } from '../observe/next-step.ts'
 import { unfinishedText } from '../observe/summary-text.ts'
 import { LEAST_JUDGED_STEPS, SURE_EPISODES } from '../peer/evaluating/limits.ts'
 import { beats } from '../peer/evaluating/verdict.ts'
@@ -16,7 +16,8 @@ import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Findings } from '../ports/summary.ts'
 import { startOverWith } from '../settings/machines/commands.ts'
 import type { Until } from '../settings/settings.ts'
-import { episodeFindings, MOSTLY_SUCCEEDS } from './episode-findings.ts'
+import { episodeFindings, MOSTLY_SUCCEEDS, staysEnded } from './episode-findings.ts'
+import { environmentsOf } from './findings.ts'
 import { ENDLESS_STEPS, NOT_LEARNING } from './limits.ts'
 import type { Running } from './running.ts'
 
@@ -54,6 +55,8 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   if (episodes === 0) return withoutEpisodes(steps, spent, situation)
   if (signs === undefined || progress.updates === 0 || (spent < NOT_LEARNING.budgetShare && steps < NOT_LEARNING.mostSteps)) return null
   const { hyperparameters, unlearned, findings = {} } = situation
+  if (situation.fromScratch && unlearned !== null && staysEnded(progress, situation.environments ?? 1))
+    return { code: 'not_learning', text: `${STAYS_ENDED} ${sentenceOf(ADVICE.reset)}` }
   // `signs` covers only the episodes since the last start. In a resumed run its episode count is lower than the run's, and this check is
   // skipped.
   if (signs.onlyReturn !== null && situation.fromScratch && signs.episodes === episodes && episodes >= NOT_LEARNING.leastEpisodes) {
@@ -63,7 +66,8 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   }
   if (unlearned === null || steps < NOT_LEARNING.leastSteps) return null
   const flat = `After ${count(steps)} steps the policy is no better than random or constant actions (${unlearned})`
-  if (findings.endsEarly) return { code: 'not_learning', text: `${flat}. ${earlyEndText(findings.endsEarly)} Next: ${ADVICE.quitting}.` }
+  if (findings.endsEarly)
+    return { code: 'not_learning', text: `${flat}. ${earlyEndText(findings.endsEarly)} ${sentenceOf(ADVICE.quitting)}` }
   // The constant action may be the best policy. Certain actions, even at their bounds, are then right.
   if (findings.likeConstant || (progress.successRate ?? 0) >= MOSTLY_SUCCEEDS) return null
   const learningRate = Number(Math.min(Number(hyperparameters.learningRate) / 3, NOT_LEARNING.safeLearningRate).toPrecision(1))
@@ -79,11 +83,16 @@ export function diagnose(progress: Progress, situation: Situation): LearningWarn
   const isCertain = std === undefined ? -loss < NOT_LEARNING.entropy : std < NOT_LEARNING.std
   // Algorithms without an entropy coefficient keep their exploration at a set level, so this advice does not apply.
   if (!isCertain || !('entropyCoefficient' in hyperparameters)) {
-    const text = `${flat}. Next: ${findings.actionsMatter ? ADVICE.observation : ADVICE.reward}. A hard task may just need more steps.`
+    const text = `${flat}. ${sentenceOf(findings.actionsMatter ? ADVICE.observation : ADVICE.reward)} A hard task may just need more steps.`
     return { code: 'not_learning', text }
   }
   const text = `${flat}, and the policy's entropy is gone, so it no longer explores. The learning rate is probably too high, or the entropy bonus too low`
   return { code: 'entropy_collapsed', text, set: { learningRate, ...moreExploration(hyperparameters) } }
+}
+
+/** A piece of advice as a sentence. Only the summary says "Next:", so that a run has one such line. */
+function sentenceOf(advice: string): string {
+  return `${advice[0]!.toUpperCase()}${advice.slice(1)}.`
 }
 
 function withoutEpisodes(steps: number, spent: number, { hasTimeLimit, environments = 1 }: Situation): LearningWarning | null {
@@ -109,9 +118,10 @@ function moreExploration({ entropyCoefficient, epsilonExponent, targetEntropy }:
 
 /** Passes each progress report to `diagnose`, until that gives a warning. The returned function stops the watch. */
 export function watchLearning(
-  { run: { learner, manifest, environment, joined }, evaluations }: Peer,
+  { run, evaluations }: Peer,
   { settings, dataDir, warn, on, clock }: Pick<Running, 'settings' | 'dataDir' | 'warn' | 'on'> & { readonly clock: Pick<Clock, 'now'> },
 ): () => void {
+  const { learner, manifest, environment, joined } = run
   if (environment === null || manifest.program) return () => undefined
   const { maxEpisodeSteps = environment.maxEpisodeSteps } = manifest.environment.options
   const startMs = clock.now()
@@ -124,7 +134,7 @@ export function watchLearning(
       manifest.environment.players === undefined,
     hasTimeLimit: maxEpisodeSteps !== null,
     normalisesObservations: manifest.wrappers.some(({ id }) => id === 'normaliseObservations'),
-    environments: learner.describe().machine?.environments ?? Number(manifest.algorithm.hyperparameters.environments),
+    environments: environmentsOf(run),
     hyperparameters: resolveHyperparameters(manifest.algorithm.id, manifest.algorithm.hyperparameters),
   }
   const unlearned = (findings: Findings) => {

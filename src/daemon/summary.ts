@@ -14,7 +14,7 @@ import type { Progress } from '../ports/learner.ts'
 import type { RunDescription } from '../ports/ledger.ts'
 import type { RunSummary } from '../ports/summary.ts'
 import { messageOf } from '../util/errors.ts'
-import { Examiner } from './findings.ts'
+import { Examiner, environmentsOf } from './findings.ts'
 
 /** The most training returns that are kept for the trend. */
 const TRAINING_POINTS = 32
@@ -144,9 +144,7 @@ export class Summariser {
 
   #whyNoReturn({ steps, episodes }: Progress): string {
     if (episodes > 0) return 'No episode of the present policy has ended, so its return is unknown.'
-    const { learner, manifest } = this.#peer.run
-    const environments = learner.describe().machine?.environments ?? Number(manifest.algorithm?.hyperparameters.environments ?? 1)
-    return `No episode has ended, so the return is unknown.${unfinishedText(steps, environments)}`
+    return `No episode has ended, so the return is unknown.${unfinishedText(steps, environmentsOf(this.#peer.run))}`
   }
 
   /**

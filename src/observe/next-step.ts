@@ -11,13 +11,23 @@ const MEMORY_UNITS = 64
 /** The most pieces of advice in a summary. A longer list hides the most probable cause. */
 const MOST_PIECES = 2
 
+/**
+ * With fewer steps, a policy that has not learned is most probably just young. A run that the user `stopped` had been given more steps, and
+ * most small tasks are learned within this many. Hardly any task is learned within the limit for the `other` runs.
+ */
+const YOUNG_STEPS = { stopped: 50_000, other: 4_000 }
+
+export const STAYS_ENDED = 'After the first episodes of each instance, every episode has ended in its first step.'
+
 /** What a summary can advise. Each text is a clause that can follow "Next: " and "Otherwise ". */
 export const ADVICE = {
-  truncation: 'report a failure as terminated, and only a time limit as truncated',
+  reset: 'check that reset restores the whole state, including any step counter',
+  truncation: 'if episodes are truncated because they fail or succeed, report those ends as terminated',
   quitting: 'if these early ends are failures, quitting pays: make ending an episode cost more than continuing it, or reward each step',
   invalid: 'check that ending an episode costs more than continuing it, and mask the actions that are invalid',
   misleading: 'check the sign of the reward, and that success pays more than anything that the policy can collect without it',
   exploring: 'help the policy to its first success, with demonstrations, a curriculum, or a reward that pays for progress',
+  rare: 'if a higher success rate is possible, help the policy with demonstrations, a curriculum, or a reward that pays for progress',
   unrewarded: 'check that the reward is ever paid; if it is rare, give demonstrations, a curriculum, or a reward that pays for progress',
   stuck: "if that bound is not the best action, narrow the action's range to what is useful, and check the reward",
   constant: 'unless one action is always best, check that the observation shows when to choose another, and that the reward pays for that',
@@ -31,6 +41,7 @@ export const ADVICE = {
 export function findingsText({ findings = {} }: Figures): string {
   const { hiddenState, stuck, quits, endsEarly, randomSuccessRate } = findings
   const sentences = [
+    findings.staysEnded && ` ${STAYS_ENDED}`,
     stuck && !endsEarly && ` The policy keeps action ${stuck.action} at its ${stuck.bound} bound.`,
     endsEarly ? ` ${earlyEndText(endsEarly)}` : quits && ' The policy ends its episodes at once.',
     randomSuccessRate !== undefined && ` Random actions succeed more often (${percent(randomSuccessRate)}), but earn no more.`,
@@ -55,10 +66,11 @@ export function nextStep(figures: Figures, taking: string, wasSolved = false): s
   if (successRate !== 0 && ((wasSolved && learned === null) || (mean !== null && hasReachedGoal && learned !== false))) return taking
   if (mean === null) return 'train for longer. If the episodes never end, give them a time limit.'
   if (opponent !== undefined && !learned) return gameAdvice(figures)
-  const pieces = remedies(figures).slice(0, MOST_PIECES)
-  if (pieces.length > 0) return `${pieces.join('. Otherwise ')}.`
+  const pieces = remedies(figures).map((piece) => `${piece}.`)
+  // The policy may be as good as the task allows, so advice that begins with "if" is followed by the usual step.
+  if (learned && pieces.length === 0) pieces.push(...doubts(figures).map((piece) => `${piece}.`), improving ? `${ADVICE.longer}.` : taking)
+  if (pieces.length > 0) return pieces.slice(0, MOST_PIECES).join(' Otherwise ')
   if (improving) return `${ADVICE.longer}.`
-  if (learned) return taking
   if (randomMean !== null) return 'train for longer, which also leaves time for more episodes.'
   return 'compare the return with that of random actions or a rule, because the policy may be no better.'
 }
@@ -74,30 +86,41 @@ function gameAdvice({ exploitability }: Figures): string {
   return `play the policy against an earlier one (${how}), and train for longer while it wins.`
 }
 
+/** What may be wrong although the policy has learned. */
+function doubts({ findings = {} }: Figures): string[] {
+  return [findings.truncationsVary && ADVICE.truncation, findings.rarelySucceeds && ADVICE.rare].filter(
+    (piece) => typeof piece === 'string',
+  )
+}
+
 /** The advice for which the run has given evidence, the most probable cause first. Empty if nothing is known to be wrong. */
 function remedies(figures: Figures): string[] {
   const { learned, improving, successRate, inEvalEnv, findings = {} } = figures
   const { hiddenState, stuck, quits, endsEarly, truncationsVary, randomSuccessRate, likeConstant, actionsMatter } = findings
+  if (findings.staysEnded) return [ADVICE.reset, ADVICE.invalid]
   const isUnlearned = learned === false || findings.narrowWin === true
   const neverSucceeds = successRate === 0
   const isMisled = randomSuccessRate !== undefined
   const isUnrewarded = isUnlearned && figures.std === 0 && figures.mean === figures.randomMean && figures.mean === figures.constantMean
+  const isYoung = figures.steps < YOUNG_STEPS[figures.reason === 'stopped' ? 'stopped' : 'other']
   const causes = [
     truncationsVary && (isUnlearned || neverSucceeds || endsEarly) && ADVICE.truncation,
     endsEarly ? ADVICE.quitting : quits && isUnlearned && ADVICE.invalid,
     isMisled && ADVICE.misleading,
+    // The causes above rest on what the episodes did. Those below may only show that the policy has not had the time to learn.
+    isYoung && (isUnlearned || neverSucceeds) && !endsEarly && !isMisled && ADVICE.longer,
     neverSucceeds ? ADVICE.exploring : isUnrewarded && ADVICE.unrewarded,
     // The test for a hidden state has seen only the few steps of the failing episodes.
     hiddenState && !endsEarly && `try a new run with a recurrent layer (${assignment('memory', MEMORY_UNITS)})`,
     neverSucceeds && learned && !improving && !isMisled && !endsEarly && ADVICE.misleading,
   ].filter((piece) => typeof piece === 'string')
-  if (causes.length === 0 && isUnlearned) {
+  if (isUnlearned && causes.every((piece) => piece === ADVICE.longer)) {
     if (stuck) causes.push(ADVICE.stuck)
     else if (inEvalEnv) causes.push(ADVICE.generalising, 'check the reward')
     else if (likeConstant) causes.push(ADVICE.constant)
     else causes.push(actionsMatter ? ADVICE.observation : ADVICE.reward)
   }
   // More steps do not help a policy that the reward leads astray.
-  const mayNeedSteps = causes.length > 0 && !endsEarly && !isMisled && (improving || !learned)
+  const mayNeedSteps = causes.length > 0 && !endsEarly && !isMisled && (improving || !learned) && !causes.includes(ADVICE.longer)
   return mayNeedSteps ? [...causes, ADVICE.longer] : causes
 }

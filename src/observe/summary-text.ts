@@ -133,11 +133,13 @@ function successText({ successRate, episodes }: SummaryFigures, { reportedSucces
   return `${percent(successRate)}${reportedSuccess < episodes ? ` (of the ${plural(reportedSuccess, 'episode')} with is_success)` : ''}`
 }
 
-function headline({ learned, successRate, opponent, findings }: SummaryFigures): string {
+function headline({ learned, successRate, opponent, reason, findings }: SummaryFigures): string {
   if (successRate === 0) return 'The policy never succeeds'
   if (opponent !== undefined && !learned) return `The policy has played against the opponent "${opponent}"`
   if (learned === null) return 'Too few episodes have ended to know whether the policy has learned'
   if (findings?.narrowWin) return 'The policy beats the baselines by too little to matter'
+  // A run that has reached the user's own success rate succeeds often enough.
+  if (findings?.rarelySucceeds && reason !== 'success') return 'The policy earns more than the baselines, but rarely succeeds'
   if (learned && findings?.randomSuccessRate !== undefined) return 'The policy earns more than the baselines, but succeeds less often'
   return learned ? 'The policy has learned' : 'The policy does not beat the baselines beyond noise'
 }

@@ -97,6 +97,8 @@ export interface Progress extends TrainingInfo {
 /** Indicators of whether the learner is making progress, since it started or resumed. */
 export interface LearningSigns {
   readonly episodes: number
+  /** How many of these episodes lasted longer than one step. */
+  readonly lasting?: number
   /** If all episodes had the same return, so that there is nothing to learn from, that return. Otherwise null. */
   readonly onlyReturn: number | null
   /** The number of returns in `Progress.returnMean`, and their standard deviation. */

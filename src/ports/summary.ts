@@ -65,6 +65,8 @@ export interface Findings {
   readonly stuck?: { readonly action: number; readonly bound: 'lower' | 'upper' } | undefined
   /** True if the policy ends its episodes at once, although they can last longer. */
   readonly quits?: boolean | undefined
+  /** True if only the first episodes of each instance lasted longer than one step, as when `reset` forgets a step counter. */
+  readonly staysEnded?: boolean | undefined
   /** The mean episode lengths of the policy and of random actions, if steps cost reward and the policy seems to avoid them by failing. */
   readonly endsEarly?: { readonly length: number; readonly randomLength: number } | undefined
   /** True if `learned` is true, but the lead over the best baseline is too small to matter. */
@@ -73,7 +75,9 @@ export interface Findings {
   readonly likeConstant?: boolean | undefined
   /** True if the baselines' returns differ, which shows that the reward depends on the actions. */
   readonly actionsMatter?: boolean | undefined
-  /** The success rate of random actions, if they succeed clearly more often than the policy although they earn no more. */
+  /** True if the policy beats the baselines and succeeds in some episodes, but in few. */
+  readonly rarelySucceeds?: boolean | undefined
+  /** The success rate of random actions, if they succeed more often than the policy although they earn no more. */
   readonly randomSuccessRate?: number | undefined
   /** True if episodes are truncated at varying steps, as when a failure is reported as a truncation. */
   readonly truncationsVary?: boolean | undefined

@@ -14,7 +14,7 @@ import { seededRandom } from '../../src/util/random.ts'
 function summaryAfter(returnAt: (share: number) => number, rateAt: (share: number) => number, std = 1, lengthMean = 20) {
   const listeners: ((progress: object) => void)[] = []
   let progress: object = { steps: 0 }
-  const learner = { progress: () => progress, onProgress: (listener: () => void) => listeners.push(listener) }
+  const learner = { progress: () => progress, onProgress: (listener: () => void) => listeners.push(listener), describe: () => ({}) }
   const manifest = { algorithm: { id: 'ppo', hyperparameters: { learningRate: 1 } }, environment: {}, network: {} }
   const summariser = new Summariser(
     { run: { learner, manifest }, evaluations: null, ledger: { terms: { hasRunEnded: true } }, solved: { isReached: false } } as never,

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { watchLearning } from '../../src/daemon/not-learning.ts'
 import { Summariser } from '../../src/daemon/summary.ts'
+import { Signs } from '../../src/learn/collect/signs.ts'
 import { ADVICE, nextStep } from '../../src/observe/next-step.ts'
+import { resultLine } from '../../src/observe/summary-text.ts'
 import { scoreOf } from '../../src/peer/evaluating/baselines.ts'
 import { hostPeersSchema } from '../../src/store/hosts.ts'
 
@@ -75,6 +77,67 @@ test('a policy that never succeeds is not called learned, and is helped to a fir
   assert.match(first, /^The policy never succeeds: its success rate is 0%/)
   assert.equal(next, `Next: ${ADVICE.exploring}. Otherwise ${ADVICE.misleading}.`)
   assert.equal(told(TRAPS).next, `Next: ${ADVICE.quitting}. Otherwise ${ADVICE.exploring}.`)
+})
+
+test('a policy that rarely succeeds is told so, and can still be saved if no higher rate is possible', () => {
+  const lottery: Story = { own: [5, 10, 0.05], random: [1, 10, 0.025], constant: [0, 10, 0], learned: true }
+  const { summary, first, next, warnings } = told(lottery)
+  assert.equal(summary.learned, true)
+  assert.match(first, /^The policy earns more than the baselines, but rarely succeeds: its success rate is 5%/)
+  assert.equal(next, `Next: ${ADVICE.rare}. Otherwise save it.`)
+  assert.deepEqual(warnings, [])
+  assert.equal(nextStep({ ...summary, improving: true }, 'save it.'), `${ADVICE.rare}. Otherwise train for longer.`)
+  const atGoal = { ...summary, reason: 'success' }
+  assert.match(resultLine(atGoal, {}), /^The policy has learned/)
+  assert.equal(nextStep(atGoal, 'save it.'), 'save it.')
+  assert.equal(told({ ...lottery, own: [5, 10, 0.1] }).next, 'Next: save it.')
+})
+
+test('a higher return that brings fewer of the rare successes puts the reward in doubt', () => {
+  const ferry: Story = { own: [104, 145, 0.05], random: [67, 140, 0.075], constant: [69, 130, 0.05], learned: true }
+  assert.equal(told(ferry).next, `Next: ${ADVICE.misleading}.`)
+  assert.doesNotMatch(told({ ...ferry, own: [68, 145, 0.05], learned: false }).text, /succeed more often|success pays/)
+})
+
+test('a run that has barely begun is first told to train for longer, unless its episodes show a fault', () => {
+  const next = (story: Story, steps: number, reason: string) => nextStep({ ...told(story).summary, steps, reason }, 'save it.')
+  const blank: Story = { own: [5, 10], random: [5.1, 10], constant: [5.1, 10], learned: false }
+  assert.equal(next(CAR, 10_000, 'stopped'), `train for longer. Otherwise ${ADVICE.exploring}.`)
+  assert.equal(next(blank, 10_000, 'stopped'), `train for longer. Otherwise ${ADVICE.reward}.`)
+  assert.equal(next(CAR, 2_000, 'steps'), next(CAR, 10_000, 'stopped'))
+  assert.equal(next(CAR, 500_000, 'stopped'), next(CAR, STEPS, 'steps'))
+  assert.equal(next(DRONE, 10_000, 'stopped'), `${ADVICE.quitting}.`)
+  assert.equal(next(MAZE, 10_000, 'stopped'), 'save it.')
+})
+
+test('only the summary says "Next:"', () => {
+  const exploring = { signs: { window: { count: 100, std: 1 }, onlyReturn: null, atBounds: 0 } }
+  for (const story of [DRONE, { ...DRONE, own: [-40, 29], progress: exploring } as const]) {
+    const { warnings } = told(story)
+    assert.match(warnings.join(), /^not_learning: .*\. (If these|Check that)/)
+    assert.doesNotMatch(warnings.join(), /Next:/)
+  }
+})
+
+test('a step counter that reset forgets is told apart from a policy that has learned to quit', () => {
+  const after = (lasting: number, earlier = 0) => {
+    const [all, shard] = [new Signs(), new Signs()]
+    for (let i = 0; i < 900; i++) {
+      shard.noteEpisode(i < lasting ? -29 : -1, i < lasting ? 29 : 1)
+      if (i % 100 === 99) all.add(shard.take())
+    }
+    const progress = { episodes: 900 + earlier, signs: { ...all.read(), window: { count: 100, std: 0 } }, hints: { truncations_vary: '' } }
+    return told({ own: [-1, 1], random: [-10, 10], constant: [-1, 1], learned: false, progress })
+  }
+  const { text, next, warnings } = after(2)
+  assert.equal(next, `Next: ${ADVICE.reset}. Otherwise ${ADVICE.invalid}.`)
+  assert.match(warnings.join(), /^not_learning: .*first step\. Check that reset/)
+  assert.doesNotMatch(text + warnings, /quitting/)
+  for (const other of [after(15), after(0), after(2, 5_000)]) assert.doesNotMatch(other.text + other.warnings, /reset/)
+})
+
+test('varying truncations are named although the policy has learned, which can still be saved', () => {
+  assert.equal(told({ ...MAZE, progress: { hints: { truncations_vary: '' } } }).next, `Next: ${ADVICE.truncation}. Otherwise save it.`)
 })
 
 test('a policy that fails early where steps cost is told that quitting pays, and nothing else', () => {

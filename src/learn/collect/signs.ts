@@ -20,6 +20,7 @@ const STUCK_SHARE = 0.8
 
 export interface EpisodeSigns {
   readonly episodes: number
+  readonly lasting: number
   readonly first: { readonly episodeReturn: number; readonly length: number } | null
   readonly returnsDiffer: boolean
   readonly lengthsDiffer: boolean
@@ -32,6 +33,7 @@ export class Signs {
   /** For each continuous action, the recent fraction of its values at the upper bound minus the fraction at the lower bound. */
   readonly #leanings: number[] = []
   #episodes = 0
+  #lasting = 0
   #first: EpisodeSigns['first'] = null
   #returnsDiffer = false
   #lengthsDiffer = false
@@ -39,6 +41,11 @@ export class Signs {
 
   noteEpisode(episodeReturn: number, length: number): void {
     this.#episodes++
+    if (length > 1) this.#lasting++
+    this.#compare(episodeReturn, length)
+  }
+
+  #compare(episodeReturn: number, length: number): void {
     this.#first ??= { episodeReturn, length }
     this.#returnsDiffer ||= episodeReturn !== this.#first.episodeReturn
     this.#lengthsDiffer ||= length !== this.#first.length
@@ -48,17 +55,25 @@ export class Signs {
   take(): EpisodeSigns {
     const signs = this.peek()
     this.#episodes = 0
+    this.#lasting = 0
     return signs
   }
 
   peek(): EpisodeSigns {
-    return { episodes: this.#episodes, first: this.#first, returnsDiffer: this.#returnsDiffer, lengthsDiffer: this.#lengthsDiffer }
+    return {
+      episodes: this.#episodes,
+      lasting: this.#lasting,
+      first: this.#first,
+      returnsDiffer: this.#returnsDiffer,
+      lengthsDiffer: this.#lengthsDiffer,
+    }
   }
 
-  add({ episodes, first, returnsDiffer, lengthsDiffer }: EpisodeSigns): void {
+  add({ episodes, lasting, first, returnsDiffer, lengthsDiffer }: EpisodeSigns): void {
     if (first === null) return
-    this.noteEpisode(first.episodeReturn, first.length)
-    this.#episodes += episodes - 1
+    this.#compare(first.episodeReturn, first.length)
+    this.#episodes += episodes
+    this.#lasting += lasting
     this.#returnsDiffer ||= returnsDiffer
     this.#lengthsDiffer ||= lengthsDiffer
   }
@@ -90,6 +105,7 @@ export class Signs {
     // Equal returns in episodes of different lengths differ once discounted, so there is still something to learn.
     return {
       episodes: this.#episodes,
+      lasting: this.#lasting,
       onlyReturn: same === 0 || !lengthsDiffer ? same : null,
       atBounds: this.atBounds,
       stuck,
