@@ -71,6 +71,8 @@ export interface DaemonOverrides {
   readonly doing?: (sentence: string) => void
   /** True if the owner will load or export the run's best policy. Evaluations then begin early. */
   readonly keepsBest?: boolean
+  /** The flags that `train` added by itself, of which the user is not warned. */
+  readonly implied?: readonly string[]
   /** Called with a function through which the owner can add its own events to the run's record. */
   readonly shown?: (record: (event: PeerEvent) => void) => void
 }

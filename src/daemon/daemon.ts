@@ -258,8 +258,8 @@ class Daemon implements PeerDaemon {
     const cloned = await demonstrations.clone(run)
     signal.throwIfAborted()
     const common = { settings, closers: this.#life.closers, on: opener.on, emit: this.#emit, warn: this.#warn }
-    if (isNew) warnOfIdleSettings(run, common)
-    else tellKeptSettings(run.manifest, common)
+    warnOfIdleSettings(run, { isNew, implied: this.#overrides.implied }, common)
+    if (!isNew) tellKeptSettings(run.manifest, common)
     watchLearner(run, common)
     run.learner.failed.catch((error: unknown) => this.#fail(error, 'failed'))
     const incarnation = await nextIncarnation(storage, systemClock.unixSeconds())

@@ -1,32 +1,44 @@
-/** Warns of given settings that have no effect on a new run. Released programs may give them, so they are not refused. */
+/** Warns of given settings that have no effect. Released programs may give them, so they are not refused. */
 import { readFileSync } from 'node:fs'
-import { GRAPEVINE_OPTIONS } from '../envs/python/tasks/arguments.ts'
+import { misspeltOptions, ownOptions } from '../envs/module/misspelt.ts'
 import { sourceOf } from '../envs/source.ts'
+import { algorithmNamed, isCustomAlgorithm } from '../learn/algorithms/registry.ts'
 import type { Run } from '../peer/run/run.ts'
 import { withoutDefaults } from '../settings/averaging.ts'
 import { withoutPooling } from '../settings/cooperation.ts'
 import type { NewRun } from '../settings/new-run.ts'
+import type { PeerSettings } from '../settings/settings.ts'
 import { flag } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
-import { nearest } from '../util/nearest.ts'
+import type { Flags } from '../util/shell/command.ts'
 import type { Running } from './running.ts'
 
 /** The flags that only say how peers average. */
-const OF_AVERAGING = ['codec', 'period', 'moments', 'robust'] as const
+const OF_AVERAGING = ['expect', 'codec', 'period', 'moments', 'outer', 'robust'] as const
 
+type Described = Pick<Run, 'environment' | 'manifest'>
+
+/**
+ * The run's own settings are examined only if it `isNew`, because another run does not take them at all. `implied` names the flags that the
+ * user did not give, although the settings list them as typed.
+ */
 export function warnOfIdleSettings(
-  { environment }: Pick<Run, 'environment'>,
+  run: Described,
+  { isNew, implied = [] }: { readonly isNew: boolean | undefined; readonly implied?: readonly string[] | undefined },
   { settings, warn }: Pick<Running, 'settings' | 'warn'>,
 ): void {
-  if (!('newRun' in settings.run)) return
-  const { newRun } = settings.run
-  for (const text of [...idleFlags(newRun, settings.typed ?? {}), ...misspeltOptions(newRun, environment)]) warn('no_effect', text)
+  const typed = Object.fromEntries(Object.entries(settings.typed ?? {}).filter(([name]) => !implied.includes(name)))
+  const newRun = isNew && 'newRun' in settings.run ? settings.run.newRun : null
+  const ofRun = newRun === null ? [] : [...idleFlags(newRun, typed), ...misspeltInFiles(newRun, run.environment)]
+  // A launched peer inherits its flags from the launcher, which warns for all its peers.
+  const local = settings.indexGroup === undefined ? idleLocalFlags(run, settings, typed) : []
+  for (const text of [...ofRun, ...local]) warn('no_effect', text)
 }
 
 /** Only `typed` flags count, because a settings file that `--dry-run` printed has every setting. */
-function idleFlags({ asked: { given }, algorithm, strategy }: NewRun, typed: object): string[] {
+function idleFlags({ asked: { given }, algorithm }: NewRun, typed: object): string[] {
   const chosen = Object.keys(withoutDefaults(given)).filter((name) => name in typed)
-  const averaging = strategy === 'none' ? OF_AVERAGING.filter((name) => chosen.includes(name)).map((name) => flag(name)) : []
+  const averaging = given.strategy === 'none' ? OF_AVERAGING.filter((name) => chosen.includes(name)).map((name) => flag(name)) : []
   const share = given['share-experience']
   const isShareIdle = chosen.includes('share-experience') && share !== 'auto' && !('share-experience' in withoutPooling(given, algorithm))
   return [
@@ -37,25 +49,31 @@ function idleFlags({ asked: { given }, algorithm, strategy }: NewRun, typed: obj
   ]
 }
 
-/**
- * JavaScript accepts an option that nothing reads. An option counts as misspelt if the module's files never name it, and have a similar
- * word. The module may still pass it on to a package, so the text claims only what was seen.
- */
-function misspeltOptions({ environment: id, environmentOptions }: NewRun, environment: Run['environment']): string[] {
-  const names = Object.keys(environmentOptions).filter((name) => !GRAPEVINE_OPTIONS.includes(name))
-  const used = names.length === 0 || sourceOf(id).inPython ? null : environment?.files?.used(environmentOptions)
-  if (!used) return []
-  const text = [used.named, ...used.modules.map(({ path }) => path)].map(textOf).join('\n')
-  const words = [...new Set(text.match(/[\w$]+/g))]
-  return names.flatMap((name) => {
-    const [meant] = words.includes(name) || (/[^\w$]/.test(name) && text.includes(name)) ? [] : nearest(name, words, 1)
-    return meant === undefined
-      ? []
-      : `The code of ${id} never names the option "${name}", so it may have no effect; did you mean "${meant}"?`
-  })
+function idleLocalFlags({ environment, manifest }: Described, { observe, hosts, include }: PeerSettings, typed: Flags): string[] {
+  // A custom algorithm may keep a buffer of its own, so only a built-in one counts.
+  const algorithm = manifest.program || isCustomAlgorithm(manifest.algorithm.id) ? undefined : manifest.algorithm.id
+  const lacksReplay = algorithm !== undefined && !algorithmNamed(algorithm).statistics?.includes('replay/size')
+  const lacksFiles = environment !== null && sourceOf(environment.id).kind === 'builtin' && include.length === 0 && !typed['eval-env']
+  const rules = [
+    ['checkpoint-replay', lacksReplay, `${algorithm} has no replay buffer`],
+    ['checkpoint-replay', !lacksReplay && observe && hosts === undefined, 'An observer has no replay buffer'],
+    ['exclude', lacksFiles, `${environment?.id} has no files to compare`],
+    ['http', typed['no-http'] === true, `With ${flag('no-http', true)} there is no dashboard`],
+  ] as const
+  return rules.flatMap(([name, isIdle, why]) =>
+    isIdle && String(typed[name] || '') !== ''
+      ? `${why}, so you can leave out ${typed[name] === true ? flag(name, true) : flag(name)}.`
+      : [],
+  )
 }
 
-/** A class of the user's program has no file, and so no text. */
+/** The daemon has no text of a class in the user's program, so the library examines such a class. */
+function misspeltInFiles({ environment: id, environmentOptions }: NewRun, environment: Run['environment']): string[] {
+  const names = ownOptions(environmentOptions)
+  const used = names.length === 0 || sourceOf(id).inPython ? null : environment?.files?.used(environmentOptions)
+  return used ? misspeltOptions(id, names, [used.named, ...used.modules.map(({ path }) => path)].map(textOf).join('\n')) : []
+}
+
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8')

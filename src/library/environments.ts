@@ -4,6 +4,7 @@ import { basename, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
 import type { AnyEnvironment } from '../envs/module/declared.ts'
+import { misspeltOptions, ownOptions, passesOptionsOn } from '../envs/module/misspelt.ts'
 import { type Exported, moduleParts } from '../envs/module/module.ts'
 import { isModuleLiteral, readArguments } from '../envs/python/tasks/arguments.ts'
 import { registeredEntry } from '../envs/registry.ts'
@@ -86,6 +87,20 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
   throw usageError(
     `${keyword}.${stuck} cannot reach ${basename(flag)}, whose options are numbers, true, false, null, and text that looks like none of those; let the file load the value itself, or give the environment's class.`,
   )
+}
+
+/** Warnings about the `kwargs` that a class or function of the program seems not to read. The daemon examines the options of a file. */
+export function misspeltKwargs(env: unknown, kwargs: Kwargs = {}): string[] {
+  const names = ownOptions(kwargs).filter((name) => kwargs[name] !== undefined)
+  if (names.length === 0 || !livesHere(env)) return []
+  const { name, exported } = sourceOf(env)
+  const texts = [...new Set([env, exported.make].flatMap(ancestry))].map(String)
+  return texts.some(passesOptionsOn) ? [] : misspeltOptions(name, names, texts.join('\n'))
+}
+
+/** Emits the warnings of `misspeltKwargs` as Node's warnings, for a call that prints nothing itself. */
+export function emitMisspeltKwargs(env: unknown, kwargs?: Kwargs): void {
+  for (const message of misspeltKwargs(env, kwargs)) process.emitWarning(message, { code: 'no_effect' })
 }
 
 function optionText([name, value]: readonly [string, unknown]): string {

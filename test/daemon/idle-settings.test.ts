@@ -5,18 +5,27 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { warnOfIdleSettings } from '../../src/daemon/idle-settings.ts'
 import { findEnvironment } from '../../src/envs/registry.ts'
+import { planRun } from '../../src/peer/joining/create.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
+import { seededRandom } from '../../src/util/random.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 /** The warnings of a run with `flags`. The environment has the `options`, and its code is in the files `paths`. */
-function warnings(flags: Record<string, unknown>, options = {}, [named, ...others]: readonly string[] = []): string[] {
+function warnings(
+  flags: Record<string, unknown>,
+  options = {},
+  [named, ...others]: readonly string[] = [],
+  implied: string[] = [],
+): string[] {
   const resolved = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 })
   assert.ok('newRun' in resolved.run)
   const settings = { ...resolved, run: { newRun: { ...resolved.run.newRun, environmentOptions: options } } }
   const used = () => (named === undefined ? null : { named, folder: '.', modules: others.map((path) => ({ path })), opened: [] })
   const texts: string[] = []
+  const manifest = { ...planRun(resolved.run.newRun, seededRandom(1, 'nonce'), 'creator'), initialDigest: '' }
   warnOfIdleSettings(
-    { environment: { ...findEnvironment('CartPole-v1'), files: { used, earlierVersions: () => [] } } },
+    { manifest, environment: { ...findEnvironment('CartPole-v1'), files: { used, earlierVersions: () => [] } } },
+    { isNew: true, implied },
     { settings, warn: (_, text) => void texts.push(text) },
   )
   return texts
@@ -34,6 +43,29 @@ test('flags that the rest of the command makes idle', () => {
     sound.flatMap((flags) => warnings(flags)),
     [],
   )
+})
+
+test('local flags that do nothing for the run, unless train or a launcher added them', () => {
+  const replay = { 'checkpoint-replay': true }
+  assert.deepEqual(warnings({ ...replay, algo: 'ppo', exclude: ['logs'], http: '127.0.0.1:8000', 'no-http': true }), [
+    'ppo has no replay buffer, so you can leave out --checkpoint-replay.',
+    'CartPole-v1 has no files to compare, so you can leave out --exclude.',
+    'With --no-http there is no dashboard, so you can leave out --http.',
+  ])
+  for (const algo of ['a2c', 'a3c', 'impala']) assert.equal(warnings({ ...replay, algo }).length, 1, algo)
+  assert.match(String(warnings({ strategy: 'none', expect: 4, outer: 'nesterov' })), /leave out --expect and --outer\.$/)
+  const sound = [
+    { ...replay, algo: 'apex' },
+    { ...replay, algo: 'sac', env: 'Pendulum-v1' },
+    { ...replay, 'index-group': 'ab'.repeat(8) },
+    { 'checkpoint-replay': false, exclude: [], 'no-http': true },
+    { include: ['data'], exclude: ['data/logs'], http: '127.0.0.1:8000' },
+  ]
+  assert.deepEqual(
+    sound.flatMap((flags) => warnings(flags)),
+    [],
+  )
+  assert.deepEqual(warnings(replay, {}, [], ['checkpoint-replay']), [])
 })
 
 test('a misspelt option of a module, but none that a helper reads, Grapevine handles or a package may take', () => {

@@ -39,10 +39,10 @@ function told(created: Flags, again: Flags): string {
 const CHANGED: readonly Flags[] = [
   { env: 'Acrobot-v1' },
   { algo: 'a2c' },
-  { preset: 'modern' },
   { seed: 2 },
   { name: 'other' },
   { strategy: 'pairwise' },
+  { expect: 4 },
   { partner: 'ring' },
   { partner: 'graph:0-1 1-2' },
   { server: '12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA', strategy: 'server' },
@@ -69,7 +69,7 @@ test('each changed setting of a run gets a warning, and a repeated or shortened 
       new RegExp(`^warning: .*${name === 'set' ? '' : `--${name}`} is .* there and .* here`),
       name,
     )
-    assert.deepEqual([told(flags, flags), told(flags, {})], ['', ''], name)
+    assert.deepEqual([told(flags, flags).replace(/^note: .* --expect is not applied again.$/, ''), told(flags, {})], ['', ''], name)
   }
   assert.equal(
     told({ codec: 'int8', set: ['gamma=0.9'] }, { codec: 'f32', set: ['gamma=0.5'] }),
@@ -79,7 +79,7 @@ test('each changed setting of a run gets a warning, and a repeated or shortened 
   for (const flags of [{ cooperation: 'gossip' }, { outer: 'none' }, { 'share-experience': 'all' }, { 'share-experience': 'none' }])
     assert.equal(told(flags, flags), '')
   // A new flag of the run needs a comparison. Other demonstrations are refused by the daemon.
-  const others = ['cooperation', 'init-from', 'expect', 'demonstrations', 'usual-period']
+  const others = ['cooperation', 'init-from', 'preset', 'demonstrations', 'usual-period']
   assert.deepEqual(
     Object.keys(RUN_FLAGS).filter((name) => !others.includes(name) && !CHANGED.some((flags) => name in flags)),
     [],
@@ -88,7 +88,7 @@ test('each changed setting of a run gets a warning, and a repeated or shortened 
 
 test('settings that only shape a new run get a note, because a service repeats them', () => {
   assert.equal(
-    told({}, { 'init-from': 'policy.safetensors', expect: 4, set: ['memory=8'] }),
+    told({ expect: 4 }, { 'init-from': 'policy.safetensors', expect: 4, set: ['memory=8'] }),
     'note: The run in the data folder continues as it was created, so --init-from, --expect and memory are not applied again.',
   )
 })
@@ -101,7 +101,7 @@ test('a preset gets a warning if, and only if, the run was created from another'
   ]
   const wrong: string[] = []
   for (const task of tasks) {
-    const names = presetNames(task.algo, task.env).filter((name) => name !== 'default')
+    const names = presetNames(task.algo, task.env)
     for (const until of ['steps=500', 'steps=10000000'])
       for (const [stored, preset] of names.flatMap((one) => names.map((other) => [one, other]))) {
         const [there, here] = [stored, preset].map((name) => JSON.stringify(planned({ ...task, until, preset: name }).algorithm))
@@ -111,4 +111,10 @@ test('a preset gets a warning if, and only if, the run was created from another'
       }
   }
   assert.deepEqual(wrong, [])
+})
+
+test('the warning of a preset does not claim that the user chose the stored one', () => {
+  const env = custom('Arm-v1', boxSpace([2], -1, 1))
+  assert.match(told({ env }, { env, preset: 'classic' }), /: its hyperparameters are closer to --preset modern than to --preset classic\./)
+  assert.match(told({ env, preset: 'classic' }, { env, preset: 'default' }), /closer to --preset classic than to --preset default\./)
 })

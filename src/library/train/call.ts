@@ -49,7 +49,9 @@ export class Call {
     options.signal?.addEventListener('abort', this.#stop)
   }
 
-  async run(request: TrainRequest): Promise<Trained> {
+  /** Prints `warnings` about the call's options, and trains. */
+  async run(request: TrainRequest, warnings: readonly string[]): Promise<Trained> {
+    for (const warning of warnings) this.#display.warn(warning)
     const { signal, until } = this.#options
     const trained = await this.thread.call('train', request).catch((error: unknown) => {
       this.#failure ??= { error }

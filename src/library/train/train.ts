@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 import type { AnyEnvironment } from '../../envs/module/declared.ts'
 import { namedSource } from '../../envs/source.ts'
 import { usageError } from '../../util/errors.ts'
-import { type EnvironmentLike, type KwargsFor, livesHere, type Named, named, travels } from '../environments.ts'
+import { type EnvironmentLike, type KwargsFor, livesHere, misspeltKwargs, type Named, named, travels } from '../environments.ts'
 import { requireUsableInThread } from '../thread/usable.ts'
 import { Call } from './call.ts'
 import { configFile, pathOf, requestOf, type TrainOptions } from './options.ts'
@@ -47,7 +47,8 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
   try {
     const { thread } = call
     const local = processes === undefined ? [] : [`processes=${processes}`]
-    const result = await call.run({
+    const misspelt = [...misspeltKwargs(env, envKwargs), ...misspeltKwargs(options.evalEnv ?? env, options.evalEnvKwargs)]
+    const request = {
       ...asked,
       ...(keep && { keep }),
       env: thread.flagOf(trained),
@@ -55,8 +56,8 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
       keywords: { ...asked.keywords, ...(evaluated?.named && { evalEnv: thread.flagOf(evaluated.named) }) },
       config: config === undefined ? null : configFile(config, thread.notes),
       dataDir: folder,
-    })
-    return trainedPolicy(result, { env, envKwargs }, folder)
+    }
+    return trainedPolicy(await call.run(request, misspelt), { env, envKwargs }, folder)
   } finally {
     await call.end()
     if (dataDir === undefined && !existsSync(join(folder, 'checkpoints'))) rmSync(folder, { recursive: true, force: true })

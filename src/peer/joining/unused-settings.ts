@@ -8,13 +8,14 @@ import { asksForGroup, experienceOf } from '../../cooperation/manifest.ts'
 import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
-import { DEFAULT_PRESET, FIRST_MODERN_PRESET, forHindsight, MODERN_PRESET, preset, presetNames } from '../../learn/presets.ts'
+import { FIRST_MODERN_PRESET, forHindsight, MODERN_PRESET, preset, presetNames } from '../../learn/presets.ts'
 import { presetSubject } from '../../learn/trial-plan.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import type { AveragingChoice } from '../../settings/averaging.ts'
 import { withoutPooling } from '../../settings/cooperation.ts'
 import { underOurNames } from '../../settings/hyperparameters.ts'
 import type { NewRun } from '../../settings/new-run.ts'
+import { withPresetForBudget } from '../../settings/preset-choice.ts'
 import { TASK_ASSIGNMENTS } from '../../settings/readers.ts'
 import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -37,7 +38,11 @@ const NOT_SET = 'not set'
 /** The settings that have no effect because `settings` continue the run of `manifest`. */
 export function unusedSettings(manifest: RunManifest, settings: PeerSettings): UnusedSettings {
   const { run, typed = {} } = settings
-  if ('program' in run) return { differing: texts(averagingFlags(manifest, run.program, typed), flag), uncompared: [] }
+  const uncomparedFlags = (given: { readonly 'init-from'?: unknown; readonly expect?: unknown }) => [
+    ...(given['init-from'] === undefined ? [] : [flag('init-from')]),
+    ...(given.expect === undefined || lacksExpectation(manifest) ? [] : [flag('expect')]),
+  ]
+  if ('program' in run) return { differing: texts(averagingFlags(manifest, run.program, typed), flag), uncompared: uncomparedFlags(typed) }
   if (!('newRun' in run) || manifest.program) return { differing: [], uncompared: [] }
   const { newRun } = run
   const { given, sets } = newRun.asked
@@ -45,7 +50,6 @@ export function unusedSettings(manifest: RunManifest, settings: PeerSettings): U
   const task: Compared[] = [
     ['env', manifest.environment.id, given.env && newRun.environment],
     ['algo', manifest.algorithm.id, given.algo && newRun.algorithm],
-    ['preset', storedPreset(manifest, given.preset, Object.keys(assigned)), given.preset],
   ]
   const flags = [...task, ...averagingFlags(manifest, newRun, given), ...cooperationFlags(manifest, newRun)]
   const learning = learningSettings(manifest, newRun, settings)
@@ -54,11 +58,9 @@ export function unusedSettings(manifest: RunManifest, settings: PeerSettings): U
     differing: [
       ...texts([...flags, ...learning.filter(([name]) => name === 'search')], flag),
       ...texts([...learning.filter((one) => !isFlag(one)), ...averagingAssignments(manifest, assigned)], spelled),
+      ...presetTexts(manifest, newRun, Object.keys(assigned)),
     ],
-    uncompared: [
-      ...(['init-from', 'expect'] as const).filter((name) => given[name] !== undefined).map((name) => flag(name)),
-      ...TASK_ASSIGNMENTS.filter((name) => name in assigned).map(spelled),
-    ],
+    uncompared: [...uncomparedFlags(given), ...TASK_ASSIGNMENTS.filter((name) => name in assigned).map(spelled)],
   }
 }
 
@@ -100,12 +102,13 @@ function texts(compared: readonly Compared[], nameOf: (name: string) => string):
 }
 
 /**
- * The preset from which the run was created. A manifest holds only the values, so this is the preset with the fewest other values, and
- * `given` if none has fewer. The `assigned` hyperparameters are left out, because they replace a preset's values.
+ * Says that the run was not created from the given preset. A manifest holds only the values, so the text names the preset with the fewest
+ * other values, and does not claim that the user chose it. The `assigned` hyperparameters are left out, because they replace a preset's.
  */
-function storedPreset({ algorithm, environment }: Manifest, given: string | undefined, assigned: readonly string[]): string | undefined {
-  // The default preset depends on the run's budget and on the release, so any stored run may have been created with it.
-  if (given === undefined || given === DEFAULT_PRESET) return given
+function presetTexts({ algorithm, environment }: Manifest, { asked, isEntry }: NewRun, assigned: readonly string[]): string[] {
+  const given = asked.given.preset
+  // An entry of rl-zoo3 starts from Stable-Baselines3's defaults, which are no preset.
+  if (given === undefined || isEntry) return []
   const [subject, isGame] = [presetSubject(environment.id, environment.options), environment.players === 2]
   const stored = resolveHyperparameters(algorithm.id, algorithm.hyperparameters)
   const distance = (name: string) => {
@@ -113,21 +116,30 @@ function storedPreset({ algorithm, environment }: Manifest, given: string | unde
     const values = Object.entries(resolveHyperparameters(algorithm.id, hyperparameters))
     return values.filter(([key, value]) => !assigned.includes(key) && value !== stored[key]).length
   }
+  // The default preset stands for the general one in a short run, and earlier releases called the first modern preset `modern`.
+  const forBudget = withPresetForBudget({ preset: given }, { horizonSteps: algorithm.horizonSteps }, algorithm.id, subject).preset
+  const meant = [given, forBudget, ...(given === MODERN_PRESET ? [FIRST_MODERN_PRESET] : [])]
   // The default preset comes last, so that a preset with the same values is called by its own name.
   const names = presetNames(algorithm.id, subject, isGame).toReversed()
-  const closest = [...names.filter((name) => name === given), ...names].sort((a, b) => distance(a) - distance(b))[0]
-  // Earlier releases called the first modern preset `modern`.
-  return closest === FIRST_MODERN_PRESET && given === MODERN_PRESET ? given : closest
+  const [closest] = [...names.filter((name) => meant.includes(name)), ...names].sort((a, b) => distance(a) - distance(b))
+  return meant.includes(closest) ? [] : [`its hyperparameters are closer to ${flag('preset', closest)} than to ${flag('preset', given)}`]
+}
+
+/** A manifest does not hold the expected number of peers. It only shows that a run which broadcasts was created without that number. */
+function lacksExpectation({ averaging }: RunManifest): boolean {
+  return averaging.strategy === 'broadcast' && averaging.stretch === undefined
 }
 
 /** The flags about averaging that are in `given`, with the seed and the name. `auto` accepts whatever the run has. */
-function averagingFlags({ averaging, seed, name }: RunManifest, chosen: AveragingChoice, given: object): Compared[] {
+function averagingFlags(manifest: RunManifest, chosen: AveragingChoice, given: object): Compared[] {
+  const { averaging, seed, name } = manifest
   const period = (of: { readonly period: number; readonly periodTarget?: number | null | undefined }) =>
     of.periodTarget ? 'auto' : of.period
   const all: Compared[] = [
     ['seed', seed, chosen.seed],
     ['name', name, chosen.name],
     ['strategy', averaging.strategy, chosen.strategy === 'auto' ? undefined : chosen.strategy],
+    ['expect', undefined, lacksExpectation(manifest) ? chosen.expect : undefined],
     ['partner', averaging.partner, chosen.partner ?? undefined],
     ['server', averaging.strategy === 'server' ? averaging.partner : undefined, chosen.server ?? undefined],
     ['codec', averaging.codec, chosen.codec],

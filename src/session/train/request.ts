@@ -113,6 +113,8 @@ export interface Call {
   readonly flags: PeerFlags
   /** The keywords that are ignored because the call joins a run, which decides them. */
   readonly ignored: readonly string[]
+  /** The flags that have a default of `train`, and not a value from the keywords. */
+  readonly implied: readonly string[]
   /** The request's `steps`, or else `n_timesteps` from the settings. */
   readonly steps: number | null
 }
@@ -161,7 +163,8 @@ export function callOf(request: TrainRequest, continued: Continued | null, confi
     set: [...(join === null ? horizon : []), ...assigned, ...request.set],
   }
   const line = { words: join ?? [], faults, config: config?.path ?? null, quiet: true, verbose: false, json: true, dryRun: false }
-  return { flags: { ...line, registeredId: request.registeredId, settings: flagsOf(all) }, ignored, steps }
+  const flags = { ...line, registeredId: request.registeredId, settings: flagsOf(all) }
+  return { flags, ignored, implied: Object.keys(defaults).filter((name) => !(name in settings)), steps }
 }
 
 /**

@@ -42,7 +42,7 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
   const continued = await continuedRun(request)
   const beside = { algo: request.keywords.algo, registeredId: request.registeredId }
   const config = request.config == null ? null : await readTrainConfig(request.config, request.env, beside)
-  const { flags, ignored, steps } = callOf(request, continued, config)
+  const { flags, ignored, implied, steps } = callOf(request, continued, config)
   if (steps !== request.steps) say({ event: 'steps', steps })
   if (ignored.length > 0) say({ event: 'warning', code: 'settings_kept', message: `The run that is joined decides ${listed(ignored)}.` })
   const doing = (text: string) => say({ event: 'line', text })
@@ -55,7 +55,7 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
       const message = continued === null ? null : endedSchedule(continued)
       const moreSteps = continued === null ? undefined : (steps ?? undefined)
       const own: PeerSettings = request.restarts ? settings : { ...settings, endsAtOutage: true }
-      const daemon = create(own, { ...overrides, doing, moreSteps, keepsBest: request.keep === 'best' })
+      const daemon = create(own, { ...overrides, doing, moreSteps, implied, keepsBest: request.keep === 'best' })
       resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
       reporter = new Reporter(daemon, settings, () => (request.join === null ? null : namedId(request, daemon.settings ?? settings)), say)
@@ -99,6 +99,8 @@ class Reporter {
   readonly #settings: PeerSettings
   readonly #named: () => string | null
   readonly #say: Say
+  /** The notes that came before the daemon was ready. They are shown below the greeting. */
+  readonly #earlyNotes: PeerEvent[] = []
   #cancel = () => {}
 
   constructor(daemon: ReturnType<CreateDaemon>, settings: PeerSettings, named: () => string | null, say: Say) {
@@ -113,6 +115,7 @@ class Reporter {
     if (event.event === 'listening') this.#ready()
     if (event.event === 'summary') this.summary = event
     if (event.event === 'stopped') this.#cancel()
+    if (this.folder === null && event.event === 'note') this.#earlyNotes.push(event)
     if (this.folder === null) return
     if (event.event === 'stopped') this.#progress()
     const nameOf = (peer: string) => namesIn(this.#daemon.status())(peer)
@@ -151,6 +154,7 @@ class Reporter {
     if (choice?.schedule !== undefined) this.#say({ event: 'line', text: `Schedule: ${choice.schedule}.` })
     if (machine !== undefined) this.#say({ event: 'line', text: `Machine: ${machine.summary}.` })
     if (kernels?.fixable) this.#say({ event: 'line', text: `Kernels: ${kernels.summary}.` })
+    for (const note of this.#earlyNotes) this.#take(note)
     const tick = () => {
       this.#progress()
       this.#cancel = systemClock.after(LIVE_PERIOD_MS, tick)

@@ -22,7 +22,7 @@ function printed(context: TestContext): () => string {
 
 test('a class is trained, evaluated, saved and continued', async (context) => {
   const stderr = printed(context)
-  const options = { ...quiet(), envKwargs: { prize: 3 }, learningRate: 0.003, horizonSteps: 6_000 }
+  const options = { ...quiet(), envKwargs: { prize: 3 }, learningRate: 0.003, horizonSteps: 6_000, expect: 4 }
   const policy = await train(Coin, { ...options, steps: 3_000, verbose: true })
   assert.deepEqual(answers(policy), [5, 6])
   assert.deepEqual([policy.summary.mean, policy.summary.reason, policy.dataDir], [3, 'steps', options.dataDir])
@@ -40,7 +40,10 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
   await assert.rejects(policy.save('policy.zip'), { message: /write "policy\.safetensors"/ })
   await assert.rejects(policy.evaluate({ episods: 1 } as never), { message: /did you mean episodes\?/ })
 
-  const more = await train(Coin, { ...options, steps: 500 })
+  assert.doesNotMatch(stderr(), /leave out|never names/)
+  const idle = { checkpointReplay: true, evalEnvKwargs: { prizes: 3 } }
+  const more = await train(Coin, { ...options, ...idle, steps: 500, verbose: true })
+  assert.match(stderr(), /never names the option "prizes".*leave out checkpointReplay.*so expect is not applied again/s)
   assert.equal(more.facts.run, policy.facts.run)
   assert.ok(more.facts.steps >= policy.facts.steps + 500 && more.facts.steps < policy.facts.steps + 1_000, `${more.facts.steps} steps`)
   const message = /learningRate is 0\.003 there and 0\.1 here\. Give another dataDir; with initFrom: "/
