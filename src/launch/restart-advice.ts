@@ -40,14 +40,24 @@ export async function saveRestartAdvice(
   await saveAdvice(storage, run, 'restart-parts', JSON.stringify(parts))
 }
 
-/** The stored advice, worded to complete the sentence "To restart the failed peers, ...". */
-export async function loadRestartAdvice(storage: Storage, run: string, givenBack: readonly string[]): Promise<string> {
+/**
+ * The stored advice, worded to complete the sentence "To restart the failed peers, ...". It includes the `failed` hosts even if the latest
+ * command did not name them.
+ */
+export async function loadRestartAdvice(
+  storage: Storage,
+  run: string,
+  givenBack: readonly string[],
+  failed: readonly Host[] = [],
+): Promise<string> {
   const general = 'repeat the command that started the run, with --continue'
-  if (givenBack.length === 0) return (await loadAdvice(storage, run, 'restart')) ?? general
   // Earlier releases stored only the finished text and not its parts. For their folders, fall back to general advice.
-  return loadAdvice(storage, run, 'restart-parts')
-    .then((text) => adviceOf(partsSchema.parse(JSON.parse(text ?? '')), givenBack))
-    .catch(() => general + without(givenBack))
+  const parts = await loadAdvice(storage, run, 'restart-parts')
+    .then((text) => partsSchema.parse(JSON.parse(text ?? '')))
+    .catch(() => null)
+  const dropped = failed.filter((host) => parts?.hosts.every(({ name }) => name !== host.name))
+  if (givenBack.length + dropped.length === 0) return (await loadAdvice(storage, run, 'restart')) ?? general
+  return parts === null ? general + without(givenBack) : adviceOf(parts, givenBack, dropped)
 }
 
 /** The words with which a running launcher's messages refer to the command or call that restarts hosts. */
@@ -69,9 +79,9 @@ function without(givenBack: readonly string[]): string {
   return givenBack.length === 0 ? '' : ` and without ${listed(givenBack)} in ${flag('hosts')}`
 }
 
-function adviceOf({ folder, cwd, flags, keyFile, hosts }: Parts, givenBack: readonly string[]): string {
-  const kept = hosts.filter(({ name }) => !givenBack.includes(name))
-  const list = kept.length < hosts.length ? hostsList(kept) : null
+function adviceOf({ folder, cwd, flags, keyFile, hosts }: Parts, givenBack: readonly string[], dropped: readonly Host[] = []): string {
+  const kept = [...hosts.filter(({ name }) => !givenBack.includes(name)), ...dropped]
+  const list = dropped.length > 0 || kept.length < hosts.length ? hostsList(kept) : null
   if (flags === null) return `make the same call with ${keyword('data_dir', folder)}${list === null ? '' : `, ${keyword('hosts', list)}`}`
   const changed =
     list === null ? {} : { hosts: list, ...(!hasRemote(kept) && { requirements: undefined, 'swarm-key': keyFile ?? flags['swarm-key'] }) }

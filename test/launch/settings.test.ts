@@ -163,6 +163,9 @@ test('advice leaves out the hosts that were given back, however they were named'
     await saveRestartAdvice(storage, run, settings, 'run', '/home')
     assert.match(await loadRestartAdvice(storage, run, ['n2']), /^in .home, run: grapevine start .*--hosts n1:2,n3:2( |$)/)
   }
+  // A failed host is named although the latest command dropped it.
+  const failed = ['n1', 'n4'].map((name) => ({ name, peers: 2 }))
+  assert.match(await loadRestartAdvice(storage, run, [], failed), /--hosts n1:2,n2:2,n3:2,n4:2( |$)/)
   const mixed = { ...settingsOf({ hosts: 'a,localhost', requirements: 'r.txt' }), swarmKey: { file: 'key' } }
   await saveRestartAdvice(storage, run, mixed, 'run', '/home')
   assert.match(await loadRestartAdvice(storage, run, ['a']), /start --hosts localhost --data-dir run --continue --swarm-key key$/)

@@ -134,9 +134,10 @@ function factsOf(
  */
 async function restartLines({ hosts }: RunHosts, folder: string, run: string | undefined, io: Io): Promise<string[]> {
   const isGivenBack = await Promise.all(hosts.map((host) => host.isGivenBack()))
-  if (run === undefined || !hosts.some(({ known }, i) => !isGivenBack[i] && known.peers.some(({ state }) => state === 'failed'))) return []
+  const failed = hosts.flatMap(({ known }, i) => (!isGivenBack[i] && known.peers.some(({ state }) => state === 'failed') ? known.host : []))
+  if (run === undefined || failed.length === 0) return []
   const givenBack = hosts.filter((_, i) => isGivenBack[i]).map(({ known }) => known.host.name)
-  const advice = await loadRestartAdvice(folderStorage(folder), run, givenBack)
+  const advice = await loadRestartAdvice(folderStorage(folder), run, givenBack, failed)
   return [withProgram(terminalSafe(`To restart the failed peers, ${advice}`), programOf(io))]
 }
 
