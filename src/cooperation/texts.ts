@@ -59,7 +59,7 @@ function reasonText(reason: Reason, { times, changed = [] }: Partial<Cooperation
   return `${texts[reason]}${suggestsSearch ? `; ${flag('search')} would use the machines better` : ''}`
 }
 
-const RULE_NAMES = { changes: 'the gossip of changes', snapshots: 'snapshots' }
+const RULE_NAMES = { changes: 'the gossip of changes (each peer sends what it has learned)', snapshots: 'snapshots' }
 
 type Described = Pick<PeerStatus, 'algorithm' | 'steps' | 'group' | 'rule'>
 

@@ -13,7 +13,7 @@ test('a screen of this peer and of each other one, with curves', () => {
   assert.deepEqual(lines, [
     'CartPole-v1 with a2c, up 1.0 s, paused',
     'return        20.0  ▁█',
-    'distance      0.01  █▁',
+    'weights   1% apart  █▁',
     'steps        12.0k  6.00k/s  300 updates',
     'peers            1  alive of 1 known',
     '',

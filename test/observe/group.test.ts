@@ -20,7 +20,7 @@ test('members have a consensus distance of 0, although their heartbeats differ i
   for (const { peer, ports } of [first, second])
     assert.match(
       statusText(peerStatus(peer, ports, 0)).join('\n'),
-      /^averaging +the gossip of changes.*; the peers' weights are identical\nsharing +2 trusted peers average every gradient/m,
+      /^averaging +the gossip of changes \(each peer sends what it has learned\).*; the peers' weights are identical\nsharing +2 trusted peers average every gradient/m,
     )
   // 500 ms alone, against 250 ms for half of it and 20 ms for messages.
   const status = peerStatus(first.peer, first.ports, 0)

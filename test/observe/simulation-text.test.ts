@@ -17,7 +17,7 @@ test('the table of a simulation leaves out what there was not', () => {
     'time         2 min 0 s of virtual time in 4.0 s',
     'steps        2,000 in all',
     'mean return  31.5 (peers 30.0 to 33.0)',
-    'distance     0 at the start, 0.01 at the end',
+    'weights      differ between peers by 0 at the start, and by 0.01 at the end',
     'sent         1.50M bytes',
     'digest       abcd',
   ])
@@ -32,12 +32,12 @@ test('attackers have a line of what the others made of them', () => {
 test('a swarm that begins equal and does not learn is told what it lacks', () => {
   const curves = { ...LEARNT, consensusDistance: [0, 0, 0], returnMean: [null, null, null], steps: [0, 0, 0] }
   const table = simulationTable({ ...SUMMARY, returns: [null, null] }, curves, 4_000)
-  assert.equal(table[2], 'distance     0: none learns and all began equal; see --init independent')
+  assert.equal(table[2], 'weights      identical, because no peer learns and all began equal; see --init independent')
   assert.equal(table.length, 5)
 })
 
 test('progress has a bar on a terminal, as wide as it is, and none elsewhere', () => {
   const progress = { round: 1, rounds: 2, curves: LEARNT, elapsedMs: 3_000, columns: 40 }
-  assert.equal(simulationLine({ ...progress, bar: false }), 'round 1 of 2  return 31.5  distance 0.01  3.0 s left')
+  assert.equal(simulationLine({ ...progress, bar: false }), 'round 1 of 2  return 31.5  weights 0.01 apart  3.0 s left')
   assert.equal(simulationLine({ ...progress, bar: true }), '██████████░░░░░░░░░░  round 1 of 2  ret')
 })

@@ -31,7 +31,7 @@ export function simulationLine({ round, rounds, curves, elapsedMs, columns, bar,
     ...(bar ? [`${'█'.repeat(filled)}${'░'.repeat(BAR_WIDTH - filled)}`] : []),
     `round ${count(round)} of ${count(rounds)}`,
     ...returnPart(curves),
-    ...(searches ? [] : [`distance ${distance(last(curves.consensusDistance))}`]),
+    ...(searches ? [] : [`weights ${distance(last(curves.consensusDistance))} apart`]),
     ...(leftSeconds === null ? [] : [`${duration(leftSeconds)} left`]),
   ]
   const line = parts.join('  ')
@@ -82,7 +82,7 @@ export function simulationTable(
             `${mean(last(curves.returnMean))} (peers ${mean(Math.min(...returns))} to ${mean(Math.max(...returns))})`,
           ] satisfies [string, string],
         ]),
-    ...(searches ? [] : [['distance', distancesOf(curves)] satisfies [string, string]]),
+    ...(searches ? [] : [['weights', distancesOf(curves)] satisfies [string, string]]),
     ...(summary.meanDrift === null ? [] : [['mean drift', distance(summary.meanDrift)] satisfies [string, string]]),
     ['sent', `${compact(last(curves.bytes))} bytes`],
     ['digest', summary.digest],
@@ -97,8 +97,8 @@ function attackersOf({ kind, count: attackers, refused, leftOut, mutedBy }: Atta
 
 function distancesOf({ steps, consensusDistance }: SimulationCurves): string {
   if (last(steps) === 0 && consensusDistance.every((value) => value === 0))
-    return '0: none learns and all began equal; see --init independent'
-  return `${distance(consensusDistance[0]!)} at the start, ${distance(last(consensusDistance))} at the end`
+    return 'identical, because no peer learns and all began equal; see --init independent'
+  return `differ between peers by ${distance(consensusDistance[0]!)} at the start, and by ${distance(last(consensusDistance))} at the end`
 }
 
 function returnPart(curves: SimulationCurves): string[] {

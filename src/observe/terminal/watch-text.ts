@@ -2,7 +2,7 @@
  * The screen of `status --watch`: a few lines about this peer, then a row for each other peer, with sparklines of the values seen so far.
  */
 import type { PeerStatus } from '../events.ts'
-import { compact, count, distance, duration, mean, peerLabel, percent, shownSpeed, terminalSafe } from '../format.ts'
+import { compact, count, duration, mean, peerLabel, percent, shownSpeed, terminalSafe } from '../format.ts'
 import { Sparkline } from './sparkline.ts'
 import { candidateTable, stateOf, unlessSearch } from './status-text.ts'
 import { table } from './table.ts'
@@ -27,7 +27,7 @@ export class Watch {
       `${terminalSafe(status.name)} with ${status.algorithm}, up ${duration(status.uptimeSeconds)}${status.paused ? ', paused' : ''}`,
       `return    ${mean(status.returnMean).padStart(8)}  ${this.#returns}`,
       ...(successRate === undefined ? [] : [`success   ${percent(successRate).padStart(8)}  ${this.#successes}`]),
-      ...unlessSearch(status, `distance  ${distance(status.consensusDistance).padStart(8)}  ${this.#distances}`),
+      ...unlessSearch(status, `weights ${apartText(status.consensusDistance).padStart(10)}  ${this.#distances}`),
       `steps     ${compact(status.steps).padStart(8)}${rateOf(status)}  ${count(status.updates)} updates`,
       ...(swarm === undefined ? [] : [`swarm     ${compact(swarm.steps).padStart(8)}${rateOf(swarm)}`]),
       `peers     ${String(alive).padStart(8)}  alive of ${status.peers.length} known`,
@@ -58,6 +58,11 @@ export class Watch {
     const right = [false, false, true, true, false, ...unlessSearch(status, true, true), true]
     return table([['PEER', 'STATE', 'STEPS', 'RETURN', '', ...unlessSearch(status, 'MIXES', 'LAST'), 'REFUSED'], ...rows], right)
   }
+}
+
+/** How far the peers' weights are apart, from their relative consensus distance. */
+function apartText(distance: number | null): string {
+  return distance === null ? '-' : `${Number((100 * distance).toPrecision(2))}% apart`
 }
 
 function rateOf(status: Pick<PeerStatus, 'stepsPerSecond' | 'steadyStepsPerSecond'>): string {

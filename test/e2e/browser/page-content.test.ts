@@ -157,7 +157,7 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     const page = await open(context, 1, (fake) => ({ status: () => ({ ...fake.status(), ...status }) }))
     assert.deepEqual(await texts(page, '#swarm-way, #swarm-line'), ['Gradient averaging', 'The reason. The gain.'])
     assert.deepEqual(await texts(page, '.stage'), ['Collecting25%', 'Updating60%', 'Waiting15%'])
-    assert.deepEqual(await texts(page, '#tile-apart'), ['replicas are identical'])
+    assert.deepEqual(await texts(page, '#tile-apart'), ['they are identical'])
   })
 
   test('a peer alone, whose environment draws nothing and reports no success, has no empty panel', async (context) => {

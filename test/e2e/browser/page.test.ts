@@ -115,7 +115,7 @@ describe('the page', { skip: skipWithoutBrowser }, () => {
   })
 
   test('a consensus distance comes with what it means', async () => {
-    await page.waitForSelector('#tile-apart >> text=replicas agree (target 0.03)')
+    await page.waitForSelector('#tile-apart >> text=they agree (target 3%)')
   })
 
   test('the returns of all peers are one chart', async () => {

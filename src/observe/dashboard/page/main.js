@@ -4,7 +4,7 @@ import { showCooperation } from './cooperation.js'
 import { Curves } from './curves.js'
 import { sure } from './dialogs.js'
 import { Events } from './events.js'
-import { byId, compact, count, element, mean, percent, short, write } from './format.js'
+import { byId, compact, count, element, mean, percent, write } from './format.js'
 import { learnPeers, peerLabel } from './names.js'
 import { EVALUATION, SUCCESS_RATE } from './panels.js'
 import { PeerTable, showFailed } from './peers.js'
@@ -126,7 +126,7 @@ function showFigures(standing) {
     peers: String(alive.length),
     known: `alive, of ${peers.length} known`,
     trusted: trusts === undefined || alive.length === 0 ? '' : `${alive.filter((peer) => peer.trusted).length} trusted`,
-    distance: short(consensusDistance),
+    distance: percent(consensusDistance),
     apart: apart(consensusDistance),
   }
   for (const [name, text] of Object.entries(figures)) write(byId(`tile-${name}`), text)
@@ -150,12 +150,12 @@ function showState() {
 
 /** What a consensus distance means for learning. @param {number | null} distance */
 function apart(distance) {
-  if (distance === null) return 'between replicas; not known at present'
-  if (distance === 0) return 'replicas are identical'
-  if (bearable === undefined) return 'between replicas'
-  if (distance >= bearable.danger) return `replicas diverge (learning suffers from ${bearable.danger})`
-  if (distance > 2 * bearable.target) return `replicas drift apart (target ${bearable.target})`
-  return `replicas agree (target ${bearable.target})`
+  if (distance === null) return 'not known at present'
+  if (distance === 0) return 'they are identical'
+  if (bearable === undefined) return 'of their size'
+  if (distance >= bearable.danger) return `they diverge (learning suffers from ${percent(bearable.danger)})`
+  if (distance > 2 * bearable.target) return `they drift apart (target ${percent(bearable.target)})`
+  return `they agree (target ${percent(bearable.target)})`
 }
 
 /** @param {LinkedStatus | null} standing */

@@ -72,8 +72,8 @@ export const SWARM = [
   },
   {
     key: 'swarm/consensus_distance',
-    title: 'Consensus distance',
-    about: "How far the peers' parameters lie apart, relative to their norm. Not drawn while it is 0.",
+    title: "Difference between peers' weights",
+    about: "The consensus distance: how far the peers' weights lie apart, relative to their size. Not drawn while it is 0.",
     scale: 'log',
     lines: [{ name: '', of: (point) => point.consensusDistance }],
   },
