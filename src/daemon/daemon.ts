@@ -180,6 +180,7 @@ class Daemon implements PeerDaemon {
    */
   async #conclude({ run, stats }: Peer, reason: string): Promise<void> {
     const beganAtMs = systemClock.now()
+    stats.endTraining()
     if (reason === 'interrupted' && this.#life.failure === null) await this.#judgeInterrupted?.()
     // The learner has been asked to pause for the evaluation, so that time counts towards the wait for its iteration.
     const replayMs = keepsReplay(run, this.#settings) ? SETTLE_MS.withReplay - (systemClock.now() - beganAtMs) : 0

@@ -51,7 +51,7 @@ export function shownSpeed(peer: {
   readonly stepsPerSecond: number | null
   readonly steadyStepsPerSecond?: number | null | undefined
 }): number | null {
-  return peer.steadyStepsPerSecond ?? peer.stepsPerSecond
+  return peer.steadyStepsPerSecond === undefined ? peer.stepsPerSecond : peer.steadyStepsPerSecond
 }
 
 /** 4.13 -> "4.1 s", 125 -> "2 min 5 s", 11520 -> "3 h 12 min" */

@@ -26,6 +26,7 @@ export class Stats {
   /** The rate that is shown to people, which does not jump with each batch of steps. */
   steadyStepsPerSecond: number | null = null
   #intervals: readonly Interval[] = []
+  #hasEnded = false
 
   constructor(options: StatsOptions) {
     this.#options = options
@@ -63,6 +64,12 @@ export class Stats {
     })
   }
 
+  /** Call this when training ends. The speed that is shown then stays, because the final evaluation and the saving are no slowdown. */
+  endTraining(): void {
+    if (!this.#hasEnded) this.#measure(this.#options.learner.progress().steps, this.#options.clock.now())
+    this.#hasEnded = true
+  }
+
   /** The totals of the run's description, without the cost of describing each peer. */
   swarm(): SwarmTotals {
     const { authors, clock, allSteps } = this.#options
@@ -92,6 +99,7 @@ export class Stats {
       this.#last = { atMs, steps, made, tookMs }
       if (!isBrief) this.#intervals = steadyIntervals(this.#intervals, { made, tookMs })
     }
+    if (this.#hasEnded) return
     this.steadyStepsPerSecond = roundedRate(steadySpeed(this.#intervals, steps === last.steps ? sinceMs : 0) ?? this.stepsPerSecond)
   }
 }

@@ -152,7 +152,7 @@ test('until success records the rate that met the goal, although the last iterat
     succeeded: { on() {} },
     ledger: IDLE_LEDGER,
     evaluations: { conclude() {} },
-    stats: { tell: () => seen.push(episodes.infos.successRate) },
+    stats: { endTraining() {}, tell: () => seen.push(episodes.infos.successRate) },
   }
   const stop = (reason: string) => seen.push(reason, episodes.infos.successRate)
   watchUntil({ kind: 'success', rate: 0.9 }, new VirtualClock(), peer as never, { saveFinished() {} } as never, { stop } as never)

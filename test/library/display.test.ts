@@ -16,3 +16,15 @@ test('the first return is printed at once, and further lines every five seconds'
   write.mock.restore()
   assert.deepEqual(printedAt, [2, 7, 12])
 })
+
+test('the final evaluation after Ctrl-C does not lower the speed of the last line', (context) => {
+  const display = new Display(true, null)
+  const write = context.mock.method(process.stderr, 'write', () => true)
+  for (const seconds of [1, 2, 3, 4]) {
+    const now = { seconds, steps: 100 * Math.min(seconds, 2), returnMean: null, successRate: null, info: {}, peers: 0 }
+    display.progress(now as Statistics, null)
+  }
+  display.close()
+  write.mock.restore()
+  assert.equal(write.mock.calls.at(-1)?.arguments[0], '200 steps, 100/s\n')
+})

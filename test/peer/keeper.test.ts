@@ -43,7 +43,7 @@ test('a run at its step limit waits for a replay buffer that is slow to copy', a
   const ports = { clock, storage: new MemoryStorage() }
   const keeper = new Keeper({ run, ports, settings: { checkpointReplay: true }, emit() {} } as never)
   const ends = { stop: (reason: string) => seen.push(reason) }
-  watchUntil({ kind: 'steps', steps: 9 }, clock, { run, ledger: IDLE_LEDGER } as never, keeper, ends as never)
+  watchUntil({ kind: 'steps', steps: 9 }, clock, { run, ledger: IDLE_LEDGER, stats: { endTraining() {} } } as never, keeper, ends as never)
   await new Promise(setImmediate)
   assert.deepEqual(seen.splice(0), [{ replay: true, hurried: false }])
   copied.reject(new Error('gone'))

@@ -12,6 +12,7 @@ async function ratesOf(
   events: number,
   endsAfterMs?: number,
   isShown = false,
+  trainsMs?: number,
 ): Promise<readonly (number | null)[]> {
   const clock = new VirtualClock()
   const over = new AbortController()
@@ -32,6 +33,7 @@ async function ratesOf(
     gain: { tick() {} },
   })
   const run = stats.run()
+  if (trainsMs) clock.after(trainsMs, () => stats.endTraining())
   await clock.run(2_000 * events + (endsAfterMs ?? 1))
   if (endsAfterMs) stats.tell()
   over.abort()
@@ -79,4 +81,10 @@ test('the shown speed follows a marked change at once, a small one within half a
   assert.deepEqual((await shownRates(changing(300), 21)).slice(-2), [1_000, 300])
   assert.equal((await shownRates(changing(800), 35)).at(-1), 800)
   assert.deepEqual(await shownRates(changing(0), 30), await ratesOf(changing(0), 30))
+})
+
+test('the time after training has ended is not shown as a slowdown', async () => {
+  const stepsAt = (seconds: number) => 1_000 * Math.min(seconds, 6.5)
+  assert.equal((await ratesOf(stepsAt, 4, undefined, true)).at(-1), 250)
+  assert.deepEqual(await ratesOf(stepsAt, 5, 1_500, true, 6_500), [null, 1_000, 1_000, 1_000, 1_000, 1_000])
 })

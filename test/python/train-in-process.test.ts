@@ -8,3 +8,5 @@ const skip = withoutGymnasium()
 test('what an environment is, and when two are the same', { skip }, () => runPython('test_environments'))
 
 test('policies, continued runs and errors', { skip }, () => runPython('test_train'))
+
+test('the progress in a terminal and in a file', { skip }, () => runPython('test_display'))

@@ -40,6 +40,7 @@ const INFORM_MS = 1_000
 export async function concludeBriefly(peer: Peer, keeper: Keeper, clock: Clock, { wantedMs, mostMs } = VERDICT_TIME.stop): Promise<void> {
   const { evaluations, run } = peer
   if (evaluations?.obstacle !== null || !evaluations.hurry(wantedMs, mostMs)) return
+  peer.stats.endTraining()
   const held = run.learner.hold().catch(() => undefined)
   const concluded = held.then(() => evaluations.conclude(false, () => closeTraining(peer, keeper)))
   await within(clock, mostMs, concluded)
@@ -111,6 +112,7 @@ export function watchUntil(
   const stop = async (reason: string, isAtLimit = false) => {
     if (isLeaving) return
     isLeaving = true
+    peer.stats.endTraining()
     const informed = peer.ledger.end(reason)
     // Pause training and finish the final evaluation before leaving. At a step limit, the learner has already paused. An error is ignored
     // here, because the daemon reports a failed learner elsewhere.

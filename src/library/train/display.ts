@@ -25,6 +25,8 @@ export class Display {
   #live = ''
   #printedAtSeconds = 0
   #hasShownReturn = false
+  /** The latest step count, and when it was first seen. The speed counts up to then, so the final evaluation is no slowdown. */
+  #stepped = { steps: -1, seconds: 0 }
 
   constructor(isVerbose: boolean, steps: number | null) {
     this.#isVerbose = isVerbose
@@ -42,7 +44,9 @@ export class Display {
   progress(now: Statistics, totalLeft: number | null): void {
     if (!this.#isVerbose) return
     const made = totalLeft === null || this.steps === null ? now.steps - this.#firstSteps : this.steps - totalLeft
-    this.#live = progressLine(now, made, this.steps, this.#isTerminal ? (process.stderr.columns || 80) - 1 : undefined)
+    if (made !== this.#stepped.steps) this.#stepped = { steps: made, seconds: now.seconds }
+    const width = this.#isTerminal ? (process.stderr.columns || 80) - 1 : undefined
+    this.#live = progressLine({ ...now, seconds: this.#stepped.seconds }, made, this.steps, width)
     if (this.#isTerminal) process.stderr.write(drawn(this.#live, { erase: 1 }))
     else if (now.seconds - this.#printedAtSeconds >= this.#pauseMs(now) / 1_000) {
       this.#hasShownReturn ||= now.returnMean !== null
