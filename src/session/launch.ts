@@ -102,7 +102,7 @@ async function resolveAndRun(
     if (creates) loadSurveyAhead(env)
     // Reading the environment's spaces from Python blocks this thread. So load the daemon's modules first, while the Python process from
     // which the workers are forked (the template) is still importing its packages.
-    if (!flags.dryRun) await prepare(false)
+    if (!flags.dryRun) await prepare(null)
   }
   // A peer that joins or resumes does not know the run's options yet. Only a host's check is told them by its launcher.
   const json = onLine['run-options'] ?? inFile['run-options']
@@ -141,7 +141,7 @@ async function resolveAndRun(
   // `withSurvey` tries the environment in another thread, so this thread prepares the daemon meanwhile. That cannot distort the step time,
   // which was measured when the environment was loaded. For a JavaScript module the kernels are not compiled yet, because the module may
   // compile WebAssembly too, which must not overlap with compiling the kernels (see MAY_COMPILE).
-  const load = ({ file }: OwnModule) => (namedSource(file)?.inPython ? prepare(creates && resolved.modules.length > 0) : loadDaemon())
+  const load = ({ file }: OwnModule) => (namedSource(file)?.inPython ? prepare(creates ? resolved : null) : loadDaemon())
   const [surveyed] = await Promise.all([withSurvey(resolved).finally(endPreflight), !flags.dryRun && own !== null && load(own.module)])
   if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed).catch(unlessBorrowed)
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
@@ -175,14 +175,13 @@ async function claimBesideHosts(settings: PeerSettings, io: Io): Promise<Pick<Ru
   return { folder: held!, warnings: await fetchSources(settings, path, ssh, signal) }
 }
 
-/**
- * Loads what every daemon needs. `withThread` also starts the learner thread, which gets a copy of the environment's description when it
- * starts. So pass true only if that description will not change.
- */
-async function prepare(withThread: boolean): Promise<void> {
+/** Loads what every daemon needs. With the `settings` of a new run in Python, this also starts the threads of that run's learner. */
+async function prepare(settings: PeerSettings | null): Promise<void> {
   await loadDaemon()
   rankKernels()
-  if (withThread) raiseAhead()
+  if (settings === null || settings.modules.length === 0) return
+  raiseAhead()
+  await (await import('./shards-ahead.ts')).raiseShardsAhead(settings)
 }
 
 /** Imports the daemon on demand, because libp2p takes longer to load than everything else here. */

@@ -52,8 +52,16 @@ export function planRun(newRun: NewRun, random: Random, self: PeerId, files: Fil
   return explainRun(newRun, random, self, files).plan
 }
 
-/** Like `planRun`, but also returns the chosen way of cooperating, with its reasons. */
-export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: FileChoice): { plan: RunPlan; cooperation: Cooperation } {
+/**
+ * Like `planRun`, but also returns the chosen way of cooperating, with its reasons. If `files` is null, no file is read, and the plan serves
+ * only as an estimate.
+ */
+export function explainRun(
+  newRun: NewRun,
+  random: Random,
+  self: PeerId,
+  files: FileChoice | null,
+): { plan: RunPlan; cooperation: Cooperation } {
   const environment = findEnvironment(newRun.environment, newRun.environmentOptions)
   const { algorithm } = newRun
   const { wrappers, network, hyperparameters, sizing, normaliserSizes, isDivisible = false } = planTask(newRun)
@@ -69,7 +77,7 @@ export function explainRun(newRun: NewRun, random: Random, self: PeerId, files: 
     changes: algorithmNamed(algorithm).shrinks && newRun.search === undefined && hasRoom ? { shortens: !isDivisible } : undefined,
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
-  const listing = listFiles(environment, newRun.environmentOptions, files)
+  const listing = files && listFiles(environment, newRun.environmentOptions, files)
   const plan: RunPlan = {
     ...agreed,
     environment: {

@@ -61,6 +61,16 @@ export async function plansFor(settings: LearnerSettings, limits: Partial<Situat
   return plans
 }
 
+/**
+ * The number of shards whose threads are worth starting before the environment has been surveyed. It is 1 if the machine's limits bind the
+ * plan, because early threads would then count against the real plan.
+ */
+export async function expectedShards(settings: LearnerSettings): Promise<number> {
+  if (settings.cores === undefined) return 1
+  const { shards, reason } = planMachine(await situationOf(settings, settings.cores))
+  return ['memory', 'open_files', 'threads'].includes(reason) ? 1 : shards
+}
+
 /** Plans for `situation`, and adds the cores used, the reason for the plan's size, and a summary for the user. */
 function useOf(settings: LearnerSettings, situation: Situation, reason?: MachineReason): MachineUse {
   const { cores, actors, vectors, measured, inPython } = situation

@@ -49,36 +49,43 @@ export interface RaisedThread {
   readonly exited: Promise<Error | null>
 }
 
-let ahead: RaisedThread | null = null
+const ahead: RaisedThread[] = []
 
 /**
- * Starts the thread for the next `raiseLearnerThread` now, so that it can load early. Until that call, the thread does not keep the process
- * alive.
+ * Starts the threads for the next `count` calls of `raiseLearnerThread` now, so that they can load early. Until those calls, the threads do
+ * not keep the process alive.
  */
-export function raiseAhead(): void {
-  ahead ??= startThread()
-  ahead.worker.unref()
+export function raiseAhead(count = 1): void {
+  while (ahead.length < count) {
+    ahead.push(startThread())
+    ahead.at(-1)!.worker.unref()
+  }
+}
+
+/** Ends the threads that `raiseAhead` started and that no learner took. Resolves when they have exited. */
+export async function endAhead(): Promise<void> {
+  await Promise.all(ahead.splice(0).map(({ worker }) => worker.terminate()))
 }
 
 /**
- * Allows a thread to compile and benchmark its kernels. The default is the thread that `raiseAhead` started. Call this only after libp2p is
- * loaded (see MAY_COMPILE).
+ * Allows threads to compile and benchmark their kernels. The default is the threads that `raiseAhead` started. Call this only after libp2p
+ * is loaded (see MAY_COMPILE).
  */
-export function allowKernels(thread: RaisedThread | null = ahead): void {
-  if (thread === null) return
-  Atomics.store(thread.mailbox, MAY_COMPILE, 1)
-  Atomics.notify(thread.mailbox, MAY_COMPILE)
+export function allowKernels(threads: readonly RaisedThread[] = ahead): void {
+  for (const { mailbox } of threads) {
+    Atomics.store(mailbox, MAY_COMPILE, 1)
+    Atomics.notify(mailbox, MAY_COMPILE)
+  }
 }
 
 /**
- * Starts a learner thread, or takes the thread that `raiseAhead` started. Calling this before the settings are known lets a third of the
+ * Starts a learner thread, or takes a thread that `raiseAhead` started. Calling this before the settings are known lets a third of the
  * learner's start-up overlap with other work. A caller that does not use the thread must terminate its worker.
  */
 export function raiseLearnerThread(): RaisedThread {
-  const thread = ahead ?? startThread()
-  ahead = null
+  const thread = ahead.shift() ?? startThread()
   thread.worker.ref()
-  allowKernels(thread)
+  allowKernels([thread])
   return thread
 }
 

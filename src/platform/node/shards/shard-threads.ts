@@ -10,7 +10,7 @@ import type { LearnerState } from '../../../ports/replica.ts'
 import { availableCores } from '../cores.ts'
 import { LATE, type LearnerMessage } from '../learner/learner-protocol.ts'
 import { readSharedState, type SharedState } from '../learner/shared-state.ts'
-import { type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread } from '../learner/watched-thread.ts'
+import { endAhead, type RaisedThread, raiseLearnerThread, type ThreadOwner, WatchedThread } from '../learner/watched-thread.ts'
 import { plainError, restoredError } from '../threads/thread-errors.ts'
 import { connectShards, type ShardData, wakeShard } from './protocol.ts'
 
@@ -58,6 +58,8 @@ export class ShardThreads {
     })
     this.leader = this.#threads[0]!
     this.ready = Promise.all(this.#threads.map(({ ready }) => ready)).then(([ready]) => ready!)
+    // The plan may have fewer shards than were expected. The owner has been told if a shard could not be built.
+    this.ready.then(endAhead, () => undefined)
   }
 
   /** Posts to the leader. Each follower gets its own part of a state to restore. */
