@@ -103,7 +103,7 @@ function remedies(figures: Figures): string[] {
   const isMisled = randomSuccessRate !== undefined
   const isUnrewarded = isUnlearned && figures.std === 0 && figures.mean === figures.randomMean && figures.mean === figures.constantMean
   const isYoung = figures.steps < YOUNG_STEPS[figures.reason === 'stopped' ? 'stopped' : 'other']
-  const causes = [
+  const causes: string[] = [
     truncationsVary && (isUnlearned || neverSucceeds || endsEarly) && ADVICE.truncation,
     endsEarly ? ADVICE.quitting : quits && isUnlearned && ADVICE.invalid,
     isMisled && ADVICE.misleading,
@@ -114,7 +114,7 @@ function remedies(figures: Figures): string[] {
     hiddenState && !endsEarly && `try a new run with a recurrent layer (${assignment('memory', MEMORY_UNITS)})`,
     neverSucceeds && learned && !improving && !isMisled && !endsEarly && ADVICE.misleading,
   ].filter((piece) => typeof piece === 'string')
-  if (isUnlearned && causes.every((piece) => piece === ADVICE.longer)) {
+  if (isUnlearned && !causes.some((piece) => piece !== ADVICE.longer)) {
     if (stuck) causes.push(ADVICE.stuck)
     else if (inEvalEnv) causes.push(ADVICE.generalising, 'check the reward')
     else if (likeConstant) causes.push(ADVICE.constant)
