@@ -5,6 +5,7 @@
  */
 
 import type { Arena, EngineNetwork, OptimiserState } from '../engines/engine.ts'
+import { packArrays } from '../envs/memory.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { LearnerDescription } from '../ports/learner.ts'
@@ -242,6 +243,16 @@ export function numberField(fields: StateFields, name: string, value: number): n
   const held = Float64Array.of(value)
   fields.array(name, held)
   return held[0]!
+}
+
+/** Saves or restores a list of numbers whose length varies. Restoring does nothing if the saved state is older than the field. */
+export function listField(fields: StateFields, name: string, read: () => Float64Array, write: (numbers: Float64Array) => void): void {
+  if (fields.restoring && !fields.has(name)) return
+  fields.bytes(
+    name,
+    () => packArrays([read()]),
+    (bytes) => write(new Float64Array(Uint8Array.from(bytes).buffer)),
+  )
 }
 
 export function normaliserFields(fields: StateFields, normalisers: readonly RunningMoments[]): void {

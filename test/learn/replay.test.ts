@@ -205,7 +205,7 @@ for (const alpha of [0, 0.6]) {
     const saved = saveFields((fields) => replay.state(fields))
     assert.ok(Object.values(saved).reduce((bytes, array) => bytes + array.byteLength, 0) < 5_000)
     const whole = Object.entries(saved).map(([name, array]) => {
-      if (name === 'counters' || name === 'largest') return [name, array]
+      if (['counters', 'largest', 'largestReward'].includes(name)) return [name, array]
       const padded = new (array.constructor as Float32ArrayConstructor)((array.length / 10) * 4_096)
       padded.set(array)
       return [name, padded]

@@ -47,6 +47,7 @@ export interface Layer {
    * (ranges.ts).
    */
   readonly suspect?: Uint8Array
+  readonly screen?: Screen
   readonly scaling?: Scaling
   /**
    * Offered by a reward normaliser with the option `deferred`, which passes rewards on unscaled. Scales stored rewards in place with the
@@ -55,6 +56,24 @@ export interface Layer {
   readonly scaleRewards?: (rewards: Float32Array) => void
   /** Changes the wrapper's discount factor. Present only in a reward or value normaliser. */
   readonly discount?: (gamma: number) => void
+}
+
+/** What the wrapper screenOutliers remembers, for a checkpoint. */
+export interface Screen {
+  /** Everything that outlasts an episode. It does not depend on the number of rows. */
+  saveRanges(): Uint8Array
+  /** Also forgets the running episodes. Throws `state` if `bytes` come from another observation space. */
+  restoreRanges(bytes: Uint8Array): void
+  /** [n] The step at which each row's running episode began. */
+  readonly began: Float64Array
+  readonly rewards: Excursions
+  readonly observations: Excursions
+}
+
+/** How far the running episodes have left the accepted ranges (ranges.ts). */
+interface Excursions {
+  saveExcursions(): Float64Array
+  restoreExcursions(numbers: Float64Array): void
 }
 
 /** Access to an observation normaliser's current statistics. */

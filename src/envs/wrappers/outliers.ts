@@ -2,9 +2,10 @@
  * The wrapper screenOutliers. In training, a reward or observation element that lies far outside all earlier values is replaced before any
  * statistic, replay buffer or network sees it (ranges.ts). Images are not screened, and the rows of a table share the range of each column.
  */
+import { packArrays, unpackArrays } from '../memory.ts'
 import { refuseOptions } from '../options.ts'
 import type { VectorEnvironment } from '../types.ts'
-import { changingObservations, type Layer, overlay, type WrapContext } from './layer.ts'
+import { changingObservations, type Layer, overlay, type Screen, type WrapContext } from './layer.ts'
 import { Ranges, rangesOf, type ScreenClock } from './ranges.ts'
 import { spansOf } from './spans.ts'
 
@@ -23,7 +24,7 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
   if (training === null) return { environment: inner }
   const width = inner.observationSpace.low.length
   const spans = spansOf(inner.observationSpace).filter((span) => span.kind === 'vector' && rangesOf(span) <= MAX_SCREENED_VALUES)
-  const clock: ScreenClock = { steps: new Float64Array(1), longestEpisode: 0 }
+  const clock: ScreenClock = { steps: new Float64Array(1), longestEpisode: new Float64Array(1) }
   const held = new Uint8Array(inner.count)
   const rewards = new Ranges('reward', [{ kind: 'vector', from: 0, size: 1, shape: [1] }], clock, training.warn, held)
   const observations = new Ranges('observation', spans, clock, training.warn, held)
@@ -36,10 +37,24 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
     suspect[row] = Number(observations.isSuspect(row))
   })
   const beginEpisode = (row: number): void => {
-    clock.longestEpisode = Math.max(clock.longestEpisode, Math.min(LONG_EPISODE.most, clock.steps[0]! - began[row]!))
+    clock.longestEpisode[0] = Math.max(clock.longestEpisode[0]!, Math.min(LONG_EPISODE.most, clock.steps[0]! - began[row]!))
     began[row] = clock.steps[0]!
     rewards.beginEpisode(row)
     observations.beginEpisode(row)
+  }
+  /** The layout of these arrays is part of the environments' state in stored checkpoints. */
+  const memory = [clock.steps, ...rewards.memory, ...observations.memory]
+  const screen: Screen = {
+    saveRanges: () => packArrays([...memory, clock.longestEpisode]),
+    restoreRanges(bytes) {
+      unpackArrays(bytes, [...memory, clock.longestEpisode])
+      // The episodes that are dropped must not count as the longest.
+      began.fill(clock.steps[0]!)
+      for (let row = 0; row < inner.count; row++) beginEpisode(row)
+    },
+    began,
+    rewards,
+    observations,
   }
   const environment = overlay(
     inner,
@@ -57,7 +72,7 @@ export function screenOutliers(inner: VectorEnvironment, options: Readonly<Recor
         }
       },
     },
-    [clock.steps, ...rewards.memory, ...observations.memory],
+    memory,
   )
-  return { environment, rawRewards, held, suspect }
+  return { environment, rawRewards, held, suspect, screen }
 }

@@ -58,7 +58,8 @@ const SUSPECT_RANGES = 3
 export interface ScreenClock {
   /** The number of vector steps so far, as an array of one element so that it can be saved with the wrapper's state. */
   readonly steps: Float64Array
-  longestEpisode: number
+  /** The most steps that an episode has had, likewise as an array of one element. */
+  readonly longestEpisode: Float64Array
 }
 
 interface Range {
@@ -79,6 +80,9 @@ interface Excursion extends Range {
   hasRunAway: boolean
 }
 
+/** The numbers of one saved excursion: its row, its element, and each of its fields. */
+const EXCURSION_NUMBERS = 8
+
 /** The number of ranges that are kept for an observation part: one per column of a table, and otherwise one per element. */
 export function rangesOf({ size, rows }: Span): number {
   return rows?.columns ?? size
@@ -97,7 +101,7 @@ export class Ranges {
   readonly #occasions: Uint8Array
   /** For each element, the step at which its last counted outlier occurred. */
   readonly #since: Float64Array
-  /** The excursions of the running episodes, by row and element. They are not saved, so a restored episode may make one more jump. */
+  /** The excursions of the running episodes, by row and element. */
   readonly #excursions: (Map<number, Excursion> | undefined)[] = []
   /** For each row, 1 if its running episode is suspect (see SUSPECT_RANGES). */
   readonly #suspect: Uint8Array
@@ -131,6 +135,26 @@ export class Ranges {
 
   isSuspect(row: number): boolean {
     return this.#suspect[row] === 1
+  }
+
+  /** Each row's flag of suspicion, and then the excursions of all running episodes, as EXCURSION_NUMBERS numbers each. */
+  saveExcursions(): Float64Array {
+    const numbers = [...this.#suspect]
+    for (const [row, ofRow] of this.#excursions.entries())
+      for (const [i, { low, high, jump, farthest, isCounted, hasRunAway }] of ofRow ?? [])
+        numbers.push(row, i, low, high, jump, farthest, Number(isCounted), Number(hasRunAway))
+    return Float64Array.from(numbers)
+  }
+
+  /** Replaces the excursions of all running episodes with the result of `saveExcursions`. */
+  restoreExcursions(numbers: Float64Array): void {
+    this.#excursions.length = 0
+    this.#suspect.set(numbers.subarray(0, this.#suspect.length))
+    for (let at = this.#suspect.length; at < numbers.length; at += EXCURSION_NUMBERS) {
+      const [row = 0, i = 0, low, high, jump, farthest, ...flags] = numbers.subarray(at, at + EXCURSION_NUMBERS)
+      const [isCounted, hasRunAway] = flags.map(Boolean)
+      Object.assign(this.#excursionOf(row, i), { low, high, jump, farthest, isCounted, hasRunAway })
+    }
   }
 
   /**
@@ -217,7 +241,7 @@ export class Ranges {
     if (passed < OCCASION.steps || excursion.isCounted) return false
     excursion.isCounted = true
     this.#since[i] = steps[0]!
-    this.#occasions[i] = passed > Math.max(rememberedSteps, 2 * longestEpisode) ? 1 : (this.#occasions[i]! % OCCASION.real) + 1
+    this.#occasions[i] = passed > Math.max(rememberedSteps, 2 * longestEpisode[0]!) ? 1 : (this.#occasions[i]! % OCCASION.real) + 1
     if (this.#occasions[i]! < occasions) return false
     this.#occasions[i] = 0
     return true

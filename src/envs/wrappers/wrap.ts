@@ -12,7 +12,7 @@ import { clipRewards } from './clip-rewards.ts'
 import { copyPart } from './copy-part.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
 import { asGrid } from './grid.ts'
-import { type Layer, overlay, type Scaling, type Training, type WrapContext } from './layer.ts'
+import { type Layer, overlay, type Scaling, type Screen, type Training, type WrapContext } from './layer.ts'
 import { type Moments, noMoments, type RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
 import { screenOutliers } from './outliers.ts'
@@ -67,6 +67,8 @@ export interface WrappedVector extends VectorEnvironment {
    * without that wrapper.
    */
   readonly held: Uint8Array | null
+  /** What screenOutliers remembers, or null without that wrapper. */
+  readonly screen: Screen | null
   /** The scaling of normaliseObservations. Null without that wrapper, or if a later wrapper changes the observations. */
   readonly scaling: Scaling | null
   /** Scales stored rewards in place, if normaliseRewards has the option `deferred` and so passes them on unscaled. Otherwise null. */
@@ -110,6 +112,7 @@ export function wrapVector(
   let rawRewards: Float32Array | null = null
   let held: Uint8Array | null = null
   let suspect: Layer['suspect']
+  let screen: Screen | null = null
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
   let scaleRewards: WrappedVector['scaleRewards'] = null
@@ -124,6 +127,7 @@ export function wrapVector(
     rawRewards ??= layer.rawRewards ?? null
     held ??= layer.held ?? null
     suspect ??= layer.suspect
+    screen ??= layer.screen ?? null
     scaleRewards ??= layer.scaleRewards ?? null
     discount ??= layer.discount
     statistics = layer.statistics ?? statistics
@@ -133,6 +137,7 @@ export function wrapVector(
     moments,
     rawRewards,
     held,
+    screen,
     scaling,
     scaleRewards,
     values,

@@ -16,6 +16,7 @@ import { writeGoalInfo } from '../../envs/goals/infos.ts'
 import { readInfo } from '../../envs/infos/read.ts'
 import { sizeOf } from '../../envs/spaces.ts'
 import type { Movers, TeamStep, VectorBuffers } from '../../envs/types.ts'
+import type { Screen } from '../../envs/wrappers/layer.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { copy } from '../../util/copy.ts'
@@ -28,6 +29,7 @@ import { environmentFields, randomField, type StateFields } from '../state.ts'
 import type { CorrelatedNoise } from './correlated-noise.ts'
 import { Experience, type ExperienceShape, type ExperienceStep } from './experience.ts'
 import type { TrainingVector } from './lanes.ts'
+import { excursionFields, rangeFields } from './screen-fields.ts'
 import type { Signs } from './signs.ts'
 
 /** Counts steps and episodes: one call per step of all environments. */
@@ -112,10 +114,15 @@ export class Collector {
   readonly #spare: Experience[] = []
   #fresh = true
   /**
-   * Set between `open` and `collect`, while a rollout is collected ahead. `random` is the state of the random stream at `open`. A
-   * checkpoint saves that state, because it does not depend on how far the rollout has got.
+   * Set between `open` and `collect`, while a rollout is collected ahead. `random` and `ranges` are the state of the random stream and
+   * of the screens at `open`. A checkpoint saves that state, because it does not depend on how far the rollout has got.
    */
-  #early: { readonly version: number; readonly length: number; readonly random: SeededRandom['state'] } | null = null
+  #early: {
+    readonly version: number
+    readonly length: number
+    readonly random: SeededRandom['state']
+    readonly ranges: readonly Uint8Array[]
+  } | null = null
 
   /** Resets all environments. */
   constructor(options: CollectorOptions, createPolicy: (options: CollectorOptions) => RolloutPolicy) {
@@ -158,7 +165,7 @@ export class Collector {
     const { environment, random } = this.#options
     if (!environment.hasAnswer || !environment.begin || environment.saveState || (environment.rival && !environment.split)) return false
     this.#take(into, version, parameters)
-    this.#early ??= { version, length, random: random.state }
+    this.#early ??= { version, length, random: random.state, ranges: this.#screens.map((screen) => screen.saveRanges()) }
     return true
   }
 
@@ -224,7 +231,9 @@ export class Collector {
     const { environment, random } = this.#options
     const { current, remembered } = this.#parts[0]!
     randomField(fields, 'random', this.#early === null ? random : { state: this.#early.random })
+    rangeFields(fields, this.#screens, this.#early?.ranges)
     const continues = environment.split === undefined && environmentFields(fields, environment, current, random)
+    if (continues && environment.screen) excursionFields(fields, environment.screen)
     if (continues && remembered !== null) fields.array('memory', remembered.states)
     this.#options.noise?.state(fields, continues)
     if (!fields.restoring) return continues
@@ -236,6 +245,11 @@ export class Collector {
 
   close(): void {
     this.#options.environment.close()
+  }
+
+  /** The wrapper screenOutliers of each lane. Empty without that wrapper. */
+  get #screens(): Screen[] {
+    return this.#parts.flatMap(({ environment }) => environment.screen ?? [])
   }
 
   #reset(seed: number): void {

@@ -12,7 +12,7 @@ import { boxSpace } from '../../envs/spaces.ts'
 import { HELD } from '../../envs/wrappers/layer.ts'
 import type { Episodes } from '../collect/episodes.ts'
 import type { Experience } from '../collect/experience.ts'
-import type { StateFields } from '../state.ts'
+import { listField, type StateFields } from '../state.ts'
 import { NStepTransitions } from './n-step.ts'
 import type { PrioritisedReplay } from './replay.ts'
 import type { RewardUnits } from './units.ts'
@@ -75,6 +75,7 @@ export class ReplayFeed {
       this.#episodes.forget(firstRow, count)
       for (let i = 0; i < count; i++) {
         transitions.forget(firstRow + i)
+        this.#recentSlots[firstRow + i]!.length = 0
         hindsight?.end(firstRow + i)
       }
     }
@@ -119,9 +120,23 @@ export class ReplayFeed {
     hindsight?.realSteps.compare()
   }
 
-  /** Saves or restores the steps that are not yet complete transitions. Their observations are in the replay buffer. */
+  /** Saves or restores the steps that are not yet complete transitions, and the slots that a running episode may yet discard. */
   state(fields: StateFields): void {
     this.#transitions.state(fields)
+    // Each row's list is saved as its length, followed by its slots.
+    listField(
+      fields,
+      'recentSlots',
+      () => Float64Array.from(this.#recentSlots.flatMap((slots) => [slots.length, ...slots])),
+      (numbers) => {
+        let at = 0
+        for (const slots of this.#recentSlots) {
+          const length = numbers[at++]!
+          slots.splice(0, slots.length, ...numbers.subarray(at, at + length))
+          at += length
+        }
+      },
+    )
     this.#replay.hindsight?.runningState(fields)
   }
 }

@@ -15,7 +15,7 @@ import { allocateShared } from '../../util/memory.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { MAX_PRIORITY_RATIO } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'
-import { type StateFields, usedField } from '../state.ts'
+import { numberField, type StateFields, usedField } from '../state.ts'
 import { Hindsight, type HindsightOptions } from './hindsight.ts'
 import type { TransitionSink } from './n-step.ts'
 import { errorOf, importanceWeights, priorityOf } from './priorities.ts'
@@ -270,6 +270,7 @@ export class PrioritisedReplay implements TransitionSink {
         this.refused = refused!
       },
     )
+    if (!fields.restoring || fields.has('largestReward')) this.largestReward = numberField(fields, 'largestReward', this.largestReward)
     const { size, capacity } = this
     const filled = (name: string, array: StateArray): void => usedField(fields, name, array, size * (array.length / capacity))
     filled('observations', this.#observations)
