@@ -1,4 +1,7 @@
-/** The constants of PPO's general defaults that depend on the hyperparameter `recipeVersion`. A resumed run keeps its version. */
+/**
+ * The constants of PPO's general defaults that depend on the hyperparameter `recipeVersion`. A resumed run keeps its version. A version
+ * fixes only these constants: a rule that was added or deleted since applies to every version alike (docs/upgrading.md).
+ */
 import type { NetworkSpec } from '../../ports/model.ts'
 
 export interface RecipeVersion {
