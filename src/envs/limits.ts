@@ -44,8 +44,8 @@ export const OUTAGE_PAUSE_MS = { least: 1_000, most: 60_000 }
 export const OUTAGE_PAUSE_SHARE = 0.25
 
 /**
- * If more than this share of about the last BROKEN_MEMORY_EPISODES episodes end in a fault, the faults are assumed to be caused by the
- * actions, and such episodes are penalised. Rare faults stay far below this share.
+ * If more than this share of about the last BROKEN_MEMORY_EPISODES episodes of each instance end in a fault, the actions may be the cause,
+ * and faults are penalised (wrappers/fault-penalty.ts). Rare faults stay far below this share, and add no noise to the rewards.
  */
 export const BROKEN_SHARE_OF_TASK = 0.1
 export const BROKEN_MEMORY_EPISODES = 20

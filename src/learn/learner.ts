@@ -9,7 +9,7 @@ import type { LearnerSettings } from '../ports/learner-settings.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
-import { makeEnvironments, outageOf, type StepWatch, watchedEnvironments } from './collect/environments.ts'
+import { inheritMemory, makeEnvironments, outageOf, type StepWatch, watchedEnvironments } from './collect/environments.ts'
 import type { TrainingVector } from './collect/lanes.ts'
 import { Faults } from './faults.ts'
 import { LearnerCore } from './learner-core.ts'
@@ -68,6 +68,7 @@ export async function createLearner(
       again ? moments : undefined,
       running,
     )
+    if (again && last) inheritMemory(own, last)
     last = own
     const made = game === null ? own : { ...own, rival: game.rival }
     first += count

@@ -10,6 +10,7 @@ import { registerModule } from '../../src/envs/module/module.ts'
 import { sampleVector } from '../../src/envs/module/sample.ts'
 import { noMoverTexts } from '../../src/envs/module/turns.ts'
 import { makeEnv, makeVectorEnv, registerEnv, takesTurns } from '../../src/envs/registry.ts'
+import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { exitCodeOf } from '../../src/session/exit.ts'
@@ -81,19 +82,20 @@ test('a module with players: 2 that names no player trains as one agent, as in t
   assert.match(noMoverTexts(id).join(), /trains as an environment of one agent/)
 })
 
-test('a move that throws again and again loses the game, and a rare one only cuts it', () => {
+test('a move that throws again and again costs as much as a lost game, and a rare one only cuts it', () => {
   const id = twoMoves((action) => {
     if (action === 1) throw new Error('not allowed')
     return { reward: 5 }
   })
-  const vector = makeVectorEnv(id, 1, {}, QUIET)
+  const vector = wrapVector(makeVectorEnv(id, 1, {}, QUIET), [])
   const out = allocateBuffers(vector)
   vector.reset(0, out.observations)
   const ends = [0, 1, 1, 1].map((action) => {
     for (const move of [0, action]) vector.step(Int32Array.of(move), out)
     return [out.rewards[0], out.truncated[0], vector.movers!.finalObservations[0]]
   })
-  assert.deepEqual([ends[1], ends[3]!.slice(0, 2)].flat(), [0, 1, 1, -5, 0])
+  assert.deepEqual([ends[1], ends[3]!.slice(0, 2)].flat(), [0, 1, 1, -5, 1])
+  assert.equal(vector.rawRewards![0], -5)
 })
 
 test("a game keeps the contract with its saved state, and a vector form of its author's own keeps its movers", () => {

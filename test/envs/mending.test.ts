@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
+import { hasFaultMark } from '../../src/envs/infos/fault-mark.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../src/envs/limits.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import type { Environment } from '../../src/envs/types.ts'
@@ -111,30 +112,8 @@ test('one that keeps failing is given up in one sentence; good steps in between 
   assert.equal(rare.told.length, 20)
 })
 
-test('where episodes cost and never terminate, a fault is penalised but is no way out', () => {
-  // The first three episodes cost 4 until they are truncated; every later one breaks in its second step.
-  let [episodes, at] = [0, 0]
-  registerEnv('Test/Costs-v0', () => ({
-    observationSpace: { kind: 'box', shape: [1], low: 0, high: 9 },
-    actionSpace: { kind: 'discrete', n: 2 },
-    reset() {
-      ;[episodes, at] = [episodes + 1, 0]
-      return { observation: [at] }
-    },
-    step() {
-      if (++at === 2 && episodes > 3) throw new Error('illegal')
-      return { observation: [at], reward: -1, terminated: false, truncated: at === 4 }
-    },
-  }))
-  const vector = makeVectorEnv('Test/Costs-v0', 1, {}, { first: 0, tell: () => undefined })
-  const out = allocateBuffers(vector)
-  vector.reset(0, out.observations)
-  for (let step = 0; step < 3 * 4 + 3 * 2; step++) vector.step(Int32Array.of(0), out)
-  assert.deepEqual([out.terminated[0], out.truncated[0], out.rewards[0]], [0, 1, -3])
-})
-
-test('where many episodes end by a fault, they are over and worth as little as the worst whole one', () => {
-  // Whole episodes are four steps long and worth 4, or -6 in the second one; every later one breaks in its second step.
+test('a fault always truncates its episode and marks it, and too many broken episodes in a row end the run', () => {
+  // The first three episodes are whole; every later one breaks in its second step.
   let episodes = 0
   registerEnv('Test/Rules-v0', () => {
     let at = 0
@@ -148,7 +127,7 @@ test('where many episodes end by a fault, they are over and worth as little as t
       },
       step() {
         if (++at === 2 && episodes > 3) throw new Error(`cell ${episodes} is taken`)
-        return { observation: [at], reward: episodes === 3 && at === 4 ? -9 : 1, terminated: at === 4, truncated: false }
+        return { observation: [at], reward: 1, terminated: at === 4, truncated: false }
       },
     }
   })
@@ -156,23 +135,14 @@ test('where many episodes end by a fault, they are over and worth as little as t
   const vector = makeVectorEnv('Test/Rules-v0', 1, {}, { first: 0, tell: (message) => told.push(message) })
   const out = allocateBuffers(vector)
   vector.reset(0, out.observations)
-  const ends: number[][] = []
+  const ends: unknown[][] = []
   const play = () => {
     do vector.step(Int32Array.of(0), out)
     while (out.terminated[0] === 0 && out.truncated[0] === 0)
-    ends.push([out.terminated[0]!, out.rewards[0]!])
+    ends.push([out.terminated[0], out.rewards[0], hasFaultMark(vector.finalInfo!(0))])
   }
   for (let i = 0; i < 7; i++) play()
-  // One of about twenty is a twentieth; the third fault in a row makes more than a tenth of them.
-  assert.deepEqual(ends, [
-    [1, 1],
-    [1, 1],
-    [1, -9],
-    [0, 0],
-    [0, 0],
-    [1, -7],
-    [1, -7],
-  ])
+  assert.deepEqual(ends, [...Array(3).fill([1, 1, false]), ...Array(4).fill([0, 0, true])])
   assert.equal(told.length, 4)
   assert.throws(
     () => {

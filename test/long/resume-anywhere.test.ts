@@ -98,10 +98,37 @@ test('a run whose episodes cannot continue keeps its ranges, so a runaway in its
 test('a checkpoint without the fields that earlier releases lack is restored, and its episodes continue', async () => {
   const [first, resumed] = [await learnerOf('sac', true), await learnerOf('sac', true)]
   const state = stateAt(first, STEPS / 2)
-  const earlier = Object.entries(state).filter(([name]) => !/\/(screen\/|recentSlots|largestReward)/.test(name))
-  assert.equal(Object.keys(state).length - earlier.length, 6)
+  const earlier = Object.entries(state).filter(([name]) => !/\/(screen\/|faults\/|recentSlots|largestReward)/.test(name))
+  assert.equal(Object.keys(state).length - earlier.length, 8)
   resumed.restoreState(Object.fromEntries(earlier))
   assert.deepEqual(resumed.saveState(WITH_REPLAY)['algorithm/environments'], state['algorithm/environments'])
   assert.notDeepEqual(stateAt(resumed, STEPS).parameters, state.parameters)
   for (const learner of [first, resumed]) learner.dispose()
+})
+
+/** Each step costs 1, and action 1 throws in an episode's third step. A new instance is like the old one after a reset. */
+registerEnv('Toy/Brittle', (): Environment => {
+  const [step, observation] = [new Float64Array(1), new Float32Array(1)]
+  return {
+    ...{ observationSpace: readings(1), actionSpace: discrete(2), close() {} },
+    reset() {
+      step[0] = 0
+      return { observation, info: {} }
+    },
+    step(action) {
+      if (++step[0]! === 3 && action === 1) throw new Error('an illegal move')
+      return { observation, reward: -1, terminated: step[0] === 7, truncated: false, info: {} }
+    },
+    saveState: () => packArrays([step]),
+    restoreState: (bytes) => unpackArrays(bytes, [step]),
+  }
+})
+
+test('a run resumes bit for bit while faults are penalised', async () => {
+  const set = [...SIZES.ppo, `environments=${ROWS}`, 'layers=16']
+  const settings = settingsOfFlags({ env: 'Toy/Brittle', algo: 'ppo', seed: 1, actors: 0, deterministic: true, until: 'steps=400', set })
+  const [whole, resumed] = [await createLearner(settings), await createLearner(settings)]
+  resumed.restoreState(stateAt(whole, 200))
+  assert.deepEqual(stateAt(resumed, 400), stateAt(whole, 400))
+  for (const learner of [whole, resumed]) learner.dispose()
 })

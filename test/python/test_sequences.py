@@ -14,7 +14,7 @@ from gymnasium.spaces import Box, Dict, Discrete, Graph, Sequence, Tuple
 from test_train import InHome
 
 Observations, refusal = bridge("observations").Observations, bridge("refusal")
-FAULTS = {"barrenFaults": 5, "brokenEpisodes": 20, "recoveredSteps": 100, "memoryEpisodes": 100, "shareOfTask": 0.5}
+FAULTS = {"barrenFaults": 5, "brokenEpisodes": 20, "recoveredSteps": 100}
 JOB = Dict(at=Box(0, 9, (2,)), kind=Discrete(2))
 
 

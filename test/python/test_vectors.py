@@ -20,7 +20,7 @@ from vectors import Tour, make
 HAS_SB3 = importlib.util.find_spec("stable_baselines3") is not None
 MODES = ["NextStep", "SameStep", "Disabled"]
 KINDS = [*MODES, *(f"wrapped {mode}" for mode in MODES), *(["sb3"] if HAS_SB3 else [])]
-FAULTS = {"barrenFaults": 5, "brokenEpisodes": 20, "recoveredSteps": 100, "memoryEpisodes": 100, "shareOfTask": 0.5}
+FAULTS = {"barrenFaults": 5, "brokenEpisodes": 20, "recoveredSteps": 100}
 LOST = 2
 VectorTask, description = bridge("vectors.task").VectorTask, bridge("vectors.description")
 SINGLE = bridge("tasks").Task(lambda arguments, limit: bridge("tasks").limited(gym, Tour(**arguments), limit))
@@ -113,7 +113,8 @@ class Frames(unittest.TestCase):
                 with self.subTest(kind, fault=fault):
                     first, hit, last = transitions(opened(VectorTask(make), kind=kind, fault=fault))
                     self.assertTrue([first, last] == healthy[::2])
-                    self.assertEqual(hit[1][2:], (0, (0, LOST), None, [{"row": 1, "reason": f"{reason}; the episode of that row was cut"}]))
+                    notices = [{"row": 1, "reason": f"{reason}; the episode of that row was cut"}, {"row": 1, "info": {"grapevine/fault": 1}}]
+                    self.assertEqual(hit[1][2:], (0, (0, LOST), None, notices))
                     self.assertEqual([step[0][0] for step in hit[:5]], [1, 2, 1, 2, 3])
 
     def test_an_exception_costs_the_episodes_of_the_vector(self):

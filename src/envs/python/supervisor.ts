@@ -7,13 +7,7 @@
 import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'
 import { indexedOptions, withIndex, withRole } from '../indexed.ts'
-import {
-  BROKEN_EPISODES_MAX,
-  BROKEN_MEMORY_EPISODES,
-  BROKEN_SHARE_OF_TASK,
-  ENVIRONMENT_FAULTS_MAX,
-  ENVIRONMENT_RECOVERED_STEPS,
-} from '../limits.ts'
+import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 import type { AnswerFile } from './answer-file.ts'
 import { ChildFailure, PythonChild } from './child.ts'
 import { withCopiesFolder } from './file-copies.ts'
@@ -218,8 +212,6 @@ export class Supervisor {
         barrenFaults: ENVIRONMENT_FAULTS_MAX,
         brokenEpisodes: BROKEN_EPISODES_MAX,
         recoveredSteps: ENVIRONMENT_RECOVERED_STEPS,
-        memoryEpisodes: BROKEN_MEMORY_EPISODES,
-        shareOfTask: BROKEN_SHARE_OF_TASK,
       },
     }
     const { direct, ...answer } = (await this.#child.tell('open', request, options.startTimeoutMs)) as { direct?: boolean }

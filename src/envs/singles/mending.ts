@@ -5,13 +5,10 @@
  * A fault in `step` truncates the episode at its last observation with reward 0, as when a Python process dies. So bootstrapping uses a
  * real observation, and the fault is not mistaken for a terminal state.
  *
- * If many episodes end in faults, the actions are assumed to cause them, like illegal moves in a game. Such an episode then terminates with
- * a return as low as the worst complete episode's, so that the policy unlearns those actions. If returns are negative and episodes never
- * terminate, the episode stays truncated, because a termination would let the policy escape all later costs. In a two-player game, the
- * player who moved instead gets minus the largest reward magnitude seen so far. If the environment keeps failing, the error
- * `environment_failed` is thrown.
+ * The info of that step has FAULT_MARK, by which training learns to avoid actions that cause faults (wrappers/fault-penalty.ts). If the
+ * environment keeps failing, the error `environment_failed` is thrown.
  */
-import { BROKEN_MEMORY_EPISODES, BROKEN_SHARE_OF_TASK } from '../limits.ts'
+import { FAULT_MARK } from '../infos/fault-mark.ts'
 import { withoutResets } from '../module/members.ts'
 import { sizeOf } from '../spaces.ts'
 import type { Ahead, Environment, FaultTeller, ResetOptions, StepResult } from '../types.ts'
@@ -30,15 +27,6 @@ export class Mended extends Wrapper implements Environment {
   #mask: unknown
   #player: unknown
   #seed = 0
-  /** A moving average of the share of episodes that ended in a fault. */
-  #brokenShare = 0
-  /**
-   * The return of the episode so far; always 0 in a game. `#lowestReturn` is the lowest return of a complete episode, or in a game the
-   * largest loss of one step.
-   */
-  #return = 0
-  #lowestReturn = 0
-  #hasTerminated = false
   /** Whether `inner` was made after a fault and never reset. */
   #unseeded = false
 
@@ -66,7 +54,6 @@ export class Mended extends Wrapper implements Environment {
       try {
         const begun = this.inner.reset(this.#unseeded ? { ...options, seed: this.#patience.freshSeed(this.#seed) } : options)
         this.#unseeded = false
-        this.#return = 0
         this.#see(begun)
         return begun
       } catch (error) {
@@ -80,24 +67,12 @@ export class Mended extends Wrapper implements Environment {
       const result = this.inner.step(action)
       this.#teller.stepped?.()
       this.#see(result)
-      if (this.players === 2) this.#lowestReturn = Math.min(this.#lowestReturn, -Math.abs(result.reward))
-      else this.#return += result.reward
-      const over = result.terminated || result.truncated
-      if (over) {
-        this.#hasTerminated ||= result.terminated
-        this.#lowestReturn = Math.min(this.#lowestReturn, this.#return)
-        this.#countEpisode(0)
-      }
-      this.#patience.stepped(over)
+      this.#patience.stepped(result.terminated || result.truncated)
       return result
     } catch (error) {
-      this.#countEpisode(1)
       this.#recreate(error)
-      const isPenalised = this.#brokenShare > BROKEN_SHARE_OF_TASK
-      const terminated = isPenalised && (this.#hasTerminated || this.#lowestReturn === 0 || this.players === 2)
-      const reward = isPenalised ? Math.min(0, this.#lowestReturn - this.#return) : 0
       const info = { ...(this.#mask !== undefined && { actionMask: this.#mask }), ...(this.players === 2 && { player: this.#player }) }
-      return { observation: this.#lastObservation, reward, terminated, truncated: !terminated, info }
+      return { observation: this.#lastObservation, reward: 0, terminated: false, truncated: true, info: { ...info, [FAULT_MARK]: 1 } }
     }
   }
 
@@ -105,10 +80,6 @@ export class Mended extends Wrapper implements Environment {
     this.#lastObservation.set(observation)
     this.#mask = info.actionMask
     this.#player = info.player
-  }
-
-  #countEpisode(broken: 0 | 1): void {
-    this.#brokenShare += (broken - this.#brokenShare) / BROKEN_MEMORY_EPISODES
   }
 
   /** Recreates `inner`. Throws if the environment has failed too often. */

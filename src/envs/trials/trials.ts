@@ -11,6 +11,7 @@ import type { EpisodeInfo } from '../../ports/info.ts'
 import { assignedName, assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { allocateBuffers } from '../buffers.ts'
+import { hasFaultMark } from '../infos/fault-mark.ts'
 import { readInfo } from '../infos/read.ts'
 import { PICTURE_SIDE_MIN } from '../limits.ts'
 import { joined } from '../module/values.ts'
@@ -86,11 +87,14 @@ function trialsOf(inner: VectorEnvironment, episodes: number): VectorEnvironment
       step(actions, out) {
         inner.step(actions, plain)
         out.rewards.set(plain.rewards)
-        out.truncated.fill(0)
         for (let row = 0; row < count; row++) {
           const end = plain.terminated[row]! | plain.truncated[row]!
           ended[row]! += end
-          const isLast = ended[row] === episodes
+          // An instance that was recreated has lost its variant, so a fault truncates the whole trial.
+          const isBroken = end === 1 && hasFaultMark(inner.finalInfo?.(row))
+          const isLast = ended[row] === episodes || isBroken
+          out.truncated[row] = Number(isBroken)
+          out.terminated[row] = Number(isLast && !isBroken)
           over[row] = Number(isLast)
           if (isLast) infos[row] = readInfo(inner.finalInfo?.(row))
           const to = isLast ? out.finalObservations : out.observations
@@ -99,7 +103,6 @@ function trialsOf(inner: VectorEnvironment, episodes: number): VectorEnvironment
           to[(row + 1) * wide - OUTCOME_SIZE] = plain.rewards[row]!
           to[(row + 1) * wide - 1] = end
         }
-        out.terminated.set(over)
         if (over.includes(1)) drawAgain(over, out.observations)
       },
       restart(flags, observations) {

@@ -20,6 +20,8 @@ export interface WrapContext {
   readonly training: Training | null
   /** The `suspect` flags of an inner wrapper, if one has them. */
   readonly suspect?: Uint8Array | undefined
+  /** The `rawRewards` of an inner wrapper, if one has them. */
+  readonly rawRewards?: Float32Array | null
 }
 
 export interface Training {
@@ -48,6 +50,7 @@ export interface Layer {
    */
   readonly suspect?: Uint8Array
   readonly screen?: Screen
+  readonly faultAccount?: FaultAccount
   readonly scaling?: Scaling
   /**
    * Offered by a reward normaliser with the option `deferred`, which passes rewards on unscaled. Scales stored rewards in place with the
@@ -56,6 +59,14 @@ export interface Layer {
   readonly scaleRewards?: (rewards: Float32Array) => void
   /** Changes the wrapper's discount factor. Present only in a reward or value normaliser. */
   readonly discount?: (gamma: number) => void
+}
+
+/** What the penalty for faults remembers, for a checkpoint (fault-penalty.ts). */
+export interface FaultAccount {
+  /** Everything that outlasts an episode. Its length does not depend on the number of rows. */
+  readonly totals: Float64Array
+  /** [2, n] The return and the length of each row's running episode. */
+  readonly episodes: Float64Array
 }
 
 /** What the wrapper screenOutliers remembers, for a checkpoint. */

@@ -11,8 +11,9 @@ import { boundActions, clipActions, rescaleActions, stickActions } from './actio
 import { clipRewards } from './clip-rewards.ts'
 import { copyPart } from './copy-part.ts'
 import { type EpisodeStatistics, keepEpisodes } from './episode-statistics.ts'
+import { penaliseFaults } from './fault-penalty.ts'
 import { asGrid } from './grid.ts'
-import { type Layer, overlay, type Scaling, type Screen, type Training, type WrapContext } from './layer.ts'
+import { type FaultAccount, type Layer, overlay, type Scaling, type Screen, type Training, type WrapContext } from './layer.ts'
 import { type Moments, noMoments, type RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
 import { screenOutliers } from './outliers.ts'
@@ -58,8 +59,8 @@ export interface WrappedVector extends VectorEnvironment {
   /** The normalisers' statistics, innermost first. They are saved with the policy and shared with other peers. */
   readonly moments: readonly RunningMoments[]
   /**
-   * [n] The last step's rewards before any wrapper changed them, except that screenOutliers replaces absurd values here too. Null if no
-   * wrapper changes rewards.
+   * [n] The last step's rewards before any wrapper changed them, except that screenOutliers replaces absurd values here too, and that
+   * frequent faults lower a return (fault-penalty.ts). Null if no wrapper can change rewards.
    */
   readonly rawRewards: Float32Array | null
   /**
@@ -69,6 +70,8 @@ export interface WrappedVector extends VectorEnvironment {
   readonly held: Uint8Array | null
   /** What screenOutliers remembers, or null without that wrapper. */
   readonly screen: Screen | null
+  /** What the penalty for faults remembers. Null if the environment has no `finalInfo`, and so cannot mark a fault. */
+  readonly faultAccount: FaultAccount | null
   /** The scaling of normaliseObservations. Null without that wrapper, or if a later wrapper changes the observations. */
   readonly scaling: Scaling | null
   /** Scales stored rewards in place, if normaliseRewards has the option `deferred` and so passes them on unscaled. Otherwise null. */
@@ -113,13 +116,14 @@ export function wrapVector(
   let held: Uint8Array | null = null
   let suspect: Layer['suspect']
   let screen: Screen | null = null
+  let faultAccount: FaultAccount | null = null
   let statistics: EpisodeStatistics | null = null
   let scaling: Scaling | null = null
   let scaleRewards: WrappedVector['scaleRewards'] = null
   let values: ValueNormaliser | null = null
   let discount: Layer['discount']
-  for (const { id, options } of uses) {
-    const layer = findWrapper(id)(wrapped, options, { shared: shared.slice(moments.length), training, suspect })
+  for (const { wrap, options } of layersOf(uses, environment.finalInfo !== undefined)) {
+    const layer: ReturnType<Wrap> = wrap(wrapped, options, { shared: shared.slice(moments.length), training, suspect, rawRewards })
     if (layer.environment.observationSpace !== wrapped.observationSpace) scaling = layer.scaling ?? null
     wrapped = layer.environment
     moments.push(...(layer.moments ?? []))
@@ -128,6 +132,7 @@ export function wrapVector(
     held ??= layer.held ?? null
     suspect ??= layer.suspect
     screen ??= layer.screen ?? null
+    faultAccount ??= layer.faultAccount ?? null
     scaleRewards ??= layer.scaleRewards ?? null
     discount ??= layer.discount
     statistics = layer.statistics ?? statistics
@@ -138,12 +143,20 @@ export function wrapVector(
     rawRewards,
     held,
     screen,
+    faultAccount,
     scaling,
     scaleRewards,
     values,
     discount,
     statistics,
   }
+}
+
+/** The penalty for faults follows screenOutliers, so that no absurd reward sets its size, and no penalty is taken for an outlier. */
+function layersOf(uses: readonly WrapperUse[], penalisesFaults: boolean): { wrap: Wrap; options: WrapperUse['options'] }[] {
+  const layers = uses.map(({ id, options }) => ({ wrap: findWrapper(id), options }))
+  if (penalisesFaults) layers.splice(uses.findIndex(({ id }) => id === 'screenOutliers') + 1, 0, { wrap: penaliseFaults, options: {} })
+  return layers
 }
 
 /** Networks take [n] or [height, width, channels], so observations with any other number of axes are flattened. */

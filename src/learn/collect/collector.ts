@@ -16,7 +16,7 @@ import { writeGoalInfo } from '../../envs/goals/infos.ts'
 import { readInfo } from '../../envs/infos/read.ts'
 import { sizeOf } from '../../envs/spaces.ts'
 import type { Movers, TeamStep, VectorBuffers } from '../../envs/types.ts'
-import type { Screen } from '../../envs/wrappers/layer.ts'
+import type { FaultAccount, Screen } from '../../envs/wrappers/layer.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { copy } from '../../util/copy.ts'
@@ -28,6 +28,7 @@ import { Remembered } from '../networks/memory.ts'
 import { environmentFields, randomField, type StateFields } from '../state.ts'
 import type { CorrelatedNoise } from './correlated-noise.ts'
 import { Experience, type ExperienceShape, type ExperienceStep } from './experience.ts'
+import { faultEpisodeFields, faultTotalFields } from './fault-fields.ts'
 import type { TrainingVector } from './lanes.ts'
 import { excursionFields, rangeFields } from './screen-fields.ts'
 import type { Signs } from './signs.ts'
@@ -114,14 +115,16 @@ export class Collector {
   readonly #spare: Experience[] = []
   #fresh = true
   /**
-   * Set between `open` and `collect`, while a rollout is collected ahead. `random` and `ranges` are the state of the random stream and
-   * of the screens at `open`. A checkpoint saves that state, because it does not depend on how far the rollout has got.
+   * Set between `open` and `collect`, while a rollout is collected ahead. `random`, `ranges` and `faultTotals` are the state of the random
+   * stream, the screens and the penalty for faults at `open`. A checkpoint saves that state, because it does not depend on how far the
+   * rollout has got.
    */
   #early: {
     readonly version: number
     readonly length: number
     readonly random: SeededRandom['state']
     readonly ranges: readonly Uint8Array[]
+    readonly faultTotals: readonly Float64Array[]
   } | null = null
 
   /** Resets all environments. */
@@ -165,7 +168,13 @@ export class Collector {
     const { environment, random } = this.#options
     if (!environment.hasAnswer || !environment.begin || environment.saveState || (environment.rival && !environment.split)) return false
     this.#take(into, version, parameters)
-    this.#early ??= { version, length, random: random.state, ranges: this.#screens.map((screen) => screen.saveRanges()) }
+    this.#early ??= {
+      version,
+      length,
+      random: random.state,
+      ranges: this.#screens.map((screen) => screen.saveRanges()),
+      faultTotals: this.#faultAccounts.map(({ totals }) => totals.slice()),
+    }
     return true
   }
 
@@ -232,8 +241,10 @@ export class Collector {
     const { current, remembered } = this.#parts[0]!
     randomField(fields, 'random', this.#early === null ? random : { state: this.#early.random })
     rangeFields(fields, this.#screens, this.#early?.ranges)
+    faultTotalFields(fields, this.#faultAccounts, this.#early?.faultTotals)
     const continues = environment.split === undefined && environmentFields(fields, environment, current, random)
     if (continues && environment.screen) excursionFields(fields, environment.screen)
+    if (continues && environment.faultAccount) faultEpisodeFields(fields, environment.faultAccount)
     if (continues && remembered !== null) fields.array('memory', remembered.states)
     this.#options.noise?.state(fields, continues)
     if (!fields.restoring) return continues
@@ -250,6 +261,10 @@ export class Collector {
   /** The wrapper screenOutliers of each lane. Empty without that wrapper. */
   get #screens(): Screen[] {
     return this.#parts.flatMap(({ environment }) => environment.screen ?? [])
+  }
+
+  get #faultAccounts(): FaultAccount[] {
+    return this.#parts.flatMap(({ environment }) => environment.faultAccount ?? [])
   }
 
   #reset(seed: number): void {

@@ -70,6 +70,20 @@ export function makeEnvironments(
 }
 
 /**
+ * Gives the environments of a new size what the screen and the penalty for faults have learned in the `earlier` ones. A new screen would
+ * miss an episode that runs away in its first steps.
+ */
+export function inheritMemory(made: TrainingVector, earlier: TrainingVector): void {
+  const steppedOf = (vector: TrainingVector): readonly WrappedVector[] => vector.split?.vectors ?? [vector]
+  const sources = steppedOf(earlier)
+  for (const [lane, { screen, faultAccount }] of steppedOf(made).entries()) {
+    const source = sources[lane] ?? sources[0]!
+    screen?.restoreRanges(source.screen!.saveRanges())
+    faultAccount?.totals.set(source.faultAccount!.totals)
+  }
+}
+
+/**
  * Calls `make`, and reports an exception from a custom environment's constructor as `environment_failed`, so that it does not count as a
  * crash of the learner. Such an exception can also come late in a run, when a learner that hung is replaced.
  */

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
+import { FAULT_MARK } from '../../../src/envs/infos/fault-mark.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { findEnvironment, makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
 import { scratchFolder } from '../../support/scratch.ts'
@@ -155,9 +156,8 @@ describe('spaces of Gymnasium', { skip: withoutGymnasium() }, () => {
       return out.truncated[0] === 1 ? `cut at ${out.finalObservations[0]}` : out.terminated[0] === 1 ? 'over' : out.observations[0]
     })
     const two = [1, 2, 'over', 1, 2, 'over']
-    // Where so many episodes are lost, actions are taken to lead there: the last one is over, and its return no better than the lowest whole one.
-    assert.deepEqual(steps, [...two, 1, 'cut at 1', 1, 'cut at 1', ...two, 1, 'over'])
-    assert.deepEqual([out.finalObservations[0], out.rewards[0]], [1, -1])
+    assert.deepEqual(steps, [...two, 1, 'cut at 1', 1, 'cut at 1', ...two, 1, 'cut at 1'])
+    assert.deepEqual([out.rewards[0], env.finalInfo!(0)], [0, { [FAULT_MARK]: 1 }])
     const slipped = 'raised ValueError: slipped (clumsy.py, line 17)'
     assert.deepEqual(
       told,

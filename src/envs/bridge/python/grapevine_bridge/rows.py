@@ -1,8 +1,8 @@
 """Worlds side by side, and the frame that tells of them: written in place, sent whole.
 
 A world that raises an exception or returns numbers that nobody can learn from loses its episode and is made anew; the other side ends the episode where
-it last saw it. The rules are those of single environments in TypeScript (singles/mending.ts): where many episodes end so, actions lead there, and such an
-episode is over, with a return as low as the lowest whole one; a world that does nothing but fail ends the run.
+it last saw it. The rules are those of single environments in TypeScript (singles/mending.ts): the episode is truncated and marked, and
+a world that does nothing but fail ends the run.
 """
 
 import sys
@@ -31,6 +31,8 @@ from .worlds import SharedWorld, SoloWorld
 SEED_STRIDE = 0x9E3779B1
 # In the place of a flag: the episode ended so, and where it was last seen.
 LOST = 2
+# The info of an episode that a fault of its own world ended (infos/fault-mark.ts).
+BROKEN = {"grapevine/fault": 1}
 LATE_MASKS = f'Warning: info["{MASK}"] is ignored, because reset gave none; give one from reset on (None allows everything).'
 
 
@@ -48,19 +50,9 @@ class Faults:
         self.barren = 0
         self.in_a_row = 0
         self.at = 0
-        # Of the last episodes, how many a fault ended; the newest count most.
-        self.broken_share = 0.0
-        self.lowest = 0.0
-        self.has_terminated = False
 
-    def whole(self, total, terminated):
-        self.has_terminated |= bool(terminated)
-        self.lowest = min(self.lowest, total)
+    def whole(self):
         self.in_a_row = 0
-        self.count_episode(0)
-
-    def count_episode(self, broken):
-        self.broken_share += (broken - self.broken_share) / self.limits["memoryEpisodes"]
 
     def add(self, step, reason):
         """Raises Refusal for one fault too many; `step`: that of the vector."""
@@ -70,15 +62,6 @@ class Faults:
         if self.barren > self.limits["barrenFaults"] or self.in_a_row > self.limits["brokenEpisodes"]:
             raise Refusal("faults", times=self.in_a_row, reason=reason, stillSteps=self.barren <= self.limits["barrenFaults"])
         self.seed = (self.seed + SEED_STRIDE) % 2**32
-
-    @property
-    def of_task(self):
-        return self.broken_share > self.limits["shareOfTask"]
-
-    @property
-    def terminates(self):
-        """Whether a lost episode terminates. Where episodes cost and never terminate, a termination would escape all later costs."""
-        return self.of_task and (self.has_terminated or self.lowest == 0)
 
 
 class Rows:
@@ -123,8 +106,6 @@ class Rows:
             return numpy.frombuffer(self.frame, kind, length, header + at)
 
         self.rewards = view("<f8", count, 0)
-        # Of the episodes so far, but for the step under way; in a game, of the player to move.
-        self.returns = numpy.zeros(count)
         self.flags = view("u1", 2 * count, flags_at)
         self.terminated, self.truncated = self.flags[:count], self.flags[count:]
         # The other side hears of them only where a world has several agents, or lives.
@@ -161,7 +142,6 @@ class Rows:
                 # A time limit on the other side may have ended its episode.
                 if self.autoreset:
                     self.report(at)
-                self.returns[at * self.agents : (at + 1) * self.agents] = 0
                 self.begin(at, seed, options)
         return 0
 
@@ -183,7 +163,6 @@ class Rows:
                     self.require_numbers(at)
                 except Trouble as trouble:
                     self.lose(at, str(trouble))
-        self.returns += self.rewards
         if self.goal_infos is not None:
             self.notices.append({"row": 0, "goalInfos": self.goal_infos})
             self.goal_infos = [""] * self.count
@@ -278,7 +257,6 @@ class Rows:
             self.finish(at)
 
     def advance_game(self, at, world, action):
-        (mover,) = world.seats
         observation, reward, terminated, truncated, info = world.step(action)
         (seat,) = world.seats
         self.writers[seat](at, observation)
@@ -289,9 +267,6 @@ class Rows:
             self.final_movers[at] = seat
             self.end(at, terminated, truncated)
             self.finish(at)
-        elif seat != mover:
-            # With the reward that `step` adds, it is the negative of the mover's.
-            self.returns[at] = -self.returns[at] - 2 * reward
 
     def end(self, row, terminated, truncated):
         """Ends the episode of one agent, in the observation that was written last."""
@@ -306,9 +281,7 @@ class Rows:
         """The episode of a world is over for all its agents."""
         rows = slice(at * self.agents, (at + 1) * self.agents)
         self.over[rows] = 1
-        total = float(self.returns[rows].sum() + self.rewards[rows].sum())
-        self.faults[at].whole(-abs(total) if self.is_game else total, self.is_game or self.terminated[rows].any())
-        self.returns[rows] = -self.rewards[rows]
+        self.faults[at].whole()
         if self.autoreset:
             self.report(at)
             self.begin(at, None, None)
@@ -358,15 +331,11 @@ class Rows:
         self.forget_infos(at)
         if self.goal_infos is not None:
             self.goal_infos[at] = ""
-        faults.count_episode(1)
         self.replace(at, reason)
-        over = faults.terminates
-        share = self.present[rows] / max(1, self.present[rows].sum())
-        self.rewards[rows] = min(0, faults.lowest - self.returns[rows].sum()) * share if faults.of_task else 0
-        self.returns[rows] = -self.rewards[rows]
-        self.terminated[rows] = LOST if over else 0
-        self.truncated[rows] = 0 if over else LOST
+        self.rewards[rows] = self.terminated[rows] = 0
+        self.truncated[rows] = LOST
         if self.autoreset:
+            self.notices.append({"row": at * self.agents, "info": BROKEN})
             self.begin(at, faults.seed, None)
 
     def replace(self, at, reason):

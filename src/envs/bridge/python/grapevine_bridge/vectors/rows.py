@@ -16,7 +16,7 @@ from ..caller import note_attributes
 from ..infos import numbers_of
 from ..life.instances import instances
 from ..refusal import Refusal, reason_of
-from ..rows import LOST
+from ..rows import BROKEN, LOST
 from .batch import Batch, action_type
 from .description import vector_world
 
@@ -43,7 +43,6 @@ class Rows(single.Rows):
         self.rewards[:] = self.flags[:] = 0
         for at, batch in self._batches.items():
             chosen = numpy.frombuffer(flags, "u1", batch.used, at) != 0
-            self.returns[at : at + batch.used][chosen] = 0
             if self.autoreset:
                 # A time limit on the other side may have ended these episodes.
                 for row in numpy.flatnonzero(chosen & (batch.elapsed[: batch.used] > 0)).tolist():
@@ -83,7 +82,6 @@ class Rows(single.Rows):
             if is_eventful:
                 finals += self._end_episodes(at, finals)
             else:
-                self.returns[rows] += self.rewards[rows]
                 self.observations[rows], self.masks[rows] = batch.observations[: batch.used], batch.masks[: batch.used]
         self.ended = finals > 0
         if self.autoreset:
@@ -102,13 +100,12 @@ class Rows(single.Rows):
         for row, reason in batch.lost.items():
             if row < batch.used:
                 self._lose(at + row, reason)
-        self.returns[rows] += self.rewards[rows]
         for row, info in batch.final_infos.items():
             if row not in batch.lost:
-                self.faults[at + row].whole(float(self.returns[at + row]), self.terminated[at + row])
+                self.faults[at + row].whole()
                 self._report(at + row, info)
         ended = numpy.flatnonzero(self.terminated[rows] | self.truncated[rows])
-        self.over[at + ended], self.returns[at + ended] = 1, 0
+        self.over[at + ended] = 1
         self.finals[place : place + len(ended)], self.final_masks[at + ended] = batch.finals[ended], batch.final_masks[ended]
         self._show(at)
         return len(ended)
@@ -133,18 +130,17 @@ class Rows(single.Rows):
         return batch
 
     def _lose(self, row: int, reason: str) -> None:
-        """Ends the episode of one row after a bad value, with the penalty that `lose` gives a single environment."""
-        faults = self.faults[row]
-        faults.count_episode(1)
+        """Ends the episode of one row after a bad value, as `lose` does for a single environment."""
         self.count_fault(row, reason, ROW_CUT)
-        self.rewards[row] = min(0, faults.lowest - self.returns[row]) if faults.of_task else 0
-        self.terminated[row], self.truncated[row] = (LOST, 0) if faults.terminates else (0, LOST)
+        self.rewards[row], self.terminated[row], self.truncated[row] = 0, 0, LOST
+        if self.autoreset:
+            self._report(row, BROKEN)
 
     def _lose_all(self, at: int, reason: str) -> int:
-        """Returns how many episodes were cut. None is penalised, because an exception does not say which row's action caused it."""
+        """Returns how many episodes were cut. None is marked for a penalty, because an exception does not say which row's action caused it."""
         used = self._batches[at].used
         rows = slice(at, at + used)
-        self.rewards[rows] = self.returns[rows] = 0
+        self.rewards[rows] = 0
         self.truncated[rows], self.over[rows] = LOST, self.present[rows]
         self.replace(at, reason)
         self.begin(at, self.faults[at].seed, None)
