@@ -18,7 +18,10 @@ const MIXED = ['Dispatch', 'Unicycle', 'Pendulum']
 
 export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-centring': { tasks: ['Dials', 'Pendulum'], patch: ['envs/wrappers/values/units.ts', 'lengthsVary ? 0 : reward', '0'] },
-  'no-screening': { tasks: ['BadReward', 'BadObservation'], patch: ['envs/wrappers/outliers.ts', 'training === null', 'true'] },
+  'no-screening': {
+    tasks: ['BadReward', 'BadJackpot', 'BadObservation'],
+    patch: ['envs/wrappers/outliers.ts', 'training === null', 'true'],
+  },
   'no-pop-art': {
     tasks: ['Machine', 'Truncated', 'Dials'],
     patch: ['learn/defaults/normalisers.ts', 'popArt ? { popArt } : {}', '{}'],

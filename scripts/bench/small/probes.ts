@@ -9,7 +9,7 @@ import { maze, SPARSE } from './sparse.ts'
 import { changed, continuous, discrete, episodic, normal, readings, type SmallTask, times } from './task.ts'
 
 /** Dispatch, in which every instance gives one absurd value at its step 600, which no evaluation reaches. */
-function spiked(kind: 'reward' | 'observation'): SmallTask {
+function spiked(kind: 'reward' | 'observation', reward = -1e9): SmallTask {
   const task = dispatch(4, 20)
   return {
     ...task,
@@ -19,7 +19,7 @@ function spiked(kind: 'reward' | 'observation'): SmallTask {
       return changed(inner, {
         step(action) {
           const result = inner.step(action)
-          return ++steps === 600 ? { ...result, [kind]: kind === 'reward' ? -1e9 : result.observation.map(() => 1e9) } : result
+          return ++steps === 600 ? { ...result, [kind]: kind === 'reward' ? reward : result.observation.map(() => 1e9) } : result
         },
       })
     },
@@ -73,6 +73,7 @@ export const PROBES: Readonly<Record<string, SmallTask>> = {
     },
   },
   BadReward: spiked('reward'),
+  BadJackpot: spiked('reward', 1e9),
   BadObservation: spiked('observation'),
   Lagged: { ...CONTROL.Arm!, set: { policyLag: '1' } },
   /** Every step costs 1 on average, and the action that does not name the sign throws. */
