@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { clip, continuous, episodic, normal, readings } from '../../scripts/bench/small/task.ts'
 import { TASKS } from '../../scripts/bench/small/tasks.ts'
 import { singleOut, withLevels, withWrongSign } from '../../scripts/bench/worth/last-peer.ts'
 import { planHere } from '../../src/cli/compare/task.ts'
@@ -16,6 +17,22 @@ import { forwardingProtocol } from '../../src/wire/protocol.ts'
 const maxEpisodeSteps = TASKS.Lamps!.maxEpisodeSteps ?? 2_000
 registerEnv('Lamps', { make: withWrongSign(TASKS.Lamps!).make, maxEpisodeSteps })
 registerEnv('Levels', { make: withLevels(TASKS.Lamps!).make, maxEpisodeSteps })
+
+/** Each long episode has its own price, which is observed and shifts every reward. */
+const days = episodic(readings(4), continuous(4), (random) => {
+  const price = normal(random)
+  let shown = [0, 0, 0]
+  return {
+    look: () => [...shown, price],
+    act(_first, _step, all) {
+      let cost = 0
+      for (let i = 0; i < 4; i++) cost += (all[i]! - 0.7 * shown[i % 3]!) ** 2
+      shown = shown.map((value) => clip(0.8 * value + 0.4 * normal(random)))
+      return 3 * price - cost
+    },
+  }
+})
+registerEnv('Days', { make: days, maxEpisodeSteps: 1_000 })
 
 type Prepare = (nodes: readonly SimulatedNode[]) => void
 
@@ -76,15 +93,26 @@ test("a forwarder's claim of a slow link slows only the peers that trust it", as
   assert.ok(guest!.published > 3 * trusting!.published, `${guest!.published} and ${trusting!.published}`)
 })
 
-test('an only guest whose rewards have the wrong sign is left out at once, and both peers are told why', async () => {
+test('an only guest whose rewards have the wrong sign is soon left out, and both peers are told why', async () => {
   const { peers, warnings } = await swarm(2, 50, 90, { guests: '1' }, (all) => singleOut(all[1]!))
-  assert.ok(peers[0]!.heard[0]!.taken <= 3, JSON.stringify(peers[0]!.heard))
+  // The evidence needs several whole episodes, and a message holds little more than one.
+  assert.ok(peers[0]!.heard[0]!.taken <= 4, JSON.stringify(peers[0]!.heard))
   assert.deepEqual(warnings.map(({ node, code, message }) => [node, code, message.includes(peers[1 - node]!.id)]).sort(), [
     [0, 'guest_left_out', true],
     [1, 'own_changes_left_out', true],
   ])
   assert.match(warnings.find(({ node }) => node === 0)!.message, /reward of a step is \d\S* there and -\d\S* here/)
+  // Without the guard, the creator returns about -290.
+  assert.ok(peers[0]!.greedy > -200, String(peers[0]!.greedy))
   assert.equal((await swarm(2, 50, 90, { guests: '1' })).peers[0]!.heard[0]!.leftOut, 0)
+})
+
+test('an honest guest keeps its changes where long episodes shift their rewards', async () => {
+  const budget = { 'set.horizonSteps': '12000', 'set.horizonCounts': 'peer' }
+  const { peers, warnings } = await swarm(2, 200, 60, { guests: '1', 'update-time': '1ms', ...budget }, undefined, 'Days')
+  const { taken, leftOut } = peers[0]!.heard[0]!
+  assert.ok(taken > 20 && leftOut < 0.05 * taken, `${taken} and ${leftOut}`)
+  assert.deepEqual(warnings, [])
 })
 
 test('a faulty guest is told that the fault is its own, and accuses nobody', async () => {

@@ -249,18 +249,45 @@ test("a guest's messages count in full at an honest pace, and in proportion to t
   assert.deepEqual([moved(10), moved(1)], [110, 21])
 })
 
-test('rewards are evidence only with the same policy and like observations, and the evidence ends', () => {
-  const reported = (reward: number, variance: number, input = 0) => [
-    moments(9, reward, variance),
-    moments(9, 0, 1),
-    moments(9, 0, 1),
-    moments(9, input, 1),
-  ]
+const reported = (reward: number, variance: number, input = 0) => [
+  moments(9, reward, variance),
+  moments(9, 0, 1),
+  moments(9, 0, 1),
+  moments(9, input, 1),
+]
+
+/** Returns a function that compares one message with this peer's last 100 steps, and says whether the rewards differ. */
+function comparer(episodeSteps: number, theirSteps = 100) {
   const evidence = new RewardEvidence()
-  const after = (theirs: ReturnType<typeof reported>, hasSamePolicy = true) => {
-    for (let i = 0; i < 20; i++) evidence.observe(CRITIC, theirs, reported(-5, 1), hasSamePolicy)
+  let steps = 0
+  return (theirs: ReturnType<typeof reported>, own = reported(-5, 1), hasSamePolicy = true) => {
+    steps += 100
+    evidence.count({ steps, episodes: Math.floor(steps / episodeSteps) }, theirSteps)
+    evidence.observe(CRITIC, theirs, own, hasSamePolicy)
     return evidence.differs
   }
+}
+
+test('a wrong sign is evidence after four episodes of the slower peer, and also where no episode ends', () => {
+  const messages = (compare: ReturnType<typeof comparer>) => 1 + Array.from({ length: 999 }).findIndex(() => compare(reported(5, 1)))
+  // The evidence takes 2 + (4 / 3)² = 3.78 episodes. A message in which none ends counts as a hundredth of one.
+  assert.deepEqual([comparer(20), comparer(1_000), comparer(1_000, 50), comparer(Infinity)].map(messages), [1, 40, 70, 378])
+})
+
+test('episodes that each shift all their rewards are hardly ever evidence, even with one environment on each side', () => {
+  const [compare, random] = [comparer(1_000), seededRandom(4)]
+  let leftOut = 0
+  for (let episode = 0; episode < 1_000; episode++) {
+    const [theirs, own] = [0, 1].map(() => reported(30 * (random.uniform() + random.uniform()), 1))
+    for (let i = 0; i < 10; i++) leftOut += Number(compare(theirs!, own))
+  }
+  assert.ok(leftOut < 100, `${leftOut} of 10,000`)
+})
+
+test('rewards are evidence only with the same policy and like observations, and the evidence ends', () => {
+  const compare = comparer(20)
+  const after = (theirs: ReturnType<typeof reported>, hasSamePolicy = true) =>
+    Array.from({ length: 20 }, () => compare(theirs, reported(-5, 1), hasSamePolicy)).at(-1)
   assert.equal(after(reported(5, 1)), true)
   assert.equal(after(reported(-4.5, 1)), false)
   assert.equal(after(reported(5, 1), false), false)

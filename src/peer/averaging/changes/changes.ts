@@ -212,6 +212,7 @@ export class Changes implements Rule {
     // In lock step, rounds take no time.
     if (!driven) sender.arrive(clock.now(), leastMessagesMs(Math.max(1, round.peers - 1), run.parameterCount))
     if (sender.isGuest && arrival.hasChange !== false) {
+      sender.rewards.count(learner.progress(), this.#stepsBehind(author))
       sender.rewards.observe(learner.describe(), arrival.normalisers, round.start.ownNormalisers, guard.hasSamePolicy(sender, size))
     }
     const isTaken = add(sender, round)

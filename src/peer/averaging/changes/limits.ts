@@ -107,8 +107,15 @@ export const LEFT_OUT = {
  * - `mostContrast`: the most that one message counts.
  * - `likeContrast`: observations are alike if no input has a larger contrast.
  * - `paceTimes`: recent rewards span the same policies only if neither peer sends this many times the other's messages.
+ * - `errors`: the pooled rewards must also differ by this many standard errors, where a whole episode counts as one sample. With
+ *   `mostContrast` and `partEpisodes`, that takes at least four episodes.
+ * - `partEpisodes`: this many episodes are not counted, because a sample may hold only a part of its first and its last one.
+ * - `longestEpisodeSteps`: this many steps count as an episode, so that an environment whose episodes never end is judged too.
  */
-export const REWARDS = { contrast: 0.5, weight: 0.2, mostContrast: 3, likeContrast: 1, paceTimes: 3 }
+export const REWARDS = {
+  ...{ contrast: 0.5, weight: 0.2, mostContrast: 3, likeContrast: 1, paceTimes: 3 },
+  ...{ errors: 4, partEpisodes: 2, longestEpisodeSteps: 10_000 },
+}
 
 /** A guest's messages are scaled down once they come faster than an honest peer's can, but this many may arrive at once. */
 export const BURST_MESSAGES = 10
