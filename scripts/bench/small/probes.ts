@@ -4,6 +4,7 @@ import type { BoxSpace } from '../../../src/envs/types.ts'
 import { sumOf } from '../../../src/util/numbers.ts'
 import { chance } from '../tasks/chance.ts'
 import { CONTROL } from './control.ts'
+import { CROWD } from './crowd.ts'
 import { dispatch } from './immediate.ts'
 import { maze, SPARSE } from './sparse.ts'
 import { changed, continuous, discrete, episodic, normal, readings, type SmallTask, times } from './task.ts'
@@ -97,6 +98,7 @@ export const PROBES: Readonly<Record<string, SmallTask>> = {
       }
     }),
   },
+  Crowd: CROWD,
   /** The action says whether two neighbouring cells of a board lie in a row or in a column. A third cell distracts. */
   Board: {
     ...{ thousands: 8, episodes: 16, maxEpisodeSteps: 20, reference: 20 },

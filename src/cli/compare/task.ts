@@ -2,19 +2,25 @@
 
 import { namedSource } from '../../envs/source.ts'
 import { awaitingIfNeeded, loadOwnModule } from '../../platform/node/modules/own-module.ts'
+import type { OwnModule } from '../../ports/learner-settings.ts'
+import { surveyedSimulation } from '../../session/simulation.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type Baselines, playBaselines } from '../../sim/compare/baselines.ts'
 import { type Cell, type CellPlan, type CellResult, planCell, runCell } from '../../sim/compare/cell.ts'
 
-/** Plans a simulation without running it. Throws a GrapevineError if the environment or the settings are invalid. */
+/**
+ * Plans a simulation without running it. A custom environment is surveyed first, so that it gets the network and wrappers of a real run.
+ * Throws a GrapevineError if the environment or the settings are invalid.
+ */
 export async function planHere(cell: Cell): Promise<CellPlan> {
-  const id = await environmentOf(cell)
-  return awaitingIfNeeded(() => planCell(cell, id))
+  const { id, module } = await environmentOf(cell)
+  const plan = await awaitingIfNeeded(() => planCell(cell, id))
+  return { ...plan, settings: await surveyedSimulation(plan.settings, module) }
 }
 
 export async function runHere(cell: Cell, finalEpisodes = 0): Promise<CellResult> {
-  const id = await environmentOf(cell)
-  return awaitingIfNeeded(() => runCell(cell, id, finalEpisodes))
+  const plan = await planHere(cell)
+  return awaitingIfNeeded(() => runCell(cell, plan, finalEpisodes))
 }
 
 /**
@@ -25,14 +31,14 @@ export async function baselinesHere(cells: readonly Cell[]): Promise<Baselines> 
   const optionsOf = ({ flags }: Cell): string => String(Object.entries(flags).filter(([name]) => name.startsWith('set.env.')))
   const all: Baselines[] = []
   for (const [cell] of Map.groupBy(cells, optionsOf).values()) {
-    const id = await environmentOf(cell!)
+    const { id } = await environmentOf(cell!)
     all.push(await awaitingIfNeeded(() => playBaselines(planCell(cell!, id), cell!)))
   }
   return all.reduce((highest, each) => (each.bar > highest.bar ? each : highest))
 }
 
-async function environmentOf({ env, flags }: Cell): Promise<string> {
-  if (namedSource(env) === null) return env
+async function environmentOf({ env, flags }: Cell): Promise<{ readonly id: string; readonly module?: OwnModule }> {
+  if (namedSource(env) === null) return { id: env }
   const set = Object.entries(flags).flatMap(([name, value]) => (name.startsWith('set.') ? `${name.slice(4)}=${value}` : []))
-  return (await loadOwnModule(env, earlyOptions([set]))).id
+  return loadOwnModule(env, earlyOptions([set]))
 }

@@ -165,12 +165,11 @@ export function measured({ mean, successRate, returns }: Evaluation, { ofSuccess
 }
 
 /**
- * Runs a cell in this process. `environment` is as for `planCell`. In a search, the candidate with the best score is evaluated. The final
- * policy is evaluated on at least `finalEpisodes` episodes.
+ * Runs a cell in this process. In a search, the candidate with the best score is evaluated. The final policy is evaluated on at least
+ * `finalEpisodes` episodes.
  */
-export async function runCell(cell: Cell, environment: string, finalEpisodes = 0): Promise<CellResult> {
+export async function runCell(cell: Cell, planned: CellPlan, finalEpisodes = 0): Promise<CellResult> {
   const { nodes, steps, evalEvery } = cell
-  const planned = planCell(cell, environment)
   const meanReturn = await evaluatorFor(planned, cell)
   const returns = new Sustained(planned.threshold)
   const over = new AbortController()
