@@ -4,6 +4,9 @@
  * failed runs, and the fall from a run's peak. It also compares each side with the runs in worth/baseline.jsonl. Seeds below 1,000 are for
  * searching; a published figure takes later seeds that have decided nothing.
  *
+ * `--tasks public` runs the other half: 15 environments that other people wrote (worth/public-tasks.ts), which need a python3 with
+ * public/requirements.txt. A search uses `--tasks searched`, which leaves out their held-out third. `--tasks small,public` runs both halves.
+ *
  * N asynchronous simulated peers make S steps each. They are worth the multiple of S that one peer needs for the same greedy return.
  * `--steps` is 8 S. A seed also draws each task's pace, link, and whether the run has a budget (worth/conditions.ts). With
  * `--vary conditions=plain`, every run takes a virtual minute on a LAN, with a budget. The robot needs a python3 with MuJoCo.
@@ -38,6 +41,7 @@ import { SMALL } from './small/tasks.ts'
 import { conditionsOf, PLAIN } from './worth/conditions.ts'
 import { EIGHT, GUEST_SIDES, guestTables } from './worth/guests.ts'
 import { measureWorth, type WorthRun } from './worth/measure.ts'
+import { PUBLIC } from './worth/public-tasks.ts'
 import { type Scored, yardstick } from './worth/yardstick.ts'
 
 /** The budgets of one peer, as multiples of S. */
@@ -65,6 +69,16 @@ const ZOO_ENTRY = {
   policy_kwargs: 'dict(log_std_init=-2, ortho_init=False, activation_fn=nn.ReLU, net_arch=dict(pi=[256, 256], vf=[256, 256]))',
 }
 
+const HELD_OUT = Object.keys(PUBLIC).filter((task) => PUBLIC[task]!.isHeldOut)
+const SEARCHED = Object.keys(PUBLIC).filter((task) => !HELD_OUT.includes(task))
+
+/** The sets of tasks that get a table each. */
+const PARTS: Readonly<Record<string, (task: string) => boolean>> = {
+  'The small tasks': (task) => !(task in PUBLIC),
+  'The public half': (task) => task in PUBLIC,
+  'Its held-out third': (task) => HELD_OUT.includes(task),
+}
+
 const CRASHES = [1, 2, 3].map((peer) => ({ at: `${25 * peer}%`, do: 'crash', peers: [peer], for: '2s' }))
 const PARTITION = { at: '33%', do: 'partition', peers: '0-3', for: '33%' }
 
@@ -76,11 +90,13 @@ export const study: Study<WorthRun> = {
     LunarLander: { env: 'gym:LunarLander-v3', steps: 320_000, flags: { preset: 'modern' } },
     'Advertising-long': { env: 'Advertising', steps: 320_000 },
     ...Object.fromEntries(Object.entries(SMALL).map(([env, { thousands }]) => [env, { env, steps: 1_000 * thousands }])),
+    ...Object.fromEntries(Object.entries(PUBLIC).map(([env, { steps }]) => [env, { env, steps }])),
     ...Object.fromEntries(WIDE.map((env) => [`${env}-256`, { env, steps: 24_000, flags: { 'set.layers': '256,256' } }])),
     'HalfCheetah-zoo': { env: 'gym:HalfCheetah-v5', steps: 128_000, episodes: 8, flags: assigned(ZOO_ENTRY) },
     'LunarLander-preset': { env: 'LunarLander-v3', steps: 240_000 },
   },
   defaultTasks: Object.keys(SMALL),
+  groups: { small: Object.keys(SMALL), public: [...SEARCHED, ...HELD_OUT], searched: SEARCHED },
   sides: {
     ...Object.fromEntries(TIMES.map((times) => [`${times}S`, { peers: 1, times }])),
     two: { peers: 2, times: 2 },
@@ -119,17 +135,13 @@ export const study: Study<WorthRun> = {
     const worths =
       new Set(rows.filter(isAlone).map(timesOf)).size > 1 ? [...swarms].map(([side, ofSide]) => `${side}: ${worthLine(ofSide, alone)}`) : []
     const scored = rows.flatMap(scoredRuns)
-    const baseline = readFileSync(inCheckout('scripts/bench/worth/baseline.jsonl'), 'utf8').split('\n').filter(Boolean)
-    const table =
-      scored.length > 0
-        ? [
-            yardstick(
-              scored,
-              baseline.map((line) => JSON.parse(line)),
-            ),
-          ]
-        : []
-    return { text: [...worths, ...table, ...guestTables(scored)].join('\n\n') }
+    const lines = readFileSync(inCheckout('scripts/bench/worth/baseline.jsonl'), 'utf8').trimEnd().split('\n')
+    const baseline: Scored[] = lines.map((line) => JSON.parse(line))
+    const tables = Object.entries(PARTS).flatMap(([title, has]) => {
+      const runs = scored.filter(({ task }) => has(task))
+      return runs.length === 0 ? [] : [`${title}:`, yardstick(runs, baseline)]
+    })
+    return { text: [...worths, ...tables, ...guestTables(scored)].join('\n\n') }
   },
 }
 
@@ -151,8 +163,8 @@ function timesOf({ side }: Row): number {
 
 /** The runs of a row, if its task has a score. */
 function scoredRuns({ task, side, seeds = [], results }: Row): Scored[] {
-  return results.flatMap(({ figures: { score, fall = 0, leftOut = 0, warned = 0 } }, i) =>
-    score === undefined ? [] : { task, side, seed: seeds[i]!, score, fall, leftOut, warned },
+  return results.flatMap(({ figures: { score, fall = 0, rise = 0, sampled = 0, leftOut = 0, warned = 0 } }, i) =>
+    score === undefined ? [] : { task, side, seed: seeds[i]!, score, fall, rise, sampled, leftOut, warned },
   )
 }
 

@@ -27,6 +27,20 @@ test('differences are paired by seed, a negative score counts as 0, and a run un
   assert.equal(lines.at(-1), 'eight differs from one by more than 2 standard errors on T0 -0.100 ± 0.000.')
 })
 
+test('on the public half a run under half of the good return has failed, and failures are sorted by their curves', () => {
+  const curves = [
+    { score: 0, fall: 0.1 },
+    { score: 0.1, fall: 0, rise: 0.09 },
+    { score: 0.4, fall: 0, rise: 0.1 },
+    { score: 0.3, fall: 0.2 },
+    { score: 0.1, fall: 0.6, sampled: 0.5 },
+  ]
+  const lines = yardstick(curves.map((curve, seed) => ({ task: 'Obstacles', side: 'one', seed, ...curve }))).split('\n')
+  assert.match(lines[2]!, / 5 of 5 /)
+  const kinds = '2 stuck early (Obstacles 2); 1 still rising (Obstacles 1); 1 fallen late (Obstacles 1); 1 good only with sampled actions'
+  assert.equal(lines.at(-1), `The failed runs of one: ${kinds} (Obstacles 1).`)
+})
+
 test('the baseline is paired on its own seeds, and not on others', () => {
   const against = (first: number) =>
     yardstick(runsOf('one', ONE, first), runsOf('one', EIGHT))

@@ -98,9 +98,21 @@ SUITE: dict[str, tuple[str | Callable[[], Env], float | Callable[[Any], Any]]] =
     "Resources": (lambda: summed("resource-gathering-v0"), 2),
 }
 
+#: The further environments of the yardstick's public half. ../worth/public.ts has their references.
+FURTHER = {
+    "Lander": "LunarLander-v3",
+    "LanderBox": "LunarLanderContinuous-v3",
+    "Biped": "BipedalWalker-v3",
+    "Swingup": "gymnasium_cartpole_swingup:CartPoleSwingUp-v0",
+    "Hopper": "Hopper-v5",
+    "Walker": "Walker2d-v5",
+    "DoublePole": "InvertedDoublePendulum-v5",
+    "Reacher": "Reacher-v5",
+}
+
 
 def make(name: str) -> Env:
-    source = SUITE[name][0]
+    source = FURTHER.get(name) or SUITE[name][0]
     return gym.make(source) if isinstance(source, str) else source()
 
 

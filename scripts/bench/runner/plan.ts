@@ -46,7 +46,8 @@ export function planStudy(study: Study, args: readonly string[]): Plan {
   const { values } = parseArgs({ args: [...args], options: OPTIONS })
   const first = integer('seed', values.seed ?? study.seeds.first, 0)
   const seeds = Array.from({ length: integer('seeds', values.seeds ?? study.seeds.count) }, (_, i) => first + i)
-  const rows = selected('task', study.tasks, values.tasks?.split(',') ?? study.defaultTasks).flatMap(([task, ofTask]) =>
+  const tasks = values.tasks?.split(',').flatMap((name) => study.groups?.[name] ?? name)
+  const rows = selected('task', study.tasks, tasks ?? study.defaultTasks).flatMap(([task, ofTask]) =>
     variations(values).flatMap((varied) =>
       sidesOf(study, values)
         .filter(([side]) => study.applies?.(task, side) ?? true)

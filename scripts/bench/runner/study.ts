@@ -45,6 +45,8 @@ export interface Study<R extends Run = Run & Partial<Setup>> {
   readonly tasks?: Readonly<Record<string, Partial<R>>>
   /** Those that run without --tasks; absent: all. */
   readonly defaultTasks?: readonly string[]
+  /** Names that stand for several tasks in --tasks. */
+  readonly groups?: Readonly<Record<string, readonly string[]>>
   /** The first is the baseline. */
   readonly sides?: Readonly<Record<string, Partial<R>>>
   readonly defaultSides?: readonly string[]

@@ -4,6 +4,7 @@
  */
 import { markdownTable } from '../runner/report.ts'
 import { mean, meanWithError } from '../runner/statistics.ts'
+import { PUBLIC } from './public-tasks.ts'
 
 /** One run, as the runner prints it. */
 export interface Scored {
@@ -13,6 +14,10 @@ export interface Scored {
   readonly score: number
   /** How far the final score lies below the run's best. */
   readonly fall: number
+  /** How much the score rose in the last two fifths of the run. Absent in the baseline's runs on small tasks. */
+  readonly rise?: number
+  /** The final score with sampled actions, which is measured on the public half. */
+  readonly sampled?: number
   /** The share of the honest peers' messages that the first peer left out. */
   readonly leftOut?: number
   /** The number of warnings that a guest is left out. */
@@ -25,8 +30,16 @@ interface Estimate {
   readonly error: number
 }
 
-/** A run has failed if it scores under this share of the best run of its task, on any side. */
+/**
+ * A run has failed if it scores under this share of the best run of its task, on any side. On the public half, where all runs of a task can
+ * fail, it is this share of the task's good return.
+ */
 const FAILED_SHARE = 0.5
+
+/** A failed run was still rising if its `rise` is at least this share of the score that it needed. */
+const RISING_SHARE = 0.2
+
+const FAILURES = ['stuck early', 'still rising', 'fallen late', 'good only with sampled actions'] as const
 
 /** A difference is clear from this many standard errors on. */
 const CLEAR_ERRORS = 2
@@ -40,8 +53,10 @@ export function yardstick(runs: readonly Scored[], baseline: readonly Scored[] =
   const [firstName, first] = sides[0]!
   const best = new Map<string, number>()
   for (const run of [...runs, ...baseline]) best.set(run.task, Math.max(best.get(run.task) ?? 0, scoreOf(run)))
+  const neededFor = (task: string): number => FAILED_SHARE * (task in PUBLIC ? 1 : best.get(task)!)
+  const failedOf = (some: readonly Scored[]): Scored[] => some.filter((run) => scoreOf(run) < neededFor(run.task))
   const failed = (some: readonly Scored[]): string => {
-    const count = some.filter((run) => scoreOf(run) < FAILED_SHARE * best.get(run.task)!).length
+    const count = failedOf(some).length
     return `${count} of ${some.length} (${((100 * count) / some.length).toFixed(1)} %)`
   }
   const rows = sides.map(([side, own]) => {
@@ -66,7 +81,25 @@ export function yardstick(runs: readonly Scored[], baseline: readonly Scored[] =
     'minus the baseline',
     'failed in the baseline',
   ]
-  return [markdownTable(columns, rows), ...sides.slice(1).flatMap(([side, own]) => clearTasks(own, first, side, firstName))].join('\n\n')
+  const sorted = sides.flatMap(([side, own]) => sortedFailures(side, failedOf(own), neededFor))
+  const differences = sides.slice(1).flatMap(([side, own]) => clearTasks(own, first, side, firstName))
+  return [markdownTable(columns, rows), ...sorted, ...differences].join('\n\n')
+}
+
+/** The kind of a failed run, by its curve. `needed` is the least score of a run that has not failed. */
+function failureOf(run: Scored, needed: number): (typeof FAILURES)[number] {
+  if ((run.sampled ?? 0) >= needed) return 'good only with sampled actions'
+  if (scoreOf(run) + run.fall >= needed) return 'fallen late'
+  return (run.rise ?? 0) >= RISING_SHARE * needed ? 'still rising' : 'stuck early'
+}
+
+function sortedFailures(side: string, failed: readonly Scored[], neededFor: (task: string) => number): string[] {
+  const byKind = Map.groupBy(failed, (run) => failureOf(run, neededFor(run.task)))
+  const kinds = FAILURES.filter((kind) => byKind.has(kind)).map((kind) => {
+    const tasks = [...Map.groupBy(byKind.get(kind)!, ({ task }) => task)].map(([task, runs]) => `${task} ${runs.length}`)
+    return `${byKind.get(kind)!.length} ${kind} (${tasks.join(', ')})`
+  })
+  return kinds.length === 0 ? [] : [`The failed runs of ${side}: ${kinds.join('; ')}.`]
 }
 
 function clearTasks(own: readonly Scored[], other: readonly Scored[], name: string, otherName: string): string[] {
