@@ -27,7 +27,7 @@ export const CLASSIC_PRESET = 'classic'
  */
 export const MODERN_PRESET = 'modern'
 
-/** The general preset of SAC and Ape-X up to version 0.7.0, which peers of that version can join. */
+/** The general preset of SAC and Ape-X up to version 0.7.0, which peers of that version can join, and of PPO in version 0.8.0. */
 export const FIRST_MODERN_PRESET = 'modern-1'
 
 /**

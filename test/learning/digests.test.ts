@@ -25,11 +25,11 @@ const OF_PPO = 'learning/collapse training/delayed training/invariance python/de
 
 /** The algorithm, the environment, the steps, the digest, and the learning tests that stand behind that digest. */
 const RUNS = [
-  ['ppo', 'Small/Lottery', 20_000, '43c31f2bf8a3', OF_PPO],
-  ['ppo', 'Small/Dispatch', 4_000, 'b01afb72074b', OF_PPO],
-  ['ppo', 'Small/Acrobot', 4_000, 'f4fa4356b32f', OF_PPO],
+  ['ppo', 'Small/Lottery', 20_000, 'c7e0fe462035', OF_PPO],
+  ['ppo', 'Small/Dispatch', 4_000, '0c6c8ce72730', OF_PPO],
+  ['ppo', 'Small/Acrobot', 4_000, '4a0ae16b0de1', OF_PPO],
   ['ppo', 'Small/Arm', 4_000, '59007e0b0eca', OF_PPO],
-  ['ppo', 'Small/WideDials', 4_000, 'c9b348190d45', OF_PPO],
+  ['ppo', 'Small/WideDials', 4_000, '17e7547cdea3', OF_PPO],
   ['ppo', 'Small/Portfolio', 2_000, 'ccc17e42bf24', 'learning/'],
   ['ppo', 'CartPole-v1', 2_000, 'd43d483df769', 'learning/'],
   ['ppo', 'MinAtar/Breakout-v0', 1_000, 'a89c78db40e8', 'learning/ e2e/environments'],
@@ -40,13 +40,12 @@ const RUNS = [
   ['sac', 'Small/Arm', 1_200, '863e002f4ff8', 'learning/sac training/invariance'],
 ] as const
 
-async function digestOf(algo: string, env: string, steps: number, isStored = false) {
-  const stored = algo === 'ppo' ? { set: ['recipeVersion=1'] } : { preset: 'modern-1' }
-  const flags = { env, algo, ...(isStored && stored), seed: 1, cores: 1, actors: 0, deterministic: true, until: `steps=${steps}` }
+async function digestOf(algo: string, env: string, steps: number, stored?: { preset?: string; set?: string[] }) {
+  const flags = { env, algo, ...stored, seed: 1, cores: 1, actors: 0, deterministic: true, until: `steps=${steps}` }
   const peer = await withSurvey(resolveSettings({ command: 'start', addresses: [], file: null, modules: [], randomSeed: 0, flags }))
   const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(1), 'digests')
   // No release has stored the length of an episode.
-  if (isStored && algo === 'ppo') Reflect.deleteProperty(plan.algorithm!, 'episodeSteps')
+  if (stored?.set) Reflect.deleteProperty(plan.algorithm!, 'episodeSteps')
   const learner = await createLearner(learnerSettings(plan, peer, 'digests', false))
   while (learner.steps < steps) learner.update()
   assert.ok(learner.updates > 0, 'the run is too short to learn')
@@ -72,7 +71,7 @@ for (const [env, steps, expected] of [
   ['Small/Arm', 4_000, '5093ba26f1a2'],
 ] as const)
   test(`the first version of the recipe learns the same on ${env}`, async () => {
-    assert.equal(await digestOf('ppo', env, steps, true), expected)
+    assert.equal(await digestOf('ppo', env, steps, { set: ['recipeVersion=1'] }), expected)
   })
 
 test('the learning tests that a failure names exist', () => {
@@ -82,9 +81,12 @@ test('the learning tests that a failure names exist', () => {
 })
 
 for (const [algo, env, steps, expected] of [
+  ['ppo', 'Small/Lottery', 20_000, '43c31f2bf8a3'],
+  ['ppo', 'Small/Dispatch', 4_000, 'b01afb72074b'],
+  ['ppo', 'Small/Arm', 4_000, '59007e0b0eca'],
   ['apex', 'Small/Dispatch', 1_600, '00eab5086c37'],
   ['sac', 'Small/Arm', 1_200, '475151f5239f'],
 ] as const)
-  test(`the preset modern-1 of ${algo} learns what the defaults of 0.7.0 did`, async () => {
-    assert.equal(await digestOf(algo, env, steps, true), expected)
+  test(`the preset modern-1 of ${algo} learns what earlier defaults did on ${env}`, async () => {
+    assert.equal(await digestOf(algo, env, steps, { preset: 'modern-1' }), expected)
   })

@@ -155,6 +155,8 @@ export interface Preset {
   readonly wrappers?: readonly WrapperUse[]
   /** For `*` only: learn/defaults adapts the preset's sizes and network to the environment and the step budget. */
   readonly adapts?: true
+  /** For PPO's "* modern-1": that adaptation gives the hyperparameters of version 0.8.0. */
+  readonly isFirstModern?: true
   /** For `*` only: outliers are filtered, and value targets are normalised instead of rewards. */
   readonly normalisesValues?: true
   /** Steps per peer over which the schedules run. */

@@ -66,17 +66,23 @@ const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
 /**
  * The log-barrier's initial weight is `each` times the number of discrete actions, capped at `most`. A larger weight slows learning on
- * tasks that need precise timing. Observations that are not normalised get the novelty bonus instead, since the barrier harms learning on
- * MiniGrid.
+ * tasks that need precise timing.
  */
 const LOG_BARRIER = { each: 0.015, most: 0.1 }
+
+/**
+ * The KL divergences of independent action dimensions add up, so the KL target (`adaptiveKl`) is `ofOne` times their number to this
+ * `power`. It is at least the preset's target. With a lower one, a policy with few actions moves so slowly that its exploration fades
+ * before it has left a poor behaviour.
+ */
+const KL_TARGET = { ofOne: 0.016, power: 0.6 }
 
 /** GAE's lambda may fall to this value while the rollouts show that rewards follow their actions at once (algorithms/ppo/immediacy.ts). */
 const LEAST_LAMBDA = 0.7
 
 /**
- * A grid of at most this many flags (0 or 1), most of which are 0, tolerates a higher learning rate than an image or a grid of integer
- * codes. Games on such grids need more entropy.
+ * A grid of at most this many values is learned like a vector, unless all of them are flags (0 or 1). Flags, most of which are 0, tolerate a
+ * higher learning rate, and games on such grids need more entropy. A larger grid is learned like a camera's image.
  */
 const GRID_VALUES = 2_500
 const GRID = {
@@ -90,10 +96,10 @@ const GRID = {
 const IMAGE = { learningRate: 0.001, finalLearningRate: 0.0001, adaptiveKl: null, maxGradientNorm: 0.5, optimiserMomentum: 0.9 }
 
 /**
- * With a table observation, policy and critic share the layers for its rows. At the usual `valueCoefficient`, the critic's gradient would
- * dominate what those layers learn.
+ * Policy and critic share the layers for a table's rows, and a grid's convolutions. At the usual `valueCoefficient`, the critic's gradient
+ * would dominate what those layers learn.
  */
-const TABLE = { valueCoefficient: 0.05 }
+const SHARED_LAYERS = { valueCoefficient: 0.05 }
 
 /**
  * The exploration bonus for the first visit of an observation in an episode. It needs observations that can repeat exactly, which
@@ -115,16 +121,19 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
   const { actionSpace, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
   const { mostWarmupSteps, leastBarrierShare, countsComponents } = recipeOf({ ...preset.hyperparameters, ...given })
+  const isEarlier = preset.isFirstModern === true || given.recipeVersion === 1
+  const ofPictures = pictureValues(situation, isEarlier)
+  const hasBarrier = situation.isNormalised || (!isEarlier && ofPictures === null)
   const components = countsComponents && actionSpace.kind === 'composite' ? actionSpace.choices.length : 0
+  const leastKl = isEarlier ? 0 : Number(preset.hyperparameters.adaptiveKl)
   const usual: Values = {
     ...preset.hyperparameters,
     policyLag: situation.policyLag,
     gammaWarmupSteps: situation.isPretrained ? 0 : Math.min(mostWarmupSteps, situation.budget),
-    ...exploration(actions, situation, leastBarrierShare),
-    // The KL divergences of independent action dimensions add up, so the target grows with their number.
-    adaptiveKl: rounded(Number(preset.hyperparameters.adaptiveKl) * pow(Math.max(1, actions + components), 0.6)),
+    ...((actions > 0 || hasBarrier) && exploration(actions, situation, leastBarrierShare)),
+    adaptiveKl: rounded(Math.max(leastKl, KL_TARGET.ofOne * pow(Math.max(1, actions + components), KL_TARGET.power))),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
-    ...byObservation(situation),
+    ...(ofPictures ?? { leastLambda: LEAST_LAMBDA, ...(sharesLayers(situation.observationSpace) && SHARED_LAYERS) }),
     // An entropy bonus would increase the standard deviation of continuous actions without bound.
     ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
   }
@@ -147,10 +156,10 @@ function exploration(actions: number, { actionSpace, budget, isNormalised }: Sit
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
   if (actions > 0)
     return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
-  if (!isNormalised) return {}
-  // A smaller initial weight falls at the same rate, so its schedule is shorter.
+  // A smaller initial weight falls at the same rate, so its schedule is shorter. Without a normaliser, a network needs longer to tell
+  // observations apart, and so gets the whole schedule.
   const logBarrier = firstBarrier(actionSpace)
-  const share = Math.max(leastBarrierShare, EXPLORATION.share * (logBarrier / LOG_BARRIER.most))
+  const share = Math.max(leastBarrierShare, EXPLORATION.share * (isNormalised ? logBarrier / LOG_BARRIER.most : 1))
   return { logBarrier, explorationSteps: stepsOf({ ...EXPLORATION, share }) }
 }
 
@@ -163,12 +172,20 @@ function firstLogStd(actions: number): number {
   return rounded(log(Math.min(FIRST_STD.most, Math.max(FIRST_STD.least, FIRST_STD.inAll / actions))))
 }
 
-/** The hyperparameters that depend on whether observations are vectors, tables, grids or images. */
-function byObservation({ observationSpace: space, isFlags }: Situation): Values {
+/**
+ * The hyperparameters for an image or a grid of flags, or null if the observation is learned like a vector. With the `earlier` defaults, a
+ * grid of other values is learned like an image.
+ */
+function pictureValues({ observationSpace: space, isFlags }: Situation, isEarlier: boolean): Values | null {
+  if (!hasPicture(space)) return null
   const { parts = [], high } = space
-  const isGrid = isFlags && parts.every((part) => part.kind !== 'picture' || part.isGrid)
-  if (!hasPicture(space)) return { leastLambda: LEAST_LAMBDA, ...(parts.some(isTable) && TABLE) }
-  return isGrid && high.length <= GRID_VALUES ? GRID : IMAGE
+  const isSmallGrid = high.length <= GRID_VALUES && parts.every((part) => part.kind !== 'picture' || part.isGrid)
+  if (isSmallGrid && isFlags) return GRID
+  return isSmallGrid && !isEarlier ? null : IMAGE
+}
+
+function sharesLayers(space: BoxSpace): boolean {
+  return hasPicture(space) || space.parts?.some(isTable) === true
 }
 
 function sizingOf({ observationSpace, given }: Situation): Sizing {

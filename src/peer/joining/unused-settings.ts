@@ -6,9 +6,10 @@
 import { isPlainAveraging } from '../../average/outer.ts'
 import { asksForGroup, experienceOf } from '../../cooperation/manifest.ts'
 import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
+import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
-import { FIRST_MODERN_PRESET, forHindsight, MODERN_PRESET, preset, presetNames } from '../../learn/presets.ts'
+import { FIRST_MODERN_PRESET, forHindsight, preset, presetNames } from '../../learn/presets.ts'
 import { presetSubject } from '../../learn/trial-plan.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import type { AveragingChoice } from '../../settings/averaging.ts'
@@ -116,9 +117,12 @@ function presetTexts({ algorithm, environment }: Manifest, { asked, isEntry }: N
     const values = Object.entries(resolveHyperparameters(algorithm.id, hyperparameters))
     return values.filter(([key, value]) => !assigned.includes(key) && value !== stored[key]).length
   }
-  // The default preset stands for the general one in a short run, and earlier releases called the first modern preset `modern`.
+  // The default preset stands for the general one in a short run, and earlier releases had the first modern preset in place of `modern`.
   const forBudget = withPresetForBudget({ preset: given }, { horizonSteps: algorithm.horizonSteps }, algorithm.id, subject).preset
-  const meant = [given, forBudget, ...(given === MODERN_PRESET ? [FIRST_MODERN_PRESET] : [])]
+  const isModern = [given, forBudget].some(
+    (name) => preset(algorithm.id, subject, name, isGame) === algorithmNamed(algorithm.id).presets['*'],
+  )
+  const meant = [given, forBudget, ...(isModern ? [FIRST_MODERN_PRESET] : [])]
   // The default preset comes last, so that a preset with the same values is called by its own name.
   const names = presetNames(algorithm.id, subject, isGame).toReversed()
   const [closest] = [...names.filter((name) => meant.includes(name)), ...names].sort((a, b) => distance(a) - distance(b))
