@@ -65,6 +65,8 @@ for (const [algo, env, steps, expected, tests] of RUNS)
     )
   })
 
+// The hyperparameters of this version never change. Its digests may, but only when a rule that all versions share is mended or deleted.
+// docs/upgrading.md must then say what a stored run learns differently.
 for (const [env, steps, expected] of [
   ['Small/Lottery', 20_000, 'ae1f84ea45d8'],
   ['Small/Dispatch', 4_000, '00951d9b5201'],

@@ -15,7 +15,7 @@ describe('trust', () => {
   test('being a little loud never mutes', () => {
     let trust = newTrust(0)
     for (let second = 1; second <= 60; second++) trust = distrusted(trust, 'rate_limited', 10_000 * second)
-    assert.equal(trust.muted, false)
+    assert.deepEqual([trust.score < 1, trust.muted], [true, false])
   })
 
   test('it comes back with its half-life, and then the author is heard again', () => {

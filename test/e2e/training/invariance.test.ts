@@ -6,9 +6,6 @@ import { type Changes, GOOD_SCORE, tankScore } from '../../support/tank.ts'
 /** Scores within this distance are the same: it is under a tenth of what there is to learn. */
 const SAME = 0.02
 
-/** An end that no observation announces is noise in the critic's targets. SAC's centred critics lose more to that noise than the others. */
-const COST_OF_HIDDEN_END = { ppo: SAME, apex: SAME, sac: 0.05 }
-
 const UNITS: Record<string, Changes> = {
   'rewards times 1e-4': { rewardScale: 1e-4 },
   'rewards times 1e4': { rewardScale: 1e4 },
@@ -50,7 +47,7 @@ for (const [algorithm, learn] of Object.entries(LEARNERS)) {
       }
       const [plain, shifted] = [await medianScore({}), await medianScore({ rewardOffset: -1_000 })]
       assert.ok(Math.abs(shifted - plain) < SAME, `score ${shifted} against ${plain}`)
-      assert.ok(usual - shifted < COST_OF_HIDDEN_END[algorithm as keyof typeof LEARNERS], `score ${shifted} against ${usual}`)
+      assert.ok(usual - shifted < SAME, `score ${shifted} against ${usual}`)
     })
 
     for (const [kind, changes] of Object.entries({ reward: { absurdRewardAt: 300 }, observation: { absurdObservationAt: 300 } }))
