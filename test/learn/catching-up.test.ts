@@ -51,7 +51,7 @@ test('arrivals are taken between the rollout and its updates, and only by a goss
 
 test("a large move of the other peers lowers the rate, although this peer's updates undo it", async () => {
   const after = async (shift: number) => {
-    const core = await createLearner(settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, 'epochs=100', 'adaptiveKl=0.016'] }))
+    const core = await createLearner(settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, 'epochs=100'] }))
     const { parameterCount, slices } = core.description
     const { offset } = slices.find(({ name }) => name === 'mean/bias')!
     core.takeArrivalsWith(() => core.mix(new Float32Array(parameterCount).with(offset, shift)))

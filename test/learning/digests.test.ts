@@ -29,7 +29,7 @@ const RUNS = [
   ['ppo', 'Small/Dispatch', 4_000, '0c6c8ce72730', OF_PPO],
   ['ppo', 'Small/Acrobot', 4_000, '4a0ae16b0de1', OF_PPO],
   ['ppo', 'Small/Arm', 4_000, '59007e0b0eca', OF_PPO],
-  ['ppo', 'Small/WideDials', 4_000, '17e7547cdea3', OF_PPO],
+  ['ppo', 'Small/WideDials', 4_000, 'c9b348190d45', OF_PPO],
   ['ppo', 'Small/Portfolio', 2_000, 'ccc17e42bf24', 'learning/'],
   ['ppo', 'CartPole-v1', 2_000, 'd43d483df769', 'learning/'],
   ['ppo', 'MinAtar/Breakout-v0', 1_000, 'a89c78db40e8', 'learning/ e2e/environments'],

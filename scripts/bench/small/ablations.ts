@@ -45,7 +45,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-grids': { tasks: ['Board'], patch: ['learn/defaults/shapes.ts', 'LEAST_SIDE = 4', 'LEAST_SIDE = Infinity'] },
   'no-image-rates': { tasks: ['Board', 'Wave'], patch: [RECIPE, 'pictureValues(situation, isEarlier)\n', 'null\n'] },
   'no-shared-value': { tasks: ['Crowd'], set: { valueCoefficient: '0.5' } },
-  'no-least-kl': { tasks: ['Dials', 'Advertising'], set: { adaptiveKl: '0.016' } },
+  'no-least-kl': { tasks: ['Crowd', 'CartPole'], set: { adaptiveKl: '0.016' } },
   'no-frames': { tasks: ['Wave'], set: { frameStack: '1' } },
   'no-fault-penalty': { tasks: ['Illegal'], patch: ['envs/limits.ts', 'BROKEN_SHARE_OF_TASK = 0.1', 'BROKEN_SHARE_OF_TASK = 2'] },
   'no-equal-rewards': { tasks: ['Cliff', 'Key'], patch: [`${PPO}/advantages.ts`, 'return mayBeStuck &&', 'return false &&'] },

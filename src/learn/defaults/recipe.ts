@@ -72,8 +72,8 @@ const LOG_BARRIER = { each: 0.015, most: 0.1 }
 
 /**
  * The KL divergences of independent action dimensions add up, so the KL target (`adaptiveKl`) is `ofOne` times their number to this
- * `power`. It is at least the preset's target. With a lower one, a policy with few actions moves so slowly that its exploration fades
- * before it has left a poor behaviour.
+ * `power`. With only discrete actions it is at least the preset's target, because a slower policy has not yet learned when a risky action
+ * is safe by the time that its log-barrier fades. Continuous actions gained nothing from that higher target.
  */
 const KL_TARGET = { ofOne: 0.016, power: 0.6 }
 
@@ -125,7 +125,7 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
   const ofPictures = pictureValues(situation, isEarlier)
   const hasBarrier = situation.isNormalised || (!isEarlier && ofPictures === null)
   const components = countsComponents && actionSpace.kind === 'composite' ? actionSpace.choices.length : 0
-  const leastKl = isEarlier ? 0 : Number(preset.hyperparameters.adaptiveKl)
+  const leastKl = isEarlier || actions > 0 ? 0 : Number(preset.hyperparameters.adaptiveKl)
   const usual: Values = {
     ...preset.hyperparameters,
     policyLag: situation.policyLag,
