@@ -124,7 +124,8 @@ function presetTexts({ algorithm, environment }: Manifest, { asked, isEntry }: N
   )
   const meant = [given, forBudget, ...(isModern ? [FIRST_MODERN_PRESET] : [])]
   // The default preset comes last, so that a preset with the same values is called by its own name.
-  const names = presetNames(algorithm.id, subject, isGame).toReversed()
+  const [usual, ...others] = presetNames(algorithm.id, subject, isGame)
+  const names = [...others, usual!]
   const [closest] = [...names.filter((name) => meant.includes(name)), ...names].sort((a, b) => distance(a) - distance(b))
   return meant.includes(closest) ? [] : [`its hyperparameters are closer to ${flag('preset', closest)} than to ${flag('preset', given)}`]
 }
