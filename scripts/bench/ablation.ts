@@ -2,8 +2,6 @@
  * The worth of each rule of the defaults and of gossip. Each side leaves one rule out, on the tasks that the rule can affect
  * (small/ablations.ts). A task such as `Dials/eight` runs as that side of worth.ts does, and one such as `Lamps/sac` with that algorithm.
  */
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import type { Run, Study } from './runner/study.ts'
 import { ABLATIONS } from './small/ablations.ts'
 import { measureIn } from './small/measure.ts'
@@ -11,6 +9,7 @@ import { patchedSources } from './small/patched.ts'
 import { worthTable } from './small/tables.ts'
 import { studyTasks, TASKS } from './small/tasks.ts'
 import type { WorthRun } from './worth/measure.ts'
+import { study as worth } from './worth.ts'
 
 interface AblatedRun extends Run<'flags' | 'steps'> {
   readonly task: string
@@ -41,13 +40,13 @@ export const study: Study<AblatedRun> = {
   figure: { name: 'score', better: 'higher' },
   isLight: true,
   isUntimed: true,
-  async measure({ ablation = '', task, swarm, seed, steps, flags }) {
-    const { patch, set } = ABLATIONS[ablation] ?? {}
-    const root = patchedSources(patch)
-    if (swarm === undefined) return measureIn(root, TASKS[task]!, seed, steps, { ...set, ...flags })
-    const { study: worth }: { study: Study<WorthRun> } = await import(pathToFileURL(join(root, 'scripts/bench/worth.ts')).href)
+  measure({ ablation, task, swarm, seed, steps, flags }) {
+    if (swarm === undefined) {
+      const { patch, set } = ABLATIONS[ablation ?? ''] ?? {}
+      return measureIn(patchedSources(patch), TASKS[task]!, seed, steps, { ...set, ...flags })
+    }
     const side = worth.sides![swarm]!
-    return worth.measure({ ...worth.setup, ...side, env: task, seed, steps, flags: { ...side.flags, ...flags } } as WorthRun)
+    return worth.measure({ ...worth.setup, ...side, ablation, env: task, seed, steps, flags: { ...side.flags, ...flags } } as WorthRun)
   },
   overall: (rows) => ({ text: worthTable(rows) }),
 }

@@ -12,6 +12,7 @@
  * `--vary conditions=plain`, every run takes a virtual minute on a LAN, with a budget. The robot needs a python3 with MuJoCo.
  *
  *   8S        one peer with 8 S steps, and likewise for other multiples
+ *   no-entropy    one peer with 8 S steps and without that rule, and likewise for the other rules of small/ablations.ts
  *   eight     eight peers that gossip
  *   group     eight trusted peers on a LAN, which average every gradient; `grouped` is the share of the run in which all eight did
  *   two-8S    two peers that make 8 S together, and likewise `three-8S`, `thirty-two-8S`, `two-32S` and `eight-32S`
@@ -32,11 +33,14 @@
  */
 
 import { readFileSync } from 'node:fs'
-import { basename } from 'node:path'
+import { basename, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { chosen } from '../usage.ts'
 import { inCheckout } from './measures/command.ts'
 import { mean, median } from './runner/statistics.ts'
-import type { Row, Study } from './runner/study.ts'
+import type { Result, Row, Study } from './runner/study.ts'
+import { ABLATIONS } from './small/ablations.ts'
+import { patchedSources } from './small/patched.ts'
 import { SMALL } from './small/tasks.ts'
 import { conditionsOf, PLAIN } from './worth/conditions.ts'
 import { EIGHT, GUEST_SIDES, guestTables } from './worth/guests.ts'
@@ -99,6 +103,7 @@ export const study: Study<WorthRun> = {
   groups: { small: Object.keys(SMALL), public: [...SEARCHED, ...HELD_OUT], searched: SEARCHED },
   sides: {
     ...Object.fromEntries(TIMES.map((times) => [`${times}S`, { peers: 1, times }])),
+    ...Object.fromEntries(Object.keys(ABLATIONS).map((ablation) => [ablation, { peers: 1, times: 8, ablation }])),
     two: { peers: 2, times: 2 },
     ...GUEST_SIDES,
     group: { ...EIGHT, isOnLan: true, flags: { cooperation: 'auto' } },
@@ -122,9 +127,12 @@ export const study: Study<WorthRun> = {
   figure: { name: 'greedy', better: 'higher' },
   isLight: true,
   isUntimed: true,
-  measure({ flags: { conditions = 'drawn', ...flags }, ...run }) {
+  async measure({ ablation, ...whole }) {
+    if (ablation !== undefined) return measureWithout(ablation, whole)
+    const { conditions = 'drawn', ...flags } = whole.flags
+    const run = { ...whole, flags }
     const isPlain = chosen('vary', 'kind of conditions', conditions, ['drawn', 'plain']) === 'plain'
-    return measureWorth({ ...run, flags }, isPlain ? PLAIN : conditionsOf(basename(run.env), run.seed))
+    return measureWorth(run, isPlain ? PLAIN : conditionsOf(basename(run.env), run.seed))
   },
   overall(rows) {
     const swarms = Map.groupBy(
@@ -143,6 +151,13 @@ export const study: Study<WorthRun> = {
     })
     return { text: [...worths, ...tables, ...guestTables(scored)].join('\n\n') }
   },
+}
+
+/** Makes `run` without one rule of the defaults, in a patched copy of the sources if no setting leaves that rule out. */
+async function measureWithout(ablation: string, run: WorthRun): Promise<Result> {
+  const { patch, set = {} } = ABLATIONS[ablation]!
+  const patched: { study: Study<WorthRun> } = await import(pathToFileURL(join(patchedSources(patch), 'scripts/bench/worth.ts')).href)
+  return patched.study.measure({ ...run, flags: { ...assigned(set), ...run.flags } })
 }
 
 function assigned(values: object): Record<string, string> {
