@@ -129,6 +129,8 @@ async function simulated(flags: object) {
   const settings = resolveSimulation({ ...RUN, set, cooperation: 'gossip', mode: 'free', 'update-time': '1s', ...flags })
   const muted: number[] = []
   const means: number[] = []
+  /** After each round, the number of the last peer's messages that each peer has taken. */
+  const ofLast: number[][] = []
   let nodes: readonly SimulatedNode[] = []
   let last = { rollouts: 0, leftOut: [] as number[][], mixes: 0, published: 0 }
   const { summary } = await runSimulation(settings, {
@@ -139,12 +141,13 @@ async function simulated(flags: object) {
     onRound: () => {
       const authors = nodes.map(({ peer }) => nodes.map(({ id }) => peer?.authors.get(id)))
       const leftOut = authors.map((all) => all.map((one) => (one?.refusals.get('left_out') ?? 0) / (one?.change?.sequence ?? 1)))
+      ofLast.push(authors.map((all) => all.at(-1)?.mixes ?? 0))
       const rollouts = nodes.reduce((sum, { core }) => sum + core!.rolloutFraction!, 0)
       last = { rollouts, leftOut, mixes: authors[0]![1]?.mixes ?? 0, published: nodes[1]?.peer?.counters().published ?? 0 }
     },
     between: { updates: () => 8, look: ([first]) => void means.push(first!.learner!.progress().returnMean!) },
   })
-  return { summary, muted, means, ...last }
+  return { summary, muted, means, ofLast, ...last }
 }
 
 test('eight peers learn more than one, and when seven vanish at once, the return of the last does not collapse', async () => {
@@ -161,8 +164,11 @@ test('eight peers learn more than one, and when seven vanish at once, the return
 
 for (const kind of ['sign-flip', 'sybil', 'stale-replay'])
   test(`every honest peer leaves out most changes of an attacker (${kind}), and none of the other peers`, async () => {
-    const { leftOut, muted } = await simulated({ nodes: 5, rounds: 2, hostile: `1:${kind}` })
+    const { leftOut, ofLast, published, muted } = await simulated({ nodes: 5, rounds: 2, hostile: `1:${kind}` })
     const honest = leftOut.slice(0, 4)
+    // One peer may need a third of this short run to gather its evidence. So each must leave out 70 % only in the second half.
+    const late = ofLast.at(-1)!.map((taken, i) => taken - ofLast.at(-2)![i]!)
+    assert.ok(Math.max(...late) < 0.3 * (published / 2), `${late} of ${published} / 2`)
     for (const shares of honest) assert.ok(shares[4]! > 0.5 && Math.max(...shares.slice(0, 4)) === 0, String(shares))
     assert.ok(honest.reduce((sum, shares) => sum + shares[4]!, 0) / 4 > 0.7, String(honest))
     assert.deepEqual(muted, [])

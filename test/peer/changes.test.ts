@@ -323,6 +323,30 @@ function pushedReceiver() {
   }
 }
 
+test("however hard a guest pushes against the run's progress, it undoes only a little of it", () => {
+  const undone = (strength: number) => {
+    const { inbox, take } = receiver()
+    const random = seededRandom(5)
+    const noisy = (mean: number) => filled(0).map(() => 0.02 * (mean + 2 * random.uniform() - 1))
+    const height = () => inbox.replica.reduce((sum, value) => sum + value) / SIZE / 0.02
+    const honest = [...'bcdefgh']
+    let lost = 0
+    // The honest senders first all move up, and then send only noise, so that the guest opposes none of their recent steps.
+    for (let round = -200; round < 100; round++) {
+      const rise = round < -150 ? 0.3 : 0
+      inbox.guard.next(noisy(rise), ['a', ...honest])
+      for (const id of honest) take(id, changeOf(noisy(rise)))
+      const before = height()
+      take('a', changeOf(noisy(round < 0 ? rise : -strength)))
+      if (round >= 0) lost += before - height()
+    }
+    return lost
+  }
+  // In all, the guest tries to undo 100 times its strength, and the progress is 135.
+  const losses = [0.01, 0.02, 0.04, 0.08, 0.16, 0.32].map(undone)
+  assert.ok(Math.max(...losses) < 1, String(losses))
+})
+
 test('a guest that is briefly left out beside two others is admitted again when those leave', () => {
   const rounds = pushedReceiver()
   rounds(100, { a: 0.2, b: 0.2, c: 0.2 })

@@ -1,5 +1,5 @@
 /**
- * An attack that pulls the swarm back towards the initial weights, as hard as it can without being excluded from the average. Receivers
+ * An attack that pulls the swarm back towards the initial weights, as hard as one of the guard's limits allows. Receivers
  * exclude a peer whose deltas keep pointing in one direction (its "drift"). The attacker tracks that measure itself, and sends its honest
  * delta whenever it nears the limit. The slices of parameters in its messages are always false.
  */
@@ -14,14 +14,16 @@ import { staleReplay } from './stale-replay.ts'
  */
 const MARGIN = 0.85
 
-export function creep(): Attack {
+/** With `period`, the attacker instead pushes in one of every `period` messages, whatever its drift. */
+export function creep(period?: number): Attack {
+  let messages = 0
   const honest = new Drift()
   const shown = new Drift()
   return {
     lie: staleReplay().lie!,
     disguise(pull, own) {
       honest.add(own)
-      const hasRoom = shown.ratio < MARGIN * LEFT_OUT.driftTimes * Math.max(1, honest.ratio)
+      const hasRoom = period ? ++messages % period === 0 : shown.ratio < MARGIN * LEFT_OUT.driftTimes * Math.max(1, honest.ratio)
       const change = hasRoom ? own.map((value, i) => Math.abs(value) * Math.sign(pull[i]!)) : own
       shown.add(change)
       return change

@@ -32,6 +32,7 @@ const KINDS: Readonly<Record<string, () => Attack>> = {
   'weight-inflation': weightInflation,
   sybil,
   creep,
+  ...Object.fromEntries([3, 5, 10, 20].map((period) => [`creep-${period}`, () => creep(period)])),
   statistics,
 }
 

@@ -39,7 +39,7 @@ export class ExclusionWarnings {
   published(guard: Guard, hasChange: boolean): void {
     const source = this.#source
     if (!hasChange || !source?.isGuest || this.#hasWarnedOfOwn) return
-    const evidence = source.rewards.differs ? 'rewards' : guard.evidenceAgainst(guard.own)
+    const evidence = source.rewards.differs ? 'rewards' : guard.judge(guard.own).evidence
     this.#suspect = evidence === null ? 0 : this.#suspect + 1
     if (evidence === null || this.#suspect < LEFT_OUT.warned) return
     this.#hasWarnedOfOwn = true

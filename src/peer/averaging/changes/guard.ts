@@ -1,8 +1,8 @@
 /**
  * Protects this peer's parameters (its replica) from faulty or malicious senders of parameter deltas ("changes"). Every change is clipped
  * relative to the median sender's, and this peer counts as one of the senders. An untrusted peer (a "guest") is also bounded in how often
- * it can move the replica. It is excluded only on evidence: the other senders show that it keeps pushing one way or opposing them, or its
- * rewards differ (rewards.ts). Each message is judged again, so an exclusion ends with its evidence.
+ * it can move the replica. Its changes shrink, down to its exclusion, the more it keeps pushing one way or opposing the other senders. It is
+ * also excluded while its rewards differ (rewards.ts). Each message is judged again, so an exclusion ends with its evidence.
  *
  * A change is quantised in blocks, each with one scale. A block's first byte holds that scale, which `codeOf` encodes and `scaleOf`
  * decodes. Its message also carries a "piece", a contiguous range of the sender's parameters. A "step" is everything that one message would
@@ -38,9 +38,9 @@ export class Drift {
     return (this.#sum && other.#sum && arrayMaths().dot(this.#sum, other.#sum) / (this.#length * other.#length)) || 0
   }
 
-  /** Decays the sum `rounds` times, but at least once, and then adds `vector`. */
+  /** Decays the sum `rounds` times, and then adds `vector`. */
   add(vector: Float32Array, rounds = 1): void {
-    const [maths, fading] = [arrayMaths(), rounds > 1 ? pow(LEFT_OUT.fading, rounds) : LEFT_OUT.fading]
+    const [maths, fading] = [arrayMaths(), pow(LEFT_OUT.fading, rounds)]
     this.#sum ??= new Float32Array(vector.length)
     maths.scale(this.#sum, fading)
     maths.axpy(this.#sum, 1, vector)
@@ -77,13 +77,16 @@ export class Sender {
   readonly rewards = new RewardEvidence()
   /** How many messages the sender may add in full now, and the time at which that was counted. */
   credit = { messages: BURST_MESSAGES, atMs: 0 }
+  /** The share of the sender's latest change that its direction allowed. */
+  share = 1
   /** Null unless the sender's latest change was excluded. */
   evidence: Evidence | null = null
   /** The number of consecutive messages, up to the latest, that were excluded. */
   leftOut = 0
   /**
    * How much the sender works against the others, from 0 to 1: minus the mean cosine similarity of its `drift` with this peer's own and
-   * with that of all accepted steps. Both are used because an honest sender often opposes this peer alone.
+   * with that of all accepted steps, because an honest sender often opposes this peer alone. It is at least minus the cosine similarity
+   * with the run's whole progress.
    */
   opposition = 0
 
@@ -95,7 +98,7 @@ export class Sender {
 
   record(sample: Float32Array): void {
     this.messages++
-    this.drift.add(sample, this.silentRounds / LEFT_OUT.roundsApart)
+    this.drift.add(sample, Math.max(1, this.silentRounds / LEFT_OUT.roundsApart))
     this.silentRounds = 0
     this.length += (this.length === 0 ? 1 : SIZE_WEIGHT) * (Math.sqrt(arrayMaths().sumOfSquares(sample)) - this.length)
   }
@@ -105,6 +108,8 @@ export class Guard {
   readonly own = new Sender()
   /** The decaying sum of the steps accepted from all other senders. */
   readonly #swarm = new Drift()
+  /** The sum of all steps that this peer has made or accepted. Honest senders undo recent steps, but hardly this progress. */
+  readonly #progress = new Drift()
   /** The sum of the steps accepted in this round, at the sampled parameters. */
   readonly #taken = new Float32Array(SAMPLED_VALUES)
   readonly #blocks: Blocks
@@ -142,7 +147,10 @@ export class Guard {
 
   /** Ends a round in which this peer sent `change` [n], if it sent one. `present` are the peers that it averages with. */
   next(change: Float32Array | null, present: readonly PeerId[]): void {
-    if (change !== null) this.own.record(this.#sample(change))
+    const sample = change && this.#sample(change)
+    if (sample) this.own.record(sample)
+    if (sample) this.#progress.add(sample, 0)
+    this.#progress.add(this.#taken, 0)
     this.#swarm.add(this.#taken)
     this.#taken.fill(0)
     this.#compared = new Set(present.flatMap((id) => this.#senders.get(id) ?? []).slice(0, CROWD))
@@ -213,33 +221,30 @@ export class Guard {
     // A trusted sender is never judged, so its record matters only if the medians include it.
     if (hasChange && (sender.isGuest || this.#compared.has(sender))) {
       sender.record(sample)
-      sender.opposition = Math.max(0, -(sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2)
-      sender.evidence = sender.isJudged ? this.evidenceAgainst(sender) : null
+      const recent = (sender.drift.cosine(this.own.drift) + sender.drift.cosine(this.#swarm)) / 2
+      sender.opposition = Math.max(0, -recent, -sender.drift.cosine(this.#progress))
+      Object.assign(sender, sender.isJudged ? this.judge(sender) : { share: 1, evidence: null })
       sender.leftOut = sender.evidence === null ? 0 : sender.leftOut + 1
     }
     if (sender.isJudged && sender.evidence !== null) return false
-    const factor = sender.isJudged ? Math.min(1, sender.credit.messages) * this.#shortening(sender) : 1
+    const factor = sender.isJudged ? sender.share * Math.min(1, sender.credit.messages) * this.#shortening(sender) : 1
     if (factor < 1) arrayMaths().scale(step, factor)
     arrayMaths().axpy(this.#taken, factor, sample)
     return true
   }
 
-  /** A guest that pushes or opposes is compared with the median sender, which takes at least two other senders. */
-  evidenceAgainst(sender: Sender): Evidence | null {
-    if (sender.rewards.differs) return 'rewards'
-    if (this.#compared.size < 2) return null
-    // The median of few senders is uncertain.
-    const times = Math.max(LEFT_OUT.driftTimes, 1 + 2 / this.#compared.size)
-    if (
-      sender.drift.ratio >
-      times *
-        Math.max(
-          1,
-          this.#medianWithOwn(({ drift }) => drift.ratio),
-        )
-    )
-      return 'pushes'
-    return sender.opposition > LEFT_OUT.opposition + this.#median(({ opposition }) => opposition) ? 'opposes' : null
+  /** A guest's share falls to 0 as it pushes or opposes more than the median sender. That median takes at least two other senders. */
+  judge(sender: Sender): Pick<Sender, 'share' | 'evidence'> {
+    if (sender.rewards.differs) return { share: 0, evidence: 'rewards' }
+    if (this.#compared.size < 2) return { share: 1, evidence: null }
+    // The median of few senders is uncertain, so the share then falls later and more steeply. `pushes` and `opposes` are 1 at their limits.
+    const doubt = 2 / this.#compared.size
+    const ratios = [this.own, ...this.#compared].map(({ drift }) => drift.ratio).sort((a, b) => a - b)
+    const pushes = (sender.drift.ratio / Math.max(1, ratios[ratios.length >> 1]!) - 1) / Math.max(LEFT_OUT.driftTimes - 1, doubt)
+    const opposes = (sender.opposition - this.#median(({ opposition }) => opposition)) / LEFT_OUT.opposition
+    const room = Math.min((1 - pushes) / LEFT_OUT.pushSpan, 1 - opposes)
+    if (room > 0) return { share: Math.min(1, room / (1 - doubt)), evidence: null }
+    return { share: 0, evidence: pushes >= 1 ? 'pushes' : 'opposes' }
   }
 
   /**
@@ -259,11 +264,6 @@ export class Guard {
 
   #blockLimit({ isGuest }: Sender, block: number): number {
     return SIZE_TIMES[isGuest ? 'guest' : 'trusted'] * this.#usual[block]!
-  }
-
-  /** The upper median of a statistic over the compared senders and this peer. */
-  #medianWithOwn(of: (sender: Sender) => number): number {
-    return [this.own, ...this.#compared].map(of).sort((a, b) => a - b)[(this.#compared.size + 1) >> 1]!
   }
 
   /** The lower median of a statistic over the compared senders, without this peer. It is 0 if there are none. */

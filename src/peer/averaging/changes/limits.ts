@@ -83,12 +83,14 @@ export const FAR_CRITIC = 1
 export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
 
 /**
- * When a guest's changes are excluded (guard.ts). A sender's "drift" measures how consistently its steps point in one direction: about 1
- * for noise, and 8 for a constant direction.
+ * When a guest's changes shrink, and when they are excluded (guard.ts). A sender's "drift" measures how consistently its steps point in
+ * one direction: about 1 for noise, and 8 for a constant direction.
  * - `driftTimes`: a guest is excluded while its drift exceeds at least this multiple of the median sender's. Honest peers often reach 1.5.
+ * - `pushSpan`: a guest's changes shrink over at most this last part of the way from the median drift to that limit. With opposition, they
+ *   shrink over up to the whole way, so that a guest gains nothing by staying just below a limit.
  * - `opposition`: a guest is excluded while its opposition exceeds the median sender's by this much. Opposition is minus the cosine
- *   similarity of a sender's recent steps with this peer's and the swarm's: 0 if they agree or are unrelated, 1 if they are opposite.
- *   Honest peers correct each other, and often reach 0.2.
+ *   similarity of a sender's recent steps with this peer's and the swarm's, or with the sum of all steps so far: 0 if they agree or are
+ *   unrelated, 1 if they are opposite. Honest peers correct each other, and often reach 0.2.
  * - `fading`: the decay per message of the sum of steps from which the drift is computed.
  * - `roundsApart`: a slow sender's sum decays as if one message arrived per this many rounds.
  * - `countFading`: the decay of the message counts per round.
@@ -96,7 +98,7 @@ export const SIZE_TIMES = { guest: 2, trusted: 8, lasting: 1.3, far: 64 }
  * - `warned`: after this many consecutive excluded messages, a warning names the guest.
  */
 export const LEFT_OUT = {
-  ...{ driftTimes: 1.6, opposition: 0.3, fading: 0.97, countFading: 0.9 },
+  ...{ driftTimes: 1.6, pushSpan: 0.5, opposition: 0.3, fading: 0.97, countFading: 0.9 },
   ...{ roundsApart: 2, lasting: 5, warned: 20 },
 }
 
