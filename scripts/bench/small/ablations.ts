@@ -69,7 +69,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-last-layer': { tasks: ['Pendulum/eight'], patch: [`${CHANGES}/blocks.ts`, 'usesPopArt && isCriticOutput(slice)', 'false'] },
   'no-exclusion': {
     tasks: ['Dials/sign-flip'],
-    patch: [`${CHANGES}/guard.ts`, 'sender.isJudged ? this.evidenceAgainst(sender) : null', 'null'],
+    patch: [`${CHANGES}/guard.ts`, 'sender.isJudged ? this.judge(sender)', 'false ? this.judge(sender)'],
   },
   'no-forwarding': { tasks: ['Dials/star'], patch: [`${CHANGES}/forwarding.ts`, 'network.forwardAtOnce === undefined', 'true'] },
 }
