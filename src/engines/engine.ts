@@ -118,10 +118,12 @@ export interface EngineNetwork extends Passes {
   /** Null if the spec has no critics. */
   readonly critics: Critics | null
   /**
-   * One factor per slice, which the caller may set and by which `step` multiplies that slice's learning rate. Absent if the engine supports
-   * only one rate.
+   * One factor per slice, which the caller may set and by which `step` multiplies that slice's learning rate. An engine whose `step` has
+   * only one rate has `scaleChange` instead.
    */
   readonly rateFactors?: Float64Array
+  /** parameters = before + factor * (parameters - before), for the indices [from, to) of the arenas' data. */
+  scaleChange?(parameters: Arena, before: Arena, from: number, to: number, factor: number): void
   /**
    * Makes room for passes of `rows` rows. If the buffers have to grow, earlier views of `inputs` and of the outputs become invalid, and the
    * last forward pass is forgotten. Arenas stay as they are.

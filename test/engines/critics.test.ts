@@ -35,6 +35,10 @@ const critics: Readonly<Record<string, CriticSpec>> = {
     ...{ input: [8], parts: ofVectors, torso: [], vectors },
     heads: heads([{ kind: 'dense', units: 24, activation: 'tanh' }, { kind: 'layerNorm' }]),
   },
+  'with SiLU before their layer norms': {
+    ...{ input: [8], parts: ofVectors, torso: [], vectors },
+    heads: heads([{ kind: 'dense', units: 22, activation: 'silu' }, { kind: 'layerNorm' }]),
+  },
   'that share a layer': { ...{ input: [8], parts: ofVectors, torso: [relu(12)], vectors }, heads: heads([relu(9)]) },
   'without hidden layers': { input: [8], parts: ofVectors, torso: [], heads: heads([]), vectors },
   'of long vectors, with SiLU': {

@@ -11,6 +11,7 @@ import { standardise } from '../../src/learn/maths/returns.ts'
 import { CompositeHead } from '../../src/learn/networks/heads/composite.ts'
 import { forbidChoices } from '../../src/learn/networks/policy-head.ts'
 import type { Random } from '../../src/ports/random.ts'
+import { exp } from '../../src/util/maths.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { assertClose } from './helpers.ts'
 
@@ -95,5 +96,31 @@ test('Gaussian actions have the mean and deviation of their column, however many
     const one = new Float32Array(2)
     gaussianActions(mean.subarray(0, 2), logStd, random, one)
     assert.deepEqual(one, actions.slice(2 * row, 2 * row + 2))
+  }
+})
+
+test('the clipped surrogate has the bits of its formula in double precision, for any number of samples and any ratio', () => {
+  const random = seededRandom(1)
+  const extremes = [0, -0, 90, -120, 709.7, 709.9, 1e4, -709, -730, -745, -745.5, -1e4, Number.NaN]
+  const batches = [...extremes.map((x) => [x]), ...[2, 7, 512].map((n) => Array.from({ length: n }, () => random.uniform() - 0.5))]
+  for (const batch of batches) {
+    const [logProbs, n] = [Float32Array.from(batch), batch.length]
+    const advantages = logProbs.map(() => 2 * random.uniform() - 1)
+    const expected = { loss: 0, approximateKl: 0, clipFraction: 0 }
+    const gradient = logProbs.map((logRatio, i) => {
+      const ratio = exp(logRatio)
+      const [plain, clipped] = [-advantages[i]! * ratio, -advantages[i]! * Math.min(Math.max(ratio, 1 - 0.2), 1 + 0.2)]
+      expected.loss += Math.max(plain, clipped)
+      expected.approximateKl += ratio - 1 - logRatio
+      expected.clipFraction += Number(Math.abs(ratio - 1) > 0.2)
+      return plain >= clipped ? plain / n : 0
+    })
+    const [found, dLogProbs] = [{ ...expected }, new Float32Array(n)]
+    clippedSurrogateLoss(logProbs, new Float32Array(n), advantages, 0.2, dLogProbs, found)
+    assert.deepEqual([...dLogProbs], [...gradient])
+    assert.deepEqual(
+      Object.values(found),
+      Object.values(expected).map((sum) => sum / n),
+    )
   }
 })

@@ -52,7 +52,7 @@ export interface Value {
   readonly run: number
   readonly paddedRun: number
   readonly activation: Activation
-  /** The address of SiLU's input, in the same layout. It is 0 for other activations. */
+  /** The address of SiLU's input, which the forward pass replaces by its slope, in the same layout. It is 0 for other activations. */
   readonly before: number
   /** The address of the gradient for one chunk, in the same layout. It is 0 for the observations, which need no gradient. */
   readonly gradient: number

@@ -146,6 +146,10 @@ export class KernelNetwork implements WasmNetwork {
     this.#kernels.follow(this.address(target), this.address(parameters), this.#packing.size, this.#coefficients.byteOffset)
   }
 
+  scaleChange(parameters: Arena, before: Arena, from: number, to: number, factor: number): void {
+    this.#kernels.scaleChange(this.address(parameters) + from * 4, this.address(before) + from * 4, to - from, factor)
+  }
+
   createOptimiser(spec: OptimiserSpec): OptimiserState {
     return { spec, moments: momentKinds(spec).map(() => this.allocate()), count: 0 }
   }

@@ -314,17 +314,22 @@ export class Planner {
       ...{ weights: this.#packing.flat([layer.gain]) * 4, bias: this.#packing.flat([layer.bias]) * 4 },
       ...{ groups, width, columns: output.paddedRun },
     }
-    this.#forward.push({ kind: 'norm', ...shared, target: output.address, targetStride: output.stride * 4 })
+    // A SiLU that directly precedes the norm is computed in the same pass over the rows, and so is its slope.
+    const last = this.#forward.at(-1)
+    const slopes = groups === 1 && last?.kind === 'activate' && last.target === input.address ? input.before : 0
+    if (slopes !== 0) this.#forward.pop()
+    this.#forward.push({ kind: 'norm', ...shared, slopes, target: output.address, targetStride: output.stride * 4 })
     this.#reverse.push(() => {
       const inner = input.gradient === 0 ? {} : this.#inputGradientFields(input)
-      const steps: Step[] = [{ kind: 'normGradient', ...shared, target: output.gradient, targetStride: output.stride * 4, ...inner }]
-      if (input.gradient !== 0) steps.push(...this.#activationGradient(input, false))
+      const d = { target: output.gradient, targetStride: output.stride * 4 }
+      const steps: Step[] = [{ kind: 'normGradient', ...shared, ...d, ...inner, slopes }]
+      if (input.gradient !== 0) steps.push(...this.#activationGradient(input, slopes !== 0))
       return steps
     })
     return output
   }
 
-  /** The destination and epilogue of a product. SiLU needs its input in the backward pass, so its product goes to a separate matrix. */
+  /** The destination and epilogue of a product. SiLU keeps its slope for the backward pass, so its product goes to a separate matrix. */
   #target({ address, before, stride, activation }: Value) {
     return {
       ...{ target: before === 0 ? address : before, targetStride: stride * 4 },

@@ -70,6 +70,7 @@ const STEP_FIELDS = [
   'room',
   'picked',
   'listed',
+  'slopes',
 ] as const
 
 export const STEP_WORDS = STEP_FIELDS.length

@@ -105,5 +105,10 @@ function onPickedRows(steps: readonly Step[], picked: number): Step[] {
     kept.add(source)
     return [{ kind: 'keepRows', source, sourceStride, offsets: picked }]
   }
-  return steps.flatMap((step) => [...keep(step.source, step.sourceStride), ...keep(step.saved, step.savedStride), { ...step, picked }])
+  return steps.flatMap((step) => [
+    ...keep(step.source, step.sourceStride),
+    ...keep(step.slopes, step.sourceStride),
+    ...keep(step.saved, step.savedStride),
+    { ...step, picked },
+  ])
 }

@@ -4,7 +4,6 @@
  * network's outputs. A wrong length throws the GrapevineError `shape`.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
-import { exp } from '../../util/maths.ts'
 import { requireLength } from '../../util/shapes.ts'
 
 /**
@@ -54,24 +53,13 @@ export function clippedSurrogateLoss(
   requireLength('oldLogProbs', oldLogProbs, n)
   requireLength('advantages', advantages, n)
   requireLength('dLogProbs', dLogProbs, n)
-  // Computed in double precision, as in earlier releases, so that their deterministic runs resume with identical results.
-  let loss = 0
-  let kl = 0
-  let outside = 0
-  for (let i = 0; i < n; i++) {
-    const logRatio = logProbs[i]! - oldLogProbs[i]!
-    const ratio = exp(logRatio)
-    const advantage = advantages[i]!
-    const plain = -advantage * ratio
-    const clipped = -advantage * Math.min(Math.max(ratio, 1 - epsilon), 1 + epsilon)
-    loss += Math.max(plain, clipped)
-    dLogProbs[i] = plain >= clipped ? plain / n : 0
-    kl += ratio - 1 - logRatio
-    if (Math.abs(ratio - 1) > epsilon) outside++
-  }
-  statistics.loss = loss / n
-  statistics.approximateKl = kl / n
-  statistics.clipFraction = outside / n
+  const space = workspace()
+  const [at, sums] = [space.put(logProbs), space.room(6)]
+  space.kernels.surrogate(at, space.put(oldLogProbs), space.put(advantages), epsilon, n, sums)
+  space.take(at, dLogProbs)
+  statistics.loss = space.double(sums) / n
+  statistics.approximateKl = space.double(sums + 8) / n
+  statistics.clipFraction = space.double(sums + 16) / n
 }
 
 /**

@@ -73,6 +73,13 @@ describe('the native kernels', { skip: withoutNative }, () => {
     fc.assert(agrees, { seed: 1, numRuns: 30 })
   })
 
+  test('so does SiLU with a layer norm, over several chunks of rows', () => {
+    const agrees = fc.property(fc.constantFrom(16, 40, 64, 256), between(1, 700), (width, rows) =>
+      assertAgrees(networkOf([3], [dense(width, 'silu'), NORM, dense(64, 'silu'), NORM]), rows),
+    )
+    fc.assert(agrees, { seed: 1, numRuns: 12 })
+  })
+
   test('so does a last layer of few outputs, with any number of rows', () => {
     for (const size of [1, 2, 4, 5])
       for (const rows of [61, 128, 203])

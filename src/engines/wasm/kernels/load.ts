@@ -31,6 +31,7 @@ export interface KernelExports {
   axpy(y: number, x: number, count: number, k: number): void
   /** `count` is a multiple of 8. */
   follow(y: number, x: number, count: number, k: number): void
+  scaleChange(y: number, x: number, count: number, factor: number): void
   dot(x: number, y: number, count: number): number
   /** For the three optimisers, `count` is a multiple of 8, and the coefficients are in the order given in assembly/optimisers.ts. */
   sgd(parameters: number, gradient: number, velocity: number, count: number, coefficients: number): void

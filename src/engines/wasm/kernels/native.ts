@@ -5,18 +5,18 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { ownFile } from '../../../util/own-files.ts'
+import { Heap } from './memory.ts'
 import { isFrom, sourcesDigest } from './sources.ts'
 
 export type NativeBuild = 'avx2' | 'avx512'
 
-type Addon = Partial<Record<NativeBuild, (memory: Uint8Array, call: Uint32Array) => void>>
+/** Each export takes a block of the kernels' memory, and returns a function that runs the call which is then in that block. */
+type Addon = Partial<Record<NativeBuild, (block: Uint32Array) => () => void>>
 
 export const ADDON_FILE: string = fileURLToPath(ownFile(`engines/wasm/kernels/kernels-${process.platform}-${process.arch}.node`))
 
-/** The layout of a call's arguments: the kernel's number and ten fields, followed by the axes of a matrix product. */
-const CALL_WORDS = 11
-const AXES = 6
-const AXIS_WORDS = 4
+/** The size of a call's block: its own address, the kernel's number, twelve fields, and the six axes of a matrix product with four each. */
+const CALL_BYTES = 4 * (2 + 12 + 6 * 4)
 
 /** Why no native build can run here. */
 export type NativeObstacle = 'platform' | 'not in package' | 'not compiled' | 'forbidden' | 'unloadable' | 'cpu'
@@ -52,25 +52,14 @@ function open(): NonNullable<typeof opened> {
   return { addon: module.exports, obstacle: 'avx2' in module.exports ? null : 'cpu' }
 }
 
-/** The imports that assembly/native.ts declares, for one kernel instance. */
+/** The imports that assembly/native.ts declares, for one kernel instance. Each instance writes its calls into a block of its own. */
 export function nativeImports(build: NativeBuild, memory: WebAssembly.Memory): WebAssembly.ModuleImports {
   opened ??= open()
-  const run = opened.addon[build]
-  if (run === undefined) return {}
-  // A shared memory never moves when it grows, so a view of its first byte gives the addon a permanent base address.
-  const start = new Uint8Array(memory.buffer, 0, 1)
-  const words = new Uint32Array(CALL_WORDS + AXES * AXIS_WORDS)
-  return {
-    setAxis(axis: number, step: number, period: number, jump: number, table: number): void {
-      const at = CALL_WORDS + axis * AXIS_WORDS
-      words[at] = step
-      words[at + 1] = period
-      words[at + 2] = jump
-      words[at + 3] = table
-    },
-    call(...given: number[]): void {
-      for (let i = 0; i < CALL_WORDS; i++) words[i] = given[i]!
-      run(start, words)
-    },
-  }
+  const bind = opened.addon[build]
+  if (bind === undefined) return {}
+  const address = new Heap(memory).allocate(CALL_BYTES)
+  // A shared memory never moves when it grows, so the addon can keep the block's place.
+  const block = new Uint32Array(memory.buffer, address, CALL_BYTES / 4)
+  block[0] = address
+  return { BLOCK: address, run: bind(block) }
 }

@@ -30,6 +30,7 @@ interface MathsKernels {
   gaussianActions(mean: number, logStd: number, actions: number, rows: number, width: number): void
   gaussianLogProbs(mean: number, logStd: number, actions: number, logProbs: number, rows: number, width: number): void
   gaussianGradient(mean: number, logStd: number, actions: number, dLogProbs: number, dEntropy: number, rows: number, width: number): void
+  surrogate(logProbs: number, oldLogProbs: number, advantages: number, epsilon: number, count: number, sums: number): void
   valueLoss(values: number, oldValues: number, returns: number, epsilon: number, scale: number, count: number): number
   squashedSample(
     mean: number,
@@ -62,6 +63,7 @@ export class Workspace {
   /** A view of the whole memory. */
   #floats: Float32Array = new Float32Array(0)
   #words: Int32Array = new Int32Array(0)
+  #doubles: Float64Array = new Float64Array(0)
   /** Index of the first float that is not in use. */
   #end = 0
 
@@ -119,11 +121,17 @@ export class Workspace {
     else for (let i = 0; i < into.length; i++) into[i] = floats[at + i]!
   }
 
+  /** The double at `address`. */
+  double(address: number): number {
+    return this.#doubles[address >>> 3]!
+  }
+
   #grow(floats: number): void {
     this.#heap.reach(floats * 4)
     const { buffer } = this.#heap.memory
     this.#floats = new Float32Array(buffer)
     this.#words = new Int32Array(buffer)
+    this.#doubles = new Float64Array(buffer)
   }
 }
 

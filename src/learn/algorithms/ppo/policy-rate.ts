@@ -29,6 +29,7 @@ const FLAT_COPY = 4
 const FULL_RATE_ROWS = 2
 
 export class PolicyRate {
+  readonly #network: EngineNetwork
   readonly #parameters: Arena
   readonly #before: Arena
   readonly #logStdRate: number
@@ -36,7 +37,6 @@ export class PolicyRate {
   readonly #flatCopyRate: number
   /** The owner (VALUE, POLICY or LOG_STD) of each parameter slice. */
   readonly #owners: readonly number[]
-  readonly #rateFactors: Float64Array | undefined
   /** The ranges of the arena whose updates are scaled. */
   readonly #ranges: { readonly owner: number; readonly from: number; to: number }[] = []
 
@@ -45,10 +45,10 @@ export class PolicyRate {
     this.#logStdRate = logStdRate
     const owners = new Float32Array(network.parameterCount)
     this.#owners = network.slices.map(({ name }) => (name === 'logStd' ? LOG_STD : name.startsWith('value/') ? VALUE : POLICY))
-    this.#rateFactors = network.rateFactors
     for (const [i, { offset, length }] of network.slices.entries()) owners.fill(this.#owners[i]!, offset, offset + length)
     for (const { offset, length } of flatCopySlices(network.spec)) owners.fill(FLAT_COPY, offset, offset + length)
     this.#besideRowsRate = Math.min(1, FULL_RATE_ROWS / markBesideRows(network, owners))
+    this.#network = network
     this.#parameters = parameters
     this.#before = network.allocate()
     network.write(this.#before, owners)
@@ -72,17 +72,16 @@ export class PolicyRate {
       if (owner === FLAT_COPY) return usual * this.#flatCopyRate
       return owner === BESIDE_ROWS ? usual * this.#besideRowsRate : usual
     }
-    if (this.#rateFactors !== undefined) {
-      this.#rateFactors.set(this.#owners.map(factorOf))
+    const { rateFactors } = this.#network
+    if (rateFactors !== undefined) {
+      rateFactors.set(this.#owners.map(factorOf))
       const isTaken = step()
-      this.#rateFactors.fill(1)
+      rateFactors.fill(1)
       return isTaken
     }
     this.#before.data.set(this.#parameters.data)
     if (!step()) return false
-    const now = this.#parameters.data
-    const before = this.#before.data
-    for (const { owner, from, to } of this.#ranges) scaleChange(now, before, from, to, factorOf(owner))
+    for (const { owner, from, to } of this.#ranges) this.#network.scaleChange!(this.#parameters, this.#before, from, to, factorOf(owner))
     return true
   }
 }
@@ -102,11 +101,4 @@ function markBesideRows({ spec }: EngineNetwork, owners: Float32Array): number {
     }
   }
   return most
-}
-
-function scaleChange(now: Float32Array, before: Float32Array, from: number, to: number, factor: number): void {
-  for (let i = from; i < to; i++) {
-    const old = before[i]!
-    now[i] = old + factor * (now[i]! - old)
-  }
 }

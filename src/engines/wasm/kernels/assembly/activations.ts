@@ -17,10 +17,10 @@ export const RELU: i32 = 1
 export const TANH: i32 = 2
 export const SILU: i32 = 3
 
-/** y = activation(x) for tanh and SiLU; y may be x. */
+/** y = activation(x). For tanh, y may be x. SiLU replaces x by its slope there, which saves the backward pass a second sigmoid. */
 export function activate(x: usize, y: usize, stride: usize, rows: i32, columns: i32, activation: i32): void {
   if (NATIVE && isNativePass(rows, columns)) {
-    call(activation == TANH ? Kernel.TANH : Kernel.SILU, x, y, stride, rows, columns, 0, 0, 0, 0, 0)
+    call(activation == TANH ? Kernel.TANH : Kernel.SILU, x, y, stride, rows, columns, 0)
     return
   }
   const width = <usize>columns << 2
@@ -28,22 +28,26 @@ export function activate(x: usize, y: usize, stride: usize, rows: i32, columns: 
   y -= BEFORE
   for (let i = 0; i < rows; i++, x += stride, y += stride) {
     if (activation == TANH) for (let c: usize = 0; c < width; c += 32) put(y + c, tanh4(low(x + c)), tanh4(high(x + c)))
-    else for (let c: usize = 0; c < width; c += 32) put(y + c, silu4(low(x + c)), silu4(high(x + c)))
+    else {
+      // V8 widens the sigmoid to 256 bits only if a single store uses it.
+      for (let c: usize = 0; c < width; c += 32) put(y + c, sigmoid4(low(x + c)), sigmoid4(high(x + c)))
+      for (let c: usize = 0; c < width; c += 32) finishSilu(x + c, y + c)
+    }
   }
 }
 
+/** Replaces eight sigmoids at `y` by the SiLUs of `x`, and `x` by the slopes. */
 // @ts-ignore: decorator
 @inline
-function silu4(x: v128): v128 {
-  return f32x4.mul(x, sigmoid4(x))
+function finishSilu(x: usize, y: usize): void {
+  const a = low(x), b = high(x)
+  const s = low(y), t = high(y)
+  put(y, f32x4.mul(a, s), f32x4.mul(b, t))
+  put(x, siluSlope(a, s), siluSlope(b, t))
 }
 
-/** d *= activation'(x); `saved` is the activation's output for ReLU and tanh, its input for SiLU. */
+/** d *= activation'(x); `saved` is the activation's output for ReLU and tanh, and the slope itself for SiLU. */
 export function slope(d: usize, saved: usize, stride: usize, rows: i32, columns: i32, activation: i32): void {
-  if (NATIVE && activation == SILU && isNativePass(rows, columns)) {
-    call(Kernel.SILU_SLOPE, saved, d, stride, rows, columns, 0, 0, 0, 0, 0)
-    return
-  }
   const width = <usize>columns << 2
   d -= BEFORE
   saved -= BEFORE
@@ -53,7 +57,7 @@ export function slope(d: usize, saved: usize, stride: usize, rows: i32, columns:
       const q = saved + c
       if (activation == TANH) put(p, tanhSlope(low(p), low(q)), tanhSlope(high(p), high(q)))
       else if (activation == RELU) put(p, v128.and(low(p), f32x4.gt(low(q), zero())), v128.and(high(p), f32x4.gt(high(q), zero())))
-      else put(p, siluSlope(low(p), low(q)), siluSlope(high(p), high(q)))
+      else put(p, f32x4.mul(low(p), low(q)), f32x4.mul(high(p), high(q)))
     }
   }
 }
@@ -67,8 +71,7 @@ function tanhSlope(d: v128, output: v128): v128 {
 /** (x s)' = s (1 + x (1 - s)) with s = sigmoid(x) */
 // @ts-ignore: decorator
 @inline
-function siluSlope(d: v128, x: v128): v128 {
+function siluSlope(x: v128, s: v128): v128 {
   const one = one4()
-  const s = sigmoid4(x)
-  return f32x4.mul(d, f32x4.mul(s, madd(x, f32x4.sub(one, s), one)))
+  return f32x4.mul(s, madd(x, f32x4.sub(one, s), one))
 }

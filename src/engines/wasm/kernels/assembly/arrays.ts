@@ -26,6 +26,17 @@ export function follow(y: usize, x: usize, count: i32, k: usize): void {
   }
 }
 
+/** y = x + factor (y - x), computed in double precision. */
+export function scaleChange(y: usize, x: usize, count: i32, factor: f64): void {
+  const end = y + (<usize>count << 2)
+  for (; y + 8 <= end; y += 8, x += 8) {
+    const old = f64x2.promote_low_f32x4(v128.load64_zero(x))
+    const change = f64x2.sub(f64x2.promote_low_f32x4(v128.load64_zero(y)), old)
+    v128.store64_lane(y, f32x4.demote_f64x2_zero(f64x2.add(old, f64x2.mul(f64x2.splat(factor), change))), 0)
+  }
+  if (y < end) store<f32>(y, <f32>(<f64>load<f32>(x) + factor * (<f64>load<f32>(y) - <f64>load<f32>(x))))
+}
+
 /**
  * The bytes that are summed in single precision before being added to a double. This keeps a sum's relative error below 1e-6 at any length.
  */

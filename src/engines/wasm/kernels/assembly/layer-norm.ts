@@ -3,11 +3,14 @@
  * population variance. [Ba et al. 2016, arXiv 1607.06450] Groups start `run` floats apart in x and `padded` floats apart in y. Strides are
  * in bytes. `statistics` saves (mean, 1 / standard deviation) per group for the backward pass.
  *
+ * `slopes` is 0, or the input of a SiLU whose output is x, in rows of one group. Both passes then include that SiLU (activations.ts).
+ *
  * Four floats are processed at a time, and the remainder one by one. A scalar version takes 3.3 to 3.8 times as long forward and 3.8 to 4.0
  * backward (widths 64 and 256). With a norm after both layers, it makes an update of 320 rows of MLP 4-64-64 take 1.7 times as long, and
  * one of 256 rows of 17-256-256 1.25 times. "MLP 4-64-64" is a network with 4 inputs and two hidden layers of 64 units, and likewise
  * "17-256-256".
  */
+import { SILU, activate } from './activations'
 import { Kernel, call, isNativePass } from './native'
 import { madd, sum4, zero } from './simd'
 
@@ -25,11 +28,13 @@ export function layerNorm(
   run: i32,
   padded: i32,
   epsilon: f32,
+  slopes: usize,
 ): void {
   if (NATIVE && groups == 1 && xStride == yStride && isNativePass(rows, width)) {
-    call(Kernel.NORM, x, y, xStride, rows, width, gain, bias, statistics, 0, 0)
+    call(Kernel.NORM, x, y, xStride, rows, width, gain, bias, statistics, slopes)
     return
   }
+  if (slopes) activate(slopes, x, xStride, rows, run, SILU)
   const whole = <usize>(width & ~3) << 2
   const end = <usize>width << 2
   const xStep = <usize>run << 2
@@ -91,6 +96,7 @@ export function layerNormGradient(
   padded: i32,
   accumulate: i32,
   add: i32,
+  slopes: usize,
 ): void {
   const end = <usize>width << 2
   const xStep = <usize>run << 2
@@ -101,10 +107,11 @@ export function layerNormGradient(
     memory.fill(dBias, 0, end)
   }
   if (NATIVE && groups == 1 && dx && !add && xStride == dStride && isNativePass(rows, width)) {
-    call(Kernel.NORM_GRADIENT, x, d, xStride, rows, width, gain, dBias, statistics, dx, dGain)
+    call(Kernel.NORM_GRADIENT, x, d, xStride, rows, width, gain, dBias, statistics, slopes, dx, dGain)
     return
   }
   const whole = <usize>(width & ~3) << 2
+  const toSlopes = slopes - x
   for (let i = 0; i < rows; i++, x += xStride, d += dStride, dx += dxStride) {
     for (let g = 0; g < groups; g++, statistics += 8) {
       const a = x + <usize>g * xStep
@@ -147,12 +154,14 @@ export function layerNormGradient(
         const e = f32x4.mul(v128.load(b + c), v128.load(gain + c))
         let v = f32x4.mul(rates, f32x4.sub(f32x4.sub(e, meanE), f32x4.mul(h, meanEh)))
         if (add) v = f32x4.add(v, v128.load(to + c))
+        if (slopes) v = f32x4.mul(v, v128.load(a + toSlopes + c))
         v128.store(to + c, v)
       }
       for (; c < end; c += 4) {
         const h = (load<f32>(a + c) - mean) * rate
         let v = rate * (load<f32>(b + c) * load<f32>(gain + c) - sum - h * product)
         if (add) v += load<f32>(to + c)
+        if (slopes) v *= load<f32>(a + toSlopes + c)
         store<f32>(to + c, v)
       }
     }

@@ -6,18 +6,39 @@
  */
 import { NONE } from './epilogue'
 
-declare function setAxis(axis: i32, step: usize, period: i32, jump: usize, table: usize): void
+/** The address of this instance's block, in which the addon finds a call (../native.ts). Passing arguments through JavaScript takes longer. */
+declare const BLOCK: usize
+declare function run(): void
+
+/** The offset of the axes in the block, in bytes. */
+const AXES: usize = 56
+
+// @ts-ignore: decorator
+@inline
+function setAxis(axis: i32, step: usize, period: i32, jump: usize, table: usize): void {
+  v128.store(BLOCK + AXES + (<usize>axis << 4), i32x4(<i32>step, period, <i32>jump, <i32>table))
+}
+
 /** Runs a native kernel. The arguments after `kernel` are the fields of that kernel's C struct, in order. */
-export declare function call(kernel: Kernel, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize, g: usize, h: usize, i: usize, j: usize): void
+export function call(
+  kernel: Kernel, a: usize, b: usize, c: usize, d: usize, e: usize, f: usize,
+  g: usize = 0, h: usize = 0, i: usize = 0, j: usize = 0, k: usize = 0, l: usize = 0,
+): void {
+  store<i32>(BLOCK, kernel, 4)
+  v128.store(BLOCK, i32x4(<i32>a, <i32>b, <i32>c, <i32>d), 8)
+  v128.store(BLOCK, i32x4(<i32>e, <i32>f, <i32>g, <i32>h), 24)
+  v128.store(BLOCK, i32x4(<i32>i, <i32>j, <i32>k, <i32>l), 40)
+  run()
+}
 
 /** The order must match ../native/kernels.c. */
-export const enum Kernel { PRODUCT, TANH, SILU, SILU_SLOPE, NORM, NORM_GRADIENT }
+export const enum Kernel { PRODUCT, TANH, SILU, NORM, NORM_GRADIENT, COLUMN_SUMS }
 
 const A_ROWS = 0, A_DEPTH = 1, B_DEPTH = 2, B_PANELS = 3, C_ROWS = 4, C_PANELS = 5
 
 /** The fewest rows and multiply-adds at which a native product repays copying W and the call, which takes 0.2 microseconds. */
 const LEAST_ROWS = 8
-const LEAST_WORK: i64 = 24_000
+const LEAST_WORK: i64 = 6_000
 
 // @ts-ignore: decorator
 @inline

@@ -74,7 +74,7 @@ class Step {
   /** The chunk matrix of the gradient at the layer's input, or 0 if that gradient is not needed. */
   inner: usize
   innerStride: usize
-  /** Values saved for the backward pass: an activation's input or output, or a normalisation's statistics. */
+  /** Values saved for the backward pass: an activation's slope or output, or a normalisation's statistics. */
   saved: usize
   savedStride: usize
   /**
@@ -116,6 +116,8 @@ class Step {
    * get that list in `offsets` instead.
    */
   listed: usize
+  /** For a layer norm that includes the SiLU before it, the batch matrix of that SiLU's input and later its slope. Otherwise 0. */
+  slopes: usize
 }
 
 const STEP_BYTES: usize = offsetof<Step>()
@@ -140,10 +142,13 @@ export function run(
 ): void {
   let at = steps
   for (let i = 0; i < once; i++, at += STEP_BYTES) walk(changetype<Step>(at), parameters, observations, gradient, begin, end - begin, 0)
-  for (let row = begin; row < end; row += chunk) {
+  const chunks = (end - begin + chunk - 1) / chunk
+  for (let done = 0; done < chunks; done++) {
+    // The activations of the last chunks are still in the cache when the backward pass begins. The other builds keep their order of sums.
+    const row = begin + chunk * (NATIVE && gradient ? chunks - 1 - done : done)
     const rows = min(chunk, end - row)
     at = steps + <usize>once * STEP_BYTES
-    for (let i = 0; i < count; i++, at += STEP_BYTES) walk(changetype<Step>(at), parameters, observations, gradient, row, rows, i32(row > begin))
+    for (let i = 0; i < count; i++, at += STEP_BYTES) walk(changetype<Step>(at), parameters, observations, gradient, row, rows, i32(done > 0))
   }
 }
 
@@ -168,6 +173,7 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
   const weights = parameters + s.weights
   const bias = s.bias ? parameters + s.bias : 0
   const saved = s.saved + first * s.savedStride
+  const slopes = s.slopes ? s.slopes + first * s.sourceStride : 0
   switch (s.kind) {
     case DENSE: {
       const target = s.target + first * s.targetStride
@@ -181,7 +187,7 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
     }
     case NORM: {
       const target = s.target + first * s.targetStride
-      layerNorm(source, s.sourceStride, target, s.targetStride, weights, bias, saved, rows, s.groups, s.width, s.run, s.columns, EPSILON)
+      layerNorm(source, s.sourceStride, target, s.targetStride, weights, bias, saved, rows, s.groups, s.width, s.run, s.columns, EPSILON, slopes)
       break
     }
     case ACTIVATE:
@@ -245,7 +251,7 @@ function walk(s: Step, parameters: usize, observations: usize, gradient: usize, 
     case NORM_GRADIENT:
       layerNormGradient(
         source, s.sourceStride, s.target, s.targetStride, s.inner, s.innerStride, weights, gradient + s.weights, gradient + s.bias,
-        saved, rows, s.groups, s.width, s.run, s.columns, accumulate, s.add,
+        saved, rows, s.groups, s.width, s.run, s.columns, accumulate, s.add, slopes,
       )
       break
     case BATCH_STATISTICS:

@@ -3,6 +3,7 @@
  * A [rows, depth] is the layer's input, D [rows, columns] the gradient at its output, both row-major with strides in bytes;
  * dW is packed like W (see gemm). `columns` is a multiple of 8.
  */
+import { Kernel, call, isNativePass } from './native'
 import { BEFORE, high, low, madd, put, putSum, zero } from './simd'
 import { addRows } from './tile'
 
@@ -66,6 +67,10 @@ function tiles(wide: bool, a: usize, aStride: usize, d: usize, dStride: usize, d
 }
 
 export function columnSums(d: usize, dStride: usize, sums: usize, rows: i32, columns: i32, accumulate: i32): void {
+  if (NATIVE && isNativePass(rows, columns)) {
+    call(Kernel.COLUMN_SUMS, d, sums, dStride, rows, columns, accumulate)
+    return
+  }
   for (let j = 0; j < columns; j += 8) {
     const column = <usize>j << 2
     let c0 = zero(), c1 = c0, c2 = c0, c3 = c0

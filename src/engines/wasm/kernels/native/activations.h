@@ -1,8 +1,9 @@
 /* assembly/activations.ts for rows of whole vectors, with the approximations of assembly/maths.ts. */
+#pragma once
 #include "vector.h"
 
 typedef struct {
-  uint32_t x, y, stride, rows, columns;
+  uint32_t x, y, stride, rows, columns, add;
 } Rows;
 
 #if LANES == 16
@@ -28,24 +29,37 @@ INLINE Vector sigmoid(Vector x) {
 }
 #endif
 
-INLINE void tanhOf(Vector x, Vector *y) {
-  x = clamp(x, -7.9f, 7.9f);
+INLINE Vector tanhOf(Vector *input) {
+  Vector x = clamp(*input, -7.9f, 7.9f);
   Vector z = x * x;
   Vector p = ((1.1531847121659666e-5f * z + 2.960474230349064e-3f) * z + 0.129344180226326f) * z + 0.9999998807907104f;
   Vector q = (((2.4925503794293036e-7f * z + 2.4001215933822095e-4f) * z + 2.385408617556095e-2f) * z + 0.46267643570899963f) * z + 1;
-  *y = x * p / q;
+  return x * p / q;
 }
 
-INLINE void siluOf(Vector x, Vector *y) { *y = x * sigmoid(x); }
-
-INLINE void timesSiluSlope(Vector x, Vector *y) {
-  Vector s = sigmoid(x);
-  *y *= s * (x * (1 - s) + 1);
+/* Also replaces the input by the slope there. */
+INLINE Vector siluOf(Vector *input) {
+  Vector x = *input, s = sigmoid(x), y = x * s;
+  *input = (y + s) - y * s;
+  return y;
 }
 
-INLINE void each(char *memory, Rows p, void apply(Vector x, Vector *y)) {
+INLINE void each(char *memory, Rows p, Vector apply(Vector *input)) {
   for (; p.rows > 0; p.rows--, p.x += p.stride, p.y += p.stride) {
     Vector *x = (Vector *)(memory + p.x), *y = (Vector *)(memory + p.y);
-    for (uint32_t v = 0; v < p.columns / LANES; v++) apply(x[v], y + v);
+    for (uint32_t v = 0; v < p.columns / LANES; v++) y[v] = apply(x + v);
+  }
+}
+
+/* The sums of the columns of x go to y, or are added to y: the gradient of a layer's bias. */
+INLINE void columnSums(char *memory, Rows p) {
+  for (uint32_t v = 0; v < p.columns / LANES; v++) {
+    const char *x = memory + p.x + v * sizeof(Vector);
+    Vector *y = (Vector *)(memory + p.y) + v, sums[4] = {0};
+    uint32_t rows = p.rows;
+    for (; rows >= 4; rows -= 4) UNROLLED (int i = 0; i < 4; i++, x += p.stride) sums[i] += *(const Vector *)x;
+    for (; rows > 0; rows--, x += p.stride) sums[0] += *(const Vector *)x;
+    if (p.add) sums[0] += *y;
+    *y = (sums[0] + sums[1]) + (sums[2] + sums[3]);
   }
 }

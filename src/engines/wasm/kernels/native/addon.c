@@ -1,6 +1,7 @@
 /*
- * The Node-API module around kernels.c. It exports `avx2` and `avx512`, each only where this CPU runs it, as functions of two typed arrays: the
- * start of the kernels' memory, and a call. It has no state and links no library, so one file serves every thread, Node and Linux on x86-64.
+ * The Node-API module around kernels.c. It exports `avx2` and `avx512`, each only where this CPU runs it. Each takes a block of the kernels' memory
+ * whose first word is its own address there, and returns a function without arguments that runs the call in the rest of that block. The module has
+ * no state and links no library, so one file serves every thread, Node and Linux on x86-64.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -16,27 +17,37 @@ int napi_throw_type_error(Handle env, const char *code, const char *message);
 typedef void Run(char *memory, const uint32_t *call);
 Run runAvx2, runAvx512;
 
-static Handle called(Handle env, Handle call) {
-  Handle arguments[2];
-  size_t count = 2;
-  void *run, *memory, *words;
-  int failed = napi_get_cb_info(env, call, &count, arguments, NULL, &run) ||
-               napi_get_typedarray_info(env, arguments[0], NULL, NULL, &memory, NULL, NULL) ||
-               napi_get_typedarray_info(env, arguments[1], NULL, NULL, &words, NULL, NULL);
-  if (failed) napi_throw_type_error(env, NULL, "The native kernels take two typed arrays.");
-  else ((Run *)run)(memory, words);
+typedef Handle Callback(Handle env, Handle call);
+
+static Handle runBlock(Handle env, Handle call, Run *run) {
+  void *block;
+  if (!napi_get_cb_info(env, call, NULL, NULL, NULL, &block)) run((char *)block - *(uint32_t *)block, (uint32_t *)block + 1);
   return NULL;
 }
 
-static void offer(Handle env, Handle exports, const char *name, Run *run) {
+static Handle calledAvx2(Handle env, Handle call) { return runBlock(env, call, runAvx2); }
+
+static Handle calledAvx512(Handle env, Handle call) { return runBlock(env, call, runAvx512); }
+
+static Handle bind(Handle env, Handle call) {
+  Handle array, function = NULL;
+  size_t count = 1;
+  void *called, *block;
+  if (napi_get_cb_info(env, call, &count, &array, NULL, &called) || napi_get_typedarray_info(env, array, NULL, NULL, &block, NULL, NULL))
+    napi_throw_type_error(env, NULL, "The native kernels take a typed array.");
+  else napi_create_function(env, "run", SIZE_MAX, (Callback *)called, block, &function);
+  return function;
+}
+
+static void offer(Handle env, Handle exports, const char *name, Callback *called) {
   Handle function;
-  if (!napi_create_function(env, name, SIZE_MAX, called, (void *)run, &function)) napi_set_named_property(env, exports, name, function);
+  if (!napi_create_function(env, name, SIZE_MAX, bind, (void *)called, &function)) napi_set_named_property(env, exports, name, function);
 }
 
 __attribute__((visibility("default"))) Handle napi_register_module_v1(Handle env, Handle exports) {
   __builtin_cpu_init();
   if (!__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("fma")) return exports;
-  offer(env, exports, "avx2", runAvx2);
-  if (__builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512dq")) offer(env, exports, "avx512", runAvx512);
+  offer(env, exports, "avx2", calledAvx2);
+  if (__builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512dq")) offer(env, exports, "avx512", calledAvx512);
   return exports;
 }

@@ -8,7 +8,7 @@
 #include "thin.h"
 
 /* As in assembly/native.ts. */
-enum { PRODUCT, TANH, SILU, SILU_SLOPE, NORM, NORM_GRADIENT };
+enum { PRODUCT, TANH, SILU, NORM, NORM_GRADIENT, COLUMN_SUMS };
 
 void RUN(char *memory, const uint32_t *call) {
   const void *fields = call + 1;
@@ -16,8 +16,8 @@ void RUN(char *memory, const uint32_t *call) {
     case PRODUCT: if (!multiplyThin(memory, fields)) multiply(memory, fields); break;
     case TANH: each(memory, *(const Rows *)fields, tanhOf); break;
     case SILU: each(memory, *(const Rows *)fields, siluOf); break;
-    case SILU_SLOPE: each(memory, *(const Rows *)fields, timesSiluSlope); break;
     case NORM: inStages(memory, *(const Norm *)fields, normRows); break;
     case NORM_GRADIENT: inStages(memory, *(const Norm *)fields, normGradientRows); break;
+    case COLUMN_SUMS: columnSums(memory, *(const Rows *)fields); break;
   }
 }

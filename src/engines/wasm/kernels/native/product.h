@@ -28,6 +28,8 @@ typedef struct {
   uint32_t epilogue;
   /* The activations that a slope needs, laid out as C. */
   uint32_t outputs;
+  /* Every call has room for twelve fields. */
+  uint32_t unused[2];
   Axis aRows, aDepth, bDepth, bPanels, cRows, cPanels;
 } Product;
 
@@ -146,9 +148,19 @@ INLINE void tiles(const Block *restrict block, int vectors, int adjacent) {
   for (; row < block->rows; row += 2) tile(block, row, 2, vectors, adjacent);
 }
 
+/* The offsets are copied first, because the compiler would otherwise load them again after every store. */
+INLINE void copyBlock(const char *b, Block *restrict block, int vectors, int adjacent) {
+  uint32_t panels[WIDE_VECTORS * PANELS];
+  UNROLLED (int i = 0; i < vectors * PANELS; i++) panels[i] = block->bPanels[i];
+  for (int i = 0, depth = block->depth; i < depth; i++) {
+    const char *row = b + block->bDepth[i];
+    UNROLLED (int v = 0; v < vectors; v++) block->b[i * vectors + v] = load(row, panels, v, adjacent);
+  }
+}
+
 /* The block's columns from panel `first` on, `vectors` wide. A last panel that fills half a vector is computed twice. */
 INLINE void strip(char *memory, const Product *p, Block *restrict block, int first, int vectors) {
-  int panels = least(vectors * PANELS, p->columns / PANEL - first), adjacent = 1;
+  int panels = least(vectors * PANELS, p->columns / PANEL - first), adjacent = 1, isRowMajor = 1;
   uint32_t biases[WIDE_VECTORS * PANELS];
   expand(memory, p->bPanels, first, panels, block->bPanels);
   expand(memory, p->cPanels, first, panels, block->cPanels);
@@ -158,6 +170,7 @@ INLINE void strip(char *memory, const Product *p, Block *restrict block, int fir
     block->cPanels[i] = block->cPanels[own];
     biases[i] = (first + own) * PANEL * 4;
     adjacent &= block->cPanels[i] == block->cPanels[0] + i * PANEL * 4;
+    isRowMajor &= block->bPanels[i] == block->bPanels[0] + i * PANEL * 4;
   }
   UNROLLED (int v = 0; v < vectors; v++) block->bias[v] = p->bias ? gather(memory + p->bias, biases + v * PANELS) : (Vector){0};
   for (int k = 0; k < (int)p->depth; k += BLOCK_DEPTH) {
@@ -166,10 +179,8 @@ INLINE void strip(char *memory, const Product *p, Block *restrict block, int fir
     block->epilogue = k + block->depth == (int)p->depth ? p->epilogue : NONE;
     expand(memory, p->aDepth, k, block->depth, block->aDepth);
     expand(memory, p->bDepth, k, block->depth, block->bDepth);
-    for (int i = 0; i < block->depth; i++) {
-      const char *row = memory + p->b + block->bDepth[i];
-      UNROLLED (int v = 0; v < vectors; v++) block->b[i * vectors + v] = gather(row, block->bPanels + v * PANELS);
-    }
+    if (isRowMajor) copyBlock(memory + p->b, block, vectors, 1);
+    else copyBlock(memory + p->b, block, vectors, 0);
     if (adjacent) tiles(block, vectors, 1);
     else tiles(block, vectors, 0);
   }
