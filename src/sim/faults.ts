@@ -28,6 +28,7 @@ export interface FaultRecord {
     | 'resume'
     | 'pause'
     | 'freeze'
+    | 'hold'
     | 'slow'
     | 'latency'
     | 'bandwidth'
@@ -48,7 +49,7 @@ export interface MissedFault extends Pick<FaultRecord, 'do' | 'peers'> {
 }
 
 /** The kinds of scenario step that do nothing to a peer that is down. */
-const NEEDS_RUNNING_PEER: readonly ScenarioStep['do'][] = ['pause', 'freeze', 'checkpoint']
+const NEEDS_RUNNING_PEER: readonly ScenarioStep['do'][] = ['pause', 'freeze', 'hold', 'checkpoint']
 
 /** Ends a fault. If that takes virtual time, the function returns a promise. */
 type Undo = () => unknown
@@ -166,6 +167,12 @@ export class Faults {
             heal()
             clock.release(this.#surroundings.clock.now() - sinceMs)
           }
+        })
+      case 'hold':
+        return this.#each(peers, (node) => {
+          const { peer } = node
+          if (peer !== null) this.#inBackground(peer.training.pause())
+          return () => (node.peer === peer ? peer?.training.resume() : undefined)
         })
       case 'slow':
         return this.#each(peers, (node) => {

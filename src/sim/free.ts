@@ -143,7 +143,7 @@ class FreeSwarm implements Swarm {
 }
 
 function isRunning({ peer, clock }: SimulatedNode): boolean {
-  return peer !== null && !clock.isHeld
+  return peer !== null && !clock.isHeld && !peer.training.paused
 }
 
 /** Starts each peer a moment after the one before it, unless the scenario has crashed that peer by then. */

@@ -37,7 +37,7 @@ export type ScenarioFault =
   | (OfPeers & Lasting & { readonly do: 'partition'; readonly direction?: 'both' | 'in' | 'out' })
   | (OfPeers & Lasting & { readonly do: 'flap'; readonly every: Duration })
   | (OfPeers & Lasting & { readonly do: 'slow'; readonly times: number })
-  | (OfPeers & Required<Lasting> & { readonly do: 'pause' | 'freeze' })
+  | (OfPeers & Required<Lasting> & { readonly do: 'pause' | 'freeze' | 'hold' })
   | (OfPeers & { readonly do: 'restart' | 'checkpoint' | 'resume' })
   | (OfPeers & { readonly do: 'skew'; readonly by: Duration })
   | (At & { readonly do: 'heal' })

@@ -46,6 +46,7 @@ export function stepSchema(nodes: number) {
     z.strictObject({ do: z.literal('resume'), at, peers }),
     z.strictObject({ do: z.literal('pause'), ...ofPeers, for: required(readSpan) }),
     z.strictObject({ do: z.literal('freeze'), ...ofPeers, for: required(readSpan) }),
+    z.strictObject({ do: z.literal('hold'), ...ofPeers, for: required(readSpan) }),
     z.strictObject({ do: z.literal('slow'), ...ofPeers, times: required(readTimes) }),
     z.strictObject({ do: z.literal('latency'), ...ofLinks, latency: required(readLatency) }),
     z.strictObject({ do: z.literal('bandwidth'), ...ofLinks, rate: required(readBandwidth) }),

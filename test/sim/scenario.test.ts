@@ -56,7 +56,7 @@ test('all faults of a scenario are told at once, each with its line', () => {
         'bad.yaml, line 7: A step is a map with at, do and what belongs to it.',
         'bad.yaml, line 8: "at" is missing.',
         'bad.yaml, line 9: "late" must be a time such as 20ms, 1.5s or 2min, not 5.',
-        'bad.yaml, line 10: "earthquake" is no fault known here; there are partition, flap, half-open, heal, crash, restart, checkpoint, resume, pause, freeze, slow, latency, bandwidth, loss, duplicate, reorder, skew.',
+        'bad.yaml, line 10: "earthquake" is no fault known here; there are partition, flap, half-open, heal, crash, restart, checkpoint, resume, pause, freeze, hold, slow, latency, bandwidth, loss, duplicate, reorder, skew.',
       ])
       return true
     },
@@ -86,6 +86,7 @@ test("the type of a program's faults has every kind and every field that a scena
     ...(['restart', 'checkpoint', 'resume'] as const).map((kind) => ({ at, do: kind, peers })),
     { at, do: 'pause', peers, for: '10%' },
     { at, do: 'freeze', peers, ...lasting },
+    { at, do: 'hold', peers, ...lasting },
     { at, do: 'slow', peers, ...lasting, times: 2 },
     { at, do: 'latency', peers, ...lasting, latency: '10ms-1s' },
     { at, do: 'bandwidth', peers, ...lasting, rate: '8Mbit/s' },
