@@ -46,6 +46,8 @@ export class Changes implements Rule {
   readonly #warnings: ExclusionWarnings
   /** The normaliser statistics of the messages that were accepted since the last hand-over. A round may end before the next one. */
   readonly #unhanded = new Map<PeerId, readonly Normaliser[]>()
+  /** The senders whose latest message had no change, and arrived while this peer was training. */
+  readonly #idle = new WeakSet<Author>()
   /** The delta of the hand-over that is under way. */
   readonly #delta: Float32Array
   #round: OwnRound | null = null
@@ -168,8 +170,10 @@ export class Changes implements Rule {
     const { authors, beside } = this.#options
     const members = beside()?.otherMembers() ?? []
     const outside = others.filter((id) => !members.includes(id)).map((id) => authors.get(id))
-    // A paused (`holding`) peer contributes no changes, and neither does one of an older release.
-    const outsiders = outside.filter((author) => !author || !(author.beacon?.holding || sendsOnlySnapshots(author))).length
+    // A paused (`holding`) peer contributes no changes, and neither does one of an older release. A heartbeat may be many rounds old, so
+    // the peer's messages must confirm the pause. Otherwise peers that resume together would each give their changes the full weight.
+    const isPaused = (author: Author): boolean => author.beacon?.holding === true && this.#idle.has(author)
+    const outsiders = outside.filter((author) => !author || !(isPaused(author) || sendsOnlySnapshots(author))).length
     return { members: 1 + members.length, outsiders, part: (1 + others.length) / this.#divider.divide(others) }
   }
 
@@ -181,6 +185,8 @@ export class Changes implements Rule {
     const received = gate.receiveChange(id, bytes, this.#blocks)
     if (!received.ok) return received.verdict
     const { author, change } = received
+    if (change.count === 0 && !this.#options.learner.progress().holding) this.#idle.add(author)
+    else this.#idle.delete(author)
     const arrival = { ...change, hasChange: change.count > 0, author, bytes: bytes.length, receivedAtMs: this.#options.clock.now() }
     this.take(arrival, 'broadcast', (sender, round) => {
       const isTaken = round.inbox.takeChange(id, sender, change, round)

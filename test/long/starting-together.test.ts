@@ -1,0 +1,23 @@
+/** Gossip peers that begin or resume together must not add up more than their weighted changes. */
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Outbox } from '../../src/peer/averaging/changes/outbox.ts'
+import { resolveSimulation } from '../../src/sim/options.ts'
+import { runSimulation } from '../../src/sim/simulate.ts'
+
+/** Three peers on busy machines: a round of the default length spans two iterations of CartPole's preset. */
+const BUSY = { env: 'CartPole-v1', algo: 'ppo', cooperation: 'gossip', nodes: 3, 'update-time': '0.5ms', set: ['minPeriodMs=200'] }
+const SLOW = { at: 0, do: 'slow', peers: '0-2', times: 40 }
+const holding = (peers: string) => ({ at: 0, do: 'hold', peers, for: '240ms' })
+
+test('a peer counts others as paused only while their messages say so, whatever their last heartbeat said', async (context) => {
+  const owe = context.mock.method(Outbox.prototype, 'owe')
+  const othersCounted = async (scenario: object[]) => {
+    owe.mock.resetCalls()
+    await runSimulation(resolveSimulation({ ...BUSY, rounds: 12, scenario: [SLOW, ...scenario] }))
+    return owe.mock.calls.map(({ arguments: [, , , company] }) => company.outsiders)
+  }
+  // A message from the pause may still be under way during each peer's first two rounds.
+  assert.deepEqual(new Set((await othersCounted([holding('0-2')])).slice(6)), new Set([2]))
+  assert.equal((await othersCounted([{ ...holding('1-2'), for: '1min' }])).at(-1), 0)
+})
