@@ -94,6 +94,8 @@ export interface GroupDescription {
   readonly steps: number
   readonly updates: number
   readonly exchanges: number
+  /** Set if the rollout is a single minibatch, so that every update uses all its samples. */
+  readonly isFullBatch?: true
   /** The time that an iteration's steps take at this learner's `maxStepsPerSecond`. Absent if it has no such limit. */
   readonly throttledMs?: number
   /**
