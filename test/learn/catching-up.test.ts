@@ -19,7 +19,7 @@ const DIVISION = { peers: 8, leastSteps: 0 }
 // 416 steps are collected in pieces, and 410 at once. Both hold two truncations in each environment.
 for (const length of [410, 416])
   for (const set of [[], ['memory=8']])
-    test(`a rollout of ${length} steps ${set} gets the values that a newer critic would have recorded`, () => {
+    test(`a rollout of ${length} steps ${set} gets the values and log-probabilities that newer weights would have recorded`, () => {
       const spec = settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, ...set] }).network
       const network = createWasmEngine({ deterministic: true }).build(spec, 64)
       const [older, newer] = [network.allocate(), network.allocate()]
@@ -30,10 +30,14 @@ for (const length of [410, 416])
       const [revalued, expected] = [older, newer].map((parameters) => {
         const environment = wrapVector(makeVectorEnv('Pendulum-v1', 2, {}), [])
         const acting = { environment, network, policy: createPolicyHead(network, environment.actionSpace), random: seededRandom(1) }
-        return new Rollout({ ...acting, episodes: new Episodes(2, null), length, gamma: 0.9, seed: 1 }).collectUntil(parameters)
+        return new Rollout({ ...acting, episodes: new Episodes(2, null), length, gamma: 0.9, seed: 1, scores: true }).collectUntil(
+          parameters,
+        )
       })
       assert.notDeepEqual(revalued!.values, expected!.values)
-      revalued!.revalue(newer)
+      const logProbs = new Float32Array(revalued!.rows)
+      revalued!.revalue(newer, logProbs)
+      assertClose(logProbs, [...expected!.logProbs!], 1e-4)
       for (const name of ['values', 'nextValues'] as const) assertClose(revalued!.trajectory[name], [...expected!.trajectory[name]], 1e-4)
     })
 
@@ -49,22 +53,16 @@ test('arrivals are taken between the rollout and its updates, and only by a goss
   core.dispose()
 })
 
-test("a large move of the other peers lowers the rate, although this peer's updates undo it", async () => {
-  const after = async (shift: number) => {
-    const core = await createLearner(settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, 'epochs=100'] }))
-    const { parameterCount, slices } = core.description
-    const { offset } = slices.find(({ name }) => name === 'mean/bias')!
-    core.takeArrivalsWith(() => core.mix(new Float32Array(parameterCount).with(offset, shift)))
-    core.setDivision(DIVISION)
-    core.update()
-    const { statistics } = core.progress(false, null)
-    core.dispose()
-    return { kl: statistics['train/approx_kl']!, rate: statistics['train/policy_learning_rate']! / statistics['train/learning_rate']! }
-  }
-  // The noise has a deviation of 0.8, so the shift is a KL divergence of 0.28. The rate starts at 0.25, and falls by at most 0.6.
-  const { kl, rate } = await after(0.6)
-  assert.ok(kl < 0.1, String(kl))
-  assertClose([rate], [0.15])
+test("a peer's updates are clipped against the caught-up policy, so they do not undo the others' move", async () => {
+  const core = await createLearner(settingsOfFlags({ ...PENDULUM, set: [...PENDULUM.set, 'epochs=1', 'batchSize=65536'] }))
+  const { parameterCount, slices } = core.description
+  const { offset } = slices.find(({ name }) => name === 'mean/bias')!
+  core.takeArrivalsWith(() => core.mix(new Float32Array(parameterCount).with(offset, 0.6)))
+  core.setDivision(DIVISION)
+  core.update()
+  // Against the collecting policy, three quarters of the ratios would lie outside the clip range before the first update.
+  assert.ok(core.progress(false, null).statistics['train/clip_fraction']! < 0.01)
+  core.dispose()
 })
 
 test("all shards learn on from the leader's arrivals, and count no sample twice", async () => {

@@ -60,7 +60,10 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-greedy-returns': { tasks: ['Fishery/dqn', 'Fleet/dqn', 'Cliff/dqn'], set: { greedyReturns: 'false' } },
 
   'no-catching-up': { tasks: ['Dials/eight', 'Trading/eight'], patch: [DIVIDED, 'else this.#parts.update.takeArrivals()', ''] },
-  'no-joint-kl': { tasks: ['Farm/eight', 'Machine/eight'], patch: [`${PPO}/algorithm.ts`, 'divided?.kl(firstKl ?? 0, lastKl) ??', ''] },
+  'no-caught-up-anchor': {
+    tasks: ['Machine/eight', 'Fishery/eight'],
+    patch: [DIVIDED, 'revalue(parameters, logProbs)', 'revalue(parameters, logProbs.slice())'],
+  },
   'no-replay': { tasks: ['Advertising/eight', 'Dials/eight'], patch: [DIVIDED, 'FRACTION = 0.6', 'FRACTION = 0'] },
   'no-recent-mean': { tasks: ['Pendulum/eight', 'Dials/eight'], patch: [`${PPO}/advantages.ts`, 'divided?.aroundRecentMean(sums) ??', ''] },
   'no-lost-goal': { tasks: ['Cliff/eight'], patch: [DIVIDED, 'return reward < 0 &&', 'return false &&'] },

@@ -155,9 +155,9 @@ export class Rollout {
     return rollout
   }
 
-  /** Recomputes the values of the completed rollout after `parameters` have changed. The log-probabilities are not changed. */
-  revalue(parameters: Arena): void {
-    this.#complete(parameters, this.finalObservations, null)
+  /** Recomputes the values of the completed rollout after `parameters` have changed, and writes its actions' new `logProbs` [rows]. */
+  revalue(parameters: Arena, logProbs: Float32Array): void {
+    this.#complete(parameters, this.finalObservations, logProbs)
   }
 
   /** The final observations of the completed rollout's truncated episodes, in the order of their rows. */

@@ -11,7 +11,6 @@
  */
 import type { Arena } from '../../../engines/engine.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
-import type { Rollout } from '../../collect/rollout.ts'
 import type { IterationSizes } from '../../sizes/sizes.ts'
 import { ARRIVALS, type Reducing } from '../reducing.ts'
 import type { UpdateStep } from '../update.ts'
@@ -20,6 +19,7 @@ import type { CriticReplay } from './critic-replay.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { RARE } from './novelty.ts'
 import type { PopArt } from './pop-art.ts'
+import { type PpoSamples, weighSamples } from './samples.ts'
 
 /**
  * The critic is trained on earlier rollouts (critic-replay.ts) only if this peer collects at most this fraction of a whole rollout. A
@@ -27,11 +27,8 @@ import type { PopArt } from './pop-art.ts'
  */
 const MOST_REPLAYED_FRACTION = 0.6
 
-/**
- * The KL divergence that a gossip peer measures covers two changes of the policy: the other peers' change during this peer's rollout, and
- * its own change. The measurement is therefore divided by two.
- */
-const MEASURED_MOVES = 2
+/** The largest importance weight of a sample. A larger one would let a few samples decide the update. */
+const MOST_WEIGHT = 3
 
 /** The parts of PPO that a divided rollout reads or changes. */
 export interface Parts {
@@ -54,6 +51,8 @@ export class DividedRollout {
   #isReplaying = false
   /** A moving average of the advantages, over about as many of this peer's rollouts as add up to a single learner's rollout. */
   #recentMean = 0
+  /** The log-probabilities of the rollout's actions under the policy that took them. */
+  #ofActor: Float32Array | null = null
 
   constructor(parts: Parts) {
     this.#parts = parts
@@ -81,25 +80,18 @@ export class DividedRollout {
   }
 
   /**
-   * Applies the other peers' changes that arrived while `rollout` was collected, and recomputes the rollout's values with the resulting
-   * critic. Otherwise every peer would correct the same error, and the sum of their corrections would overshoot. The log-probabilities stay
-   * those of the collecting policy, so PPO's clipping limits how far all peers together move the policy.
+   * Applies the other peers' changes that arrived while the rollout was collected, and recomputes its values and log-probabilities.
+   * Otherwise every peer would correct the same error, and the sum of their corrections would overshoot. PPO then clips against this
+   * caught-up policy. Clipping against the collecting policy would pull the others' move back, and the swarm would oscillate.
    */
-  *catchUp(rollout: Rollout, hasShards: boolean): Reducing<void> {
+  *catchUp({ rollout, samples: { logProbs } }: PpoSamples, hasShards: boolean): Reducing<void> {
     const { critic, parameters } = this.#parts
     const taking = this.#takeArrivals(hasShards)
     yield* critic?.follow(taking) ?? taking
-    rollout.revalue(parameters)
+    // Without a policy lag, `logProbs` are still the actor's.
+    this.#ofActor = rollout.currentLogProbs ? rollout.logProbs : logProbs.slice()
+    rollout.revalue(parameters, logProbs)
     if (this.#isReplaying) this.#replay!.keep(rollout, critic!.units.centre, this.fraction)
-  }
-
-  /**
-   * The KL divergence by which the policy's learning rate adapts. `first` was measured before the first update, and `last` in the last
-   * epoch. If the other peers have moved the policy beyond the clip range, this peer's updates pull the policy back. The last epoch alone
-   * would hide such an oscillation.
-   */
-  kl(first: number, last: number): number {
-    return Math.max(first, last) / MEASURED_MOVES
   }
 
   /**
@@ -127,9 +119,13 @@ export class DividedRollout {
     return reward < 0 && values !== null && values.terminatedShare * RARE.stepsApart < 1
   }
 
-  /** Computes the value targets of this peer's recent rollouts (critic-replay.ts). Call this before the iteration's updates. */
-  estimate(): void {
+  /**
+   * Weights the samples by the caught-up policy's probability over the collecting one's, and computes the value targets of this peer's
+   * recent rollouts (critic-replay.ts). Call this before the iteration's updates.
+   */
+  estimate(buffers: PpoSamples): void {
     const { parameters, adaptation, values } = this.#parts
+    weighSamples(buffers, this.#ofActor, MOST_WEIGHT)
     if (this.#isReplaying) this.#replay!.estimate(parameters, adaptation.lambda, values!.units())
   }
 
