@@ -12,7 +12,7 @@
  * `--vary conditions=plain`, every run takes a virtual minute on a LAN, with a budget. The robot needs a python3 with MuJoCo.
  *
  *   8S        one peer with 8 S steps, and likewise for other multiples
- *   no-entropy    one peer with 8 S steps and without that rule, and likewise for the other rules of small/ablations.ts
+ *   no-novelty    one peer with 8 S steps and without that rule, and likewise for the other rules of small/ablations.ts
  *   eight     eight peers that gossip
  *   group     eight trusted peers on a LAN, which average every gradient; `grouped` is the share of the run in which all eight did
  *   two-8S    two peers that make 8 S together, and likewise `three-8S`, `thirty-two-8S`, `two-32S` and `eight-32S`

@@ -239,7 +239,7 @@ test('all that is wrong with a scenario comes at once, each with its line', asyn
     'line 3: "at" must be a time with one of the units ms, s, min, h, not "3 apples".',
     'line 3: "peers" must name peers, such as 3, 0-31 or [1, 4-5], not "x".',
     'line 3: "for" is missing.',
-    'line 4: "do" is missing: there are partition, flap, half-open, heal, crash, restart, checkpoint, resume, pause, freeze, slow, latency, bandwidth, loss, duplicate, reorder, skew.',
+    'line 4: "do" is missing: there are partition, flap, half-open, heal, crash, restart, checkpoint, resume, pause, freeze, hold, slow, latency, bandwidth, loss, duplicate, reorder, skew.',
     'line 5: A step is a map with at, do and what belongs to it.',
   ])
 })

@@ -194,12 +194,12 @@ test('nobody founds a run that others could not join for its statistics', () => 
   })
 })
 
-test('numbers as actions get no entropy bonus, unless somebody chose one', () => {
-  const entropy = (actions: Space, hyperparameters = {}) =>
-    planOverPreset(task(vector, actions, { hyperparameters })).hyperparameters.entropyCoefficient
-  assert.ok((entropy(two) as number) > 0)
-  assert.equal(entropy(force), 0)
-  assert.equal(entropy(force, { entropyCoefficient: 0.005 }), 0.005)
+test('only discrete actions on an image get an entropy bonus, unless somebody chose one', () => {
+  const entropy = (observations: Space, actions: Space, hyperparameters = {}) =>
+    planOverPreset(task(observations, actions, { hyperparameters })).hyperparameters.entropyCoefficient
+  assert.deepEqual([entropy(camera(84, 84, 3), two), entropy(camera(84, 84, 3), force)], [0.01, 0])
+  assert.deepEqual([entropy(vector, two), entropy(vector, force)], [0, 0])
+  for (const actions of [two, force]) assert.equal(entropy(vector, actions, { entropyCoefficient: 0.005 }), 0.005)
 })
 
 test('rollouts of large pictures are as short as memory asks, unless somebody chose their length', () => {

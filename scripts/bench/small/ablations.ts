@@ -38,7 +38,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
   'no-narrow-start': { tasks: ['Unicycle', 'Arm', 'Lamps'], set: { logStdInit: '0' } },
   'no-log-barrier': { tasks: ['Bins', 'Fleet', 'Machine'], set: { logBarrier: '0', explorationSteps: '0' } },
   'no-reach': { tasks: ['Papers', 'Chain', 'WideDials'], patch: ['envs/module/reach.ts', 'TRUSTED_WIDTH = 8', 'TRUSTED_WIDTH = Infinity'] },
-  'no-entropy': { tasks: ['Trading', 'Cliff'], patch: [RECIPE, "actionSpace.kind === 'box' && { entropy", 'true && { entropy'] },
+  'no-entropy': { tasks: ['Board', 'Wave'], patch: [RECIPE, "actionSpace.kind === 'box' || (ofPictures", 'true || (ofPictures'] },
   'no-novelty': { tasks: ['Key', 'FarKey'], set: { noveltyBonus: '0' } },
   'no-gamma-warmup': { tasks: ['Arm', 'Dispatch', 'Bins'], set: { gammaWarmupSteps: '0' } },
   'no-sized-rollout': { tasks: ['Dials', 'Pendulum'], set: { rolloutLength: '256', batchSize: '1024' } },

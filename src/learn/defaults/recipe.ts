@@ -134,8 +134,9 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
     adaptiveKl: rounded(Math.max(leastKl, KL_TARGET.ofOne * pow(Math.max(1, actions + components), KL_TARGET.power))),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
     ...(ofPictures ?? { leastLambda: LEAST_LAMBDA, ...(sharesLayers(situation.observationSpace) && SHARED_LAYERS) }),
-    // An entropy bonus would increase the standard deviation of continuous actions without bound.
-    ...(actionSpace.kind === 'box' && { entropyCoefficient: 0 }),
+    // Only images and grids of flags have an entropy bonus, since the log-barrier explores elsewhere. It would increase the standard
+    // deviation of continuous actions without bound.
+    ...((actionSpace.kind === 'box' || (ofPictures === null && !isEarlier)) && { entropyCoefficient: 0 }),
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
   const unadapted = Object.entries(ADAPTED_BY).flatMap(([name, off]) => (isChosen(name) ? Object.entries(off) : []))
