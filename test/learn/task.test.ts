@@ -195,7 +195,7 @@ test('nobody founds a run that others could not join for its statistics', () => 
 })
 
 test('only discrete actions on an image get an entropy bonus, unless somebody chose one', () => {
-  const entropy = (observations: Space, actions: Space, hyperparameters = {}) =>
+  const entropy = (observations: Parameters<typeof task>[0], actions: Space, hyperparameters = {}) =>
     planOverPreset(task(observations, actions, { hyperparameters })).hyperparameters.entropyCoefficient
   assert.deepEqual([entropy(camera(84, 84, 3), two), entropy(camera(84, 84, 3), force)], [0.01, 0])
   assert.deepEqual([entropy(vector, two), entropy(vector, force)], [0, 0])
