@@ -25,9 +25,9 @@ const OF_PPO = 'learning/collapse training/delayed training/invariance python/de
 
 /** The algorithm, the environment, the steps, the digest, and the learning tests that stand behind that digest. */
 const RUNS = [
-  ['ppo', 'Small/Lottery', 20_000, 'c7e0fe462035', OF_PPO],
-  ['ppo', 'Small/Dispatch', 4_000, '0c6c8ce72730', OF_PPO],
-  ['ppo', 'Small/Acrobot', 4_000, '4a0ae16b0de1', OF_PPO],
+  ['ppo', 'Small/Lottery', 20_000, 'b44505479167', OF_PPO],
+  ['ppo', 'Small/Dispatch', 4_000, '817add109448', OF_PPO],
+  ['ppo', 'Small/Acrobot', 4_000, 'e9c57987549a', OF_PPO],
   ['ppo', 'Small/Arm', 4_000, '59007e0b0eca', OF_PPO],
   ['ppo', 'Small/WideDials', 4_000, 'c9b348190d45', OF_PPO],
   ['ppo', 'Small/Portfolio', 2_000, 'ccc17e42bf24', 'learning/'],

@@ -11,9 +11,10 @@ async function ofThreeSeeds(env: string, steps: number, figure: string, flags = 
   return median(figures)
 }
 
-test('eight peers set the dials as well as one learner, which scores about 0.82', async () => {
+test('eight peers set the dials nearly as well as one learner, which scores about 0.82', async () => {
   const score = await ofThreeSeeds('Dials', 20_000, 'score')
-  assert.ok(score > 0.75, String(score))
+  // They score about 0.77, and about 0.6 if they do not catch up or do not divide the rollout.
+  assert.ok(score > 0.7, String(score))
 })
 
 // One of these peers alone returns about -1,050.

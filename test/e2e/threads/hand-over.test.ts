@@ -37,14 +37,14 @@ for (const shards of [1, 2])
     const learner = await startLearnerThread(inShards({ ...settings, untilSteps: 1 }, shards))
     context.after(() => learner.stop())
     const { parameterCount, slices } = learner.describe()
-    const { offset } = slices.find(({ name }) => name === 'mean/bias')!
+    const { offset } = slices.find(({ name }) => name === 'logStd')!
     await learner.setDivision({ peers: 8, leastSteps: 0 })
     const isCollecting = new Promise((resolve) => learner.onProgress(({ steps }) => steps > 0 && resolve(true)))
     await learner.run()
     await isCollecting
     await learner.mix(new Float32Array(parameterCount).with(offset, 1))
     const { statistics } = await learner.reach(Number.MAX_SAFE_INTEGER)
-    // Moving the mean by 1 at a standard deviation of 0.8 gives a KL divergence of 0.78. The updates alone give about 0.01.
-    assert.ok(statistics['train/approx_kl']! > 0.2, String(statistics['train/approx_kl']))
-    assert.ok(Math.abs((await learner.snapshot()).parameters[offset]! - 1) < 0.05)
+    // The log standard deviation starts at -0.22, where the entropy is 1.2. The updates see an entropy of 2.2 only after the change.
+    assert.ok(Math.abs(statistics['train/entropy_loss']! + 2.2) < 0.05, String(statistics['train/entropy_loss']))
+    assert.ok(Math.abs((await learner.snapshot()).parameters[offset]! - 0.78) < 0.05)
   })
