@@ -98,7 +98,7 @@ SUITE: dict[str, tuple[str | Callable[[], Env], float | Callable[[Any], Any]]] =
     "Resources": (lambda: summed("resource-gathering-v0"), 2),
 }
 
-#: The further environments of the yardstick's public half. ../worth/public.ts has their references.
+#: The further environments of the yardstick's public half. ../worth/public-tasks.ts has their references.
 FURTHER = {
     "Lander": "LunarLander-v3",
     "LanderBox": "LunarLanderContinuous-v3",
