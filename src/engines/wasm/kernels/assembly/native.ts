@@ -36,7 +36,7 @@ export const enum Kernel { PRODUCT, TANH, SILU, NORM, NORM_GRADIENT, COLUMN_SUMS
 
 const A_ROWS = 0, A_DEPTH = 1, B_DEPTH = 2, B_PANELS = 3, C_ROWS = 4, C_PANELS = 5
 
-/** The fewest rows and multiply-adds at which a native product repays copying W and the call, which takes 0.2 microseconds. */
+/** The fewest rows and multiply-adds at which a native product repays copying W and the call. */
 const LEAST_ROWS = 8
 const LEAST_WORK: i64 = 6_000
 
