@@ -2,7 +2,7 @@
 const everyone = ['util', 'ports']
 const core = ['average', 'cooperation', 'learn', 'engines', 'envs', 'wire']
 /** What a daemon is made of. */
-const belowDaemon = [...core, 'peer', 'settings', 'policies', 'saved', 'store', 'observe', 'swarm', 'platform']
+const belowDaemon = [...core, 'peer', 'settings', 'policies', 'saved', 'store', 'observe', 'network', 'platform']
 const allowed = {
   util: [],
   ports: [],
@@ -16,12 +16,12 @@ const allowed = {
   policies: ['learn', 'engines', 'envs', 'wire', 'store'],
   saved: ['learn', 'engines', 'envs', 'wire', 'store', 'policies', 'platform/node'],
   store: ['wire'],
-  swarm: ['wire', 'store/formats'],
+  network: ['wire', 'store/formats'],
   settings: [...core, 'observe'],
   peer: [...core, 'settings', 'store', 'observe'],
   'platform/inline': [...core, 'store'],
   'platform/node': [...core, 'peer/joining', 'policies', 'store', 'platform/inline'],
-  'platform/browser': [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'swarm', 'platform'],
+  'platform/browser': [...core, 'peer', 'settings', 'policies', 'store', 'observe', 'network', 'platform'],
   daemon: belowDaemon,
   launch: [...core, 'daemon', 'settings', 'store', 'observe', 'platform/node'],
   session: [...belowDaemon, 'daemon', 'launch', 'sim/options.ts', 'sim/memory.ts'],
@@ -32,16 +32,15 @@ const allowed = {
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */
 const rooms = {
   peer: {
-    beside: ['way', 'turns'],
+    beside: ['way'],
     run: [],
     membership: ['run'],
     ledger: ['membership', 'run'],
     sharing: ['membership', 'run'],
-    averaging: ['membership', 'run'],
-    group: ['averaging', 'membership', 'run'],
-    gradients: ['group', 'averaging', 'membership', 'run'],
-    rounds: ['group', 'averaging', 'membership', 'run'],
-    joining: ['averaging', 'membership', 'run'],
+    gossip: ['membership', 'run'],
+    group: ['gossip', 'membership', 'run'],
+    gradients: ['group', 'gossip', 'membership', 'run'],
+    joining: ['gossip', 'membership', 'run'],
     search: ['joining', 'membership', 'run'],
   },
   learn: {
@@ -82,9 +81,9 @@ module.exports = {
       })),
     ),
     {
-      name: 'libp2p-only-in-swarm',
+      name: 'libp2p-only-in-network',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/(swarm/|platform/browser/substitutes/|util/addresses/ip\\.ts)' },
+      from: { path: '^src/', pathNot: '^src/(network/|platform/browser/substitutes/|util/addresses/ip\\.ts)' },
       to: { path: 'node_modules/(@?libp2p|@chainsafe|@multiformats)' },
     },
   ],

@@ -8,7 +8,7 @@ import { readAllowList } from '../src/daemon/control/access-files.ts'
 import { invitation } from '../src/daemon/control/inviting.ts'
 import { identityInUse } from '../src/daemon/process/reasons-to-leave.ts'
 import { requireRolloutFits } from '../src/learn/footprint.ts'
-import { strategyNamed } from '../src/peer/averaging/snapshots/strategies/registry.ts'
+import { strategyNamed } from '../src/peer/gossip/snapshots/strategies/registry.ts'
 
 const nowhere = join(import.meta.dirname, 'nowhere')
 

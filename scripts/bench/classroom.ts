@@ -13,6 +13,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { StepPace } from '../../src/learn/step-pace.ts'
+import { createNetwork } from '../../src/network/host.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
 import { Peer } from '../../src/peer/peer.ts'
 import type { PeerPorts } from '../../src/peer/run/run.ts'
@@ -21,7 +22,6 @@ import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { inlineWorkers } from '../../src/platform/inline/workers.ts'
 import { systemClock } from '../../src/platform/node/clock.ts'
 import { systemRandom } from '../../src/platform/node/random.ts'
-import { createSwarm } from '../../src/swarm/host.ts'
 import { decodeInvitation, type Invitation } from '../../src/wire/invitation.ts'
 import { TestDaemon } from '../../test/support/daemon.ts'
 import { numberOf } from '../usage.ts'
@@ -106,7 +106,7 @@ async function openTab(invitation: Invitation): Promise<Tab> {
   const settings = tabSettings(invitation)
   const [clock, random] = [systemClock, systemRandom]
   const identitySeed = Uint8Array.from({ length: 32 }, () => random.uint32() & 255)
-  const network = createSwarm({ identitySeed, listen: [], announce: [], mdns: false, clock, random, log: NO_LOG })
+  const network = createNetwork({ identitySeed, listen: [], announce: [], mdns: false, clock, random, log: NO_LOG })
   const pace = { updateMs: 0, sliceUpdates: 1, steps: new StepPace(STEPS_PER_SECOND) }
   const ports: PeerPorts = { network, clock, random, log: NO_LOG, storage: new MemoryStorage(), workers: inlineWorkers(clock, pace) }
   const { signal } = new AbortController()

@@ -19,6 +19,7 @@ import { join } from 'node:path'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { parseArgs } from 'node:util'
 import { codecNamed } from '../../src/average/codecs.ts'
+import { createNetwork } from '../../src/network/host.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { createRun } from '../../src/peer/joining/create.ts'
 import { Peer } from '../../src/peer/peer.ts'
@@ -32,7 +33,6 @@ import type { Learner } from '../../src/ports/learner.ts'
 import type { Network } from '../../src/ports/network.ts'
 import type { Snapshot } from '../../src/ports/replica.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
-import { createSwarm } from '../../src/swarm/host.ts'
 import { encodedFrameBytes, encodeFrame } from '../../src/wire/frame.ts'
 import { beaconTopic, parameterTopic } from '../../src/wire/protocol.ts'
 import { numberOf } from '../usage.ts'
@@ -129,7 +129,7 @@ const log = systemLog({ level: 'warn', json: false })
 
 function loopback(identitySeed: Uint8Array): Network {
   const listen = ['/ip4/127.0.0.1/tcp/0']
-  return createSwarm({ identitySeed, listen, announce: [], mdns: false, clock: systemClock, random: systemRandom, log })
+  return createNetwork({ identitySeed, listen, announce: [], mdns: false, clock: systemClock, random: systemRandom, log })
 }
 
 async function record(run: Run, address: string, periodMs: number): Promise<Recording> {

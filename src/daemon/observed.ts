@@ -2,7 +2,7 @@
 import { consensusLevels } from '../average/period.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
-import { exchangesOf } from '../peer/averaging/exchange-graph.ts'
+import { exchangesOf } from '../peer/gossip/exchange-graph.ts'
 import { learnerSettings } from '../peer/run/run.ts'
 import { PLAY_REPLICA_MS } from '../platform/node/limits.ts'
 import { playPolicy } from '../platform/node/threads/play-thread.ts'

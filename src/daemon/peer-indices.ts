@@ -1,7 +1,7 @@
 /** Says which block of `{index}` a daemon holds at each stage of its start (index-claim.ts), and remembers the block in the data folder. */
 
+import { firstIndex } from '../envs/life/threads.ts'
 import type { Options } from '../envs/options.ts'
-import { firstIndex } from '../envs/python/life/threads.ts'
 import { optionsHere } from '../envs/python/tasks/arguments.ts'
 import type { Storage } from '../ports/storage.ts'
 import { type Assigned, earlyAssignments, typedOptions } from '../settings/assignments.ts'

@@ -5,10 +5,10 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
+import type { HttpHandler } from '../network/streams/shared-port.ts'
 import { readTabPage, type TabFile } from '../platform/browser/files.ts'
 import { tabPath } from '../platform/browser/path.ts'
 import { TabSocket } from '../platform/node/tab-socket.ts'
-import type { HttpHandler } from '../swarm/streams/shared-port.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
 import type { AccessControl } from './control/keeping-out.ts'

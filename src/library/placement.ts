@@ -6,8 +6,8 @@
 
 import type { PeerDaemon } from '../daemon/contract.ts'
 import { BACKEND_NAMES } from '../engines/capabilities.ts'
+import { CLOSE_TIMEOUT_MS } from '../envs/life/limits.ts'
 import { refusedPromises, returnsPromises } from '../envs/module/promises.ts'
-import { CLOSE_TIMEOUT_MS } from '../envs/python/life/limits.ts'
 import { makeEnv } from '../envs/registry.ts'
 import { firstAction } from '../envs/singles/traits.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'

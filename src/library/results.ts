@@ -3,7 +3,7 @@
  * thread (thread/thread.ts).
  */
 
-import { writeSettings } from '../daemon/search-result.ts'
+import { writeSettings } from '../daemon/results/search-result.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { EVAL_ID_SUFFIX, namedSource } from '../envs/source.ts'
 import type { GameResults } from '../learn/evaluate/results.ts'

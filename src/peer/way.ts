@@ -8,8 +8,8 @@
 import type { Facts } from '../cooperation/types.ts'
 import type { PeerStatus } from '../observe/events.ts'
 import type { PeerId } from '../ports/network.ts'
-import type { Averaging } from './averaging/averaging.ts'
 import type { GainMeter } from './gain.ts'
+import type { Averaging } from './gossip/averaging.ts'
 import type { PeerContext } from './membership/context.ts'
 import type { Membership } from './membership/membership.ts'
 

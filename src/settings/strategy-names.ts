@@ -1,4 +1,4 @@
-/** The names of the averaging strategies that a run may use. They are implemented in peer/averaging/snapshots/strategies. */
+/** The names of the averaging strategies that a run may use. They are implemented in peer/gossip/snapshots/strategies. */
 
 const BUILT_IN = ['broadcast', 'pairwise', 'push-sum', 'server', 'none']
 const names = [...BUILT_IN]

@@ -3,7 +3,7 @@
  * the mean, except if only one side of a pairwise exchange applies it (the exchange is then unsettled), or a crashed peer rejoins with
  * other parameters. In push-sum averaging, each replica and message has a weight, and the weighted mean is preserved.
  */
-import { driftOf } from '../peer/averaging/snapshots/exchange/ledger.ts'
+import { driftOf } from '../peer/gossip/snapshots/exchange/ledger.ts'
 import type { SimulatedNode } from './node.ts'
 
 /** `mean` [n] is the current mean of the honest replicas. `ledger` [n] is the part of that mean's drift that has a known cause. */

@@ -57,17 +57,17 @@ export const STEP_LIMIT_MS = 600_000
 
 /**
  * A simulated connection that carries no data is closed after this many milliseconds, like the real network's (GONE_CHECKS in
- * swarm/links/limits.ts).
+ * network/links/limits.ts).
  */
 export const KEEP_ALIVE_MS = 20_000
 
 /**
- * The number of connections that a peer keeps, as with libp2p (swarm/links/limits.ts). Beyond it, the longest-idle connection is closed.
+ * The number of connections that a peer keeps, as with libp2p (network/links/limits.ts). Beyond it, the longest-idle connection is closed.
  */
 export const KEPT_CONNECTIONS = 20
 
 /**
- * Forwarding imitates gossipsub (swarm/limits.ts). A peer waits FORWARD_HOLD_MS, and then forwards to the neighbours that lack the message:
+ * Forwarding imitates gossipsub (network/limits.ts). A peer waits FORWARD_HOLD_MS, and then forwards to the neighbours that lack the message:
  * to all if it has up to FLOOD_NEIGHBOURS, and otherwise to at most MESH_DEGREE. A peer with up to FLOOD_NEIGHBOURS delays only parameter
  * deltas, and forwards other messages at once.
  */

@@ -3,7 +3,7 @@
 import type { PacedCore } from '../learn/calls.ts'
 import { StepPace } from '../learn/step-pace.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import type { LedgerEntry } from '../peer/averaging/snapshots/exchange/ledger.ts'
+import type { LedgerEntry } from '../peer/gossip/snapshots/exchange/ledger.ts'
 import { joinRun } from '../peer/joining/join.ts'
 import type { PeerOptions } from '../peer/options.ts'
 import { Peer } from '../peer/peer.ts'

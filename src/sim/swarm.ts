@@ -2,7 +2,7 @@
 import type { PacedCore } from '../learn/calls.ts'
 import { sampleGaussian } from '../learn/maths/distributions.ts'
 import type { PeerEvent } from '../observe/events.ts'
-import { Blocks } from '../peer/averaging/changes/blocks.ts'
+import { Blocks } from '../peer/gossip/changes/blocks.ts'
 import { createRun } from '../peer/joining/create.ts'
 import type { Run } from '../peer/run/run.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'

@@ -1,6 +1,6 @@
 import { broadcastDelta } from '../../src/average/broadcast.ts'
-import type { OwnFrame } from '../../src/peer/averaging/snapshots/own-frames.ts'
-import { registerStrategy } from '../../src/peer/averaging/snapshots/strategies/registry.ts'
+import type { OwnFrame } from '../../src/peer/gossip/snapshots/own-frames.ts'
+import { registerStrategy } from '../../src/peer/gossip/snapshots/strategies/registry.ts'
 import { strategyContract } from './strategy.ts'
 
 strategyContract({ name: 'broadcast', rounds: 2, keepsMean: true })

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { exactConsensusDistance } from '../../src/average/distance.ts'
-import type { RoundOptions } from '../../src/peer/averaging/rule.ts'
+import type { RoundOptions } from '../../src/peer/gossip/rule.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 export interface StrategyCase {

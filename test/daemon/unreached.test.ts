@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withSystemAdvice } from '../../src/daemon/unreached.ts'
-import { explain } from '../../src/swarm/links/dial.ts'
-import { TransportDialError } from '../../src/swarm/streams/transport.ts'
+import { withSystemAdvice } from '../../src/daemon/warnings/unreached.ts'
+import { explain } from '../../src/network/links/dial.ts'
+import { TransportDialError } from '../../src/network/streams/transport.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 
 /** As a join reports a dial that failed so. Nothing is dialled. */

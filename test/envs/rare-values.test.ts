@@ -7,7 +7,7 @@ import type { BoxSpace, VectorEnvironment } from '../../src/envs/types.ts'
 import { type Moments, pooled } from '../../src/envs/wrappers/moments.ts'
 import { STEP } from '../../src/envs/wrappers/values/units.ts'
 import { type WrappedVector, wrapVector } from '../../src/envs/wrappers/wrap.ts'
-import { bounded, usualOf } from '../../src/peer/averaging/statistics.ts'
+import { bounded, usualOf } from '../../src/peer/gossip/statistics.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const EPISODE_STEPS = 100

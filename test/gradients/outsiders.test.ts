@@ -1,7 +1,7 @@
 /** A run that may have a group, with peers that are in none, on virtual time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { mostBeside } from '../../src/peer/averaging/beside.ts'
+import { mostBeside } from '../../src/peer/gossip/beside.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 

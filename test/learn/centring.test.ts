@@ -5,7 +5,7 @@ import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { ValueNormaliser } from '../../src/envs/wrappers/values/normaliser.ts'
 import { PopArt } from '../../src/learn/algorithms/ppo/pop-art.ts'
 import { ARRIVALS, alone, type Reducing } from '../../src/learn/algorithms/reducing.ts'
-import { differenceOf, withCritics } from '../../src/peer/averaging/statistics.ts'
+import { differenceOf, withCritics } from '../../src/peer/gossip/statistics.ts'
 import { settingsOfFlags } from '../support/machine.ts'
 import { assertClose } from './helpers.ts'
 

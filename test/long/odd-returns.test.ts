@@ -1,7 +1,7 @@
 /** The warning about odd returns raises no false alarm. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { oddReturns, type ReturnHistory, withReadings } from '../../src/daemon/odd-returns.ts'
+import { oddReturns, type ReturnHistory, withReadings } from '../../src/daemon/warnings/odd-returns.ts'
 import { simulate } from '../../src/index.ts'
 
 test('no peer of an ordinary simulated swarm is called odd', async () => {

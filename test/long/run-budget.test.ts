@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
-import { Summariser } from '../../src/daemon/summary.ts'
+import { Summariser } from '../../src/daemon/summary/summary.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { readUntil } from '../../src/settings/until.ts'

@@ -1,7 +1,7 @@
 /** Gossip peers that begin or resume together must not add up more than their weighted changes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Outbox } from '../../src/peer/averaging/changes/outbox.ts'
+import { Outbox } from '../../src/peer/gossip/changes/outbox.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
 

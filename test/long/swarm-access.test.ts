@@ -1,17 +1,17 @@
 /** Who is let in: private swarms, allow-lists and bans, on real sockets. */
 import assert from 'node:assert/strict'
 import { after, test } from 'node:test'
+import type { NetworkOptions } from '../../src/network/host.ts'
 import type { Network } from '../../src/ports/network.ts'
-import type { SwarmOptions } from '../../src/swarm/host.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
-import { forever, loopbackSwarm, until } from '../swarm/support.ts'
+import { forever, loopbackSwarm, until } from '../network/support.ts'
 
 const cleanups: (() => unknown)[] = []
 after(() => Promise.all(cleanups.map((cleanup) => cleanup())))
 
 let next = 200
 
-async function started(options: Partial<SwarmOptions> = {}): Promise<Network> {
+async function started(options: Partial<NetworkOptions> = {}): Promise<Network> {
   const network = loopbackSwarm(next++, options)
   await network.start(forever)
   cleanups.push(() => network.stop())

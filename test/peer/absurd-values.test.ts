@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { watchAbsurdValues } from '../../src/daemon/absurd-values.ts'
+import { watchAbsurdValues } from '../../src/daemon/warnings/absurd-values.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import type { Progress } from '../../src/ports/learner.ts'
 

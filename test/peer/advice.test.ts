@@ -1,7 +1,7 @@
 /** The evidence behind a summary's advice. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Summariser } from '../../src/daemon/summary.ts'
+import { Summariser } from '../../src/daemon/summary/summary.ts'
 import { createEngine } from '../../src/engines/create.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { Experience } from '../../src/learn/collect/experience.ts'

@@ -1,7 +1,7 @@
 /** What a peer remembers of others is bounded: at each limit everything is kept, one more pushes the oldest out. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MAX_FRAME_AGE_MS } from '../../src/peer/averaging/snapshots/strategies/limits.ts'
+import { MAX_FRAME_AGE_MS } from '../../src/peer/gossip/snapshots/strategies/limits.ts'
 import { Authors } from '../../src/peer/membership/authors.ts'
 import { MAX_AUTHORS, MAX_PENDING_FRAMES, SAMPLED_PARTNERS } from '../../src/peer/membership/limits.ts'
 import { seededRandom } from '../../src/util/random.ts'

@@ -1,9 +1,9 @@
 /** A peer that should have others says so when it is alone, and is introduced to one by hand. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { watchCompany } from '../../src/daemon/company.ts'
 import { meet } from '../../src/daemon/control/meeting.ts'
 import { ALONE_MS } from '../../src/daemon/limits.ts'
+import { watchCompany } from '../../src/daemon/warnings/company.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import type { PeerPorts } from '../../src/peer/run/run.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { exactConsensusDistance } from '../../src/average/distance.ts'
-import { Consensus, type ConsensusOptions } from '../../src/peer/averaging/snapshots/consensus.ts'
+import { Consensus, type ConsensusOptions } from '../../src/peer/gossip/snapshots/consensus.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { relativeDistance } from '../support/distance.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'

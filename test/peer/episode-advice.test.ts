@@ -1,8 +1,8 @@
 /** The verdict, advice and warning that follow from what a policy and the baselines do in their episodes. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { watchLearning } from '../../src/daemon/not-learning.ts'
-import { Summariser } from '../../src/daemon/summary.ts'
+import { Summariser } from '../../src/daemon/summary/summary.ts'
+import { watchLearning } from '../../src/daemon/warnings/not-learning.ts'
 import { Signs } from '../../src/learn/collect/signs.ts'
 import { ADVICE, nextStep } from '../../src/observe/next-step.ts'
 import { resultLine } from '../../src/observe/summary-text.ts'

@@ -1,7 +1,7 @@
 /** What a run's peers learn about a joiner that gives up, about guests' names, and what a guest is told. On virtual time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { watchGuest } from '../../src/daemon/guest-note.ts'
+import { watchGuest } from '../../src/daemon/warnings/guest-note.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { statusText } from '../../src/observe/terminal/status-text.ts'
 import { eventLine } from '../../src/observe/terminal/terminal.ts'

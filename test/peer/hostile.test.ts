@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { FRAME_BYTE_RATE, MIN_FRAME_COST_BYTES, REPORTED_REFUSALS } from '../../src/peer/averaging/gate/limits.ts'
+import { FRAME_BYTE_RATE, MIN_FRAME_COST_BYTES, REPORTED_REFUSALS } from '../../src/peer/gossip/gate/limits.ts'
 import { parameterDigest } from '../../src/util/sha256.ts'
 import { encodeBeacon } from '../../src/wire/beacon.ts'
 import { encodeFrame } from '../../src/wire/frame.ts'

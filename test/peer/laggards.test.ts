@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { Laggards } from '../../src/peer/averaging/snapshots/laggards.ts'
+import { Laggards } from '../../src/peer/gossip/snapshots/laggards.ts'
 
 /** Our way: one step of length 1 a mix along the first axis; the numbers themselves are the sketch. Mixed with `a` every `every` mixes. */
 class Walk {

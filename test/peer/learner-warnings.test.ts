@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { warnOfReplay, watchActors } from '../../src/daemon/learner-warnings.ts'
+import { warnOfReplay, watchActors } from '../../src/daemon/warnings/learner.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import type { Run } from '../../src/peer/run/run.ts'
 import type { Progress } from '../../src/ports/learner.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { driftOf, Ledger, type LedgerEntry } from '../../src/peer/averaging/snapshots/exchange/ledger.ts'
-import { MAX_LEDGER_ENTRIES } from '../../src/peer/averaging/snapshots/exchange/limits.ts'
+import { driftOf, Ledger, type LedgerEntry } from '../../src/peer/gossip/snapshots/exchange/ledger.ts'
+import { MAX_LEDGER_ENTRIES } from '../../src/peer/gossip/snapshots/exchange/limits.ts'
 
 const entry = (exchange: string, role: LedgerEntry['role'], applied: boolean, delta: number[] | null): LedgerEntry => ({
   exchange,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { watchLine } from '../../src/daemon/line-warning.ts'
+import { watchLine } from '../../src/daemon/warnings/slow-link.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import type { Load } from '../../src/ports/network.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { diagnose, type Situation } from '../../src/daemon/not-learning.ts'
+import { diagnose, type Situation } from '../../src/daemon/warnings/not-learning.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import { Signs } from '../../src/learn/collect/signs.ts'
 import { planRun } from '../../src/peer/joining/create.ts'

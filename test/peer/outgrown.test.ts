@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { watchSize } from '../../src/daemon/outgrown.ts'
+import { watchSize } from '../../src/daemon/warnings/outgrown.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import type { RunManifest } from '../../src/wire/manifest.ts'

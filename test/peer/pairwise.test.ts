@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { MAX_AUTHORS_PER_ADDRESS, QUOTA_MEMORY_MS } from '../../src/peer/averaging/gate/limits.ts'
+import { MAX_AUTHORS_PER_ADDRESS, QUOTA_MEMORY_MS } from '../../src/peer/gossip/gate/limits.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 

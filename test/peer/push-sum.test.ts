@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exactConsensusDistance } from '../../src/average/distance.ts'
-import { MAX_AUTHORS_PER_ADDRESS } from '../../src/peer/averaging/gate/limits.ts'
+import { MAX_AUTHORS_PER_ADDRESS } from '../../src/peer/gossip/gate/limits.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const parametersOf = async ({ peer }: VirtualPeer) => (await peer.run.learner.snapshot()).parameters.slice()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MAX_AUTHORS_PER_ADDRESS, MAX_AUTHORS_PER_SUBNET, QUOTA_MEMORY_MS } from '../../src/peer/averaging/gate/limits.ts'
-import { MixQuota } from '../../src/peer/averaging/gate/quota.ts'
+import { MAX_AUTHORS_PER_ADDRESS, MAX_AUTHORS_PER_SUBNET, QUOTA_MEMORY_MS } from '../../src/peer/gossip/gate/limits.ts'
+import { MixQuota } from '../../src/peer/gossip/gate/quota.ts'
 import { networkOf } from '../../src/util/addresses/address-range.ts'
 
 /** Authors are named by where they are: `host#number`; those without a host are not connected. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RATE_MEMORY_ROUNDS } from '../../src/peer/averaging/limits.ts'
-import { Scaler } from '../../src/peer/averaging/snapshots/scaler.ts'
+import { RATE_MEMORY_ROUNDS } from '../../src/peer/gossip/limits.ts'
+import { Scaler } from '../../src/peer/gossip/snapshots/scaler.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Scaler } from '../../src/peer/averaging/snapshots/scaler.ts'
+import { Scaler } from '../../src/peer/gossip/snapshots/scaler.ts'
 import type { RateRule } from '../../src/wire/manifest.ts'
 
 const rule: RateRule = { rule: 'sqrt', from: 1, cap: 3 }

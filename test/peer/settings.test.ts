@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { registerEnv } from '../../src/envs/registry.ts'
-import { resolveAveraging } from '../../src/peer/averaging/snapshots/strategies/registry.ts'
+import { resolveAveraging } from '../../src/peer/gossip/snapshots/strategies/registry.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import type { MomentKind } from '../../src/ports/replica.ts'
 import { MAX_ADDRESSES_GIVEN } from '../../src/settings/limits.ts'

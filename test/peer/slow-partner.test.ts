@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exactConsensusDistance, meanOf } from '../../src/average/distance.ts'
-import { AnswerTimes } from '../../src/peer/averaging/snapshots/exchange/answer-times.ts'
+import { AnswerTimes } from '../../src/peer/gossip/snapshots/exchange/answer-times.ts'
 import { FaultyWires } from '../../src/sim/network/faulty-wires.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'

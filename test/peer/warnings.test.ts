@@ -1,10 +1,10 @@
 /** What a person reads of drifting replicas, peers that are muted, memory that runs out, and kernels that fall back. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { warnOfEngine } from '../../src/daemon/learner-warnings.ts'
 import { outOfMemory } from '../../src/daemon/process/reasons-to-leave.ts'
+import { warnOfEngine } from '../../src/daemon/warnings/learner.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { farApart } from '../../src/peer/averaging/snapshots/consensus.ts'
+import { farApart } from '../../src/peer/gossip/snapshots/consensus.ts'
 import type { Author } from '../../src/peer/membership/authors.ts'
 import { muted } from '../../src/peer/membership/membership.ts'
 import type { Run } from '../../src/peer/run/run.ts'

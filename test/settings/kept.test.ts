@@ -1,7 +1,7 @@
 /** A continued run keeps its settings, and the user is told of each given one that it does not have. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { tellKeptSettings } from '../../src/daemon/kept-settings.ts'
+import { tellKeptSettings } from '../../src/daemon/warnings/kept-settings.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Space } from '../../src/envs/types.ts'

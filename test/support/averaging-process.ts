@@ -4,6 +4,7 @@
  */
 import process from 'node:process'
 import { meanOf, squaredDistance } from '../../src/average/distance.ts'
+import { createNetwork } from '../../src/network/host.ts'
 import { createRun } from '../../src/peer/joining/create.ts'
 import { Peer } from '../../src/peer/peer.ts'
 import type { PeerPorts } from '../../src/peer/run/run.ts'
@@ -14,7 +15,6 @@ import { ThreadCompute } from '../../src/platform/node/threads/compute.ts'
 import type { Learner } from '../../src/ports/learner.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { StillCore } from '../../src/sim/still-core.ts'
-import { createSwarm } from '../../src/swarm/host.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { parameterTopic } from '../../src/wire/protocol.ts'
 import { type Answer, LOOKED, type Look, type Order, type Start } from './averaging.ts'
@@ -26,7 +26,7 @@ const SAMPLED_COORDINATES = 65_536
 const start = JSON.parse(process.argv[2]!) as Start
 const { index, dimension, flags } = start
 const log = { debug() {}, info() {}, warn() {}, error() {} }
-const network = createSwarm({
+const network = createNetwork({
   identitySeed: identityOf(index),
   listen: ['/ip4/127.0.0.1/tcp/0'],
   announce: [],

@@ -22,7 +22,7 @@ const ALONE = [
   'test/platform/node/memory-watchdog.test.ts',
   'test/platform/node/priority.test.ts',
   'test/platform/node/system/awake.test.ts',
-  'test/swarm/host.test.ts',
+  'test/network/host.test.ts',
   'test/util/garbage.test.ts',
 ]
 

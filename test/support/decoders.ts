@@ -3,8 +3,8 @@
  * belongs here.
  */
 
+import { FrameGuard } from '../../src/network/streams/frame-guard.ts'
 import { decodeSwarmKey, encodeSwarmKey } from '../../src/store/formats/swarm-key.ts'
-import { FrameGuard } from '../../src/swarm/streams/frame-guard.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { decodeBeacon, encodeBeacon } from '../../src/wire/beacon.ts'
 import { decodeChange, encodeChange } from '../../src/wire/change.ts'

@@ -28,7 +28,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'settings/',
     'sim/',
     'store/',
-    'swarm/',
+    'network/',
     'tools/',
     'util/',
     'wire/',
@@ -97,7 +97,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'platform/node/play',
     'platform/node/strip-cache',
     'settings/defaults',
-    'swarm/contract',
+    'network/contract',
     'util/v8-flags',
     'wire/fuzz',
     // The runner itself

@@ -4,8 +4,8 @@
  */
 import { BLOCK_VALUES, blockBytes } from '../../../src/engines/wasm/kernels/bits.ts'
 import { noMoments } from '../../../src/envs/wrappers/moments.ts'
-import { messagesMs } from '../../../src/peer/averaging/changes/divider.ts'
-import { REPAIR } from '../../../src/peer/averaging/changes/limits.ts'
+import { messagesMs } from '../../../src/peer/gossip/changes/divider.ts'
+import { REPAIR } from '../../../src/peer/gossip/changes/limits.ts'
 import { VirtualClock } from '../../../src/sim/clock.ts'
 import { FIRST_CONNECTIONS } from '../../../src/sim/limits.ts'
 import { memoryNetwork } from '../../../src/sim/network/network.ts'

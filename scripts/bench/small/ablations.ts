@@ -12,7 +12,7 @@ interface Ablation {
 const RECIPE = 'learn/defaults/recipe.ts'
 const PPO = 'learn/algorithms/ppo'
 const DIVIDED = `${PPO}/divided-rollout.ts`
-const CHANGES = 'peer/averaging/changes'
+const CHANGES = 'peer/gossip/changes'
 
 const MIXED = ['Dispatch', 'Unicycle', 'Pendulum']
 

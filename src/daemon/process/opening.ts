@@ -3,6 +3,7 @@
  * is open.
  */
 
+import { createNetwork } from '../../network/host.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import { reportFailedJoin } from '../../peer/joining/report.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
@@ -22,7 +23,6 @@ import type { Storage } from '../../ports/storage.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadIdentity } from '../../store/identity.ts'
 import { loadPort, savePort } from '../../store/port.ts'
-import { createSwarm } from '../../swarm/host.ts'
 import { readAllowList } from '../control/access-files.ts'
 import type { Bans } from '../control/bans.ts'
 import { serveTabs, type Tabs } from '../tabs.ts'
@@ -85,7 +85,7 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const isBanned = (peer: PeerId) => bans.has(peer)
   const tabs = settings.browsers ? await serveTabs() : null
   const web = tabs?.door ?? null
-  const network = createSwarm({ identitySeed, listen, announce, mdns, relay, upnp, web, swarmKey, admits, isBanned, log, random, clock })
+  const network = createNetwork({ identitySeed, listen, announce, mdns, relay, upnp, web, swarmKey, admits, isBanned, log, random, clock })
   life.closers.push(() => tabs?.close())
   life.closers.push(() => network.stop())
   life.closers.push(async () => {

@@ -167,7 +167,7 @@ export interface Preset {
   readonly period: number
   /** When absent, the learning rate does not rise with the number of peers. */
   readonly swarm?: {
-    /** How the learning rate rises with the number of peers (peer/averaging/scaler.ts). */
+    /** How the learning rate rises with the number of peers (peer/gossip/snapshots/scaler.ts). */
     readonly rate: { readonly rule: 'sqrt'; readonly from: number; readonly cap: number }
     /** The largest factor by which rollouts and batches shrink. If absent, they keep their size. */
     readonly shrink?: number

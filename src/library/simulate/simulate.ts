@@ -1,7 +1,7 @@
 /**
  * The library's `simulate`, which simulates a swarm on any environment that `train` takes, and returns the results with the trained policy.
  */
-import { warnOfEnvironment } from '../../daemon/environment-warnings.ts'
+import { warnOfEnvironment } from '../../daemon/warnings/environment.ts'
 import { replicaState } from '../../learn/state.ts'
 import type { Run } from '../../peer/run/run.ts'
 import type { PolicyFile } from '../../ports/policy.ts'

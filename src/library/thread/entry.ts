@@ -5,7 +5,7 @@
 
 import { type MessagePort, workerData } from 'node:worker_threads'
 import type { PeerDaemon } from '../../daemon/contract.ts'
-import { numberApart } from '../../envs/python/life/threads.ts'
+import { numberApart } from '../../envs/life/threads.ts'
 import { statusOf } from '../../observe/status.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { serveCalls } from '../../platform/node/threads/serve-calls.ts'

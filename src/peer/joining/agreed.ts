@@ -11,7 +11,7 @@ import type { Random } from '../../ports/random.ts'
 import type { NewProgramRun, NewRun } from '../../settings/new-run.ts'
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
 import { markersOf } from '../../wire/rule.ts'
-import { resolveAveraging } from '../averaging/snapshots/strategies/registry.ts'
+import { resolveAveraging } from '../gossip/snapshots/strategies/registry.ts'
 
 export function agreedBy(
   newRun: NewRun | NewProgramRun,

@@ -40,7 +40,7 @@ import { MAX_EXPERIENCE_BYTES, MAX_MANIFEST_SPACES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest, spacesSchema } from '../../wire/manifest.ts'
 import { asRead, asWritten } from '../../wire/nonce.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
-import { MAX_CHANGE_NORMALISER_BYTES } from '../averaging/limits.ts'
+import { MAX_CHANGE_NORMALISER_BYTES } from '../gossip/limits.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './agreed.ts'
 

@@ -2,7 +2,7 @@
  * WebRTC connections ("lines") to other tabs, as the peer's worker sees them. Workers have no WebRTC, so the page creates the connections
  * (page-lines.ts).
  */
-import type { Lines } from '../../swarm/links/meetings.ts'
+import type { Lines } from '../../network/links/meetings.ts'
 import type { FromPeer, LinkResult, LinkSignal } from './messages.ts'
 
 interface PendingLink {

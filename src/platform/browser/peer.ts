@@ -8,10 +8,11 @@ import { consensusLevels } from '../../average/period.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import { createLearner } from '../../learn/learner.ts'
+import { createNetwork } from '../../network/host.ts'
 import { Recorder } from '../../observe/dashboard/recorder.ts'
 import type { Observed } from '../../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../../observe/events.ts'
-import { exchangesOf } from '../../peer/averaging/exchange-graph.ts'
+import { exchangesOf } from '../../peer/gossip/exchange-graph.ts'
 import { joinRun } from '../../peer/joining/join.ts'
 import { reportFailedJoin } from '../../peer/joining/report.ts'
 import { Keeper } from '../../peer/keeper.ts'
@@ -25,7 +26,6 @@ import { sealTensors } from '../../store/formats/sealed-tensors.ts'
 import { loadIdentity } from '../../store/identity.ts'
 import { nextIncarnation } from '../../store/incarnation.ts'
 import { policyTensors } from '../../store/policy-file.ts'
-import { createSwarm } from '../../swarm/host.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeInvitation } from '../../wire/invitation.ts'
 import { requireOwn } from '../../wire/manifest.ts'
@@ -42,7 +42,7 @@ import { tabPace, tabSettings } from './settings.ts'
 import { openStorage } from './storage.ts'
 import { fetchKernels } from './substitutes/kernels.ts'
 import { loadPhysics } from './substitutes/lander.ts'
-import { setDialledRun } from './substitutes/swarm/transport.ts'
+import { setDialledRun } from './substitutes/network/transport.ts'
 import { TimeShare } from './time-share.ts'
 
 /** The folder of a tab's checkpoints, named as in a daemon's data folder. */
@@ -79,7 +79,7 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
     warn('nothing_kept', `After a reload this tab will be another peer and start over. ${messageOf(error)}`)
     return new MemoryStorage()
   })
-  const network = createSwarm({
+  const network = createNetwork({
     identitySeed: await loadIdentity(storage, systemRandom),
     listen: [],
     announce: [],

@@ -3,7 +3,7 @@
  * the program already listens for a signal, that signal is left to the program.
  */
 import { runInThisContext } from 'node:vm'
-import { closeEverything } from '../../envs/python/life/instances.ts'
+import { closeEverything } from '../../envs/life/instances.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 

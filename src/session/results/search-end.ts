@@ -5,7 +5,7 @@
 
 import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { writeSettings } from '../../daemon/search-result.ts'
+import { writeSettings } from '../../daemon/results/search-result.ts'
 import { readArguments } from '../../envs/python/tasks/arguments.ts'
 import { isOwnTask } from '../../envs/python/tasks/names.ts'
 import { namedSource, sourceOf } from '../../envs/source.ts'

@@ -1,12 +1,12 @@
 /**
- * Implements `--of swarm`: fetches the trusted peers' policies, evaluates them (daemon/swarm-best.ts), and reports each policy's result.
+ * Implements `--of swarm`: fetches the trusted peers' policies, evaluates them (daemon/results/swarm-best.ts), and reports each policy's result.
  */
 
 import { stat } from 'node:fs/promises'
 import { type RunRequest, updatedRun } from '../../daemon/results/run-policy.ts'
-import { choosingPlay } from '../../daemon/search-result.ts'
-import { type PeerResult, playSwarm, type SwarmBest, swarmPolicies } from '../../daemon/swarm-best.ts'
-import { fetchSwarmPolicies } from '../../daemon/swarm-policies.ts'
+import { choosingPlay } from '../../daemon/results/search-result.ts'
+import { type PeerResult, playSwarm, type SwarmBest, swarmPolicies } from '../../daemon/results/swarm-best.ts'
+import { fetchSwarmPolicies } from '../../daemon/results/swarm-policies.ts'
 import { count, duration, mean, peerLabel, percent, plural, terminalSafe } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/table.ts'
 import type { Fetched } from '../../peer/policies/kept.ts'

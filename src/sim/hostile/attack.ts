@@ -5,7 +5,7 @@
  * ("changes", wire/change.ts), the message's slice of parameters (`piece`) is taken from the lie, and its delta is the lie minus the honest
  * mean. A `forge` replaces the parameter frames (messages with encoded parameters) that the peer publishes.
  */
-import type { Blocks } from '../../peer/averaging/changes/blocks.ts'
+import type { Blocks } from '../../peer/gossip/changes/blocks.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Change } from '../../wire/change.ts'
 

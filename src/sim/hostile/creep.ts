@@ -3,8 +3,8 @@
  * exclude a peer whose deltas keep pointing in one direction (its "drift"). The attacker tracks that measure itself, and sends its honest
  * delta whenever it nears the limit. The slices of parameters in its messages are always false.
  */
-import { Drift } from '../../peer/averaging/changes/guard.ts'
-import { LEFT_OUT } from '../../peer/averaging/changes/limits.ts'
+import { Drift } from '../../peer/gossip/changes/guard.ts'
+import { LEFT_OUT } from '../../peer/gossip/changes/limits.ts'
 import type { Attack } from './attack.ts'
 import { staleReplay } from './stale-replay.ts'
 

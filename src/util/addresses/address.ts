@@ -49,7 +49,7 @@ export function multiaddrOf({ target, peer }: Pick<Address, 'target' | 'peer'>):
 
 /**
  * Whether the multiaddr is reachable only from this machine. The name `localhost` counts, because it is never dialled anywhere else
- * (swarm/streams/loopback-lookup.ts). Other names do not count, whatever they resolve to.
+ * (network/streams/loopback-lookup.ts). Other names do not count, whatever they resolve to.
  */
 export function isLoopback(address: string): boolean {
   const [, kind, host = ''] = address.split('/', 3)

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { afterEach, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { NetworkOptions } from '../../../src/network/host.ts'
+import { DISCLAIM_MS, FLOOD_MESSAGE_BYTES, FORWARD_HOLD_MS, MAX_GOSSIP_MESSAGE_BYTES, MOST_WAY_MS } from '../../../src/network/limits.ts'
 import { systemClock } from '../../../src/platform/node/clock.ts'
 import type { Clock } from '../../../src/ports/clock.ts'
 import type { Network } from '../../../src/ports/network.ts'
-import type { SwarmOptions } from '../../../src/swarm/host.ts'
-import { DISCLAIM_MS, FLOOD_MESSAGE_BYTES, FORWARD_HOLD_MS, MAX_GOSSIP_MESSAGE_BYTES, MOST_WAY_MS } from '../../../src/swarm/limits.ts'
 import { GrapevineError } from '../../../src/util/errors.ts'
-import { rawGossipNode } from '../../swarm/raw-node.ts'
-import { forever, loopbackSwarm, until } from '../../swarm/support.ts'
+import { rawGossipNode } from '../../network/raw-node.ts'
+import { forever, loopbackSwarm, until } from '../../network/support.ts'
 
 const TOPIC = '/grapevine/1/00112233445566778899/params'
 
@@ -20,7 +20,7 @@ afterEach(async () => {
 
 let identities = 400
 
-async function swarms(count: number, options: Partial<SwarmOptions> = {}): Promise<Network[]> {
+async function swarms(count: number, options: Partial<NetworkOptions> = {}): Promise<Network[]> {
   const networks = Array.from({ length: count }, () => loopbackSwarm(identities++, options))
   await Promise.all(networks.map((network) => network.start(forever)))
   cleanups.push(...networks.map((network) => () => network.stop()))

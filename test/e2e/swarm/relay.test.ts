@@ -1,16 +1,16 @@
 /** Peers that nobody can dial, and a relay between them. Whoever listens nowhere is as unreachable as one behind the strictest NAT. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { NetworkOptions } from '../../../src/network/host.ts'
+import { MAX_CIRCUIT_BYTES, MAX_CIRCUITS_PER_PEER, MAX_RESERVATIONS, RELAYS_WANTED } from '../../../src/network/limits.ts'
 import type { Network } from '../../../src/ports/network.ts'
-import type { SwarmOptions } from '../../../src/swarm/host.ts'
-import { MAX_CIRCUIT_BYTES, MAX_CIRCUITS_PER_PEER, MAX_RESERVATIONS, RELAYS_WANTED } from '../../../src/swarm/limits.ts'
-import { forever, loopbackSwarm, seed, until } from '../../swarm/support.ts'
+import { forever, loopbackSwarm, seed, until } from '../../network/support.ts'
 
 const ECHO = '/grapevine/test/1'
 const TOPIC = '/grapevine/1/test/params'
 const options = { maxResponseBytes: 100, timeoutMs: 5_000 }
 
-async function started(number: number, more: Partial<SwarmOptions> = {}): Promise<Network> {
+async function started(number: number, more: Partial<NetworkOptions> = {}): Promise<Network> {
   const network = loopbackSwarm(number, more)
   network.serve(ECHO, 100, async (_peer, body) => body)
   network.serve(`${ECHO}/small`, 100, async (_peer, body) => body, { overRelay: true })
@@ -23,7 +23,7 @@ const hidden = { listen: [] }
 const circuits = (network: Network) => network.addresses().filter((address) => address.includes('/p2p-circuit/'))
 
 /** A relay, and `count` peers with a place there. */
-async function behindRelay(count: number, more: Partial<SwarmOptions> = {}, ofRelay: Partial<SwarmOptions> = {}) {
+async function behindRelay(count: number, more: Partial<NetworkOptions> = {}, ofRelay: Partial<NetworkOptions> = {}) {
   const relay = await started(1, { relay: true, ...more, ...ofRelay })
   const peers: Network[] = []
   for (let i = 0; i < count; i++) {

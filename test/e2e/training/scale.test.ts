@@ -1,7 +1,7 @@
 /** What a peer of a run that was founded for many costs, and how soon others notice that it is gone, whatever the size of the swarm. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MAX_AUTHORS_PER_ADDRESS } from '../../../src/peer/averaging/gate/limits.ts'
+import { MAX_AUTHORS_PER_ADDRESS } from '../../../src/peer/gossip/gate/limits.ts'
 import { KEPT_CONNECTIONS } from '../../../src/sim/limits.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'

@@ -1,16 +1,16 @@
 /** What stands in for Node in a browser tab: the same answers where there are any, and one sentence with the way out where there are none. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { keyFromSeed, peerIdOfKey } from '../../../src/network/identity.ts'
 import { tabPath } from '../../../src/platform/browser/path.ts'
 import { openStorage } from '../../../src/platform/browser/storage.ts'
 import { readFileSync } from '../../../src/platform/browser/substitutes/files.ts'
 import { Helpers } from '../../../src/platform/browser/substitutes/kernel-helper.ts'
 import { fetchKernels } from '../../../src/platform/browser/substitutes/kernels.ts'
+import * as identity from '../../../src/platform/browser/substitutes/network/identity.ts'
 import { gymEnvironment } from '../../../src/platform/browser/substitutes/python.ts'
 import * as digests from '../../../src/platform/browser/substitutes/sha256.ts'
-import * as identity from '../../../src/platform/browser/substitutes/swarm/identity.ts'
 import { createTfjsEngine } from '../../../src/platform/browser/substitutes/tfjs.ts'
-import { keyFromSeed, peerIdOfKey } from '../../../src/swarm/identity.ts'
 import { parameterDigest, sha256Hex } from '../../../src/util/sha256.ts'
 
 test('a tab has the digests and identities that daemons have', () => {

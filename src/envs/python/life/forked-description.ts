@@ -7,9 +7,9 @@ import { once } from 'node:events'
 import { closeSync, writeFileSync } from 'node:fs'
 import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { sharedWords } from '../../../util/threads/shared.ts'
+import { FORK_TIMEOUT_MS } from '../../life/limits.ts'
 import { THREAD_START_TIMEOUT_MS } from '../limits.ts'
 import { startBridgeThread } from './bridge-thread.ts'
-import { FORK_TIMEOUT_MS } from './limits.ts'
 import { forkWorker, hasTemplate } from './template.ts'
 
 export interface DescribeJob {

@@ -3,9 +3,10 @@
  * not reach. It also gets an environment variable by which a cleanup process (warden.ts) finds and ends whatever the process leaves
  * running.
  */
+
+import { CLOSE_TIMEOUT_MS } from '../../life/limits.ts'
+import { HAS_WARDENS } from '../../life/warden.ts'
 import { oneThreadEach } from '../blas.ts'
-import { CLOSE_TIMEOUT_MS } from './limits.ts'
-import { HAS_WARDENS } from './warden.ts'
 
 /**
  * Up to `count` hash seeds that differ from the workers' usual one. There are none if the user has fixed PYTHONHASHSEED, because the user's

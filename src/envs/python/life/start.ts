@@ -7,13 +7,13 @@ import type { EventEmitter } from 'node:events'
 import { closeSync } from 'node:fs'
 import type { Readable, Writable } from 'node:stream'
 import type { StepCost } from '../../../ports/machine.ts'
+import { THREADED_STEP_MS } from '../../life/limits.ts'
+import { newMark, Warden } from '../../life/warden.ts'
 import { SCRIPT } from '../files.ts'
 import { makePipe } from '../pipe.ts'
 import type { BridgeOptions } from '../tasks/options.ts'
-import { THREADED_STEP_MS } from './limits.ts'
 import { spawnOptions } from './spawn-options.ts'
 import { forkWorker } from './template.ts'
-import { newMark, Warden } from './warden.ts'
 
 /** Emits `exit` and `error` as a ChildProcess does. */
 export interface WorkerProcess extends EventEmitter {

@@ -4,8 +4,8 @@
  */
 import { parentPort, workerData } from 'node:worker_threads'
 import { createWasmEngine } from '../../../engines/wasm/wasm.ts'
-import { watchCalls } from '../../../envs/python/life/instances.ts'
-import { isLeaving } from '../../../envs/python/life/threads.ts'
+import { watchCalls } from '../../../envs/life/instances.ts'
+import { isLeaving } from '../../../envs/life/threads.ts'
 import { algorithmNamed } from '../../../learn/algorithms/registry.ts'
 import type { ActorLife } from '../../../learn/collect/actors.ts'
 import { outageOf } from '../../../learn/collect/environments.ts'

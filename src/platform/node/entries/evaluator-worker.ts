@@ -4,8 +4,8 @@
  */
 
 import { workerData } from 'node:worker_threads'
+import { beforeCall, watchCalls } from '../../../envs/life/instances.ts'
 import { loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
-import { beforeCall, watchCalls } from '../../../envs/python/life/instances.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { finished } from '../../../learn/evaluate/evaluate.ts'
 import { evaluatorFor, playBoth } from '../../../learn/evaluate/replica-evaluation.ts'

@@ -4,9 +4,9 @@
  */
 
 import { workerData } from 'node:worker_threads'
-import { asProgram, keepOpen } from '../../../envs/python/life/instances.ts'
-import { ENDING_POLL_MS } from '../../../envs/python/life/limits.ts'
-import { isLeaving } from '../../../envs/python/life/threads.ts'
+import { asProgram, keepOpen } from '../../../envs/life/instances.ts'
+import { ENDING_POLL_MS } from '../../../envs/life/limits.ts'
+import { isLeaving } from '../../../envs/life/threads.ts'
 import { messageOf } from '../../../util/errors.ts'
 import { passPrintsOn, showPrinted } from '../../../util/prints.ts'
 import { importedModule } from '../modules/own-module.ts'

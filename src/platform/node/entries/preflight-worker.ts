@@ -3,12 +3,12 @@
  * shared Int32 holds the current stage, so that the main thread can say where a hang or crash happened.
  */
 import { workerData } from 'node:worker_threads'
+import { closeInstances, watchCalls } from '../../../envs/life/instances.ts'
+import { awaitThreads } from '../../../envs/life/threads.ts'
 import { type Alone, surveyEnvironment, surveyRecorded } from '../../../envs/module/survey.ts'
 import type { Options } from '../../../envs/options.ts'
 import { loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
-import { closeInstances, watchCalls } from '../../../envs/python/life/instances.ts'
 import { hasTemplate } from '../../../envs/python/life/template.ts'
-import { awaitThreads } from '../../../envs/python/life/threads.ts'
 import { newRunOptions } from '../../../envs/python/tasks/atari.ts'
 import { type Description, inheritDescriptions } from '../../../envs/python/tasks/description.ts'
 import { findEnvironment } from '../../../envs/registry.ts'

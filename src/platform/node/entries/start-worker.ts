@@ -4,8 +4,8 @@
  */
 
 import type { Worker, WorkerOptions } from 'node:worker_threads'
-import { closeAtExit } from '../../../envs/python/life/instances.ts'
-import { withInstances } from '../../../envs/python/life/threads.ts'
+import { closeAtExit } from '../../../envs/life/instances.ts'
+import { withInstances } from '../../../envs/life/threads.ts'
 import { ownEntry } from '../../../util/own-files.ts'
 import { newWorker } from '../../../util/threads/new-worker.ts'
 import { shareFlagTurns } from '../../../util/threads/v8-flags.ts'

@@ -5,8 +5,8 @@
  */
 
 import type { Worker } from 'node:worker_threads'
+import { endThread } from '../../../envs/life/threads.ts'
 import { TOO_MANY_ROWS } from '../../../envs/max-rows.ts'
-import { endThread } from '../../../envs/python/life/threads.ts'
 import { stepPatienceMs } from '../../../envs/source.ts'
 import type { ActorJob, ActorThreads, RunningActors } from '../../../learn/collect/actors.ts'
 import { messageOf } from '../../../util/errors.ts'

@@ -1,6 +1,7 @@
 /** Lets a learner's or an actor's thread wait for its environment (envs/outage), and tracks in the main thread which threads do. */
+
+import { beforeCall } from '../../../envs/life/instances.ts'
 import type { Waiting } from '../../../envs/outage/outage.ts'
-import { beforeCall } from '../../../envs/python/life/instances.ts'
 import { LEAVE_WATCH_MS } from '../../../envs/python/limits.ts'
 import { sharedWords } from '../../../util/threads/shared.ts'
 

@@ -4,7 +4,7 @@
  */
 
 import { MessageChannel, type MessagePort, type Worker } from 'node:worker_threads'
-import { endThread } from '../../../envs/python/life/threads.ts'
+import { endThread } from '../../../envs/life/threads.ts'
 import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'

@@ -77,7 +77,7 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
     memoryBytes: (PLANNED_SHARE * memoryBytes) / vectors,
     openFiles: (PLANNED_SHARE * spareFiles()) / vectors,
     spareThreads: (PLANNED_SHARE * spareThreads()) / localPeers / vectors,
-    // A Python worker counts its BLAS threads and one more process, the shell that cleans up after it (envs/python/life/warden.ts).
+    // A Python worker counts its BLAS threads and one more process, the shell that cleans up after it (envs/life/warden.ts).
     workerThreads: inPython ? 1 + blasThreads(process.env) : 1,
     // The instances of an asynchronous module wait concurrently within one worker. More workers then help only with computing, so there are
     // at most as many as cores.

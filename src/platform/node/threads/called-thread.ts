@@ -7,7 +7,7 @@
  *   await thread.end()
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads'
-import { endThread } from '../../../envs/python/life/threads.ts'
+import { endThread } from '../../../envs/life/threads.ts'
 import { messageOf } from '../../../util/errors.ts'
 import { startWorker } from '../entries/start-worker.ts'
 import type { CallMessage, Calls, ReplyMessage, ResultOf } from './serve-calls.ts'

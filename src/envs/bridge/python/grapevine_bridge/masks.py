@@ -1,7 +1,7 @@
 """Action masks as environments give them, read into one flag for each choice. Needs NumPy alone.
 
 A mask has the form that Gymnasium's `sample(mask=)` takes for its space. Any part may also be None or left out, which allows everything in it, or be
-one array of all its flags. Where a choice allows nothing its first value is taken, as Gymnasium does. envs/own/masks.ts does the same, and
+one array of all its flags. Where a choice allows nothing its first value is taken, as Gymnasium does. envs/module/masks.ts does the same, and
 test/vectors/masks.json checks both.
 """
 

@@ -4,10 +4,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { isLeaving } from '../../../../envs/life/threads.ts'
 import { isMakingCopy } from '../../../../envs/module/instance.ts'
 import { AHEAD } from '../../../../envs/module/members.ts'
 import type { Exported } from '../../../../envs/module/module.ts'
-import { isLeaving } from '../../../../envs/python/life/threads.ts'
 import type { Ahead, Opponent } from '../../../../envs/types.ts'
 import { portable } from '../attributes.ts'
 import type { Connection } from '../transport/connection.ts'

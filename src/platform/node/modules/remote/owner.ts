@@ -1,9 +1,9 @@
 /** The owner's side of remote instances (protocol.ts): it creates and calls the instances of one environment for any number of clients. */
 
+import { CLOSE_TIMEOUT_MS } from '../../../../envs/life/limits.ts'
 import { DATA_MEMBERS, methodsOf } from '../../../../envs/module/members.ts'
 import { type Exported, moduleParts } from '../../../../envs/module/module.ts'
 import { isPromise, refuseUnawaited } from '../../../../envs/module/promises.ts'
-import { CLOSE_TIMEOUT_MS } from '../../../../envs/python/life/limits.ts'
 import type { EnvironmentEntry } from '../../../../envs/registry.ts'
 import { withSeededChance } from '../../../../envs/trials/variant.ts'
 import type { ResetOptions } from '../../../../envs/types.ts'

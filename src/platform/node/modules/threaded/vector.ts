@@ -6,9 +6,9 @@
 
 import type { Worker } from 'node:worker_threads'
 import { besideOthers, hasIndex, withIndex, withRole } from '../../../../envs/indexed.ts'
+import { keepOpen } from '../../../../envs/life/instances.ts'
+import { awaitThreads, claimIndex, releaseIndex } from '../../../../envs/life/threads.ts'
 import type { Picture } from '../../../../envs/picture.ts'
-import { keepOpen } from '../../../../envs/python/life/instances.ts'
-import { awaitThreads, claimIndex, releaseIndex } from '../../../../envs/python/life/threads.ts'
 import { LEAVE_WATCH_MS } from '../../../../envs/python/limits.ts'
 import { packStates, unpackStates } from '../../../../envs/singles/states.ts'
 import type { BoxSpace, Space, ThreadedJob, VectorEnvironment } from '../../../../envs/types.ts'

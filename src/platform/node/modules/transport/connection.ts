@@ -4,8 +4,8 @@
  * like a hung instance in the client's thread.
  */
 import { MessageChannel, type Worker, type WorkerOptions } from 'node:worker_threads'
-import { beforeCall } from '../../../../envs/python/life/instances.ts'
-import { isLeaving } from '../../../../envs/python/life/threads.ts'
+import { beforeCall } from '../../../../envs/life/instances.ts'
+import { isLeaving } from '../../../../envs/life/threads.ts'
 import { LEAVE_WATCH_MS } from '../../../../envs/python/limits.ts'
 import type { FaultTeller } from '../../../../envs/types.ts'
 import { showPrinted } from '../../../../util/prints.ts'

@@ -1,4 +1,4 @@
-"""What stands in on Windows for the warden and for SIGTERM (envs/python/life/warden.ts, and `endProcess` in envs/python/interpreter.ts)."""
+"""What stands in on Windows for the warden and for SIGTERM (envs/life/warden.ts, and `endProcess` in envs/python/interpreter.ts)."""
 
 from __future__ import annotations
 

@@ -1,0 +1,70 @@
+/** Warns, when a run starts, about properties of a custom environment that would spoil the run without causing an error. */
+
+import { withoutMaxRows } from '../../envs/max-rows.ts'
+import { isFar } from '../../envs/module/bounds.ts'
+import { farOutsideText, identicalEpisodesText, seedingHint, sharedStateText, unsavedTexts } from '../../envs/module/findings.ts'
+import { oneAgentTexts } from '../../envs/module/one-agent.ts'
+import { noMoverTexts } from '../../envs/module/turns.ts'
+import { variantKeeping } from '../../envs/registry.ts'
+import { uncomparedFiles } from '../../peer/joining/same-environment.ts'
+import type { Run } from '../../peer/run/run.ts'
+import { drawsAtImport } from '../../platform/node/modules/import-draws.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
+import { flag } from '../../util/advice.ts'
+import { listed } from '../../util/listed.ts'
+
+/**
+ * Emits the warnings for a run. `repeater` is how the warning about unseeded randomness names what should have made the run reproducible:
+ * the flag `--deterministic`, or "a simulation".
+ */
+export function warnOfEnvironment(
+  { manifest, environment, joined }: Run,
+  settings: PeerSettings,
+  warn: (code: string, message: string) => void,
+  repeater = flag('deterministic', true),
+): void {
+  if (environment === null || manifest.program) return
+  for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
+  for (const text of noMoverTexts(environment.id)) warn('no_player', text)
+  for (const text of oneAgentTexts(manifest.environment, environment)) warn('no_self_play', text)
+  if (settings.modules.some(({ file }) => drawsAtImport(file)))
+    warn(
+      'draws_at_import',
+      `${environment.id} calls Math.random when it is imported, so each thread, evaluation and peer gets other numbers; if they define the task, draw them from a fixed seed.`,
+    )
+  const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
+  if (uncompared !== null) warn('files_not_compared', uncompared)
+  const given = 'newRun' in settings.run ? settings.run.newRun.environmentOptions : manifest.environment.options
+  const kept = Object.keys(withoutMaxRows(manifest.environment.options)).filter((name) => !(name in given))
+  if (kept.length > 0)
+    warn(
+      'arguments_kept',
+      `This run continues with the ${listed(kept)} that its environment was created with. For the defaults, begin a new run with ${flag('init-from')}.`,
+    )
+  const hindsightWarning =
+    'newRun' in settings.run && manifest.algorithm.hyperparameters.hindsight !== true && settings.run.newRun.hindsightWarning
+  if (hindsightWarning) warn('no_hindsight', hindsightWarning)
+  const survey = 'newRun' in settings.run ? settings.run.newRun.survey : null
+  if (survey === null || survey === undefined) return
+  const { outside, differs, identical } = survey
+  const { id } = environment
+  if ('newRun' in settings.run && variantKeeping(id, settings.run.newRun.environmentOptions) === 'frozen')
+    warn(
+      'noise_repeats',
+      `Every episode of a trial resets ${id} with the same seed, and its steps draw from that stream, so their noise repeats and returns will be too high; seed the noise with stepSeed, as in reset({ seed, stepSeed }).`,
+    )
+  if (outside !== null && isFar(outside)) {
+    const normalised = outside.normalisable && manifest.wrappers.some((wrapper) => wrapper.id === 'normaliseObservations')
+    warn('outside_bounds', farOutsideText(outside, normalised))
+  }
+  if (differs === 'state' && manifest.algorithm.hyperparameters.environments !== 1) warn('shared_state', sharedStateText(id))
+  // No warning if wrappers inside the environment keep running statistics (`unsaved`), because those make episodes differ even in a
+  // deterministic environment.
+  if (identical && differs !== 'state' && !environment.unsaved?.length && manifest.algorithm.hyperparameters.environments !== 1)
+    warn('identical_episodes', identicalEpisodesText(id))
+  if (differs === 'unseeded' && settings.deterministic)
+    warn(
+      'not_reproducible',
+      `${id} gives other steps with the same seed and actions, so ${repeater} cannot repeat this run; ${seedingHint(id)}.`,
+    )
+}
