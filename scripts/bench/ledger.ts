@@ -29,9 +29,9 @@ export async function main(args: string[]): Promise<void> {
 function countHeartbeats(): { bytes: number } {
   const [counted, { subscribe }] = [{ bytes: 0 }, MemoryPeer.prototype]
   MemoryPeer.prototype.subscribe = function (topic, maxBytes, validator) {
-    const counting: typeof validator = (author, bytes, ...more) => {
+    const counting: typeof validator = (publisher, bytes, ...more) => {
       counted.bytes += bytes.length
-      return validator(author, bytes, ...more)
+      return validator(publisher, bytes, ...more)
     }
     subscribe.call(this, topic, maxBytes, topic.endsWith('/beacon') ? counting : validator)
   }

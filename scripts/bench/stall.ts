@@ -179,7 +179,7 @@ function switchedLearner(learner: Learner, gossip: { readonly on: boolean }): Le
     setDivision: (division) => learner.setDivision(division),
     setShrink: (times) => learner.setShrink(times),
     offerExperience: (most) => learner.offerExperience(most),
-    takeExperience: (author, experience) => learner.takeExperience(author, experience),
+    takeExperience: (publisher, experience) => learner.takeExperience(publisher, experience),
     search: async () => null,
     release: () => learner.release(),
     adopt: (replica) => learner.adopt(replica),
@@ -200,7 +200,7 @@ function switchedNetwork(network: Network, gossip: { readonly on: boolean }): Ne
     stop: () => network.stop(),
     publish: async (topic, bytes) => (gossip.on ? network.publish(topic, bytes) : 0),
     subscribe: (topic, maxBytes, validator) =>
-      network.subscribe(topic, maxBytes, (author, bytes) => (gossip.on ? validator(author, bytes) : 'ignore')),
+      network.subscribe(topic, maxBytes, (publisher, bytes) => (gossip.on ? validator(publisher, bytes) : 'ignore')),
     unsubscribe: (topic) => network.unsubscribe(topic),
     subscribers: (topic) => (gossip.on ? network.subscribers(topic) : []),
     request: (peer, protocol, body, options) => network.request(peer, protocol, body, options),

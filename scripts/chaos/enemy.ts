@@ -37,8 +37,8 @@ export class Enemy {
     this.#run = run
     this.#count = count
     node.services.gossip.addEventListener('message', ({ detail }) => {
-      const author = 'from' in detail ? detail.from.toString() : ''
-      this.#heard.set(author, this.heard(author) + 1)
+      const publisher = 'from' in detail ? detail.from.toString() : ''
+      this.#heard.set(publisher, this.heard(publisher) + 1)
     })
   }
 
@@ -64,9 +64,9 @@ export class Enemy {
     return this.#node.peerId.toString()
   }
 
-  /** Messages of gossip that it heard from this author. */
-  heard(author: string): number {
-    return this.#heard.get(author) ?? 0
+  /** Messages of gossip that it heard from this publisher. */
+  heard(publisher: string): number {
+    return this.#heard.get(publisher) ?? 0
   }
 
   /** Resets the gossip stream of one direction and leaves the connection open; returns how many there were. */

@@ -144,7 +144,7 @@ export const HOSTILE: readonly Case[] = [
       await enemy.frame(values, { patch: (bytes) => bytes.fill(255, at, at + 8) })
       await sleep(1_000)
       if (i === 0) lab.check('it is not mixed', mixes() === 0, mixes())
-      // The lie did not raise what was last seen of its author.
+      // The lie did not raise what was last seen of its publisher.
       if (i === 0) await enemy.frame(values)
     }
     const mixed = await waitFor(() => mixes() > 0, 5_000)
@@ -190,7 +190,7 @@ export const HOSTILE: readonly Case[] = [
       const places = [0, 9, 12, 20, 40, 104, 120, 136, 140, 20_000]
       let flipped = 0
       const ids = new Set<string>()
-      // A new author for every few, because three lies silence one.
+      // A new publisher for every few, because three lies silence one.
       for (let i = 0; i < places.length; i += 2) {
         const enemy = await recruit()
         ids.add(enemy.id)
@@ -268,8 +268,8 @@ export const HOSTILE: readonly Case[] = [
         ['frame', null],
       ] as const) {
         const inputs = hostileInputs(DECODERS.find((decoder) => decoder.name === name)!, lab.seed)
-        // A new author now and then, because three lies silence one.
-        for (let author = 0; author < 5; author++) {
+        // A new publisher now and then, because three lies silence one.
+        for (let publisher = 0; publisher < 5; publisher++) {
           const enemy = await recruit()
           for (let i = 0; i < 200; i++) {
             const bytes = inputs.next().value as Uint8Array

@@ -86,7 +86,7 @@ export const FAR_STRIKES = 5
 export const FAR_LEAST_OTHERS = 2
 
 /** The most senders for which the history of clip factors and strikes is kept. */
-export const FAR_AUTHORS = 64
+export const FAR_SENDERS = 64
 
 /**
  * Which sketches of this peer's past parameters are kept. The sketch from averaging step m is kept for PLACE_DENSITY times its stride in
@@ -133,10 +133,10 @@ export const CROWD_LEAST = 3
 
 /**
  * The clip radius doubles after CLIP_PATIENCE_MIXES consecutive averaging steps in which every difference was clipped. The differences must
- * come from at least CLIP_PATIENCE_AUTHORS senders, so that one untrusted peer cannot widen the radius.
+ * come from at least CLIP_PATIENCE_SENDERS senders, so that one untrusted peer cannot widen the radius.
  */
 export const CLIP_PATIENCE_MIXES = 10
-export const CLIP_PATIENCE_AUTHORS = 2
+export const CLIP_PATIENCE_SENDERS = 2
 
 /**
  * The largest factor by which repeated doubling can widen the clip radius. After a partition heals, 2^10 is reached in 100 averaging steps.

@@ -13,8 +13,8 @@
 import {
   CLIP_FACTOR,
   CLIP_MEMORY,
-  CLIP_PATIENCE_AUTHORS,
   CLIP_PATIENCE_MIXES,
+  CLIP_PATIENCE_SENDERS,
   CROWD_FACTOR,
   CROWD_LEAST,
   FAR_FACTOR,
@@ -29,10 +29,10 @@ export interface ClipState {
   readonly boost: number
   /** The number of consecutive averaging steps in which every difference was clipped. `authors` are the senders of those differences. */
   readonly clippedMixes: number
-  readonly authors: readonly string[]
+  readonly senders: readonly string[]
 }
 
-export const NEW_CLIP_STATE: ClipState = { moves: [], boost: 1, clippedMixes: 0, authors: [] }
+export const NEW_CLIP_STATE: ClipState = { moves: [], boost: 1, clippedMixes: 0, senders: [] }
 
 /** The factor in [0, 1] that scales a difference of this norm to at most `radius`. It is 0 if the norm is not finite. */
 export function clipFactor(norm: number, radius: number): number {
@@ -83,15 +83,15 @@ export function afterUpdates(state: ClipState, norm: number): ClipState {
 }
 
 /** Records the senders and the clip factors of one averaging step, and widens or narrows the radius if needed. */
-export function afterMix(state: ClipState, authors: readonly string[], factors: readonly number[]): ClipState {
+export function afterMix(state: ClipState, senders: readonly string[], factors: readonly number[]): ClipState {
   // At least one peer is within the radius again, so the radius can shrink back.
-  if (factors.some((factor) => factor === 1)) return { ...state, boost: Math.max(1, state.boost / 2), clippedMixes: 0, authors: [] }
-  const next = { ...state, clippedMixes: state.clippedMixes + 1, authors: distinct([...state.authors, ...authors]) }
-  if (next.clippedMixes < CLIP_PATIENCE_MIXES || next.authors.length < CLIP_PATIENCE_AUTHORS) return next
-  return { ...state, boost: Math.min(MAX_CLIP_BOOST, 2 * state.boost), clippedMixes: 0, authors: [] }
+  if (factors.some((factor) => factor === 1)) return { ...state, boost: Math.max(1, state.boost / 2), clippedMixes: 0, senders: [] }
+  const next = { ...state, clippedMixes: state.clippedMixes + 1, senders: distinct([...state.senders, ...senders]) }
+  if (next.clippedMixes < CLIP_PATIENCE_MIXES || next.senders.length < CLIP_PATIENCE_SENDERS) return next
+  return { ...state, boost: Math.min(MAX_CLIP_BOOST, 2 * state.boost), clippedMixes: 0, senders: [] }
 }
 
-/** The first CLIP_PATIENCE_AUTHORS distinct senders. */
-function distinct(authors: readonly string[]): readonly string[] {
-  return [...new Set(authors)].slice(0, CLIP_PATIENCE_AUTHORS)
+/** The first CLIP_PATIENCE_SENDERS distinct senders. */
+function distinct(senders: readonly string[]): readonly string[] {
+  return [...new Set(senders)].slice(0, CLIP_PATIENCE_SENDERS)
 }

@@ -121,7 +121,7 @@ export function answersOf(core: PacedCore, pacer: Pacer, allocate: (length: numb
     setShrink: (times) => core.setShrink?.(times),
     setDivision: (division) => core.setDivision?.(division),
     offerExperience: (most) => core.offerExperience?.(most) ?? null,
-    takeExperience: (author, experience) => core.takeExperience?.(author, experience) ?? false,
+    takeExperience: (sender, experience) => core.takeExperience?.(sender, experience) ?? false,
     release: () => pacer.release(),
     search: (call) => core.search?.(call) ?? null,
     adopt(replica) {

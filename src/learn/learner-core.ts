@@ -263,8 +263,8 @@ export class LearnerCore {
   }
 
   /** Stores another peer's experience. Returns false if it is implausible, or if the run shares no experience. */
-  takeExperience(author: string, experience: SharedExperience): boolean {
-    return this.#algorithm.sharing?.take(author, experience) ?? false
+  takeExperience(sender: string, experience: SharedExperience): boolean {
+    return this.#algorithm.sharing?.take(sender, experience) ?? false
   }
 
   /** Copies of the normaliser statistics: `own` from this peer's environments only, and `all` including other peers'. */

@@ -142,16 +142,16 @@ export const MAX_REMEMBERED_BYTES = 16 * 1_048_576
 
 /**
  * With an experience share below 1, the largest share of a learner's samples that may come from all other peers (MAX_FOREIGN_SHARE) and
- * from any one sending peer (MAX_AUTHOR_SHARE). A dishonest peer controls at most one sample in twenty.
+ * from any one sending peer (MAX_SENDER_SHARE). A dishonest peer controls at most one sample in twenty.
  */
 export const MAX_FOREIGN_SHARE = 0.2
-export const MAX_AUTHOR_SHARE = 0.05
+export const MAX_SENDER_SHARE = 0.05
 
 /**
- * The most peers whose experience is kept; the one heard from least recently is dropped. Four peers at MAX_AUTHOR_SHARE already fill
+ * The most peers whose experience is kept; the one heard from least recently is dropped. Four peers at MAX_SENDER_SHARE already fill
  * MAX_FOREIGN_SHARE, so more peers take turns.
  */
-export const MAX_FOREIGN_AUTHORS = 16
+export const MAX_FOREIGN_SENDERS = 16
 
 /**
  * With a shared replay buffer, other peers' steps trigger updates just as a peer's own steps do. This is the most updates that they can add

@@ -5,7 +5,7 @@ import { assignedName, flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'
 import { algorithmNamed, algorithmsWith, findAlgorithm } from './algorithms/registry.ts'
-import { MAX_AUTHOR_SHARE } from './limits.ts'
+import { MAX_SENDER_SHARE } from './limits.ts'
 import { foreignRows, sharesAll } from './sharing/sharing.ts'
 
 /** Whether the algorithm's peers can fill a replay buffer together. */
@@ -26,7 +26,7 @@ export function sharingFault(algorithm: string, hyperparameters: Readonly<Record
   }
   const { batchSize } = hyperparameters
   if (sampled !== 'replay' || typeof batchSize !== 'number' || foreignRows(share, batchSize).ofOne >= 1) return null
-  return `A share of ${share} (${flag('share-experience')}), of which one peer may have ${Math.min(share, MAX_AUTHOR_SHARE)}, is less than one row of a batch of ${batchSize}; make ${assignedName('batchSize')} larger${share < MAX_AUTHOR_SHARE ? ', or the share' : ''}.`
+  return `A share of ${share} (${flag('share-experience')}), of which one peer may have ${Math.min(share, MAX_SENDER_SHARE)}, is less than one row of a batch of ${batchSize}; make ${assignedName('batchSize')} larger${share < MAX_SENDER_SHARE ? ', or the share' : ''}.`
 }
 
 /** Throws the GrapevineError `experience` if `sharingFault` finds a problem. */

@@ -71,7 +71,7 @@ export interface NetworkOptions {
   /** Creates WebRTC links for a peer that cannot be dialled, such as a browser tab. Null or absent for a peer that can be dialled. */
   readonly lines?: Lines | null
   /**
-   * Whether to admit a peer. It is called for every connection and for the author of every gossip message. If absent, all peers are
+   * Whether to admit a peer. It is called for every connection and for the publisher of every gossip message. If absent, all peers are
    * admitted.
    */
   readonly admits?: (peer: PeerId) => boolean

@@ -271,14 +271,14 @@ export const MESH_DEGREE_OUTBOUND = 2
 export const MESH_DEGREE_LAZY = 6
 
 /**
- * Messages up to this many bytes (heartbeats, and snapshots of small networks) go from their author directly to every neighbour. Among
+ * Messages up to this many bytes (heartbeats, and snapshots of small networks) go from their publisher directly to every neighbour. Among
  * fully connected peers, each then gets one copy; over the mesh, each would receive and send three. Larger messages go to the mesh, filled
- * up to MESH_DEGREE with other subscribers, and are forwarded from there, because an author cannot send 64 copies of a large snapshot.
+ * up to MESH_DEGREE with other subscribers, and are forwarded from there, because a publisher cannot send 64 copies of a large snapshot.
  */
 export const FLOOD_MESSAGE_BYTES = 65_536
 
 /**
- * With up to this many subscribers, large messages also go directly to every neighbour. The author sends at most 12 copies, and no peer
+ * With up to this many subscribers, large messages also go directly to every neighbour. The publisher sends at most 12 copies, and no peer
  * needs to forward any.
  */
 export const FLOOD_SUBSCRIBERS = 12
@@ -302,7 +302,7 @@ export const MOST_WAY_MS = 900
 /**
  * For messages up to FLOOD_MESSAGE_BYTES, IDONTWANT (gossipsub's "I already have this message") is sent in batches every DISCLAIM_MS.
  * Forwarding is delayed by at least that long, plus DISCLAIM_WAY_MS for the neighbours' batches to arrive. The delay affects only peers
- * without a direct connection to the author. With 8 connected peers learning CartPole, each receives 65 gossipsub frames a second. Using
+ * without a direct connection to the publisher. With 8 connected peers learning CartPole, each receives 65 gossipsub frames a second. Using
  * the mesh, with one IDONTWANT per snapshot and neighbour, it would receive 190.
  */
 export const DISCLAIM_MS = 200

@@ -85,10 +85,10 @@ export class GainMeter {
 
   /** The present gain of all peers that train, or only of those `among` them. */
   now(among?: readonly PeerId[]): Gain | null {
-    const { network, authors, clock } = this.#context
-    const others = authors.partners().filter((author) => !author.beacon?.holding && !authors.isMuted(author, clock.now()))
+    const { network, remotes, clock } = this.#context
+    const others = remotes.partners().filter((remote) => !remote.beacon?.holding && !remotes.isMuted(remote, clock.now()))
     const own = this.#pace?.tookMs ? (1_000 * this.#pace.made) / this.#pace.tookMs : null
-    const speeds = [[network.id, own] as const, ...others.map((author) => [author.id, speedOf(author)] as const)].flatMap(([id, now]) =>
+    const speeds = [[network.id, own] as const, ...others.map((remote) => [remote.id, speedOf(remote)] as const)].flatMap(([id, now]) =>
       (among?.includes(id) ?? true) ? (this.#ofMember(id) ?? (now ? { now } : [])) : [],
     )
     return gainOf(speeds, this.measuredAlone ?? this.#plannedAlone)
@@ -104,8 +104,8 @@ export class GainMeter {
 
   /** Call this at each `stats` event. */
   tick(): void {
-    const { learner, clock, authors } = this.#context
-    const [{ steps, holding }, atMs, peers, last] = [learner.progress(), clock.now(), authors.partnerCount, this.#pace]
+    const { learner, clock, remotes } = this.#context
+    const [{ steps, holding }, atMs, peers, last] = [learner.progress(), clock.now(), remotes.partnerCount, this.#pace]
     if (holding) this.#pace = null
     else if (last?.peers !== peers) this.#pace = { atMs, steps, peers, ticks: 0, made: 0, tookMs: 0 }
     else {
@@ -128,10 +128,10 @@ export class GainMeter {
   }
 
   #timeAlone({ steps, updates, holding }: Progress): void {
-    const { clock, authors } = this.#context
+    const { clock, remotes } = this.#context
     const last = this.#lastReport
     this.#lastReport = { steps, updates, hadSteps: steps > last.steps }
-    if (holding || authors.partnerCount > 0) {
+    if (holding || remotes.partnerCount > 0) {
       this.#stretch = null
       return
     }

@@ -5,7 +5,7 @@
  * download. Its heartbeats mark it as an observer, so that others do not average with it. A failed download is counted, and the next peer
  * is tried. If no peer can serve a snapshot, the observer keeps its current replica.
  *
- * An `Author` is this peer's record of another peer, and `beacons` are the latest heartbeats.
+ * A `RemotePeer` is this peer's record of another peer, and `beacons` are the latest heartbeats.
  */
 
 import { Sketcher } from '../average/sketch.ts'
@@ -18,8 +18,8 @@ import { requestOffer } from './joining/download.ts'
 import { JOIN_TIMEOUT_MS } from './joining/limits.ts'
 import { judgeSource } from './joining/source-check.ts'
 import { OBSERVE_PERIOD_MS, OBSERVE_REST } from './limits.ts'
-import type { Author } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
+import type { RemotePeer } from './membership/remote-peers.ts'
 
 /** The `strategy` reported in an observer's `mix` events. */
 const OBSERVING = 'observe'
@@ -53,39 +53,39 @@ export class Observer {
   async #followOne(): Promise<void> {
     const { clock, signal, log } = this.#context
     const late = new GrapevineError('timeout', 'peer', 'It took too long.')
-    for (const author of this.#inRandomOrder()) {
+    for (const remote of this.#inRandomOrder()) {
       if (signal.aborted) return
       try {
-        if (await withDeadline(clock, JOIN_TIMEOUT_MS, signal, late, (inTime) => this.#take(author, inTime))) return
+        if (await withDeadline(clock, JOIN_TIMEOUT_MS, signal, late, (inTime) => this.#take(remote, inTime))) return
       } catch (error) {
         if (signal.aborted) return
         this.#counts.snapshotsFailed++
-        log.info('a snapshot could not be followed', { peer: author.id, reason: messageOf(error) })
+        log.info('a snapshot could not be followed', { peer: remote.id, reason: messageOf(error) })
       }
     }
   }
 
   /** The connected training peers whose weights this peer may copy, except those that are muted for sending invalid messages. */
-  #inRandomOrder(): readonly Author[] {
-    const { authors, clock, network, random, trusted } = this.#context
+  #inRandomOrder(): readonly RemotePeer[] {
+    const { remotes, clock, network, random, trusted } = this.#context
     const connected = new Set(network.peers().map(({ id }) => id))
-    const order = authors.partners().filter((author) => connected.has(author.id) && !authors.isMuted(author, clock.now()))
+    const order = remotes.partners().filter((remote) => connected.has(remote.id) && !remotes.isMuted(remote, clock.now()))
     return order
       .filter(({ id }) => trusted.may(id, 'give', 'requested replica'))
-      .map((author) => ({ author, at: random.uniform() }))
+      .map((remote) => ({ remote, at: random.uniform() }))
       .sort((a, b) => a.at - b.at)
-      .map(({ author }) => author)
+      .map(({ remote }) => remote)
   }
 
   /** Returns whether the peer's snapshot was adopted. A snapshot whose parameters are far from those of the other peers is refused. */
-  async #take(author: Author, signal: AbortSignal): Promise<boolean> {
-    const { run, clock, authors, snapshots } = this.#context
-    const offer = await requestOffer(this.#context, author.id, maxBodyBytes(run), signal)
+  async #take(remote: RemotePeer, signal: AbortSignal): Promise<boolean> {
+    const { run, clock, remotes, snapshots } = this.#context
+    const offer = await requestOffer(this.#context, remote.id, maxBodyBytes(run), signal)
     const receivedAtMs = clock.now()
-    const snapshot = await download(author.id, offer, run, this.#context, signal, this.#sketcher)
-    if (judgeSource(snapshot, authors.beacons(), run.initial) === 'far') {
+    const snapshot = await download(remote.id, offer, run, this.#context, signal, this.#sketcher)
+    if (judgeSource(snapshot, remotes.beacons(), run.initial) === 'far') {
       this.#counts.snapshotsFar++
-      authors.refuse(author, 'far_donor', clock.now())
+      remotes.refuse(remote, 'far_donor', clock.now())
       return false
     }
     const { replica, version } = snapshot
@@ -95,7 +95,7 @@ export class Observer {
     this.#counts.snapshotsFollowed++
     const distance = ownNorm === 0 ? null : norm / ownNorm
     // Reports the copy as a `mix` event, as if it were an averaging step.
-    tellMixed({ author, version, distance, bytes: offer.bodyBytes, receivedAtMs }, OBSERVING, this.#context)
+    tellMixed({ author: remote, version, distance, bytes: offer.bodyBytes, receivedAtMs }, OBSERVING, this.#context)
     return true
   }
 

@@ -9,10 +9,10 @@ import { Gcra } from '../util/gcra.ts'
 import { EvaluationBudget } from './evaluating/budget.ts'
 import { Evaluations } from './evaluations.ts'
 import { REPORTED_REFUSALS } from './gossip/gate/limits.ts'
-import { Authors } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
 import { Learned } from './membership/learned.ts'
 import { muted } from './membership/membership.ts'
+import { RemotePeers } from './membership/remote-peers.ts'
 import { TrustedPeers, trustScope } from './membership/trusted.ts'
 import type { EvaluationChoice, PeerOptions } from './options.ts'
 import type { PeerPorts, Run } from './run/run.ts'
@@ -22,10 +22,10 @@ export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, sign
   const { learner } = run
   const { incarnation, emit, trust, credential, observing = false } = options
   // The records of all other peers. The callback reports a peer that is muted for sending too many invalid messages.
-  const authors = new Authors((author) => emit(muted(author)))
+  const remotes = new RemotePeers((remote) => emit(muted(remote)))
   // Whom this peer can trust: all peers, those that prove the run's secret, or none.
   const scope = trustScope(run.manifest, trust !== false, credential?.secret != null)
-  const trusted = new TrustedPeers(authors, scope, trust === 'loopback' ? ports.network : null)
+  const trusted = new TrustedPeers(remotes, scope, trust === 'loopback' ? ports.network : null)
   const snapshots = new Snapshots(learner, ports.clock)
   // A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait.
   const refusalEvents = new Gcra(REPORTED_REFUSALS)
@@ -35,7 +35,7 @@ export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, sign
   })
   return {
     ...ports,
-    ...{ run, learner, authors, incarnation, observing, signal, emit },
+    ...{ run, learner, remotes, incarnation, observing, signal, emit },
     compute: ports.workers.compute,
     snapshots,
     // Counts the steps, of all peers, that the replica has learned from.
@@ -44,7 +44,7 @@ export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, sign
     isGuest: (id) => options.isGuest?.(id) === true || !trusted.has(id),
     refuse(peer, code) {
       const nowMs = ports.clock.now()
-      authors.refuse(authors.hear(peer, nowMs), code, nowMs)
+      remotes.refuse(remotes.hear(peer, nowMs), code, nowMs)
       if (refusalEvents.take(nowMs) === 0) emit({ event: 'refused', peer, code })
     },
     onFailure(error) {

@@ -26,10 +26,10 @@ import { compareLater } from './joining/source-check.ts'
 import { StateServer } from './joining/state-server.ts'
 import { RunLedger } from './ledger/ledger.ts'
 import { LOOPS_END_MS } from './limits.ts'
-import type { Authors } from './membership/authors.ts'
 import type { PeerContext } from './membership/context.ts'
 import { BEHIND } from './membership/limits.ts'
 import { Membership } from './membership/membership.ts'
+import type { RemotePeers } from './membership/remote-peers.ts'
 import { RunClock } from './membership/run-clock.ts'
 import { Solved } from './membership/solved.ts'
 import type { TrustedPeers } from './membership/trusted.ts'
@@ -119,7 +119,7 @@ export class Peer {
         for (const way of this.ways) way.onAlive?.()
         this.training.begin().catch(() => undefined)
       },
-      onBeacon: (author, beacon) => catchUp?.hear(author, beacon),
+      onBeacon: (remote, beacon) => catchUp?.hear(remote, beacon),
       onDisconnected: (peer) => this.#stateServer.forget(peer),
       onIdentityTaken: () => options.onIdentityTaken?.(),
     })
@@ -135,7 +135,7 @@ export class Peer {
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
       // The gradient-averaging group, through which a member applies the changes of peers outside it.
       beside: () => this.way(GradientAveraging) ?? null,
-      onHeard: (author) => this.membership.met(author),
+      onHeard: (remote) => this.membership.met(remote),
       unreached: (id) => this.membership.unreached(id),
     })
     this.gain = new GainMeter(context, (id) => this.way(GradientAveraging)?.speedOf(id), this.ledger)
@@ -216,15 +216,15 @@ export class Peer {
   #arrive(): void {
     const { adopted, emit } = this.#options
     if (adopted == null) return
-    for (const [author, bytes] of adopted.heard) this.membership.hear(author, bytes)
+    for (const [sender, bytes] of adopted.heard) this.membership.hear(sender, bytes)
     if (adopted.source.judged || this.run.manifest.search !== undefined) return
-    this.#releases.push(compareLater(adopted.source, this.run.initial, this.authors, this.#context.clock, emit))
+    this.#releases.push(compareLater(adopted.source, this.run.initial, this.remotes, this.#context.clock, emit))
   }
 
   /** Stops the peer. It is idempotent. The learner and the network must be stopped by their owner. */
   async stop(): Promise<void> {
     if (this.#stopping.signal.aborted) return
-    const isHeard = this.#options.pace !== 'driven' && this.authors.aliveCount > 0
+    const isHeard = this.#options.pace !== 'driven' && this.remotes.aliveCount > 0
     await Promise.allSettled([this.ledger.leave(isHeard), this.membership.beacons.leave()])
     this.#stopping.abort()
     for (const release of this.#releases) release()
@@ -279,8 +279,8 @@ export class Peer {
     return { steps: learned.steps, lostSteps: learned.lostSteps, together: learned.standings.saved(learned.mark, sinceMs) }
   }
 
-  get authors(): Authors {
-    return this.#context.authors
+  get remotes(): RemotePeers {
+    return this.#context.remotes
   }
 
   get trusted(): TrustedPeers {
@@ -289,7 +289,7 @@ export class Peer {
 
   /** The number of other live peers that train and average. */
   get alive(): number {
-    return this.authors.partnerCount
+    return this.remotes.partnerCount
   }
 
   get observing(): boolean {
@@ -313,11 +313,11 @@ export class Peer {
     return {
       ...Object.assign({}, ...this.ways.map((way) => way.counters?.())),
       ...this.#observer?.counters(),
-      framesDropped: this.authors.dropped,
-      messagesLate: this.authors.late,
+      framesDropped: this.remotes.dropped,
+      messagesLate: this.remotes.late,
       snapshotsServed: this.#stateServer.served,
       ...this.#context.network.counters(),
-      ...prefixed('refused_', this.authors.refused()),
+      ...prefixed('refused_', this.remotes.refused()),
       ...prefixed('refused_network_', this.#context.network.refusals?.() ?? {}),
     }
   }

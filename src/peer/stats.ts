@@ -72,8 +72,8 @@ export class Stats {
 
   /** The totals of the run's description, without the cost of describing each peer. */
   swarm(): SwarmTotals {
-    const { authors, clock, allSteps } = this.#options
-    return { steps: allSteps(), stepsPerSecond: swarmSpeed(this.stepsPerSecond, authors, clock.now()) }
+    const { remotes, clock, allSteps } = this.#options
+    return { steps: allSteps(), stepsPerSecond: swarmSpeed(this.stepsPerSecond, remotes, clock.now()) }
   }
 
   /**

@@ -15,7 +15,7 @@ import { runFields } from '../observe/whole-run.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import { algorithmOf, taskOf } from '../wire/manifest.ts'
 import { AGENT_VERSION } from '../wire/protocol.ts'
-import type { Author } from './membership/authors.ts'
+import type { RemotePeer } from './membership/remote-peers.ts'
 import { speedOf } from './membership/totals.ts'
 import { trustAt } from './membership/trust.ts'
 import type { Peer } from './peer.ts'
@@ -36,26 +36,26 @@ export function peerStatus(
   const names = peer.membership.names()
   const peerName = names.get(ports.network.id)
   const gain = peer.gain.now()
-  const peers = peer.authors.listed().map((author) => ({
-    id: author.id,
-    ...(names.has(author.id) ? { name: names.get(author.id)! } : {}),
-    trusted: peer.trusted.has(author.id),
-    state: author.state,
-    ...(author.joinFailure && { joinFailure: author.joinFailure }),
-    steps: author.beacon && author.steps,
-    returnMean: author.beacon?.returnMean ?? null,
-    stepsPerSecond: speedOf(author),
-    paused: author.beacon?.holding === true,
-    mixedBytes: author.mixedBytes,
-    mixes: author.mixes,
-    refused: [...author.refusals.values()].reduce((sum, count) => sum + count, 0),
-    version: author.beacon?.version ?? null,
-    observing: author.beacon?.observing === true,
-    connected: connected.has(author.id),
-    relayed: connected.get(author.id)?.relayed === true,
-    heardSecondsAgo: Math.round((nowMs - author.heardAtMs) / 1_000),
-    mixedSecondsAgo: author.lastMixMs === null ? null : Math.round((nowMs - author.lastMixMs) / 1_000),
-    ...trustOf(author, nowMs),
+  const peers = peer.remotes.listed().map((remote) => ({
+    id: remote.id,
+    ...(names.has(remote.id) ? { name: names.get(remote.id)! } : {}),
+    trusted: peer.trusted.has(remote.id),
+    state: remote.state,
+    ...(remote.joinFailure && { joinFailure: remote.joinFailure }),
+    steps: remote.beacon && remote.steps,
+    returnMean: remote.beacon?.returnMean ?? null,
+    stepsPerSecond: speedOf(remote),
+    paused: remote.beacon?.holding === true,
+    mixedBytes: remote.mixedBytes,
+    mixes: remote.mixes,
+    refused: [...remote.refusals.values()].reduce((sum, count) => sum + count, 0),
+    version: remote.beacon?.version ?? null,
+    observing: remote.beacon?.observing === true,
+    connected: connected.has(remote.id),
+    relayed: connected.get(remote.id)?.relayed === true,
+    heardSecondsAgo: Math.round((nowMs - remote.heardAtMs) / 1_000),
+    mixedSecondsAgo: remote.lastMixMs === null ? null : Math.round((nowMs - remote.lastMixMs) / 1_000),
+    ...trustOf(remote, nowMs),
   }))
   return {
     peer: ports.network.id,
@@ -124,7 +124,7 @@ function cooperationStatus(peer: Peer): Partial<PeerStatus> {
 }
 
 /** A peer's score, which falls with each invalid message that it sends. It is unrelated to `trusted`. */
-function trustOf({ trust, refusals }: Author, nowMs: number) {
+function trustOf({ trust, refusals }: RemotePeer, nowMs: number) {
   const { score, muted } = trustAt(trust, nowMs)
   return { trust: score, muted, causes: Object.fromEntries(refusals) }
 }

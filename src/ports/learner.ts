@@ -185,7 +185,7 @@ export interface LearnerCalls {
    * Stores experience from the peer `author` for training, up to the run's share of foreign experience. Returns false, and discards the
    * experience, if its rewards are implausible compared with those that this learner has seen.
    */
-  takeExperience(author: string, experience: SharedExperience): Promise<boolean>
+  takeExperience(sender: string, experience: SharedExperience): Promise<boolean>
   /** Ends the control that `inGroup` took, so that the learner trains at its own pace again. */
   release(): Promise<void>
   /** A request to the search candidates in this learner. Returns null if the run is not a search. */

@@ -12,7 +12,7 @@ export type PeerId = string
  * - `accept` delivers and forwards the message.
  * - `ignore` drops it without a penalty.
  * - `reject` drops it and lowers the score of the neighbour that sent it.
- * - `excess` drops a message far over its author's rate limit. The neighbour is penalised only if it is the author, and not if it merely
+ * - `excess` drops a message far over its publisher's rate limit. The neighbour is penalised only if it is the publisher, and not if it merely
  *   forwarded the message.
  */
 export type Verdict = 'accept' | 'ignore' | 'reject' | 'excess'
@@ -21,7 +21,7 @@ export type Verdict = 'accept' | 'ignore' | 'reject' | 'excess'
  * Called once per message, before it is forwarded. It must return quickly and must not throw. `author` is the authenticated signer. That
  * can be this peer, if our own message comes back or another process uses our key; such a message is never forwarded, whatever the verdict.
  */
-export type Validator = (author: PeerId, bytes: Uint8Array) => Verdict
+export type Validator = (publisher: PeerId, bytes: Uint8Array) => Verdict
 
 /** A message, either whole or as a list of buffers that are sent in order without being concatenated first. */
 export type Body = Uint8Array | readonly Uint8Array[]
@@ -180,15 +180,16 @@ export interface Network {
   /** Whether earlier gossip is still queued for most neighbours. Absent if the network has no bandwidth limits. */
   isCongested?(): boolean
   /**
-   * Forwards the accepted messages of `topic` without delay to each of the `neighbours` that lists the message's author, and counts the
+   * Forwards the accepted messages of `topic` without delay to each of the `neighbours` that lists the message's publisher, and counts the
    * bytes in that neighbour's entry. A copy is dropped if it would queue for long. The caller may keep changing the map. `isForwarder` says
    * whether a neighbour forwards in the same way for this peer; the queue to such a neighbour does not count as congestion.
    */
   forwardAtOnce?(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>, isForwarder: (peer: PeerId) => boolean): void
 }
 
-/** The authors whose messages a neighbour gets only through this peer, and the bytes of those messages that were due and that were sent. */
+/** The publishers whose messages a neighbour gets only through this peer, and the bytes of those messages that were due and that were sent. */
 export interface Forwarded {
+  /** The publishers, under the name that was released. */
   readonly authors: ReadonlySet<PeerId>
   wantedBytes: number
   sentBytes: number

@@ -39,7 +39,7 @@ export const MAX_ADDRESSES_GIVEN = 64
 /** The largest value of `--until minutes`: a year. */
 export const MAX_UNTIL_MINUTES = 525_600
 
-/** The largest value of `--expect`, the expected number of peers: as many as a peer can remember (MAX_AUTHORS in peer/membership). */
+/** The largest value of `--expect`, the expected number of peers: as many as a peer can remember (MAX_REMOTE_PEERS in peer/membership). */
 export const MAX_EXPECTED_PEERS = 4_096
 
 /** The largest value of `--nice`, which is the lowest CPU priority. Values below 0 need privileges. */

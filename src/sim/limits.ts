@@ -1,6 +1,6 @@
 /** Limits of the simulator. */
 
-/** The most peers in one simulation. A peer cannot track more other peers than this (MAX_AUTHORS in peer/membership/limits.ts). */
+/** The most peers in one simulation. A peer cannot track more other peers than this (MAX_REMOTE_PEERS in peer/membership/limits.ts). */
 export const MAX_NODES = 4_096
 
 /**
@@ -77,7 +77,7 @@ export const MESH_DEGREE = 6
 
 /**
  * Limits on a peer's send queue, in milliseconds of sending time. Above `congested`, its link counts as congested. Above `forwarded`,
- * nothing is forwarded to the neighbours that hear some authors only through this peer. Above `most`, all messages with parameters are
+ * nothing is forwarded to the neighbours that hear some publishers only through this peer. Above `most`, all messages with parameters are
  * dropped. A peer that has such neighbours counts as congested only above `most`.
  */
 export const QUEUE_MS = { congested: 50, forwarded: 400, most: 1_000 }

@@ -1,10 +1,10 @@
 /**
- * With a credential, a peer proves that it has the run's secret without revealing it, and gives its display name. The credential's author
+ * With a credential, a peer proves that it has the run's secret without revealing it, and gives its display name. The credential's sender
  * is the peer that signed the message.
  *
- * The proof is an HMAC-SHA-256, keyed with the secret, over the run id, the author's peer id and all fields. It therefore cannot be reused
- * by another peer or in another run. Unless the author trusts all peers, the name is encrypted with a key stream derived from the secret
- * and the proof (the SIV construction of RFC 5297); an author without a secret sends its name as it is.
+ * The proof is an HMAC-SHA-256, keyed with the secret, over the run id, the sender's peer id and all fields. It therefore cannot be reused
+ * by another peer or in another run. Unless the sender trusts all peers, the name is encrypted with a key stream derived from the secret
+ * and the proof (the SIV construction of RFC 5297); a sender without a secret sends its name as it is.
  *
  * Layout, little-endian: flags (1 byte), incarnation (8), proof (32), name (PEER_NAME_BYTES of UTF-8, padded with zeros). Unknown flags and
  * trailing bytes are ignored.
@@ -19,24 +19,24 @@ import { Reader, Writer } from './binary.ts'
 import { MAX_PEER_NAME_LENGTH, PEER_NAME_BYTES } from './limits.ts'
 
 export interface Credential {
-  /** A number that rises each time the author restarts. */
+  /** A number that rises each time the sender restarts. */
   readonly incarnation: number
-  /** True if the author trusts every peer, with or without a proof. */
+  /** True if the sender trusts every peer, with or without a proof. */
   readonly trustsAll: boolean
-  /** At most MAX_PEER_NAME_LENGTH printable characters. Null if the author has no name, or the reader is not allowed to see it. */
+  /** At most MAX_PEER_NAME_LENGTH printable characters. Null if the sender has no name, or the reader is not allowed to see it. */
   readonly name: string | null
 }
 
 /**
- * The result of checking a proof. `wrong`: the author and the reader have different secrets. `none`: at least one of them has no secret.
+ * The result of checking a proof. `wrong`: the sender and the reader have different secrets. `none`: at least one of them has no secret.
  */
 export type Proof = 'right' | 'wrong' | 'none'
 
-/** The run and the author that a credential belongs to, and the secret of the peer that encodes or decodes it. */
+/** The run and the sender that a credential belongs to, and the secret of the peer that encodes or decodes it. */
 export interface CredentialScope {
   /** Run id, hex. */
   readonly run: string
-  readonly author: string
+  readonly sender: string
   readonly secret: Uint8Array | null
 }
 
@@ -78,8 +78,8 @@ export function printableName(text: string): string | null {
   return name.trim() || null
 }
 
-function proofOf(secret: Uint8Array, { run, author }: CredentialScope, head: Uint8Array, name: Uint8Array): Uint8Array {
-  return hmac(sha256, secret, joined([utf8(`grapevine credential ${run} ${author} `), head, name]))
+function proofOf(secret: Uint8Array, { run, sender }: CredentialScope, head: Uint8Array, name: Uint8Array): Uint8Array {
+  return hmac(sha256, secret, joined([utf8(`grapevine credential ${run} ${sender} `), head, name]))
 }
 
 /** XORs the name with a key stream, which both encrypts and decrypts it. */

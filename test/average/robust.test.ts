@@ -17,13 +17,13 @@ import {
 
 const moved = afterUpdates(NEW_CLIP_STATE, 2)
 
-function mixes(state: ClipState, count: number, authors: readonly string[], factor: number): ClipState {
+function mixes(state: ClipState, count: number, senders: readonly string[], factor: number): ClipState {
   let next = state
   for (let i = 0; i < count; i++) {
     next = afterMix(
       next,
-      authors,
-      authors.map(() => factor),
+      senders,
+      senders.map(() => factor),
     )
   }
   return next
@@ -83,7 +83,7 @@ test('far begins where radius or crowd leave 0.35', () => {
   }
 })
 
-test('the radius doubles after ten mixes of two authors clipped whole, up to a cap, and comes back', () => {
+test('the radius doubles after ten mixes of two senders clipped whole, up to a cap, and comes back', () => {
   const patient = mixes(moved, CLIP_PATIENCE_MIXES - 1, ['a', 'b'], 0.1)
   assert.equal(clipRadius(patient), clipRadius(moved))
   const doubled = mixes(patient, 1, ['a'], 0.1)
@@ -100,7 +100,7 @@ test('one stranger alone, or one whose difference is not clipped, never widens i
   assert.equal(clipRadius(state), clipRadius(moved))
 })
 
-test('one author moves us by at most weight times radius, whatever he sends', () => {
+test('one sender moves us by at most weight times radius, whatever he sends', () => {
   const vector = fc.float32Array({ minLength: 6, maxLength: 6, noNaN: true, min: -Math.fround(1e15), max: Math.fround(1e15) })
   const property = fc.property(vector, vector, vector, (mine, honest, hostile) => {
     const radius = 0.5

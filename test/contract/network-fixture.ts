@@ -23,7 +23,7 @@ export const forever = new AbortController().signal
 const MAX_MESSAGE_BYTES = 100
 
 export interface Heard {
-  readonly author: PeerId
+  readonly publisher: PeerId
   readonly text: string
 }
 
@@ -97,9 +97,9 @@ export class NetworkFixture {
   /** Subscribes; the list grows with what is heard. */
   listen(network: Network, accepts = (_text: string) => true): Heard[] {
     const heard: Heard[] = []
-    network.subscribe(TOPIC, MAX_MESSAGE_BYTES, (author, bytes) => {
+    network.subscribe(TOPIC, MAX_MESSAGE_BYTES, (publisher, bytes) => {
       const text = new TextDecoder().decode(bytes)
-      heard.push({ author, text })
+      heard.push({ publisher, text })
       return accepts(text) ? 'accept' : 'reject'
     })
     return heard

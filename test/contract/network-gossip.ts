@@ -5,7 +5,7 @@ import type { Network } from '../../src/ports/network.ts'
 import { type NetworkFixture, TOPIC } from './network-fixture.ts'
 
 export function gossipContract(on: NetworkFixture): void {
-  test('a message reaches every subscriber, over several hops, with its true author, and not its author', async () => {
+  test('a message reaches every subscriber, over several hops, with its true publisher, and not its publisher', async () => {
     const [a, b, c] = (await on.started(3)) as [Network, Network, Network]
     const heard = [a, b, c].map((network) => on.listen(network))
     await on.connect(a, b)
@@ -19,11 +19,11 @@ export function gossipContract(on: NetworkFixture): void {
     await on.until(() => heard[2]!.length === 1)
     assert.equal(await on.say(b, 'second'), 2)
     await on.until(() => heard[0]!.length === 1 && heard[2]!.length === 2)
-    assert.deepEqual(heard[0], [{ author: b.id, text: 'second' }])
-    assert.deepEqual(heard[1], [{ author: a.id, text: 'first' }])
+    assert.deepEqual(heard[0], [{ publisher: b.id, text: 'second' }])
+    assert.deepEqual(heard[1], [{ publisher: a.id, text: 'first' }])
     assert.deepEqual(heard[2], [
-      { author: a.id, text: 'first' },
-      { author: b.id, text: 'second' },
+      { publisher: a.id, text: 'first' },
+      { publisher: b.id, text: 'second' },
     ])
   })
 
@@ -61,7 +61,7 @@ export function gossipContract(on: NetworkFixture): void {
     await on.until(() => heardByB.length === 1)
     await on.say(b, 'good')
     await on.until(() => heardByC.some(({ text }) => text === 'good'))
-    assert.deepEqual(heardByC, [{ author: b.id, text: 'good' }])
+    assert.deepEqual(heardByC, [{ publisher: b.id, text: 'good' }])
   })
 
   test('a neighbour that goes on sending bad messages is not heard any more', async () => {
@@ -98,7 +98,7 @@ export function gossipContract(on: NetworkFixture): void {
     assert.equal(await on.settled(a.publish(TOPIC, new Uint8Array(101))), 1)
     assert.equal(await on.settled(c.publish(TOPIC, new Uint8Array(100))), 1)
     await on.until(() => heard.length === 1)
-    assert.equal(heard[0]!.author, c.id)
+    assert.equal(heard[0]!.publisher, c.id)
   })
 
   test('a validator that throws costs its message and nothing else', async () => {
@@ -119,10 +119,10 @@ export function gossipContract(on: NetworkFixture): void {
     // Behind the trap on the link to c, had that been forwarded.
     await on.say(b, 'fence')
     await on.until(() => heardByC.some(({ text }) => text === 'fence'))
-    assert.deepEqual(heardByC, [{ author: b.id, text: 'fence' }], 'the message was dropped')
+    assert.deepEqual(heardByC, [{ publisher: b.id, text: 'fence' }], 'the message was dropped')
     await on.say(a, 'fine')
     await on.until(() => heardByB.length === 2)
-    assert.deepEqual(heardByB[1], { author: a.id, text: 'fine' }, 'its author is still heard')
+    assert.deepEqual(heardByB[1], { publisher: a.id, text: 'fine' }, 'its publisher is still heard')
   })
 
   test('the bytes of a message are its own: neither side sees later changes of the array', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Experience, type ExperienceShape } from '../../src/learn/collect/experience.ts'
 import { createLearner } from '../../src/learn/learner.ts'
-import { FOREIGN_TRANSITIONS, MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE } from '../../src/learn/limits.ts'
+import { FOREIGN_TRANSITIONS, MAX_FOREIGN_SENDERS, MAX_FOREIGN_SHARE, MAX_SENDER_SHARE } from '../../src/learn/limits.ts'
 import { duelingNetwork } from '../../src/learn/networks/networks.ts'
 import { PrioritisedReplay, replayBatch } from '../../src/learn/replay/replay.ts'
 import { ForeignReplay } from '../../src/learn/sharing/foreign-replay.ts'
@@ -56,15 +56,15 @@ function memory({ rows = 40, share = 0.2, open = 0 } = {}) {
 
 const foreignIn = (counts: ReadonlyMap<number, number>) => [...counts].filter(([value]) => value >= 100).sort(([a], [b]) => a - b)
 
-test('at most a fifth of a batch is foreign, a twentieth of one author, and authors take turns', () => {
-  assert.deepEqual([MAX_FOREIGN_SHARE, MAX_AUTHOR_SHARE], [0.2, 0.05])
+test('at most a fifth of a batch is foreign, a twentieth of one sender, and senders take turns', () => {
+  assert.deepEqual([MAX_FOREIGN_SHARE, MAX_SENDER_SHARE], [0.2, 0.05])
   const { foreign, draw, own } = memory()
   assert.deepEqual(foreignIn(draw()), [])
   foreign.take('a', transitions(100, 8))
-  // Of 40 rows two are one author's.
+  // Of 40 rows two are one sender's.
   assert.deepEqual(foreignIn(draw()), [[100, 2]])
   assert.equal(foreign.ownSlots.length, 38)
-  for (const [i, author] of ['b', 'c', 'd', 'e', 'f'].entries()) foreign.take(author, transitions(101 + i, 8))
+  for (const [i, sender] of ['b', 'c', 'd', 'e', 'f'].entries()) foreign.take(sender, transitions(101 + i, 8))
   const seen = new Map<number, number>()
   for (let i = 0; i < 3; i++) {
     const counts = foreignIn(draw())
@@ -74,19 +74,19 @@ test('at most a fifth of a batch is foreign, a twentieth of one author, and auth
     )
     for (const [value] of counts) seen.set(value, (seen.get(value) ?? 0) + 1)
   }
-  // Twelve places for six authors.
+  // Twelve places for six senders.
   assert.deepEqual([...seen.values()], [2, 2, 2, 2, 2, 2])
   assert.equal(foreign.ownSlots.length, 32)
   assert.equal(own.size, 20)
 })
 
-test('a smaller share takes fewer rows, and an author with fewer transitions than rows waits', () => {
+test('a smaller share takes fewer rows, and a sender with fewer transitions than rows waits', () => {
   const { foreign, draw } = memory({ rows: 100, share: 0.03 })
   foreign.take('a', transitions(100, 2))
   assert.deepEqual(foreignIn(draw()), [])
   foreign.take('a', transitions(100, 1))
   foreign.take('b', transitions(101, 8))
-  // Three of 100, of one author at a time.
+  // Three of 100, of one sender at a time.
   assert.deepEqual([foreignIn(draw()), foreignIn(draw())], [[[100, 3]], [[101, 3]]])
 })
 
@@ -97,7 +97,7 @@ test('new errors become the priorities of what was drawn, of each in its own mem
   const errors = Float32Array.from({ length: 40 }, (_, i) => (i < 38 ? 7 : 0))
   foreign.update(errors)
   for (const slot of batch.slots.subarray(0, 38)) assert.ok(Math.abs(own.tdError(slot) - 7) < 1e-6)
-  // What was drawn of the author weighs next to nothing now: six others are left, and all are drawn sooner.
+  // What was drawn of the sender weighs next to nothing now: six others are left, and all are drawn sooner.
   const drawnAgain = new Set<number>()
   const before = [...batch.slots.subarray(38)]
   for (let i = 0; i < 10; i++) {
@@ -107,7 +107,7 @@ test('new errors become the priorities of what was drawn, of each in its own mem
   for (const slot of before) assert.ok(!drawnAgain.has(slot))
 })
 
-test('an author that claims huge errors gets no more than its places', () => {
+test('a sender that claims huge errors gets no more than its places', () => {
   const { foreign, draw } = memory()
   foreign.take('a', transitions(100, 8))
   foreign.take('liar', transitions(101, 500, { tdErrors: new Float32Array(500).fill(3e38) }))
@@ -117,7 +117,7 @@ test('an author that claims huge errors gets no more than its places', () => {
   ])
 })
 
-test('each author and all authors together are bounded', () => {
+test('each sender and all senders together are bounded', () => {
   const { foreign } = memory()
   const size = () => {
     const statistics: Record<string, number> = {}
@@ -126,8 +126,8 @@ test('each author and all authors together are bounded', () => {
   }
   for (let i = 0; i < 3; i++) foreign.take('a', transitions(100, FOREIGN_TRANSITIONS / 2))
   assert.equal(size(), FOREIGN_TRANSITIONS)
-  for (let i = 0; i < 2 * MAX_FOREIGN_AUTHORS; i++) foreign.take(`author ${i}`, transitions(100, 3))
-  assert.equal(size(), 3 * MAX_FOREIGN_AUTHORS)
+  for (let i = 0; i < 2 * MAX_FOREIGN_SENDERS; i++) foreign.take(`sender ${i}`, transitions(100, 3))
+  assert.equal(size(), 3 * MAX_FOREIGN_SENDERS)
 })
 
 test('rewards a thousand times the largest own one are not believed, and nothing of that message is kept', () => {
@@ -224,7 +224,7 @@ function rollout(value: number, reward = 0.5): SharedRollout {
   }
 }
 
-test('of five updates one is made from a foreign rollout, of twenty one from the same author', () => {
+test('of five updates one is made from a foreign rollout, of twenty one from the same sender', () => {
   const foreign = new ForeignRollouts({ shape: SHAPE, actionSpace: { kind: 'discrete', n: 3 }, share: 0.2, maxLag: 100 })
   const turns: (number | null)[] = []
   for (let i = 0; i < 60; i++) {
@@ -240,7 +240,7 @@ test('of five updates one is made from a foreign rollout, of twenty one from the
   assert.deepEqual(at(2), [5, 25, 45])
 })
 
-test('of an author the newest rollout counts, and one that waited too long does not', () => {
+test('of a sender the newest rollout counts, and one that waited too long does not', () => {
   const foreign = new ForeignRollouts({ shape: SHAPE, actionSpace: { kind: 'discrete', n: 3 }, share: 0.2, maxLag: 10 })
   foreign.take('a', rollout(1))
   foreign.take('a', rollout(2))
@@ -281,7 +281,7 @@ for (const toy of ['Toy/Choice', 'Toy/Target']) {
       assert.ok(one.takeExperience('two', two.offerExperience(1)!))
       assert.ok(two.takeExperience('one', one.offerExperience(1)!))
     }
-    // One author: of twenty updates one. A hundred own ones have five foreign ones among them.
+    // One sender: of twenty updates one. A hundred own ones have five foreign ones among them.
     for (const learner of [one, two]) {
       const { statistics } = learner.progress(false, null)
       assert.equal(statistics['train/foreign_rollouts'], 6)

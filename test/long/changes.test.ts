@@ -139,11 +139,11 @@ async function simulated(flags: object) {
       nodes = all
     },
     onRound: () => {
-      const authors = nodes.map(({ peer }) => nodes.map(({ id }) => peer?.authors.get(id)))
-      const leftOut = authors.map((all) => all.map((one) => (one?.refusals.get('left_out') ?? 0) / (one?.change?.sequence ?? 1)))
-      ofLast.push(authors.map((all) => all.at(-1)?.mixes ?? 0))
+      const remotes = nodes.map(({ peer }) => nodes.map(({ id }) => peer?.remotes.get(id)))
+      const leftOut = remotes.map((all) => all.map((one) => (one?.refusals.get('left_out') ?? 0) / (one?.change?.sequence ?? 1)))
+      ofLast.push(remotes.map((all) => all.at(-1)?.mixes ?? 0))
       const rollouts = nodes.reduce((sum, { core }) => sum + core!.rolloutFraction!, 0)
-      last = { rollouts, leftOut, mixes: authors[0]![1]?.mixes ?? 0, published: nodes[1]?.peer?.counters().published ?? 0 }
+      last = { rollouts, leftOut, mixes: remotes[0]![1]?.mixes ?? 0, published: nodes[1]?.peer?.counters().published ?? 0 }
     },
     between: { updates: () => 8, look: ([first]) => void means.push(first!.learner!.progress().returnMean!) },
   })

@@ -9,8 +9,8 @@ import { Ledger } from '../../src/peer/gossip/snapshots/exchange/ledger.ts'
 import { MAX_OUTCOMES } from '../../src/peer/gossip/snapshots/exchange/limits.ts'
 import { exchangeName, type Outcome, Outcomes } from '../../src/peer/gossip/snapshots/exchange/outcomes.ts'
 import { MAX_DOWNLOADS_SERVED } from '../../src/peer/joining/limits.ts'
-import { Authors } from '../../src/peer/membership/authors.ts'
-import { BEACON_BURST, BEACON_RATE_PER_SECOND, MAX_AUTHORS } from '../../src/peer/membership/limits.ts'
+import { BEACON_BURST, BEACON_RATE_PER_SECOND, MAX_REMOTE_PEERS } from '../../src/peer/membership/limits.ts'
+import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import type { Network } from '../../src/ports/network.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { encodeBeacon } from '../../src/wire/beacon.ts'
@@ -29,7 +29,7 @@ async function stranger(swarm: VirtualSwarm, number: number, to: VirtualPeer): P
   return network
 }
 
-test('beacons per author: sixty at once are taken, one more is refused; then one a second', async () => {
+test('beacons per sender: sixty at once are taken, one more is refused; then one a second', async () => {
   assert.deepEqual([BEACON_BURST, BEACON_RATE_PER_SECOND], [60, 1])
   const swarm = new VirtualSwarm()
   const victim = await swarm.add({ waitForPeers: 9 })
@@ -45,7 +45,7 @@ test('beacons per author: sixty at once are taken, one more is refused; then one
     await network.publish(topic, bytes)
     await swarm.clock.run(10)
   }
-  const heard = () => victim.peer.authors.get(network.id)?.beacon?.sequence
+  const heard = () => victim.peer.remotes.get(network.id)?.beacon?.sequence
   const refused = () => victim.of('refused').map(({ code }) => code)
   for (let i = 0; i < BEACON_BURST; i++) await say()
   assert.deepEqual([heard(), refused()], [BEACON_BURST, []])
@@ -151,14 +151,14 @@ test('pending outcomes: 256 are known; with one more the oldest goes to the ledg
   assert.equal(outcomes.get('a', id(2))?.factor, 1)
 })
 
-test('authors remembered: 4,096, and for one more the least recently heard is forgotten', () => {
-  assert.equal(MAX_AUTHORS, 4_096)
-  const authors = new Authors()
-  for (let i = 0; i < MAX_AUTHORS; i++) authors.hear(`${i}`, i)
-  assert.equal(authors.values().length, MAX_AUTHORS)
+test('senders remembered: 4,096, and for one more the least recently heard is forgotten', () => {
+  assert.equal(MAX_REMOTE_PEERS, 4_096)
+  const remotes = new RemotePeers()
+  for (let i = 0; i < MAX_REMOTE_PEERS; i++) remotes.hear(`${i}`, i)
+  assert.equal(remotes.values().length, MAX_REMOTE_PEERS)
   // The first speaks again, so the second is now the oldest.
-  authors.hear('0', MAX_AUTHORS)
-  authors.hear('one more', MAX_AUTHORS + 1)
-  assert.equal(authors.values().length, MAX_AUTHORS)
-  assert.deepEqual([authors.get('0')?.id, authors.get('1'), authors.get('2')?.id], ['0', undefined, '2'])
+  remotes.hear('0', MAX_REMOTE_PEERS)
+  remotes.hear('one more', MAX_REMOTE_PEERS + 1)
+  assert.equal(remotes.values().length, MAX_REMOTE_PEERS)
+  assert.deepEqual([remotes.get('0')?.id, remotes.get('1'), remotes.get('2')?.id], ['0', undefined, '2'])
 })

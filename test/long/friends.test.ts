@@ -49,7 +49,7 @@ async function swarm(nodes: number, rate: number, seconds: number, more: Record<
     greedy: evaluate(replicaOf(node), 0),
     published: node.peer!.counters().published!,
     bytes: node.bytesOut,
-    heard: node.peer!.authors.values().map(({ mixes, refusals }) => ({ taken: mixes, leftOut: refusals.get('left_out') ?? 0 })),
+    heard: node.peer!.remotes.values().map(({ mixes, refusals }) => ({ taken: mixes, leftOut: refusals.get('left_out') ?? 0 })),
   })
   let peers: ReturnType<typeof describe>[] = []
   await runSimulation(plan.settings, {

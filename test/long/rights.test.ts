@@ -63,7 +63,7 @@ const movesClock: Probe = async (owner, other) => {
 const givesReturns: Probe = async (owner, other) => {
   await other.network.publish(returnsTopic(owner.peer.run.id), new Uint8Array(24))
   await owner.ports.clock.sleep(100)
-  return owner.peer.authors.get(other.network.id)!.returns !== null
+  return owner.peer.remotes.get(other.network.id)!.returns !== null
 }
 const givesSteps: Probe = async (owner, other) => {
   const known = () => owner.peer.ledger.held().ledger.trusted.byPeer.departed?.steps ?? 0
@@ -182,7 +182,7 @@ test('requested replicas: an invited observer follows no guest, and a guest catc
   await owner.leave()
   assert.deepEqual(await sourcesAtResume(), [])
   assert.deepEqual(
-    [owner, another].map(({ network }) => observer.peer.authors.get(network.id)!.mixes > 0),
+    [owner, another].map(({ network }) => observer.peer.remotes.get(network.id)!.mixes > 0),
     [true, false],
   )
   for (const peer of [guest, another, observer]) await peer.leave()

@@ -70,21 +70,21 @@ test('who is not admitted is told its own id and leaves no trace; who is not wan
   assert.deepEqual(seen, [])
 })
 
-test('what an author says who is not admitted is dropped, although others forward it', async () => {
+test('what a publisher says who is not admitted is dropped, although others forward it', async () => {
   const topic = '/grapevine/1/test/beacon'
   const banned = new Set<string>()
-  const [author, between] = [await started(), await started()]
+  const [publisher, between] = [await started(), await started()]
   const guarded = await started({ admits: (peer) => !banned.has(peer) })
   const heard: string[] = []
-  author.subscribe(topic, 100, () => 'accept')
+  publisher.subscribe(topic, 100, () => 'accept')
   between.subscribe(topic, 100, () => 'accept')
   guarded.subscribe(topic, 100, (who) => {
     heard.push(who)
     return 'accept'
   })
-  await author.dial(between.addresses()[0]!, forever)
+  await publisher.dial(between.addresses()[0]!, forever)
   await guarded.dial(between.addresses()[0]!, forever)
-  await until(() => author.subscribers(topic).length === 1 && between.subscribers(topic).length === 2, 'the line of three')
+  await until(() => publisher.subscribers(topic).length === 1 && between.subscribers(topic).length === 2, 'the line of three')
   const say = async (network: Network, count: number) => {
     // Forwarding needs a place in the mesh, which takes a heartbeat.
     for (let i = 0; heard.length < count && i < 50; i++) {
@@ -92,12 +92,12 @@ test('what an author says who is not admitted is dropped, although others forwar
       await new Promise((resolve) => setTimeout(resolve, 100))
     }
   }
-  await say(author, 1)
-  assert.equal(heard[0], author.id)
-  banned.add(author.id)
-  const before = heard.filter((who) => who === author.id).length
-  await author.publish(topic, Uint8Array.of(99))
+  await say(publisher, 1)
+  assert.equal(heard[0], publisher.id)
+  banned.add(publisher.id)
+  const before = heard.filter((who) => who === publisher.id).length
+  await publisher.publish(topic, Uint8Array.of(99))
   await say(between, heard.length + 1)
   assert.equal(heard.at(-1), between.id)
-  assert.equal(heard.filter((who) => who === author.id).length, before)
+  assert.equal(heard.filter((who) => who === publisher.id).length, before)
 })

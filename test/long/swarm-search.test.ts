@@ -40,7 +40,7 @@ test('peers that join at the same time get the first places, although their sour
   new CandidateServer({
     network,
     trusted: { may: () => true },
-    authors: { partners: () => joiners.map((id) => ({ id })) },
+    senders: { partners: () => joiners.map((id) => ({ id })) },
   } as never).serve()
   const places = await Promise.all(joiners.map(async (id) => (await answer(id, Uint8Array.of(PLACE)))[0]))
   assert.deepEqual(places, [0, 1, 2])

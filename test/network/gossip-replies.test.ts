@@ -46,14 +46,14 @@ async function pacedNode(context: TestContext) {
 }
 
 test("a reply that exceeds a frame and the stream's backlog arrives whole", async (context) => {
-  const [author, late] = [await pacedNode(context), await pacedNode(context)]
+  const [publisher, late] = [await pacedNode(context), await pacedNode(context)]
   const count = limits.MAX_GOSSIP_BACKLOG_BYTES / limits.MAX_GOSSIP_MESSAGE_BYTES + 2
   for (let index = 0; index < count; index++)
-    await author.gossip.publish(TOPIC, new Uint8Array(limits.MAX_GOSSIP_MESSAGE_BYTES).fill(index), {})
-  const sendRpc = context.mock.method(author.gossip, 'sendRpc')
+    await publisher.gossip.publish(TOPIC, new Uint8Array(limits.MAX_GOSSIP_MESSAGE_BYTES).fill(index), {})
+  const sendRpc = context.mock.method(publisher.gossip, 'sendRpc')
   const heard = new Set<number | undefined>()
   late.gossip.addEventListener('message', ({ detail }) => heard.add(detail.data.at(-1)))
-  await late.node.dial(author.node.getMultiaddrs())
+  await late.node.dial(publisher.node.getMultiaddrs())
   await until(() => heard.size === count, 'the whole reply')
   assert.ok(sendRpc.mock.calls.some(({ arguments: [, frame], result }) => frame.messages.length === count && result))
 })

@@ -58,7 +58,7 @@ for (const direction of ['inbound', 'outbound'] as const) {
     const node = await rawGossipNode()
     try {
       const heard: number[] = []
-      network.subscribe(TOPIC, 100, (_author, [first]) => {
+      network.subscribe(TOPIC, 100, (_publisher, [first]) => {
         heard.push(first!)
         return 'accept'
       })

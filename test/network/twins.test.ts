@@ -58,7 +58,7 @@ async function line(address: string): Promise<{ readonly address: string; cut():
 async function connected(number: number, ofHost: Partial<NetworkOptions> = {}) {
   const host = await started(number, ofHost)
   const heard: number[] = []
-  host.subscribe(TOPIC, 16, (_author, bytes) => {
+  host.subscribe(TOPIC, 16, (_publisher, bytes) => {
     heard.push(bytes[0]!)
     return 'accept'
   })

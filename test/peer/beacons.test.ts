@@ -1,24 +1,24 @@
 /** When beacons of a run for many go out, and when their absence counts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Authors } from '../../src/peer/membership/authors.ts'
 import { Beacons, type BeaconsOptions } from '../../src/peer/membership/beacons.ts'
+import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 
 /** A peer without jitter whose rounds take so long, and that has just heard so many others. */
 function setting(roundMs: number, others: number, hasSlowHeartbeats = true) {
-  const [clock, authors, stopping] = [new VirtualClock(), new Authors(), new AbortController()]
+  const [clock, remotes, stopping] = [new VirtualClock(), new RemotePeers(), new AbortController()]
   const sentAtMs: number[] = []
   const beacons = new Beacons({
-    ...{ clock, authors, signal: stopping.signal, hasSlowHeartbeats, random: { uniform: () => 0.5 }, run: { id: 'run' } },
+    ...{ clock, remotes, signal: stopping.signal, hasSlowHeartbeats, random: { uniform: () => 0.5 }, run: { id: 'run' } },
     ...{ network: { publish: async () => sentAtMs.push(clock.now()) }, onPublished() {}, onState() {}, onFailure: assert.ifError },
     ownRounds: () => Math.floor(clock.now() / roundMs),
   } as unknown as BeaconsOptions)
   beacons.next = async () => new Uint8Array(0)
-  const hear = (i: number) => authors.change(authors.hear(`peer ${i}`, clock.now()), { state: 'alive' })
+  const hear = (i: number) => remotes.change(remotes.hear(`peer ${i}`, clock.now()), { state: 'alive' })
   for (let i = 0; i < others; i++) hear(i)
   void beacons.run()
-  return { clock, authors, sentAtMs, hear, stop: () => stopping.abort() }
+  return { clock, remotes, sentAtMs, hear, stop: () => stopping.abort() }
 }
 
 test('a newcomer that goes on hearing of others sends its second beacon when the whole swarm has had its turn', async () => {
@@ -49,10 +49,10 @@ for (const [what, roundMs, others, hasSlowHeartbeats, apartMs] of [
 }
 
 test('a quick peer waits for three beacons of the slowest before it calls any silent', async () => {
-  const { clock, authors, stop } = setting(200, 39)
+  const { clock, remotes, stop } = setting(200, 39)
   await clock.run(45_000)
-  assert.equal(authors.aliveCount, 39)
+  assert.equal(remotes.aliveCount, 39)
   await clock.run(4_000)
-  assert.equal(authors.aliveCount, 0)
+  assert.equal(remotes.aliveCount, 0)
   stop()
 })

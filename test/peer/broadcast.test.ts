@@ -6,14 +6,14 @@ import type { OwnFrame } from '../../src/peer/gossip/snapshots/own-frames.ts'
 import type { LastMix } from '../../src/peer/gossip/snapshots/own-moves.ts'
 import { broadcast } from '../../src/peer/gossip/snapshots/strategies/broadcast.ts'
 import type { StrategyContext } from '../../src/peer/gossip/snapshots/strategies/strategy.ts'
-import { Authors } from '../../src/peer/membership/authors.ts'
+import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
 /** The strategy in a peer that stays at [10, 20]: `come` has others' snapshots arrive, `added` is what it made of them. */
 function fixture(last: LastMix | null = null, codec = 'f32') {
-  const authors = new Authors()
+  const remotes = new RemotePeers()
   const at = { nowMs: 0, takenAtMs: 0 }
-  let deliver: (author: string, bytes: Uint8Array) => unknown = assert.fail
+  let deliver: (sender: string, bytes: Uint8Array) => unknown = assert.fail
   const added: { readonly delta: Float32Array; readonly within: boolean }[] = []
   let theirs: readonly number[] = []
   const mine = Float32Array.of(10, 20)
@@ -25,7 +25,7 @@ function fixture(last: LastMix | null = null, codec = 'f32') {
       subscribers: () => ['you'],
       publish: async () => 1,
     },
-    authors,
+    remotes,
     clock: { now: () => at.nowMs },
     run: { id: 'run', parameterCount: 2, normaliserSizes: [], manifest: { averaging: {} }, rule: { kind: 'snapshots' } },
     codec: codecNamed(codec, { run: 'run', slices: [2], moments: [] }),
@@ -38,7 +38,7 @@ function fixture(last: LastMix | null = null, codec = 'f32') {
     ownFrame: async () => ({ ...own, snapshot: { parameters: mine, takenAtMs: at.takenAtMs } }) as unknown as OwnFrame,
     receive: (id: string) => ({
       ok: true,
-      author: authors.hear(id, at.nowMs),
+      author: remotes.hear(id, at.nowMs),
       frame: { normalisers: [], version: 0, epoch: 1 },
       parameters: Float32Array.from(theirs),
       moments: null,
@@ -47,9 +47,9 @@ function fixture(last: LastMix | null = null, codec = 'f32') {
     apply: async (delta: Float32Array, _own: unknown, _mixed: unknown, within = false) => void added.push({ delta, within }),
   }
   const running = broadcast.start(context as unknown as StrategyContext)!
-  const come = (author: string, parameters: readonly number[]) => {
+  const come = (sender: string, parameters: readonly number[]) => {
     theirs = parameters
-    assert.equal(deliver(author, new Uint8Array(1)), 'accept')
+    assert.equal(deliver(sender, new Uint8Array(1)), 'accept')
   }
   return { running, at, come, added }
 }
@@ -73,7 +73,7 @@ async function mixed(
   return added[0]!.delta
 }
 
-test('what comes within a round is mixed within it, each author by the weight of all that a round brings', async () => {
+test('what comes within a round is mixed within it, each sender by the weight of all that a round brings', async () => {
   const { running, come, added } = fixture()
   await running.round({})
   for (let round = 1; round <= 3; round++) {
@@ -83,7 +83,7 @@ test('what comes within a round is mixed within it, each author by the weight of
     await running.takeIn!()
     await running.round({})
   }
-  // Of the first mix nobody knows yet that there is another author.
+  // Of the first mix nobody knows yet that there is another sender.
   assert.deepEqual(added[0], { delta: Float32Array.of(15, 0), within: true })
   assert.deepEqual(added[1], { delta: Float32Array.of(0, 10), within: true })
   // Nothing was left for the round itself, which is over all the same.

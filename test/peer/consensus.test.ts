@@ -27,12 +27,12 @@ describe('consensus as one peer sees it', () => {
     assert.equal(seen.relative, 0.5)
   })
 
-  for (const [n, authors] of [
+  for (const [n, senders] of [
     [2, 1],
     [8, 7],
     [16, 3],
   ] as const) {
-    test(`of ${n} replicas, hearing ${authors}, the estimate is right to 10 % (root mean square over seeds)`, () => {
+    test(`of ${n} replicas, hearing ${senders}, the estimate is right to 10 % (root mean square over seeds)`, () => {
       let squaredError = 0
       const seeds = 30
       for (let seed = 0; seed < seeds; seed++) {
@@ -43,7 +43,7 @@ describe('consensus as one peer sees it', () => {
         const { seen } = consensus()
         // One peer's mixes with changing partners.
         for (let mix = 0; mix < 5; mix++) {
-          const heard = Array.from({ length: authors }, (_, i) => replicas[1 + ((mix * authors + i) % (n - 1))]!)
+          const heard = Array.from({ length: senders }, (_, i) => replicas[1 + ((mix * senders + i) % (n - 1))]!)
           seen.mixed(
             heard.map((theirs) => relativeDistance(theirs, replicas[0]!)),
             n,

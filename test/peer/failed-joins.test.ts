@@ -94,7 +94,7 @@ test('malformed reports are counted, names are printable, and many reports displ
   for (let i = 0; i < 2 * MAX_FAILED_JOINS; i++) await visit(60 + i, (network) => reportFailedJoin(network, OTHER_FILES, null))
   assert.equal(warnings(), FAILED_JOIN_WARNINGS.burst)
   assert.equal(status().peers.filter(({ joinFailure }) => joinFailure !== undefined).length, MAX_FAILED_JOINS)
-  assert.equal(creator.peer.authors.get(member.network.id)!.state, 'alive')
+  assert.equal(creator.peer.remotes.get(member.network.id)!.state, 'alive')
   for (const peer of [member, creator]) await peer.leave()
 })
 

@@ -48,8 +48,8 @@ function frame(choices: Choices = {}): Uint8Array {
   })
 }
 
-function verdict(bytes: Uint8Array, author = PEER_A, changes: Partial<GateContext> = {}): string {
-  const result = judgeFrame(author, bytes, { ...context, ...changes })
+function verdict(bytes: Uint8Array, sender = PEER_A, changes: Partial<GateContext> = {}): string {
+  const result = judgeFrame(sender, bytes, { ...context, ...changes })
   return result.ok ? 'ok' : `${result.code}${result.hostile ? '' : ' (honest)'}`
 }
 
@@ -61,7 +61,7 @@ describe('the acceptance gate', () => {
     assert.equal(result.frame.version, 100)
   })
 
-  test('the author must be the authenticated sender', () => {
+  test('the sender must be the authenticated sender', () => {
     assert.equal(verdict(frame({ author: PEER_B })), 'wrong_author')
     assert.equal(verdict(frame(), PEER_B), 'wrong_author')
   })
@@ -127,7 +127,7 @@ describe('the acceptance gate', () => {
     assert.equal(verdict(frame({ values: [0, -0, 1e-45, -1e-45] })), 'ok')
   })
 
-  test('only newer snapshots of an author pass; an old one is no offence', () => {
+  test('only newer snapshots of a sender pass; an old one is no offence', () => {
     assert.equal(verdict(frame({ sequence: 5 })), 'stale_version (honest)')
     assert.equal(verdict(frame({ incarnation: 9, sequence: 99 })), 'late (honest)')
     assert.equal(verdict(frame({ sequence: 4 })), 'late (honest)')

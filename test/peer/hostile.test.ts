@@ -95,7 +95,7 @@ describe('a hostile peer', () => {
     await end()
   })
 
-  test('a frame that gossip delivers late, or after its author said goodbye, is dropped and nobody is blamed', async () => {
+  test('a frame that gossip delivers late, or after its sender said goodbye, is dropped and nobody is blamed', async () => {
     const { swarm, victim, stranger, run, send, end } = await besieged()
     const moved = run.initial.map((value) => value + 0.5)
     await send(moved, { sequence: 7 })
@@ -128,7 +128,7 @@ describe('a hostile peer', () => {
     await end()
   })
 
-  test('frames beyond the rate of their author are dropped unread, all of them counted, a few of them told', async () => {
+  test('frames beyond the rate of their sender are dropped unread, all of them counted, a few of them told', async () => {
     const { victim, run, send, digest, end } = await besieged()
     const values = run.initial.map((value) => value + 0.5)
     const cost = Math.max(MIN_FRAME_COST_BYTES, 4 * values.length)

@@ -23,9 +23,9 @@ class Walk {
     }
   }
 
-  /** Whether an author at (x, y) is late. */
-  late(x: number, y: number, author = 'a'): boolean {
-    return this.places.isLate(author, Float32Array.of(x, y), Math.hypot(this.at - x, y))
+  /** Whether a sender at (x, y) is late. */
+  late(x: number, y: number, sender = 'a'): boolean {
+    return this.places.isLate(sender, Float32Array.of(x, y), Math.hypot(this.at - x, y))
   }
 }
 
@@ -45,7 +45,7 @@ describe('where we stood', () => {
   })
 })
 
-describe('an author far from us', () => {
+describe('a sender far from us', () => {
   test('is late where we stood, as long as it moves on and is part of at most a quarter of our mixes', () => {
     for (const [every, expected] of [
       [20, true],

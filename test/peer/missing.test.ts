@@ -1,10 +1,10 @@
 /** Peers of a run with partners in groups tell each other whom they did not reach. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Authors } from '../../src/peer/membership/authors.ts'
 import type { PeerContext } from '../../src/peer/membership/context.ts'
 import { BEACON_BURST, EXCUSED_MS, TOTAL_BEACON_RATE } from '../../src/peer/membership/limits.ts'
 import { Missing } from '../../src/peer/membership/missing.ts'
+import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import type { Beacon } from '../../src/wire/beacon.ts'
 import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
@@ -13,16 +13,16 @@ const [me, lost, one, two, stranger] = [1, 2, 3, 4, 5].map(examplePeerId) as [st
 
 /** Knows `lost`, in its incarnation 7, and the witnesses `one` and `two`. */
 function watcher() {
-  const authors = new Authors()
+  const remotes = new RemotePeers()
   const published: Uint8Array[] = []
   const refused: string[] = []
   const state = { nowMs: 0, accused: 0 }
   for (const id of [lost, one, two]) {
     const beacon = { incarnation: 7, addresses: ['/memory/1'] } as unknown as Beacon
-    authors.change(authors.hear(id, 0), { state: 'alive', beacon })
+    remotes.change(remotes.hear(id, 0), { state: 'alive', beacon })
   }
   const context = {
-    authors,
+    remotes,
     clock: { now: () => state.nowMs },
     network: { id: me, publish: async (_topic: string, bytes: Uint8Array) => published.push(bytes) },
     run: { id: 'a run' },
@@ -31,11 +31,11 @@ function watcher() {
   } as unknown as PeerContext
   const missing = new Missing({
     ...context,
-    onMissing: (author) => authors.change(author, { state: 'silent' }),
+    onMissing: (remote) => remotes.change(remote, { state: 'silent' }),
     onAccused: () => state.accused++,
   })
   const says = (witness: string, id = lost, incarnation = 7) => missing.receive(witness, encodeMissing({ id, incarnation }))
-  return { authors, missing, published, refused, state, says, stateOfLost: () => authors.get(lost)!.state }
+  return { remotes, missing, published, refused, state, says, stateOfLost: () => remotes.get(lost)!.state }
 }
 
 test('a peer that two did not reach is silent; one witness, however often it says so, and strangers are not enough', () => {
@@ -56,11 +56,11 @@ test('what this peer found itself counts, and all are told once', async () => {
 })
 
 test('a peer that speaks again is excused for a while, in this life', () => {
-  const { authors, missing, says, state, stateOfLost } = watcher()
+  const { remotes, missing, says, state, stateOfLost } = watcher()
   const speak = (incarnation: number) => {
-    const author = authors.get(lost)!
-    authors.change(author, { state: 'alive', beacon: { ...author.beacon!, incarnation } })
-    missing.heard(author)
+    const remote = remotes.get(lost)!
+    remotes.change(remote, { state: 'alive', beacon: { ...remote.beacon!, incarnation } })
+    missing.heard(remote)
   }
   says(one)
   speak(7)

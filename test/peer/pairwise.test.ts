@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { MAX_AUTHORS_PER_ADDRESS, QUOTA_MEMORY_MS } from '../../src/peer/gossip/gate/limits.ts'
+import { MAX_SENDERS_PER_ADDRESS, QUOTA_MEMORY_MS } from '../../src/peer/gossip/gate/limits.ts'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
@@ -80,8 +80,8 @@ describe('pairwise', () => {
     await end()
   })
 
-  test('of one place so many authors are exchanged with, whoever proposes, and not one more', async () => {
-    const { swarm, peers, end } = await held(MAX_AUTHORS_PER_ADDRESS + 2, { 'strict-quotas': true })
+  test('of one place so many senders are exchanged with, whoever proposes, and not one more', async () => {
+    const { swarm, peers, end } = await held(MAX_SENDERS_PER_ADDRESS + 2, { 'strict-quotas': true })
     const [strict, ...others] = peers as [VirtualPeer, ...VirtualPeer[]]
     const last = others.at(-1)!
     for (const other of others) await swarm.during(other.peer.round({ partner: strict.network.id }))
@@ -93,7 +93,7 @@ describe('pairwise', () => {
     assert.equal(strict.peer.counters().refused_quota, 2)
     assert.equal(last.of('mix').length, 0)
     // Its causes can be seen, and nobody is trusted less for where he lives.
-    assert.equal(strict.peer.authors.get(last.network.id)!.trust.score, 1)
+    assert.equal(strict.peer.remotes.get(last.network.id)!.trust.score, 1)
     await swarm.clock.run(QUOTA_MEMORY_MS + 1_000)
     await swarm.during(strict.peer.round({ partner: last.network.id }))
     assert.ok(mixedWith().has(last.network.id))

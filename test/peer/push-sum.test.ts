@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { exactConsensusDistance } from '../../src/average/distance.ts'
-import { MAX_AUTHORS_PER_ADDRESS } from '../../src/peer/gossip/gate/limits.ts'
+import { MAX_SENDERS_PER_ADDRESS } from '../../src/peer/gossip/gate/limits.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const parametersOf = async ({ peer }: VirtualPeer) => (await peer.run.learner.snapshot()).parameters.slice()
@@ -53,18 +53,18 @@ test('push-sum: whatever is on its way, no weight and no parameter is lost; all 
   for (const peer of peers) await peer.leave()
 })
 
-test('push-sum: of one place so many authors are taken, and what is refused goes back to its sender', async () => {
+test('push-sum: of one place so many senders are taken, and what is refused goes back to its sender', async () => {
   const swarm = new VirtualSwarm()
   const ids: string[] = []
   const options = { waitForPeers: 60, pace: 'driven', view: () => ids } as const
   const strict = await swarm.add({ ...options, flags: { strategy: 'push-sum', 'strict-quotas': true } })
   const others: VirtualPeer[] = []
-  for (let i = 0; i < MAX_AUTHORS_PER_ADDRESS + 1; i++) others.push(await swarm.add({ ...options, join: strict.network.addresses() }))
+  for (let i = 0; i < MAX_SENDERS_PER_ADDRESS + 1; i++) others.push(await swarm.add({ ...options, join: strict.network.addresses() }))
   const all = [strict, ...others]
   ids.push(...all.map(({ network }) => network.id).sort())
   for (const other of others) await swarm.during(other.peer.round({ partner: strict.network.id }))
   await swarm.clock.run(5_000)
-  assert.equal(strict.peer.counters().pushesTaken, MAX_AUTHORS_PER_ADDRESS)
+  assert.equal(strict.peer.counters().pushesTaken, MAX_SENDERS_PER_ADDRESS)
   assert.equal(strict.peer.counters().refused_quota, 1)
   assert.deepEqual(
     others.map(({ peer }) => peer.counters().pushesRefused),

@@ -25,13 +25,13 @@ function fixture() {
       },
     },
     rounds: () => rounds,
-    isThere: (author) => !gone.has(author),
+    isThere: (sender) => !gone.has(sender),
     consensus: swarm,
     collectsAlone: () => false,
   })
-  const round = (authors: readonly string[], within = false) => {
+  const round = (senders: readonly string[], within = false) => {
     if (!within) rounds++
-    return scaler.mixed(authors, within)
+    return scaler.mixed(senders, within)
   }
   return { told, shrunk, gone, swarm, scaler, round }
 }
@@ -54,7 +54,7 @@ test('rollouts and batches shrink as peers come, by powers of two, and grow agai
   await round(['a', 'b', 'c', 'd'], true)
   assert.deepEqual(shrunk, [])
   await round(['a', 'b', 'c', 'd'])
-  for (const author of ['a', 'b', 'c', 'd']) gone.add(author)
+  for (const sender of ['a', 'b', 'c', 'd']) gone.add(sender)
   await round([], true)
   assert.deepEqual(shrunk, [4, 1])
   const joined = fixture()

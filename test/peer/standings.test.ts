@@ -5,8 +5,8 @@ import { RunningMoments, without } from '../../src/envs/wrappers/moments.ts'
 import type { PeerStatus } from '../../src/observe/events.ts'
 import { exchangesOf } from '../../src/peer/gossip/exchange-graph.ts'
 import { NewSamples } from '../../src/peer/gossip/new-samples.ts'
-import { Authors } from '../../src/peer/membership/authors.ts'
 import { withNames } from '../../src/peer/membership/names.ts'
+import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import { Standings, standingOf } from '../../src/peer/membership/standings.ts'
 
 const at = (learnedSteps: number, version = learnedSteps) => ({ version, learnedSteps })
@@ -80,7 +80,7 @@ test('inherited statistics stay, and each later sample of another peer counts on
   joiner.adopt(momentsOf(100, 200, 1, 2).own(), false)
   const samples = new NewSamples({ slices: [] })
   samples.begin({ normalisers: [joiner.all()], ownNormalisers: [joiner.own()] })
-  const source = new Authors().hear('source', 0)
+  const source = new RemotePeers().hear('source', 0)
   // Before its last report, the source has lost its own samples.
   for (const seen of [[1, 2], [1, 2, 3, 4, 5, 6], [9]]) joiner.setReported(samples.of(source, [momentsOf(...seen).own()]))
   assert.deepEqual(rounded(joiner.all()), rounded(momentsOf(100, 200, 1, 2, 3, 4, 5, 6, 7, 9).own()))

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
-import { Authors } from '../../src/peer/membership/authors.ts'
 import type { PeerContext } from '../../src/peer/membership/context.ts'
+import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import { Stats } from '../../src/peer/stats.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 
@@ -20,7 +20,7 @@ async function ratesOf(
   const context = {
     learner: { progress: () => ({ steps: stepsAt(clock.now() / 1_000), updates: 0, returnMean: null, episodes: 0 }) },
     clock,
-    authors: new Authors(),
+    remotes: new RemotePeers(),
     network: { counters: () => ({}) },
     signal: over.signal,
     emit: (event: PeerEvent) => event.event === 'stats' && rates.push(isShown ? stats.steadyStepsPerSecond : event.stepsPerSecond),

@@ -97,7 +97,7 @@ test('a peer that is not running proves the secret when it asks; without it, it 
     const kept = new KeptPolicies({
       ...{ ports: { network, clock: swarm.clock, storage: new MemoryStorage() }, run: run.id, shape: run, signal },
       roster: { ...roster, peers: [{ id: a.id, name: 'a', addresses: [...a.network.addresses()], fetchedAtUnixSeconds: null }] },
-      credential: encodeCredential({ incarnation: 0, trustsAll: true, name: null }, { run: run.id, author: network.id, secret: own }),
+      credential: encodeCredential({ incarnation: 0, trustsAll: true, name: null }, { run: run.id, sender: network.id, secret: own }),
     })
     return (await swarm.during(kept.fetch([a.id])))[a.id]
   }

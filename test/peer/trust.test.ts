@@ -18,7 +18,7 @@ describe('trust', () => {
     assert.deepEqual([trust.score < 1, trust.muted], [true, false])
   })
 
-  test('it comes back with its half-life, and then the author is heard again', () => {
+  test('it comes back with its half-life, and then the sender is heard again', () => {
     let trust = newTrust(0)
     for (let i = 0; i < 3; i++) trust = distrusted(trust, 'not_finite', 0)
     assert.equal(trust.score, 0.125)

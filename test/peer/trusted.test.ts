@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.ts'
 import { knownSecret, storeInvitedSecret, storeOnceConfirmed } from '../../src/peer/joining/secret.ts'
-import { Authors } from '../../src/peer/membership/authors.ts'
-import { MAX_AUTHORS } from '../../src/peer/membership/limits.ts'
+import { MAX_REMOTE_PEERS } from '../../src/peer/membership/limits.ts'
+import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import { TrustedPeers } from '../../src/peer/membership/trusted.ts'
 import { peerStatus } from '../../src/peer/status.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
@@ -46,7 +46,7 @@ test('peers with the secret share transitions; a bare address, a wrong secret an
   for (const guest of guests) {
     const { experienceIn = 0, experienceOut = 0 } = guest.peer.counters()
     assert.deepEqual([experienceIn, experienceOut, guest.peer.trusted.alive(), guest.peer.cooperation().reason], [0, 0, [], 'untrusted'])
-    assert.ok(guest.of('mix').length > 0 && a.peer.authors.get(guest.network.id)!.mixes > 0)
+    assert.ok(guest.of('mix').length > 0 && a.peer.remotes.get(guest.network.id)!.mixes > 0)
     assert.deepEqual([statusOf(guest).peers.find(({ id }) => id === a.network.id)!.name, guest.of('refused')], [undefined, []])
   }
   assert.deepEqual([a, ...guests].map(codesOf), [['wrong_secret'], ['collects_alone'], ['wrong_secret', 'wrong_secret'], []])
@@ -91,9 +91,9 @@ test('trust and names pass through an untrusted peer between two that have no co
 })
 
 test("neither many untrusted peers nor an older credential undo a peer's standing", () => {
-  const trusted = new TrustedPeers(new Authors(), 'invited')
+  const trusted = new TrustedPeers(new RemotePeers(), 'invited')
   trusted.note('friend', { ...PROVED, incarnation: 2 })
-  for (let i = 0; i <= MAX_AUTHORS; i++) trusted.note(`guest ${i}`, { ...PROVED, proved: false })
+  for (let i = 0; i <= MAX_REMOTE_PEERS; i++) trusted.note(`guest ${i}`, { ...PROVED, proved: false })
   assert.deepEqual([trusted.note('friend', { ...PROVED, proved: false }), trusted.has('friend')], [false, true])
   assert.deepEqual([trusted.note('friend', { ...PROVED, incarnation: 3, proved: false }), trusted.has('friend')], [true, false])
 })
@@ -104,7 +104,7 @@ test("a token's secret replaces the stored one only once a peer has proved it; a
   await storeInvitedSecret(token('07'), storage)
   await storeInvitedSecret(token('08'), storage)
   assert.deepEqual([await knownSecret({ resume: true }, run, storage), await loadRunSecret(storage, 'cd'.repeat(32))], [secret, null])
-  const trusted = new TrustedPeers(new Authors(), 'invited')
+  const trusted = new TrustedPeers(new RemotePeers(), 'invited')
   const told = new Promise((resolve) => storeOnceConfirmed(token('08'), run, trusted, storage, resolve))
   trusted.note('friend', PROVED)
   assert.deepEqual([await told, await loadRunSecret(storage, run)], ['secret_replaced', new Uint8Array(16).fill(8)])
@@ -140,7 +140,7 @@ test('loopback grants trust only in a run that has never reached beyond this mac
 test('a peer elsewhere gains no trust by announcing loopback, or through a relay on this machine', () => {
   const addresses = ['/dns4/localhost/tcp/1', '/ip4/127.0.0.1/tcp/1']
   const reached = ['/dns4/localhost/tcp/1', '/ip4/192.0.2.1/tcp/1', '/dns4/localhost/tcp/1/p2p/relay/p2p-circuit']
-  const trusted = new TrustedPeers(new Authors(), 'all', { peers: () => reached.map((id) => ({ id, addresses, observed: id })) })
+  const trusted = new TrustedPeers(new RemotePeers(), 'all', { peers: () => reached.map((id) => ({ id, addresses, observed: id })) })
   assert.deepEqual(
     reached.filter((id) => trusted.has(id)),
     [reached[0]],
@@ -149,7 +149,7 @@ test('a peer elsewhere gains no trust by announcing loopback, or through a relay
 
 test('a peer on loopback that comes to dial another machine trusts it only with a proof', () => {
   const peers = () => ['127.0.0.1', '192.0.2.1'].map((id) => ({ id, addresses: [], observed: `/ip4/${id}/tcp/1` }))
-  const trusted = new TrustedPeers(new Authors(), 'all', { peers })
+  const trusted = new TrustedPeers(new RemotePeers(), 'all', { peers })
   assert.deepEqual([trusted.has('127.0.0.1'), trusted.has('192.0.2.1')], [true, false])
   trusted.note('192.0.2.1', PROVED)
   assert.ok(trusted.has('192.0.2.1'))

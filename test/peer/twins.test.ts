@@ -1,8 +1,8 @@
 /** Beacons that carry our own signature: of another who has our key, or our own that come back. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Authors } from '../../src/peer/membership/authors.ts'
 import { Beacons, type BeaconsOptions } from '../../src/peer/membership/beacons.ts'
+import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import { encodeBeacon } from '../../src/wire/beacon.ts'
 import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 
@@ -14,8 +14,8 @@ const beacon = (incarnation: number, sequence: number) =>
 
 test('one that began later has taken our place; what we said before, and noise, has not', () => {
   let usurped = 0
-  const authors = new Authors()
-  const options = { network: { id: 'me' }, clock: { now: () => 0 }, authors, incarnation: 10, onIdentityTaken: () => usurped++ }
+  const remotes = new RemotePeers()
+  const options = { network: { id: 'me' }, clock: { now: () => 0 }, remotes, incarnation: 10, onIdentityTaken: () => usurped++ }
   const beacons = new Beacons(options as unknown as BeaconsOptions)
   for (const [bytes, expected] of [
     [beacon(9, 1_000), 0],
@@ -27,5 +27,5 @@ test('one that began later has taken our place; what we said before, and noise, 
     assert.equal(beacons.receive('me', bytes), 'ignore')
     assert.equal(usurped, expected)
   }
-  assert.deepEqual(authors.values(), [])
+  assert.deepEqual(remotes.values(), [])
 })

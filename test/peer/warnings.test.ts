@@ -5,8 +5,8 @@ import { outOfMemory } from '../../src/daemon/process/reasons-to-leave.ts'
 import { warnOfEngine } from '../../src/daemon/warnings/learner.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { farApart } from '../../src/peer/gossip/snapshots/consensus.ts'
-import type { Author } from '../../src/peer/membership/authors.ts'
 import { muted } from '../../src/peer/membership/membership.ts'
+import type { RemotePeer } from '../../src/peer/membership/remote-peers.ts'
 import type { Run } from '../../src/peer/run/run.ts'
 
 test('replicas far apart', () => {
@@ -19,15 +19,15 @@ test('replicas far apart', () => {
 })
 
 test('a peer that is not listened to, with the causes', () => {
-  const author = {
+  const remote = {
     id: '12D3KooWx',
     refusals: new Map([
       ['digest', 3],
       ['too_large', 1],
     ]),
     trust: { score: 0.125 },
-  } as unknown as Author
-  assert.deepEqual(muted(author), {
+  } as unknown as RemotePeer
+  assert.deepEqual(muted(remote), {
     event: 'warning',
     code: 'muted',
     message: 'Peer 12D3KooWx is not listened to for a while: too much of what it sent was refused (digest 3, too_large 1; trust 0.13).',

@@ -49,8 +49,8 @@ test('every message takes the delay of the hub, and two runs are the same', asyn
     for (const peer of peers) {
       await peer.start(signal)
       peer.onPeer(({ id, state }) => happened.push(`${clock.now()} ${peer.id} sees ${id} ${state}`))
-      peer.subscribe('t', 10, (author) => {
-        happened.push(`${clock.now()} ${peer.id} hears ${author}`)
+      peer.subscribe('t', 10, (publisher) => {
+        happened.push(`${clock.now()} ${peer.id} hears ${publisher}`)
         return 'accept'
       })
     }

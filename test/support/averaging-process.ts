@@ -100,7 +100,7 @@ async function delivered(): Promise<void> {
   const arrived = () => {
     const mass = peer.averaging.mass()
     if (mass !== null) return mass.sent.length === 0
-    return peer.authors.values().filter((author) => author.pending !== null).length >= view.length - 1
+    return peer.remotes.values().filter((remote) => remote.pending !== null).length >= view.length - 1
   }
   while (!arrived() && systemClock.now() < untilMs) await systemClock.sleep(2)
 }
@@ -113,7 +113,7 @@ async function heard(): Promise<void> {
   const untilMs = systemClock.now() + 20_000
   const all = () => {
     const takers = network.subscribers(parameterTopic(run.id))
-    return view.every((id) => id === network.id || ((peer.authors.get(id)?.beacon ?? null) !== null && takers.includes(id)))
+    return view.every((id) => id === network.id || ((peer.remotes.get(id)?.beacon ?? null) !== null && takers.includes(id)))
   }
   while (!all() && systemClock.now() < untilMs) await systemClock.sleep(5)
 }

@@ -42,7 +42,7 @@ export interface Decoder {
   readonly allowanceBytes: number
 }
 
-const credentialScope = { run: 'ab'.repeat(32), author: examplePeerId(1), secret: new Uint8Array(16) }
+const credentialScope = { run: 'ab'.repeat(32), sender: examplePeerId(1), secret: new Uint8Array(16) }
 const ALLOWANCE_BYTES = 65_536
 
 /**

@@ -191,7 +191,7 @@ class History {
     const life = machine.life!
     machine.life = null
     machine.wasCutOff =
-      this.#wires.cuts.size > 0 || this.#up.every(({ isGuest }) => isGuest) || life.peer.authors.aliveCount < this.#up.length
+      this.#wires.cuts.size > 0 || this.#up.every(({ isGuest }) => isGuest) || life.peer.remotes.aliveCount < this.#up.length
     this.#noteTraining(life, false)
     await life[how]()
   }

@@ -5,21 +5,21 @@ import { test } from 'node:test'
 import { decodeCredential, encodeCredential } from '../../src/wire/credential.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 
-const scope = { run: 'ab'.repeat(32), author: examplePeerId(1), secret: new Uint8Array(16).fill(7) }
+const scope = { run: 'ab'.repeat(32), sender: examplePeerId(1), secret: new Uint8Array(16).fill(7) }
 const credential = { incarnation: 5, trustsAll: false, name: 'gpu-1' }
 const bytes = encodeCredential(credential, scope)
 
-test('the proof is the HMAC of run, author and fields; neither secret nor name can be read', () => {
+test('the proof is the HMAC of run, sender and fields; neither secret nor name can be read', () => {
   assert.deepEqual(decodeCredential(bytes, scope), { ...credential, proof: 'right' })
   const fields = Buffer.concat([Buffer.of(1, 5, 0, 0, 0, 0, 0, 0, 0), Buffer.from('gpu-1'.padEnd(192, '\0'))])
-  const proof = createHmac('sha256', scope.secret).update(`grapevine credential ${scope.run} ${scope.author} `).update(fields).digest()
+  const proof = createHmac('sha256', scope.secret).update(`grapevine credential ${scope.run} ${scope.sender} `).update(fields).digest()
   assert.deepEqual(Buffer.from(bytes.subarray(9, 41)), proof)
   for (const hidden of [Buffer.from(scope.secret), 'gpu-1']) assert.ok(!Buffer.from(bytes).includes(hidden))
   assert.deepEqual(decodeCredential(bytes, { ...scope, secret: null }), { ...credential, name: null, proof: 'none' })
 })
 
 test('it proves nothing for another peer, in another run, under another secret, or with any byte changed', () => {
-  for (const other of [{ author: examplePeerId(2) }, { run: 'cd'.repeat(32) }, { secret: new Uint8Array(16) }])
+  for (const other of [{ sender: examplePeerId(2) }, { run: 'cd'.repeat(32) }, { secret: new Uint8Array(16) }])
     assert.deepEqual(decodeCredential(bytes, { ...scope, ...other }), { ...credential, name: null, proof: 'wrong' })
   // The last bytes of the incarnation cannot be changed without leaving the safe integers.
   for (const at of [...bytes.keys()].filter((i) => i !== 8))

@@ -54,7 +54,7 @@ export async function costOf(peers: number, seed: number): Promise<Cost> {
   const noticed = new Map<number, number>()
   const over = new AbortController()
   const killed = peers - 1
-  const unaware = () => swarm.filter(({ peer }) => peer?.authors.get(swarm[killed]!.id)?.state === 'alive').length
+  const unaware = () => swarm.filter(({ peer }) => peer?.remotes.get(swarm[killed]!.id)?.state === 'alive').length
   const scenario = [{ at: `${killedAt}s`, do: 'crash', peers: killed, for: '1h' }]
   const flags = { nodes: peers, expect: peers, seed, learning: 'off', period: 1, 'update-time': '1s', latency: '20ms-60ms', scenario }
   await runSimulation(resolveSimulation({ ...flags, rounds: killedAt + NOTICE_SECONDS }), {

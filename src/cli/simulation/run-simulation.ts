@@ -141,7 +141,7 @@ function attackersNoticed({ hostile, nodes }: SimulateSettings) {
     },
     onRound: () => {
       const records = swarm.flatMap(({ id, honest }) =>
-        honest ? [] : swarm.map((node) => (node.honest ? node.peer?.authors.get(id) : undefined)),
+        honest ? [] : swarm.map((node) => (node.honest ? node.peer?.remotes.get(id) : undefined)),
       )
       leftOut = records.reduce((sum, record) => sum + (record?.refusals.get('left_out') ?? 0), 0)
     },

@@ -19,20 +19,20 @@ export function listPeers({ peer, network, bans }: AccessControl): readonly Peer
   const connected = new Map(network.peers().map(({ id, addresses }) => [id, addresses]))
   const banned = new Map(bans.list().map(({ peer: id, ...ban }) => [id, ban]))
   const names = peer.membership.names()
-  const authors = new Map(peer.authors.listed().map((author) => [author.id, author]))
-  return [...new Set([...authors.keys(), ...banned.keys()])].map((id) => {
-    const author = authors.get(id)
+  const remotes = new Map(peer.remotes.listed().map((remote) => [remote.id, remote]))
+  return [...new Set([...remotes.keys(), ...banned.keys()])].map((id) => {
+    const remote = remotes.get(id)
     return {
       id,
-      name: (author && names.get(id)) ?? null,
+      name: (remote && names.get(id)) ?? null,
       trusted: peer.trusted.has(id) && !banned.has(id),
-      state: banned.has(id) ? 'banned' : author!.state,
-      ...(author?.joinFailure && !banned.has(id) && { joinFailure: author.joinFailure }),
-      addresses: (author && connected.get(id)) ?? author?.beacon?.addresses ?? [],
-      steps: author?.beacon?.steps ?? null,
-      returnMean: author?.beacon?.returnMean ?? null,
-      mixes: author?.mixes ?? 0,
-      refused: Object.fromEntries(author?.refusals ?? []),
+      state: banned.has(id) ? 'banned' : remote!.state,
+      ...(remote?.joinFailure && !banned.has(id) && { joinFailure: remote.joinFailure }),
+      addresses: (remote && connected.get(id)) ?? remote?.beacon?.addresses ?? [],
+      steps: remote?.beacon?.steps ?? null,
+      returnMean: remote?.beacon?.returnMean ?? null,
+      mixes: remote?.mixes ?? 0,
+      refused: Object.fromEntries(remote?.refusals ?? []),
       ban: banned.get(id) ?? null,
     }
   })

@@ -50,7 +50,7 @@ async function askToFetch(folder: string): Promise<Fetched> {
 
 async function visit(path: string, digits: string, current: readonly string[]): Promise<Fetched> {
   const own = await loadCheckpoint(folderStorage(resolve(path)), path, digits)
-  const { run, peer: author } = own.facts
+  const { run, peer: sender } = own.facts
   const roster = await loadRoster(folderStorage(resolve(path)), run)
   const wanted = roster.peers.map(({ id }) => id).filter((id) => !current.includes(id))
   if (wanted.length === 0) return {}
@@ -59,7 +59,7 @@ async function visit(path: string, digits: string, current: readonly string[]): 
   try {
     const storage = folderStorage(folder.path, undefined, folder.verify)
     const secret = await loadRunSecret(storage, run)
-    const credential = encodeCredential({ incarnation: 0, trustsAll: false, name: null }, { run, author, secret })
+    const credential = encodeCredential({ incarnation: 0, trustsAll: false, name: null }, { run, sender, secret })
     const ports = { clock: systemClock, random: systemRandom, log: systemLog({ level: 'error', json: true }) }
     const identitySeed = await loadIdentity(storage, systemRandom)
     const network = createNetwork({ ...ports, identitySeed, listen: [], announce: [], mdns: false, swarmKey })

@@ -1,6 +1,6 @@
 /**
  * Gossips what each peer found when it played the run's sample, so that a difference is also named where the run was started. A report
- * is its author's claim. It causes at most one warning there, and changes nothing else.
+ * is its publisher's claim. It causes at most one warning there, and changes nothing else.
  */
 import { type Difference, differenceText } from '../../envs/sample/compare.ts'
 import type { RunSample } from '../../envs/sample/format.ts'
@@ -21,7 +21,7 @@ export function reportOf(sample: RunSample, found: Difference | 'same' | 'unplay
   return { played: true, difference: { episode, step, field, element, actual }, files }
 }
 
-/** The clauses that say how the author of `report` differs. A place that `sample` does not have is left out. */
+/** The clauses that say how the publisher of `report` differs. A place that `sample` does not have is left out. */
 export function reportedClauses(sample: RunSample, { difference, files }: SampleReport): string[] {
   const ofFiles = files === 0 ? [] : [`the folders that it lists differ in ${plural(files, 'file')}`]
   if (difference === undefined) return ofFiles
@@ -60,21 +60,21 @@ export async function publishReport(
 /** Passes on other peers' reports, and keeps the newest of each. `onDiffers` is called with the first of a peer that has a difference. */
 export function hearReports(
   { peer, ports: { network, clock } }: Context,
-  onDiffers: (author: PeerId, report: SampleReport) => void,
+  onDiffers: (publisher: PeerId, report: SampleReport) => void,
 ): ReadonlyMap<PeerId, SampleReport> {
   const reports = new Map<PeerId, SampleReport>()
   const accused = new Set<PeerId>()
   const rate = new Gcra(REPORT_RATE)
-  network.subscribe(sampleTopic(peer.run.id), MAX_SAMPLE_REPORT_BYTES, (author, bytes): Verdict => {
+  network.subscribe(sampleTopic(peer.run.id), MAX_SAMPLE_REPORT_BYTES, (publisher, bytes): Verdict => {
     const report = decodeSampleReport(bytes)
     if (report === null) return 'reject'
     // Guests cannot crowd out the reports of trusted peers.
-    if (!peer.trusted.has(author) && (rate.take(clock.now()) > 0 || (reports.size >= REPORTERS_MAX && !reports.has(author))))
+    if (!peer.trusted.has(publisher) && (rate.take(clock.now()) > 0 || (reports.size >= REPORTERS_MAX && !reports.has(publisher))))
       return 'ignore'
-    reports.set(author, report)
-    if (differs(report) && !accused.has(author)) {
-      accused.add(author)
-      onDiffers(author, report)
+    reports.set(publisher, report)
+    if (differs(report) && !accused.has(publisher)) {
+      accused.add(publisher)
+      onDiffers(publisher, report)
     }
     return 'accept'
   })

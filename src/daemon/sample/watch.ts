@@ -79,7 +79,7 @@ export class SampleWatch {
       const sample = await this.#sample
       return sample && encodeSample(sample)
     })
-    this.#reports = hearReports(this.#running, (author, report) => void (joined || this.#warnOfPeer(author, report)))
+    this.#reports = hearReports(this.#running, (publisher, report) => void (joined || this.#warnOfPeer(publisher, report)))
     const plays = !mayBeReal && !(joined && settings.observe)
     const work = stored
       .then((sample): unknown => (sample === null && !joined ? this.#sample : plays && this.#check(sample)))
@@ -196,13 +196,13 @@ export class SampleWatch {
     return reportOf(sample, found, files.changed.length + files.missing.length + files.extra.length)
   }
 
-  async #warnOfPeer(author: PeerId, report: SampleReport): Promise<void> {
+  async #warnOfPeer(publisher: PeerId, report: SampleReport): Promise<void> {
     const sample = await this.#sample
     const clauses = sample === null ? [] : reportedClauses(sample, report)
     if (clauses.length === 0) return
     const { settings, status, warn } = this.#running
-    const forwarded = status().launched?.some(({ id }) => id === author) ? settings.envVars : []
-    warn('environment_differs', this.#environment.differsText(`peer ${author}`, clauses, report.files > 0, TRAINS_ON, forwarded))
+    const forwarded = status().launched?.some(({ id }) => id === publisher) ? settings.envVars : []
+    warn('environment_differs', this.#environment.differsText(`peer ${publisher}`, clauses, report.files > 0, TRAINS_ON, forwarded))
   }
 
   /** Resolves at once unless the peer is alone. */

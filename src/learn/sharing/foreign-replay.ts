@@ -1,13 +1,13 @@
 /**
- * A replay buffer that draws a fixed share of each batch from other peers' transitions. Each sending peer (author) has its own small
+ * A replay buffer that draws a fixed share of each batch from other peers' transitions. Each sending peer (sender) has its own small
  * buffer, so that none can displace another's transitions or outweigh them with invented TD errors. Priorities count only within one
- * author's buffer, and importance weights only within the rows drawn from it. The batch has a few equal sections for authors. If there are
- * more authors than sections, they take turns. With a share of 0, only this peer's own buffer is used.
+ * sender's buffer, and importance weights only within the rows drawn from it. The batch has a few equal sections for senders. If there are
+ * more senders than sections, they take turns. With a share of 0, only this peer's own buffer is used.
  */
 import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'
 import { setLatest } from '../../util/latest.ts'
-import { FOREIGN_TRANSITIONS, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_BYTES, OFFERED_TRANSITIONS } from '../limits.ts'
+import { FOREIGN_TRANSITIONS, MAX_FOREIGN_BYTES, MAX_FOREIGN_SENDERS, OFFERED_TRANSITIONS } from '../limits.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { PrioritisedReplay, type ReplayBatch } from '../replay/replay.ts'
 import { replayBytes } from '../replay/size.ts'
@@ -31,13 +31,13 @@ export class ForeignReplay implements Sharing {
   readonly #options: ForeignReplayOptions
   readonly #rowsOfOne: number
   readonly #sectionCount: number
-  /** Each author's buffer, ordered from least to most recently heard. */
-  readonly #authors = new Map<string, PrioritisedReplay>()
-  /** Views of this peer's own rows of the batch, indexed by the number of authors in the batch. */
+  /** Each sender's buffer, ordered from least to most recently heard. */
+  readonly #senders = new Map<string, PrioritisedReplay>()
+  /** Views of this peer's own rows of the batch, indexed by the number of senders in the batch. */
   readonly #own: readonly ReplayBatch<Actions>[]
-  /** Views of the batch's sections for authors, counted from the end of the batch. */
+  /** Views of the batch's sections for senders, counted from the end of the batch. */
   readonly #parts: readonly ReplayBatch<Actions>[]
-  /** The buffer from which each author section of the current batch was drawn. */
+  /** The buffer from which each sender section of the current batch was drawn. */
   #drawn: readonly PrioritisedReplay[] = []
   #turn = 0
   #offeredTo = 0
@@ -70,9 +70,9 @@ export class ForeignReplay implements Sharing {
 
   /** Fills the batch. */
   sample(random: Random, beta: number): void {
-    // Skip authors with fewer transitions than rows, which would be drawn repeatedly. An author's transition takes two slots, one for its
+    // Skip senders with fewer transitions than rows, which would be drawn repeatedly. A sender's transition takes two slots, one for its
     // observation and one for the next.
-    const ready = [...this.#authors.values()].filter((buffer) => buffer.size >= 2 * this.#rowsOfOne)
+    const ready = [...this.#senders.values()].filter((buffer) => buffer.size >= 2 * this.#rowsOfOne)
     const places = Math.min(this.#sectionCount, ready.length)
     this.#drawn = Array.from({ length: places }, (_, place) => ready[(this.#turn + place) % ready.length]!)
     this.#turn = (this.#turn + places) % Math.max(1, ready.length)
@@ -99,18 +99,18 @@ export class ForeignReplay implements Sharing {
     return copiedFrom(own, slots, format)
   }
 
-  take(author: string, experience: SharedExperience): boolean {
+  take(sender: string, experience: SharedExperience): boolean {
     if (experience.kind !== 'transitions') return false
     if (!arePlausible(experience.rewards, this.#options.own.largestReward)) return false
-    const buffer = this.#authors.get(author) ?? this.#newBuffer()
-    setLatest(this.#authors, author, buffer, MAX_FOREIGN_AUTHORS)
+    const buffer = this.#senders.get(sender) ?? this.#newBuffer()
+    setLatest(this.#senders, sender, buffer, MAX_FOREIGN_SENDERS)
     storeIn(buffer, experience)
     return true
   }
 
   describe(statistics: Record<string, number>): void {
     let size = 0
-    for (const buffer of this.#authors.values()) size += buffer.size / 2
+    for (const buffer of this.#senders.values()) size += buffer.size / 2
     statistics['replay/foreign_size'] = size
     statistics['replay/foreign_share'] = (this.#drawn.length * this.#rowsOfOne) / this.#options.batch.slots.length
   }
@@ -119,7 +119,7 @@ export class ForeignReplay implements Sharing {
     const { format, alpha } = this.#options
     const shape = shapeOf(format)
     const bytesOfOne = replayBytes({ capacity: 2, ...shape })
-    const most = Math.floor(MAX_FOREIGN_BYTES / MAX_FOREIGN_AUTHORS / bytesOfOne)
+    const most = Math.floor(MAX_FOREIGN_BYTES / MAX_FOREIGN_SENDERS / bytesOfOne)
     const capacity = 2 * Math.max(this.#rowsOfOne, Math.min(FOREIGN_TRANSITIONS, most))
     return new PrioritisedReplay({ capacity, ...shape, alpha })
   }

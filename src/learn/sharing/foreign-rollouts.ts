@@ -1,13 +1,13 @@
 /**
  * Other peers' rollouts, for an algorithm that corrects for their policies with importance weights. The newest rollout of each sending peer
- * (author) waits for its turn. At most one in any 1 / share consecutive updates uses another peer's rollout, and at most one in any 1 /
- * MAX_AUTHOR_SHARE uses one author's.
+ * (sender) waits for its turn. At most one in any 1 / share consecutive updates uses another peer's rollout, and at most one in any 1 /
+ * MAX_SENDER_SHARE uses one sender's.
  */
 import type { Space } from '../../envs/types.ts'
 import type { RolloutFormat, SharedExperience, SharedRollout } from '../../ports/experience.ts'
 import { setLatest } from '../../util/latest.ts'
 import { Experience, type ExperienceShape } from '../collect/experience.ts'
-import { MAX_AUTHOR_SHARE, MAX_FOREIGN_AUTHORS, MAX_FOREIGN_SHARE } from '../limits.ts'
+import { MAX_FOREIGN_SENDERS, MAX_FOREIGN_SHARE, MAX_SENDER_SHARE } from '../limits.ts'
 import { arePlausible, fill, formatOf, type Sharing, sharedRollout } from './sharing.ts'
 
 interface ForeignRolloutsOptions {
@@ -29,7 +29,7 @@ export class ForeignRollouts implements Sharing {
   readonly format: RolloutFormat
   readonly #options: ForeignRolloutsOptions
   readonly #spacing: number
-  readonly #authorSpacing: number
+  readonly #senderSpacing: number
   readonly #waiting = new Map<string, Waiting>()
   /** For each sending peer, the number of the last update that used one of its rollouts. */
   readonly #lastOf = new Map<string, number>()
@@ -47,7 +47,7 @@ export class ForeignRollouts implements Sharing {
     this.format = formatOf(shape, actionSpace)
     this.#options = options
     this.#spacing = Math.ceil(1 / Math.min(share, MAX_FOREIGN_SHARE) - 1e-9)
-    this.#authorSpacing = Math.ceil(1 / Math.min(share, MAX_AUTHOR_SHARE) - 1e-9)
+    this.#senderSpacing = Math.ceil(1 / Math.min(share, MAX_SENDER_SHARE) - 1e-9)
     this.#own = new Experience(shape)
   }
 
@@ -67,16 +67,16 @@ export class ForeignRollouts implements Sharing {
   next(): Experience | null {
     const next = this.#updates + 1
     if (next - this.#last < this.#spacing) return null
-    for (const [author, { experience, since }] of this.#waiting) {
+    for (const [sender, { experience, since }] of this.#waiting) {
       if (this.#updates - since > this.#options.maxLag) {
-        this.#waiting.delete(author)
+        this.#waiting.delete(sender)
         this.#dropped++
         continue
       }
-      if (next - (this.#lastOf.get(author) ?? Number.NEGATIVE_INFINITY) < this.#authorSpacing) continue
-      this.#waiting.delete(author)
+      if (next - (this.#lastOf.get(sender) ?? Number.NEGATIVE_INFINITY) < this.#senderSpacing) continue
+      this.#waiting.delete(sender)
       this.#last = next
-      setLatest(this.#lastOf, author, next, MAX_FOREIGN_AUTHORS)
+      setLatest(this.#lastOf, sender, next, MAX_FOREIGN_SENDERS)
       this.#taken++
       return experience
     }
@@ -89,15 +89,15 @@ export class ForeignRollouts implements Sharing {
     return sharedRollout(this.#own)
   }
 
-  take(author: string, rollout: SharedExperience): boolean {
+  take(sender: string, rollout: SharedExperience): boolean {
     if (rollout.kind !== 'rollout') return false
     if (!arePlausible(rollout.rewards, this.#largestReward)) return false
     const experience = new Experience(this.#options.shape)
     fill(experience, rollout)
-    // An author keeps its position in the queue, but its rollout is replaced by the newest.
+    // A sender keeps its position in the queue, but its rollout is replaced by the newest.
     const since = this.#updates
-    this.#waiting.set(author, { experience, since })
-    if (this.#waiting.size > MAX_FOREIGN_AUTHORS) this.#waiting.delete(this.#waiting.keys().next().value!)
+    this.#waiting.set(sender, { experience, since })
+    if (this.#waiting.size > MAX_FOREIGN_SENDERS) this.#waiting.delete(this.#waiting.keys().next().value!)
     return true
   }
 

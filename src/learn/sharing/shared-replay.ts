@@ -72,7 +72,7 @@ export class SharedReplay implements Sharing {
     return copiedFrom(own, own.highest(from, this.#offeredTo, this.#offeredTo - from), format)
   }
 
-  take(_author: string, experience: SharedExperience): boolean {
+  take(_sender: string, experience: SharedExperience): boolean {
     if (experience.kind !== 'transitions' || !arePlausible(experience.rewards, this.#options.own.largestReward)) return false
     storeIn(this.#others, experience)
     this.#heard += experience.rewards.length

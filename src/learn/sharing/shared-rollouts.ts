@@ -36,7 +36,7 @@ export class SharedRollouts extends Rollout implements Sharing {
     return null
   }
 
-  take(_author: string, _experience: SharedExperience): boolean {
+  take(_sender: string, _experience: SharedExperience): boolean {
     return false
   }
 

@@ -1,6 +1,6 @@
 /**
  * The interface and helpers for learning from other peers' experience. A share `x` below 1 means that at most `x` of an algorithm's samples
- * come from other peers, and at most MAX_AUTHOR_SHARE (or `x`, if less) from any one peer. A share of 1 means that all peers learn from all
+ * come from other peers, and at most MAX_SENDER_SHARE (or `x`, if less) from any one peer. A share of 1 means that all peers learn from all
  * experience.
  */
 
@@ -10,13 +10,13 @@ import type { ExperienceFormat, RolloutFormat, SharedExperience, SharedRollout }
 import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Experience, ExperienceShape } from '../collect/experience.ts'
-import { MAX_AUTHOR_SHARE, MAX_FOREIGN_SHARE, MAX_REWARD_RATIO } from '../limits.ts'
+import { MAX_FOREIGN_SHARE, MAX_REWARD_RATIO, MAX_SENDER_SHARE } from '../limits.ts'
 
 export interface Sharing {
   readonly format: ExperienceFormat
   /** This peer's experience that is ready to be sent to others, or null if there is none. `most` limits the number of transitions. */
   offer(most: number): SharedExperience | null
-  take(author: string, experience: SharedExperience): boolean
+  take(sender: string, experience: SharedExperience): boolean
   describe(statistics: Record<string, number>): void
 }
 
@@ -80,7 +80,7 @@ export function sharesAll(share: number | undefined): boolean {
 export function foreignRows(share: number, batchSize: number): { readonly all: number; readonly ofOne: number } {
   // The epsilon ensures that a share of 0.05 of 20 rows is 1 despite floating-point rounding.
   const rows = (part: number) => Math.floor(part * batchSize + 1e-9)
-  return { all: rows(Math.min(share, MAX_FOREIGN_SHARE)), ofOne: rows(Math.min(share, MAX_AUTHOR_SHARE)) }
+  return { all: rows(Math.min(share, MAX_FOREIGN_SHARE)), ofOne: rows(Math.min(share, MAX_SENDER_SHARE)) }
 }
 
 /**

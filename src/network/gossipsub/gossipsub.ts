@@ -1,6 +1,6 @@
 /**
  * Implements `publish` and `subscribe` of the `Network` interface with gossipsub. Each topic has a size limit and one validator. A
- * message's author is taken from its signature.
+ * message's publisher is taken from its signature.
  *
  * Delivery: a published message goes immediately to every connected subscriber, whether or not that subscriber is in the gossipsub mesh.
  * There are two exceptions. A message over FLOOD_MESSAGE_BYTES with more than FLOOD_SUBSCRIBERS subscribers goes to only MESH_DEGREE of
@@ -9,9 +9,9 @@
  * MESH_DEGREE_LOW peers, and otherwise within one gossipsub heartbeat; it can miss messages forwarded before then. Lost messages are
  * announced in the following heartbeats, and fetched.
  *
- * Forwarding is delayed briefly, because nearly all neighbours have already received the message from its author and will say so
+ * Forwarding is delayed briefly, because nearly all neighbours have already received the message from its publisher and will say so
  * (IDONTWANT). IDONTWANT is sent immediately for a large message, and in batches for small ones (holding.ts), because one IDONTWANT costs
- * the receiver as much as a small message. A neighbour that has asked for an author's messages gets them without delay (`forwardAtOnce`).
+ * the receiver as much as a small message. A neighbour that has asked for a publisher's messages gets them without delay (`forwardAtOnce`).
  *
  * The mesh is the few neighbours to which gossipsub forwards a topic's messages.
  */
@@ -150,7 +150,7 @@ export class Gossip {
     if (this.#running) this.#join(name)
   }
 
-  /** Sets the neighbours that get the messages of certain authors on topic `name` without delay. */
+  /** Sets the neighbours that get the messages of certain publishers on topic `name` without delay. */
   forwardAtOnce(name: string, neighbours: ReadonlyMap<PeerId, Forwarded>, isForwarder: (peer: PeerId) => boolean): void {
     this.#urgentTopic = name
     this.#outboxes.dependents = neighbours
@@ -204,9 +204,9 @@ export class Gossip {
     return RESULTS.accept
   }
 
-  /** Forwards a message immediately to the neighbours that asked for its author's messages, unless their links are congested. */
-  #forward(message: Extract<Message, { type: 'signed' }>, author: PeerId): void {
-    const due = [...this.#outboxes.dependents].filter(([, { authors }]) => authors.has(author))
+  /** Forwards a message immediately to the neighbours that asked for its publisher's messages, unless their links are congested. */
+  #forward(message: Extract<Message, { type: 'signed' }>, publisher: PeerId): void {
+    const due = [...this.#outboxes.dependents].filter(([, { authors }]) => authors.has(publisher))
     if (due.length === 0) return
     const { from, data, sequenceNumber, topic, signature } = message
     const seqno = new Uint8Array(8)
@@ -244,19 +244,19 @@ export class Gossip {
     if (validator === null || message.type !== 'signed') return RESULTS.ignore
     if (message.from.type !== 'Ed25519') return RESULTS.reject
     this.#outboxes.received(neighbour, message.data.length)
-    const author = message.from.toString()
-    // Ignored rather than rejected, because the neighbour that forwarded a banned author's message may not know about the ban.
-    if (!this.#admits(author)) return RESULTS.ignore
+    const publisher = message.from.toString()
+    // Ignored rather than rejected, because the neighbour that forwarded a banned publisher's message may not know about the ban.
+    if (!this.#admits(publisher)) return RESULTS.ignore
     try {
-      const verdict = validator(author, message.data)
+      const verdict = validator(publisher, message.data)
       // This is either our own message, returned after gossipsub forgot it, or a message from another process that uses our key.
-      if (author === this.#self) return RESULTS.ignore
-      if (verdict === 'accept' && name === this.#urgentTopic) this.#forward(message, author)
+      if (publisher === this.#self) return RESULTS.ignore
+      if (verdict === 'accept' && name === this.#urgentTopic) this.#forward(message, publisher)
       if (verdict === 'accept') return this.#delayForwarding(name, message)
-      // `excess` means that the author sends too often. The author is penalised for that, but a neighbour that only forwarded is not.
-      return verdict === 'excess' ? RESULTS[neighbour === author ? 'reject' : 'ignore'] : RESULTS[verdict]
+      // `excess` means that the publisher sends too often. The publisher is penalised for that, but a neighbour that only forwarded is not.
+      return verdict === 'excess' ? RESULTS[neighbour === publisher ? 'reject' : 'ignore'] : RESULTS[verdict]
     } catch (error) {
-      this.#log.error('a validator failed; its message was dropped', { topic: name, author, error: String(error) })
+      this.#log.error('a validator failed; its message was dropped', { topic: name, author: publisher, error: String(error) })
       return RESULTS.ignore
     }
   }

@@ -9,7 +9,7 @@
  * - A busy machine also acknowledges late at times. Its link does not count as slow while most copies arrive promptly.
  * - A neighbour that receives some peers' messages only through this peer is called a dependent. More data may be queued for a dependent,
  *   especially of this peer's own messages (DEPENDENT_QUEUE_MS).
- * - Browser tabs share the bandwidth TABS_BYTES_PER_MS. When a tab's turn comes, it gets the next snapshot, from whichever author.
+ * - Browser tabs share the bandwidth TABS_BYTES_PER_MS. When a tab's turn comes, it gets the next snapshot, from whichever publisher.
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Forwarded, Load, PeerId } from '../../ports/network.ts'

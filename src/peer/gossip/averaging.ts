@@ -49,7 +49,7 @@ export class Averaging {
   }
 
   start(): void {
-    const { network, authors, driven, observing, catchUp, beside } = this.#options
+    const { network, remotes, driven, observing, catchUp, beside } = this.#options
     if (!observing) this.#snapshots.start(this.#gate)
     if (this.#snapshots.strategy === null) return
     this.#currentRule()
@@ -60,7 +60,7 @@ export class Averaging {
       isCovered: () => this.view().every((id) => id === network.id || beside()?.otherMembers().includes(id)),
       isBehind: () => catchUp?.isWaiting === true,
       // How many rounds the others are ahead. A simulation that starts all rounds itself (`driven`) needs no such alignment.
-      ahead: () => (driven ? [] : authors.sample().flatMap((author) => author.ahead ?? [])),
+      ahead: () => (driven ? [] : remotes.sample().flatMap((remote) => remote.ahead ?? [])),
     })
   }
 
@@ -97,9 +97,9 @@ export class Averaging {
    * already contains or does not match.
    */
   async restart(): Promise<void> {
-    for (const author of this.#options.authors.values()) {
-      author.pending = null
-      author.normalisers = null
+    for (const remote of this.#options.remotes.values()) {
+      remote.pending = null
+      remote.normalisers = null
     }
     await this.#changes?.skip('behind')
     await this.begin()
@@ -148,20 +148,20 @@ export class Averaging {
 
   /** The sorted ids of all live, participating peers, including this one. */
   view(): readonly PeerId[] {
-    const { view, authors, network } = this.#options
+    const { view, remotes, network } = this.#options
     if (view !== undefined) return view()
     const relayed = relayedPeers(network)
     // `authors.changes` counts how often the set of peers has changed.
-    if (this.#view?.changes !== authors.changes) this.#view = { changes: authors.changes, ids: authors.viewOf(network.id) }
+    if (this.#view?.changes !== remotes.changes) this.#view = { changes: remotes.changes, ids: remotes.viewOf(network.id) }
     return relayed.size === 0 ? this.#view.ids : this.#view.ids.filter((id) => !relayed.has(id))
   }
 
   #isThere(id: PeerId): boolean {
-    const { authors, clock, driven: isLockStep } = this.#options
-    const author = authors.get(id)
+    const { remotes, clock, driven: isLockStep } = this.#options
+    const remote = remotes.get(id)
     // Peers in lock step learn before they have heard each other. If each made its first update as a peer alone does, the sum of those
     // updates would push the policy far towards what pays at once.
-    if (author === undefined) return isLockStep
-    return (author.state === 'connecting' || author.state === 'alive') && !authors.isMuted(author, clock.now())
+    if (remote === undefined) return isLockStep
+    return (remote.state === 'connecting' || remote.state === 'alive') && !remotes.isMuted(remote, clock.now())
   }
 }

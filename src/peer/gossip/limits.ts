@@ -1,7 +1,7 @@
 /** Limits of averaging rounds. */
 
 /** The most peers whose normaliser statistics are merged with ours. */
-export const MAX_NORMALISER_AUTHORS = 64
+export const MAX_NORMALISER_SENDERS = 64
 
 /**
  * The largest parameter frame (a peer's encoded weights) that is gossiped, in bytes. libp2p's gossipsub silently drops anything over 4 MiB.

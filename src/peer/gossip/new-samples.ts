@@ -5,7 +5,7 @@
  */
 import { pooled, sharedNoMoments, withCount, without } from '../../envs/wrappers/moments.ts'
 import type { Normaliser, Snapshot } from '../../ports/replica.ts'
-import type { Author } from '../membership/authors.ts'
+import type { RemotePeer } from '../membership/remote-peers.ts'
 import { isOfCritic, type Model } from './statistics.ts'
 
 /** One peer's samples in one normaliser. */
@@ -20,7 +20,7 @@ interface Account {
 
 export class NewSamples {
   readonly #model: Model
-  #accounts = new WeakMap<Author, (Account | null)[]>()
+  #accounts = new WeakMap<RemotePeer, (Account | null)[]>()
   /** For each normaliser, the number of inherited samples that have not been ascribed to a peer. */
   #unclaimed: number[] = []
 
@@ -39,9 +39,9 @@ export class NewSamples {
    * Returns the statistics that `author` has `reported`, minus the samples that this peer inherited. The critic's PopArt statistics cover
    * only the last few rollouts, and are returned unchanged.
    */
-  of(author: Author, reported: readonly Normaliser[]): readonly Normaliser[] {
-    const accounts = this.#accounts.get(author) ?? reported.map((): Account | null => null)
-    this.#accounts.set(author, accounts)
+  of(remote: RemotePeer, reported: readonly Normaliser[]): readonly Normaliser[] {
+    const accounts = this.#accounts.get(remote) ?? reported.map((): Account | null => null)
+    this.#accounts.set(remote, accounts)
     return reported.map((now, i) => {
       if (isOfCritic(this.#model, i)) return now
       accounts[i] ??= this.#open(now, i)

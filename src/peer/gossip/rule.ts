@@ -6,8 +6,8 @@
 import type { MixedMoments } from '../../average/moments.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Normaliser } from '../../ports/replica.ts'
-import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
+import type { RemotePeer } from '../membership/remote-peers.ts'
 import type { Beside } from './beside.ts'
 import { RATE_MEMORY_ROUNDS } from './limits.ts'
 import type { NewSamples } from './new-samples.ts'
@@ -57,8 +57,8 @@ export interface RoundOptions {
 
 /** One sender's part in an averaging step. */
 export interface Mixed {
-  /** This peer's record of the sender. */
-  readonly author: Author
+  /** This peer's record of the sender. Custom strategies know the field by this name, as in `ReceivedFrame` and `Difference`. */
+  readonly author: RemotePeer
   readonly normalisers: readonly Normaliser[]
   /** The number of updates that produced the sender's parameters, according to its frame. */
   readonly version: number
@@ -73,21 +73,21 @@ export interface Mixed {
 
 /** Counts an averaging step with a sender, and emits its `mix` event. */
 export function tellMixed(
-  { author, version, distance, bytes, receivedAtMs }: Omit<Mixed, 'normalisers' | 'moments'>,
+  { author: remote, version, distance, bytes, receivedAtMs }: Omit<Mixed, 'normalisers' | 'moments'>,
   strategy: string,
-  { authors, clock, emit, learned, isGuest }: Pick<PeerContext, 'authors' | 'clock' | 'emit' | 'learned' | 'isGuest'>,
+  { remotes, clock, emit, learned, isGuest }: Pick<PeerContext, 'remotes' | 'clock' | 'emit' | 'learned' | 'isGuest'>,
 ): void {
   const nowMs = clock.now()
-  authors.mixed(author, nowMs)
-  if (!isGuest(author.id)) learned.averagedWith(author.id)
-  author.mixedBytes += bytes
+  remotes.mixed(remote, nowMs)
+  if (!isGuest(remote.id)) learned.averagedWith(remote.id)
+  remote.mixedBytes += bytes
   emit({
     event: 'mix',
-    with: author.id,
+    with: remote.id,
     strategy,
     distance,
     // The updates that the sender has made since, according to its last heartbeat (`beacon`).
-    staleness: author.beacon === null ? null : Math.max(0, author.beacon.version - version),
+    staleness: remote.beacon === null ? null : Math.max(0, remote.beacon.version - version),
     stalenessMs: Math.round(nowMs - receivedAtMs),
     bytes,
   })

@@ -224,7 +224,7 @@ export class GradientAveraging extends Group {
     if (cardOf(network.id)!.digest !== tag.digest) {
       this.#counts.groupCopies++
       // `learned.steps` counts the steps of all peers that the weights have learned from, so it is copied with them.
-      this.options.learned.steps = this.options.authors.get(source)?.beacon?.learnedSteps ?? this.options.learned.steps
+      this.options.learned.steps = this.options.remotes.get(source)?.beacon?.learnedSteps ?? this.options.learned.steps
       // Save the replica that is about to be replaced. The write is not awaited, so that the group does not wait for the disk.
       if (isNew && !driven) keepReplaced(await this.options.snapshots.take(), this.options.run, this.options).catch(this.options.onFailure)
     }

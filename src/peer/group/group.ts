@@ -192,16 +192,16 @@ export abstract class Group implements CooperationMode, Beside {
 
   /** Emits one `mix` event per other member, no more often than parameter averaging would. */
   protected report({ otherMembers, bytes }: Exchange): void {
-    const { clock, authors, minPeriodMs } = this.options
+    const { clock, remotes, minPeriodMs } = this.options
     const receivedAtMs = clock.now()
     if (receivedAtMs - this.#reportedAtMs < minPeriodMs) {
-      for (const id of otherMembers) authors.hear(id, receivedAtMs).mixedBytes += bytes.get(id) ?? 0
+      for (const id of otherMembers) remotes.hear(id, receivedAtMs).mixedBytes += bytes.get(id) ?? 0
       return
     }
     this.#reportedAtMs = receivedAtMs
     for (const id of otherMembers) {
-      const author = authors.hear(id, receivedAtMs)
-      const mixed = { author, version: author.beacon?.version ?? 0, distance: 0, bytes: bytes.get(id) ?? 0, receivedAtMs }
+      const remote = remotes.hear(id, receivedAtMs)
+      const mixed = { author: remote, version: remote.beacon?.version ?? 0, distance: 0, bytes: bytes.get(id) ?? 0, receivedAtMs }
       tellMixed(mixed, 'gradients', this.options)
     }
   }

@@ -42,7 +42,7 @@ export class Presence {
   }
 
   listen(): void {
-    this.#options.network.subscribe(this.#topic, MAX_PRESENCE_BYTES, (author, bytes) => this.#receive(author, bytes))
+    this.#options.network.subscribe(this.#topic, MAX_PRESENCE_BYTES, (publisher, bytes) => this.#receive(publisher, bytes))
   }
 
   /**
@@ -95,7 +95,7 @@ export class Presence {
   /** Dials those of `peers` that have no direct connection. Never rejects. */
   async connect(peers: readonly PeerId[]): Promise<void> {
     const reached = this.reached(peers)
-    const addresses = peers.map((id) => (reached.includes(id) ? [] : (this.#options.authors.get(id)?.beacon?.addresses ?? [])))
+    const addresses = peers.map((id) => (reached.includes(id) ? [] : (this.#options.remotes.get(id)?.beacon?.addresses ?? [])))
     await Promise.allSettled(addresses.filter(({ length }) => length > 0).map((each) => reachPeer(this.#options, each)))
   }
 
@@ -138,15 +138,15 @@ export class Presence {
     this.#probeAgainMs = PROBE.againMs.first
   }
 
-  #receive(author: PeerId, bytes: Uint8Array): Verdict {
+  #receive(publisher: PeerId, bytes: Uint8Array): Verdict {
     const { network, trusted, clock } = this.#options
-    if (author === network.id || !trusted.may(author, 'give', 'group')) return 'ignore'
+    if (publisher === network.id || !trusted.may(publisher, 'give', 'group')) return 'ignore'
     const message = decodeMessage(bytes)
     if (message?.kind !== 'presence') return 'reject'
-    if (message.members.length === 0 || message.engine !== this.#engine) this.#heard.delete(author)
+    if (message.members.length === 0 || message.engine !== this.#engine) this.#heard.delete(publisher)
     else {
-      if (!this.#heard.has(author)) this.#met()
-      this.#heard.set(author, { ...message, atMs: clock.now() })
+      if (!this.#heard.has(publisher)) this.#met()
+      this.#heard.set(publisher, { ...message, atMs: clock.now() })
     }
     this.#mailbox.wake()
     return 'accept'

@@ -16,10 +16,10 @@ import type { PeerId } from '../../ports/network.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { Beacon } from '../../wire/beacon.ts'
-import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { BEHIND } from '../membership/limits.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
+import type { RemotePeer } from '../membership/remote-peers.ts'
 import { type ReplicaProgress, type Standings, standingOf } from '../membership/standings.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import type { CooperationMode } from '../way.ts'
@@ -44,7 +44,7 @@ export class CatchUp implements CooperationMode {
   readonly #options: CatchUpOptions
   readonly #standings: Standings
   /** The trusted peers that were ahead when they were last heard. */
-  readonly #ahead = new Set<Author>()
+  readonly #ahead = new Set<RemotePeer>()
   readonly #counts = { catchUps: 0, catchUpsFailed: 0 }
   #failuresInARow = 0
 
@@ -68,11 +68,11 @@ export class CatchUp implements CooperationMode {
   }
 
   /** Call for each heartbeat of another peer. */
-  hear(author: Author, beacon: Beacon): void {
+  hear(remote: RemotePeer, beacon: Beacon): void {
     const { snapshots, learned, clock, isGuest } = this.#options
     if (snapshots.latest === null || beacon.observing) return
-    this.#standings.hear(author.id, learned.mark, beacon, clock.now(), this.#silenceMs)
-    if (this.#isAhead(author.id) && !isGuest(author.id)) this.#ahead.add(author)
+    this.#standings.hear(remote.id, learned.mark, beacon, clock.now(), this.#silenceMs)
+    if (this.#isAhead(remote.id) && !isGuest(remote.id)) this.#ahead.add(remote)
   }
 
   /**
@@ -115,13 +115,13 @@ export class CatchUp implements CooperationMode {
   }
 
   /** The peers that could bring this one up to date. Neighbours come first, since other peers may accept no connection. */
-  #sources(): Author[] {
-    const { authors, clock, view, network } = this.#options
-    for (const author of this.#ahead)
-      if (!this.#isAhead(author.id) || !view().includes(author.id) || authors.isMuted(author, clock.now())) this.#ahead.delete(author)
+  #sources(): RemotePeer[] {
+    const { remotes, clock, view, network } = this.#options
+    for (const remote of this.#ahead)
+      if (!this.#isAhead(remote.id) || !view().includes(remote.id) || remotes.isMuted(remote, clock.now())) this.#ahead.delete(remote)
     if (this.#ahead.size === 0) this.#failuresInARow = 0
-    const near = ({ id }: Author): number => Number(network.peers().some((peer) => peer.id === id))
-    const progressOf = ({ beacon }: Author): number => beacon?.learnedSteps ?? beacon?.version ?? 0
+    const near = ({ id }: RemotePeer): number => Number(network.peers().some((peer) => peer.id === id))
+    const progressOf = ({ beacon }: RemotePeer): number => beacon?.learnedSteps ?? beacon?.version ?? 0
     return [...this.#ahead].sort((a, b) => near(b) - near(a) || progressOf(b) - progressOf(a))
   }
 
@@ -135,7 +135,7 @@ export class CatchUp implements CooperationMode {
       snapshots.raiseVersion(learned.reachedVersion).catch(onFailure)
   }
 
-  async #attempt(source: Author): Promise<void> {
+  async #attempt(source: RemotePeer): Promise<void> {
     const { signal, emit } = this.#options
     try {
       await this.#take(await this.#download(source))
@@ -149,7 +149,7 @@ export class CatchUp implements CooperationMode {
     }
   }
 
-  async #download({ id, beacon }: Author): Promise<Downloaded> {
+  async #download({ id, beacon }: RemotePeer): Promise<Downloaded> {
     const context = this.#options
     const { run, clock, network, signal } = context
     if (!network.peers().some((peer) => peer.id === id)) await reachPeer(context, beacon?.addresses ?? [])
@@ -160,9 +160,9 @@ export class CatchUp implements CooperationMode {
   }
 
   async #take(snapshot: Downloaded): Promise<void> {
-    const { run, learner, learned, snapshots, authors, isGuest, whileHeld, onReplaced, emit } = this.#options
+    const { run, learner, learned, snapshots, remotes, isGuest, whileHeld, onReplaced, emit } = this.#options
     const { from, version, replica } = snapshot
-    const witnesses = new Map([...authors.beacons()].filter(([id]) => this.#isAhead(id) && !isGuest(id)))
+    const witnesses = new Map([...remotes.beacons()].filter(([id]) => this.#isAhead(id) && !isGuest(id)))
     // Refuse weights that are far from those of the other trusted peers that are ahead, and stop counting their source as ahead.
     if (judgeSource(snapshot, witnesses, run.initial) === 'far') {
       emit({ event: 'warning', code: FAR_SOURCE, message: farSource(from, 'not taken') })

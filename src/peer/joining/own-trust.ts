@@ -10,8 +10,8 @@ import { loadAddresses } from '../../store/addresses.ts'
 import { loadRunAccess, saveRunAccess } from '../../store/run-access.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { decodeCredential } from '../../wire/credential.ts'
-import { Authors } from '../membership/authors.ts'
 import { requestCredential } from '../membership/credentials.ts'
+import { RemotePeers } from '../membership/remote-peers.ts'
 import { type Granted, TrustedPeers, trustScope } from '../membership/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 
@@ -46,11 +46,11 @@ export type MayGiveReplica = (peer: PeerId, isNamed: boolean, signal: AbortSigna
 /** Creates the `MayGiveReplica` check. No credentials have arrived by gossip at this point, so it asks each peer directly. */
 export function replicaRule(run: Run, { network }: PeerPorts, granted: Granted, secret: Uint8Array | null): MayGiveReplica {
   const scope = trustScope(run.manifest, granted !== false, secret !== null)
-  const trusted = new TrustedPeers(new Authors(), scope, granted === 'loopback' ? network : null)
+  const trusted = new TrustedPeers(new RemotePeers(), scope, granted === 'loopback' ? network : null)
   return async (peer, isNamed, signal) => {
     if (secret !== null && !trusted.has(peer)) {
       const bytes = await requestCredential(network, peer, Uint8Array.of(0), signal)
-      const { proof, ...shown } = decodeCredential(bytes, { run: run.id, author: peer, secret })
+      const { proof, ...shown } = decodeCredential(bytes, { run: run.id, sender: peer, secret })
       trusted.note(peer, { ...shown, proved: proof === 'right' })
     }
     // A replica must come from a trusted peer, with one exception. If this peer can trust nobody (it has neither the run's secret nor

@@ -12,8 +12,8 @@ import type { PeerId, Verdict } from '../../ports/network.ts'
 import { type Beacon, decodeBeacon } from '../../wire/beacon.ts'
 import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
 import { beaconTopic } from '../../wire/protocol.ts'
-import { type Authors, isNewer } from '../membership/authors.ts'
-import { MAX_ADDRESSES_PER_AUTHOR } from '../membership/limits.ts'
+import { MAX_ANNOUNCED_ADDRESSES } from '../membership/limits.ts'
+import { isNewer, type RemotePeers } from '../membership/remote-peers.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import { ARRIVAL_CHECK_MS, MAX_BEACONS_COMPARED } from './limits.ts'
 
@@ -40,8 +40,8 @@ export class SourceCheck {
     this.sketcher = new Sketcher(run.id, run.initial)
     this.#initial = run.initial
     this.#isSearch = 'search' in run.manifest
-    network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (author, bytes) =>
-      author === network.id ? 'ignore' : this.#receive(author, bytes),
+    network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (publisher, bytes) =>
+      publisher === network.id ? 'ignore' : this.#receive(publisher, bytes),
     )
   }
 
@@ -53,24 +53,24 @@ export class SourceCheck {
   /** The addresses announced in heartbeats, except those of the peers in `asked` and of peers that are leaving. */
   addresses(asked: ReadonlySet<PeerId>): readonly string[] {
     const others = [...this.#beacons].filter(([id, { leaving }]) => !asked.has(id) && !leaving)
-    return others.flatMap(([, { addresses }]) => addresses.slice(0, MAX_ADDRESSES_PER_AUTHOR))
+    return others.flatMap(([, { addresses }]) => addresses.slice(0, MAX_ANNOUNCED_ADDRESSES))
   }
 
   judge(snapshot: SketchedSnapshot): SourceVerdict {
     return this.#isSearch ? 'unknown' : judgeSource(snapshot, this.#beacons, this.#initial)
   }
 
-  #receive(author: PeerId, bytes: Uint8Array): Verdict {
+  #receive(publisher: PeerId, bytes: Uint8Array): Verdict {
     let beacon: Beacon
     try {
       beacon = decodeBeacon(bytes)
     } catch {
       return 'reject'
     }
-    const before = this.#beacons.get(author) ?? null
+    const before = this.#beacons.get(publisher) ?? null
     if (!isNewer(beacon, before) || (before === null && this.#beacons.size >= MAX_BEACONS_COMPARED)) return 'ignore'
-    this.#beacons.set(author, beacon)
-    this.#bytes.set(author, bytes.slice())
+    this.#beacons.set(publisher, beacon)
+    this.#bytes.set(publisher, bytes.slice())
     return 'accept'
   }
 }
@@ -96,12 +96,12 @@ export function judgeSource(
 export function compareLater(
   snapshot: SketchedSnapshot,
   initial: Float32Array,
-  authors: Authors,
+  remotes: RemotePeers,
   clock: Clock,
   emit: (event: PeerEvent) => void,
 ): () => void {
   return clock.after(ARRIVAL_CHECK_MS, () => {
-    if (judgeSource(snapshot, authors.beacons(), initial) !== 'far') return
+    if (judgeSource(snapshot, remotes.beacons(), initial) !== 'far') return
     const message = farSource(snapshot.from, 'taken before others were heard; to be safe, stop and join through another one')
     emit({ event: 'warning', code: FAR_SOURCE, message })
   })

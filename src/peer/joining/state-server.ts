@@ -79,8 +79,8 @@ export class StateServer {
   }
 
   #noteJoiner(peer: PeerId): void {
-    const author = this.#options.authors.get(peer)
-    if (author !== undefined) author.isJoining = true
+    const remote = this.#options.remotes.get(peer)
+    if (remote !== undefined) remote.isJoining = true
   }
 
   /** Gives a joiner other peers' addresses, in case this peer stops a moment later. */
@@ -128,10 +128,10 @@ export class StateServer {
 
   /** Emits the `served` event. An observer downloads the weights repeatedly, so only its first download is reported. */
   #tellServed(peer: PeerId, { version, parameterDigest }: Offer): void {
-    const { authors, emit } = this.#options
-    const author = authors.get(peer)
-    const again = author?.served === true && author.beacon?.observing === true
-    if (author !== undefined) author.served = true
+    const { remotes, emit } = this.#options
+    const remote = remotes.get(peer)
+    const again = remote?.served === true && remote.beacon?.observing === true
+    if (remote !== undefined) remote.served = true
     if (!again) emit({ event: 'served', peer, version, digest: encodeText(parameterDigest, 'base16') })
   }
 

@@ -1,6 +1,6 @@
 /**
  * This peer's copy of the ledger's entries: those that it has loaded or received, and what the latest heartbeats add. Heartbeats are read
- * where membership keeps them (an `Author` is its record of another peer), so receiving one costs the ledger nothing.
+ * where membership keeps them (a `RemotePeer` is its record of another peer), so receiving one costs the ledger nothing.
  */
 import { timedNow } from '../../observe/run-description.ts'
 import type { Entries, Entry, Ledger } from '../../ports/ledger.ts'
@@ -8,8 +8,8 @@ import type { PeerId } from '../../ports/network.ts'
 import { bounded, MAX_DEPARTED, withoutSummed } from '../../wire/ledger/bound.ts'
 import { MAX_ENTRY_STEPS } from '../../wire/ledger/encoding.ts'
 import { EMPTY_LEDGER, mergedEntries, mergedEntry, NO_ENTRY } from '../../wire/ledger/merge.ts'
-import type { Author } from '../membership/authors.ts'
 import type { PeerContext } from '../membership/context.ts'
+import type { RemotePeer } from '../membership/remote-peers.ts'
 import { roundedRate, speedOf } from '../membership/totals.ts'
 import { CLAIM_SLACK_MS } from './limits.ts'
 import type { OwnEntry } from './own-entry.ts'
@@ -51,16 +51,16 @@ export class LedgerCopy {
 
   /** The peers that are running as far as this peer can hear, itself included. */
   heard(): PeerId[] {
-    return [this.#context.network.id, ...this.#context.authors.alive().map(({ id }) => id)]
+    return [this.#context.network.id, ...this.#context.remotes.alive().map(({ id }) => id)]
   }
 
   /** Takes the entry that `author` has sent about itself. */
-  takeEntry(author: PeerId, entry: Entry): void {
-    const side = this.#sideOf(author)
+  takeEntry(sender: PeerId, entry: Entry): void {
+    const side = this.#sideOf(sender)
     if (side === 'guests' && this.#isOlderThanRun(entry)) return
-    this.#put(side, author, entry)
+    this.#put(side, sender, entry)
     if (side === 'trusted') this.#own.noteRunSeconds(entry.runSeconds)
-    if (this.#byPeer[side].size > 2 * MAX_DEPARTED + this.#context.authors.aliveCount) this.#keep(side, this.#entries(side))
+    if (this.#byPeer[side].size > 2 * MAX_DEPARTED + this.#context.remotes.aliveCount) this.#keep(side, this.#entries(side))
   }
 
   /** Takes a ledger that this peer has stored, or that a peer has sent whom it believes. */
@@ -97,33 +97,33 @@ export class LedgerCopy {
 
   /** The sums of `value`'s steps without this peer's. This is called several times a second, so it builds no entries. */
   counts(): OthersCounts {
-    const { authors } = this.#context
+    const { remotes } = this.#context
     const counts = { trusted: this.#summed.trusted.steps, guests: this.#summed.guests.steps, lead: 0, leadOfAll: 0 }
-    const count = (id: PeerId, author = authors.get(id)) => {
-      const side = author !== undefined && this.#isCounted(author) ? this.#sideOf(id) : null
-      const heard = side === null ? 0 : Math.min(author!.steps, MAX_ENTRY_STEPS)
+    const count = (id: PeerId, remote = remotes.get(id)) => {
+      const side = remote !== undefined && this.#isCounted(remote) ? this.#sideOf(id) : null
+      const heard = side === null ? 0 : Math.min(remote!.steps, MAX_ENTRY_STEPS)
       const trusted = Math.max(this.#byPeer.trusted.get(id)?.steps ?? 0, side === 'trusted' ? heard : 0)
       const claimed = Math.max(this.#byPeer.guests.get(id)?.steps ?? 0, heard)
       counts.trusted += trusted
-      if (claimed > trusted && !this.#isShutOut(author)) counts.guests += claimed - trusted
+      if (claimed > trusted && !this.#isShutOut(remote)) counts.guests += claimed - trusted
       counts.lead = Math.max(counts.lead, trusted)
       counts.leadOfAll = Math.max(counts.leadOfAll, heard)
     }
-    for (const author of authors.values()) count(author.id, author)
-    for (const id of this.#byPeer.trusted.keys()) if (authors.get(id) === undefined) count(id)
-    for (const id of this.#byPeer.guests.keys()) if (authors.get(id) === undefined && !this.#byPeer.trusted.has(id)) count(id)
+    for (const remote of remotes.values()) count(remote.id, remote)
+    for (const id of this.#byPeer.trusted.keys()) if (remotes.get(id) === undefined) count(id)
+    for (const id of this.#byPeer.guests.keys()) if (remotes.get(id) === undefined && !this.#byPeer.trusted.has(id)) count(id)
     return counts
   }
 
   /** The other peers' entries on one side, with their latest heartbeats. */
   #entries(side: Side): Entries {
-    const { authors, trusted } = this.#context
+    const { remotes, trusted } = this.#context
     const byPeer = Object.fromEntries(this.#byPeer[side])
-    for (const author of authors.values()) {
-      const { id } = author
-      if (side === 'guests' && this.#isShutOut(author)) delete byPeer[id]
-      else if (this.#isCounted(author) && this.#sideOf(id) === side)
-        byPeer[id] = mergedEntry(byPeer[id], entryOf(author, trusted.nameOf(id)))
+    for (const remote of remotes.values()) {
+      const { id } = remote
+      if (side === 'guests' && this.#isShutOut(remote)) delete byPeer[id]
+      else if (this.#isCounted(remote) && this.#sideOf(id) === side)
+        byPeer[id] = mergedEntry(byPeer[id], entryOf(remote, trusted.nameOf(id)))
     }
     return { byPeer, summed: this.#summed[side] }
   }
@@ -161,7 +161,7 @@ export class LedgerCopy {
   }
 
   /** Whether the peer's heartbeats count. Those of a departed peer do not if a sum has replaced its entry. */
-  #isCounted({ id, beacon, state, steps }: Author): boolean {
+  #isCounted({ id, beacon, state, steps }: RemotePeer): boolean {
     if (beacon === null || state === 'banned') return false
     if (state === 'alive') return true
     const side = this.#sideOf(id)
@@ -169,21 +169,21 @@ export class LedgerCopy {
   }
 
   /** Nothing that a banned or muted guest has claimed counts. */
-  #isShutOut(author: Author | undefined): boolean {
-    return author !== undefined && (author.state === 'banned' || this.#context.authors.isMuted(author, this.#context.clock.now()))
+  #isShutOut(remote: RemotePeer | undefined): boolean {
+    return remote !== undefined && (remote.state === 'banned' || this.#context.remotes.isMuted(remote, this.#context.clock.now()))
   }
 
-  readonly #isHeard = (id: PeerId): boolean => this.#context.authors.get(id)?.state === 'alive'
+  readonly #isHeard = (id: PeerId): boolean => this.#context.remotes.get(id)?.state === 'alive'
 }
 
 /** The entry that a peer's last heartbeat and its credential's `name` give. Peers up to version 0.6.0 send no clock. */
-function entryOf(author: Author, name: string | null): Entry {
-  const { incarnation, sequence, clockMs = sequence, leaving, observing, holding, returnMean } = author.beacon!
-  const [state, speed] = [leaving ? 'left' : observing ? 'observing' : holding ? 'paused' : 'running', speedOf(author)] as const
+function entryOf(remote: RemotePeer, name: string | null): Entry {
+  const { incarnation, sequence, clockMs = sequence, leaving, observing, holding, returnMean } = remote.beacon!
+  const [state, speed] = [leaving ? 'left' : observing ? 'observing' : holding ? 'paused' : 'running', speedOf(remote)] as const
   const stepsPerSecond = speed === null ? null : Math.min(roundedRate(speed), MAX_ENTRY_STEPS)
   return {
     ...NO_ENTRY,
-    steps: Math.min(author.steps, MAX_ENTRY_STEPS),
+    steps: Math.min(remote.steps, MAX_ENTRY_STEPS),
     name: name === null ? null : { incarnation, text: name },
     heartbeat: { incarnation, clockMs, state, stepsPerSecond, returnMean },
   }

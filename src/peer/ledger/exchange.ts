@@ -15,7 +15,7 @@ import { decodeNews, encodeNews, MAX_LEDGER_BYTES, MAX_NEWS_BYTES, type News } f
 import { mergedEntries } from '../../wire/ledger/merge.ts'
 import { ledgerProtocol, ledgerTopic } from '../../wire/protocol.ts'
 import type { PeerContext } from '../membership/context.ts'
-import { MAX_AUTHORS, REQUEST_TIMEOUT_MS, TOTAL_BEACON_RATE } from '../membership/limits.ts'
+import { MAX_REMOTE_PEERS, REQUEST_TIMEOUT_MS, TOTAL_BEACON_RATE } from '../membership/limits.ts'
 import type { LedgerCopy } from './copy.ts'
 import * as limits from './limits.ts'
 import type { OwnEntry } from './own-entry.ts'
@@ -35,9 +35,9 @@ export class LedgerExchange {
   readonly #heartbeatMs: () => number
   /** The entry that was gossiped last. A guest gets no later one, because it could not pass that on to trusted peers after a crash. */
   #published: Entry | null = null
-  readonly #perPeer = new KeyedGcra(limits.NEWS_RATE, MAX_AUTHORS)
+  readonly #perPeer = new KeyedGcra(limits.NEWS_RATE, MAX_REMOTE_PEERS)
   readonly #ofGuests = new Gcra(TOTAL_BEACON_RATE)
-  readonly #wholeLedgers = new KeyedGcra(limits.WHOLE_LEDGER_RATE, MAX_AUTHORS)
+  readonly #wholeLedgers = new KeyedGcra(limits.WHOLE_LEDGER_RATE, MAX_REMOTE_PEERS)
 
   /** `heartbeatMs` returns the present time between two heartbeats. */
   constructor(context: PeerContext, parts: LedgerParts, heartbeatMs: () => number) {
@@ -48,8 +48,8 @@ export class LedgerExchange {
 
   serve(): void {
     const { network, run, clock, trusted } = this.#context
-    network.subscribe(ledgerTopic(run.id), MAX_NEWS_BYTES, (author, bytes) =>
-      author === network.id ? 'ignore' : this.#receive(author, bytes),
+    network.subscribe(ledgerTopic(run.id), MAX_NEWS_BYTES, (sender, bytes) =>
+      sender === network.id ? 'ignore' : this.#receive(sender, bytes),
     )
     network.serve(ledgerProtocol(run.id), MAX_NEWS_BYTES, async (peer, bytes) => {
       const { digest } = this.#receive(peer, bytes) === 'accept' ? decodeNews(bytes)! : {}
@@ -66,11 +66,11 @@ export class LedgerExchange {
   }
 
   async #keepReporting(): Promise<void> {
-    const { clock, authors } = this.#context
+    const { clock, remotes } = this.#context
     const reports = new Gcra(limits.OWN_REPORT_RATE)
     let reported = { atMs: Number.NEGATIVE_INFINITY, changes: 0 }
     while (await this.#waitFor(Math.min(limits.LONGEST_LOOK_MS, this.#lookMs))) {
-      const [nowMs, peers, { changes }] = [clock.now(), authors.aliveCount + 1, this.#parts.own]
+      const [nowMs, peers, { changes }] = [clock.now(), remotes.aliveCount + 1, this.#parts.own]
       const periodMs = Math.min(limits.REPORT_PERIOD_PER_PEER_MS * peers, limits.REPORT_HEARTBEATS * this.#heartbeatMs())
       const isDue = peers > 1 && (nowMs - reported.atMs >= periodMs || (changes !== reported.changes && reports.take(nowMs) === 0))
       if (!isDue) continue
@@ -80,7 +80,7 @@ export class LedgerExchange {
   }
 
   async #keepComparing(): Promise<void> {
-    const { clock, authors, network } = this.#context
+    const { clock, remotes, network } = this.#context
     const greetings = new Gcra(limits.GREETING_RATE)
     /** When each neighbour was last asked, and whether that failed. */
     const asked = new Map<PeerId, { readonly atMs: number; readonly hasFailed?: true }>()
@@ -92,7 +92,7 @@ export class LedgerExchange {
     while (await this.#waitFor(this.#lookMs)) {
       const nowMs = clock.now()
       const direct = network.peers().flatMap(({ id, relayed }) => (relayed ? [] : id))
-      const neighbours = new Set(direct.filter((id) => authors.get(id)?.state === 'alive' && this.#believes(id)))
+      const neighbours = new Set(direct.filter((id) => remotes.get(id)?.state === 'alive' && this.#believes(id)))
       for (const id of asked.keys()) if (!neighbours.has(id)) asked.delete(id)
       for (const id of neighbours) {
         const last = asked.get(id)
@@ -100,7 +100,7 @@ export class LedgerExchange {
         else if (last === undefined && greetings.take(nowMs) === 0) ask(id)
         else if (last === undefined) asked.set(id, { atMs: Number.NEGATIVE_INFINITY })
       }
-      const periodMs = Math.max(limits.COMPARE_PERIOD_MS, limits.COMPARE_PERIOD_PER_PEER_MS * (authors.aliveCount + 1))
+      const periodMs = Math.max(limits.COMPARE_PERIOD_MS, limits.COMPARE_PERIOD_PER_PEER_MS * (remotes.aliveCount + 1))
       if (neighbours.size === 0 || nowMs - comparedMs < periodMs) continue
       comparedMs = nowMs
       ask([...neighbours].reduce((longest, id) => (asked.get(id)!.atMs < asked.get(longest)!.atMs ? id : longest)))
@@ -108,7 +108,7 @@ export class LedgerExchange {
   }
 
   get #lookMs(): number {
-    return limits.LOOK_PER_PEER_MS * (this.#context.authors.aliveCount + 1)
+    return limits.LOOK_PER_PEER_MS * (this.#context.remotes.aliveCount + 1)
   }
 
   /** Resolves with false if the peer has stopped. */
@@ -159,12 +159,12 @@ export class LedgerExchange {
 
   /** Returns false for a malformed message, which is counted. */
   #take(peer: PeerId, bytes: Uint8Array): boolean {
-    const { authors, refuse } = this.#context
+    const { remotes, refuse } = this.#context
     const { copy, terms } = this.#parts
     this.bytesIn += bytes.length
     const news = decodeNews(bytes)
     if (news === null) refuse(peer, 'bad_ledger')
-    if (news === null || authors.get(peer)?.state === 'banned') return news !== null
+    if (news === null || remotes.get(peer)?.state === 'banned') return news !== null
     if (this.#believes(peer)) {
       if (news.ledger !== undefined) copy.takeLedger(news.ledger)
       terms.take(news.terms, news.endsWithRun && this.#isAsStrict(peer))

@@ -2,7 +2,7 @@
  * Sends and receives heartbeats ("beacons"): small messages that show that a peer is alive and report its status. One is sent every 2 s
  * with jitter, or less often in a large swarm. Extra ones are sent soon after a new connection, and on leaving.
  *
- * An `Author` is this peer's record of another peer. A peer's `incarnation` rises each time it restarts. A `Gcra` is a rate limiter, whose
+ * A `RemotePeer` is this peer's record of another peer. A peer's `incarnation` rises each time it restarts. A `Gcra` is a rate limiter, whose
  * `take` returns 0 within the limit.
  */
 import { consensusDistance, type Sketcher } from '../../average/sketch.ts'
@@ -14,7 +14,6 @@ import { Gcra, KeyedGcra } from '../../util/gcra.ts'
 import { type Beacon, decodeBeacon, encodeBeacon } from '../../wire/beacon.ts'
 import { SKETCH_BUCKETS } from '../../wire/limits.ts'
 import { beaconTopic } from '../../wire/protocol.ts'
-import { type Author, isNewer, isSame } from './authors.ts'
 import type { PeerContext } from './context.ts'
 import {
   BEACON_BURST,
@@ -27,14 +26,15 @@ import {
   CALM_LOOK_MS,
   CALM_ROUNDS_PER_BEACON,
   GREETING_DELAY_MS,
-  MAX_AUTHORS,
   MAX_EPOCH,
+  MAX_REMOTE_PEERS,
   OWN_BEACON_BURST,
   SILENT_AFTER_PERIODS,
   SKETCH_MS_PER_PARAMETER,
   SKETCH_PERIOD_MS,
   TOTAL_BEACON_RATE,
 } from './limits.ts'
+import { isNewer, isSame, type RemotePeer } from './remote-peers.ts'
 import { paceAfter } from './totals.ts'
 
 export interface BeaconsOptions extends PeerContext {
@@ -46,11 +46,11 @@ export interface BeaconsOptions extends PeerContext {
   readonly epoch: () => number
   /** The number of averaging rounds that this peer has made itself. Unlike `epoch`, this count is not aligned with other peers. */
   readonly ownRounds: () => number
-  readonly onState: (author: Author, state: PeerState) => void
+  readonly onState: (remote: RemotePeer, state: PeerState) => void
   /** Called if a process that started later uses this peer's identity. Other peers then accept only that process's messages. */
   readonly onIdentityTaken: () => void
   /** Called for each new heartbeat of another peer. */
-  readonly onBeacon?: (author: Author, beacon: Beacon) => void
+  readonly onBeacon?: (remote: RemotePeer, beacon: Beacon) => void
   /** Called for each heartbeat that this peer publishes. */
   readonly onPublished: (bytes: Uint8Array) => void
 }
@@ -60,7 +60,7 @@ export class Beacons {
   isHeard = false
   readonly #options: BeaconsOptions
   readonly #own = new Gcra({ perSecond: BEACON_RATE_PER_SECOND, burst: OWN_BEACON_BURST })
-  readonly #perAuthor = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_AUTHORS)
+  readonly #perPublisher = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_REMOTE_PEERS)
   readonly #total = new Gcra(TOTAL_BEACON_RATE)
   #sequence = 0
   #leaving = false
@@ -125,34 +125,34 @@ export class Beacons {
    * case gossip may deliver it again.
    */
   receive(id: PeerId, bytes: Uint8Array, overRelay = false): Verdict {
-    const { authors, clock, network } = this.#options
+    const { remotes, clock, network } = this.#options
     if (id === network.id) return this.#ofOurKey(bytes)
     const nowMs = clock.now()
-    const author = authors.hear(id, nowMs)
+    const remote = remotes.hear(id, nowMs)
     // Honest peers send heartbeats more slowly than this limit.
-    if (this.#perAuthor.take(id, nowMs) > 0) return this.#refuse(author, 'rate_limited', 'excess')
-    if (this.#total.take(nowMs) > 0) return this.#refuse(author, 'rate_limited_total', 'ignore')
+    if (this.#perPublisher.take(id, nowMs) > 0) return this.#refuse(remote, 'rate_limited', 'excess')
+    if (this.#total.take(nowMs) > 0) return this.#refuse(remote, 'rate_limited_total', 'ignore')
     let beacon: Beacon
     try {
       beacon = decodeBeacon(bytes)
     } catch (error) {
-      return this.#refuse(author, error instanceof GrapevineError ? error.code : 'undecodable', 'reject')
+      return this.#refuse(remote, error instanceof GrapevineError ? error.code : 'undecodable', 'reject')
     }
-    const twice = isSame(beacon, author.beacon)
-    if (twice && (overRelay || isSame(beacon, author.relayed))) return 'ignore'
-    if (overRelay) author.relayed = { incarnation: beacon.incarnation, sequence: beacon.sequence }
-    if (twice) return this.#refuse(author, 'stale_beacon', 'ignore')
-    if (!isNewer(beacon, author.beacon)) {
-      authors.late++
+    const twice = isSame(beacon, remote.beacon)
+    if (twice && (overRelay || isSame(beacon, remote.relayed))) return 'ignore'
+    if (overRelay) remote.relayed = { incarnation: beacon.incarnation, sequence: beacon.sequence }
+    if (twice) return this.#refuse(remote, 'stale_beacon', 'ignore')
+    if (!isNewer(beacon, remote.beacon)) {
+      remotes.late++
       return 'ignore'
     }
-    author.pace = paceAfter(author, beacon, nowMs)
-    authors.change(author, { beacon })
-    author.ahead = Math.min(beacon.epoch, MAX_EPOCH) - this.#options.ownRounds()
+    remote.pace = paceAfter(remote, beacon, nowMs)
+    remotes.change(remote, { beacon })
+    remote.ahead = Math.min(beacon.epoch, MAX_EPOCH) - this.#options.ownRounds()
     // Discard the weights of a departing peer that still wait to be averaged.
-    if (beacon.leaving) author.pending = null
-    this.setState(author, beacon.leaving ? 'left' : 'alive')
-    this.#options.onBeacon?.(author, beacon)
+    if (beacon.leaving) remote.pending = null
+    this.setState(remote, beacon.leaving ? 'left' : 'alive')
+    this.#options.onBeacon?.(remote, beacon)
     return 'accept'
   }
 
@@ -171,10 +171,10 @@ export class Beacons {
   }
 
   /** Sets a peer's state, and calls `onState` only if it changed. */
-  setState(author: Author, state: PeerState): void {
-    if (author.state === state) return
-    this.#options.authors.change(author, { state })
-    this.#options.onState(author, state)
+  setState(remote: RemotePeer, state: PeerState): void {
+    if (remote.state === state) return
+    this.#options.remotes.change(remote, { state })
+    this.#options.onState(remote, state)
   }
 
   /**
@@ -183,10 +183,10 @@ export class Beacons {
    * differ only because they are older.
    */
   consensusDistance(identical: readonly PeerId[] = []): number | null {
-    const { authors, clock } = this.#options
+    const { remotes, clock } = this.#options
     const own = this.#sketch
     if (own === null) return null
-    const others = authors.mixedLately(clock.now()).filter(({ id }) => !identical.includes(id))
+    const others = remotes.mixedLately(clock.now()).filter(({ id }) => !identical.includes(id))
     if (others.length === 0 && identical.length > 0) return 0
     const sketches = [...others.flatMap(({ beacon }) => (beacon === null ? [] : [beacon.sketch])), ...identical.map(() => own)]
     // An observer's own sketch is left out, because its replica is only a copy of another peer's.
@@ -196,17 +196,17 @@ export class Beacons {
 
   /** Time between two beacons, before jitter. */
   get periodMs(): number {
-    const { authors, hasSlowHeartbeats } = this.#options
+    const { remotes, hasSlowHeartbeats } = this.#options
     return Math.max(
       BEACON_PERIOD_MS,
-      (hasSlowHeartbeats ? CALM_BEACON_PERIOD_PER_PEER_MS : BEACON_PERIOD_PER_PEER_MS) * (authors.aliveCount + 1),
+      (hasSlowHeartbeats ? CALM_BEACON_PERIOD_PER_PEER_MS : BEACON_PERIOD_PER_PEER_MS) * (remotes.aliveCount + 1),
     )
   }
 
   /** The longest time between two heartbeats, which applies while a peer makes no rounds. */
   get longestMs(): number {
-    const { authors, hasSlowHeartbeats } = this.#options
-    return Math.max(this.periodMs, hasSlowHeartbeats ? Math.min(CALM_LONGEST_MS, CALM_LONGEST_PER_PEER_MS * (authors.aliveCount + 1)) : 0)
+    const { remotes, hasSlowHeartbeats } = this.#options
+    return Math.max(this.periodMs, hasSlowHeartbeats ? Math.min(CALM_LONGEST_MS, CALM_LONGEST_PER_PEER_MS * (remotes.aliveCount + 1)) : 0)
   }
 
   async #publish(): Promise<void> {
@@ -263,15 +263,15 @@ export class Beacons {
   }
 
   #markSilent(): void {
-    const { authors, clock } = this.#options
+    const { remotes, clock } = this.#options
     const limitMs = SILENT_AFTER_PERIODS * this.longestMs
-    for (const author of authors.alive()) {
-      if (clock.now() - author.heardAtMs > limitMs) this.setState(author, 'silent')
+    for (const remote of remotes.alive()) {
+      if (clock.now() - remote.heardAtMs > limitMs) this.setState(remote, 'silent')
     }
   }
 
-  #refuse(author: Author, code: string, verdict: Verdict): Verdict {
-    this.#options.refuse(author.id, code)
+  #refuse(remote: RemotePeer, code: string, verdict: Verdict): Verdict {
+    this.#options.refuse(remote.id, code)
     return verdict
   }
 }

@@ -9,8 +9,8 @@ import type { PeerId } from '../../ports/network.ts'
 import type { Compute } from '../../ports/workers.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import type { Snapshots } from '../run/snapshots.ts'
-import type { Authors } from './authors.ts'
 import type { Learned } from './learned.ts'
+import type { RemotePeers } from './remote-peers.ts'
 import type { TrustedPeers } from './trusted.ts'
 
 export interface PeerContext extends PeerPorts {
@@ -23,7 +23,7 @@ export interface PeerContext extends PeerPorts {
   /** Counts the environment steps that this peer's model has learned from, including other peers'. */
   readonly learned: Learned
   /** This peer's record of each other peer. */
-  readonly authors: Authors
+  readonly remotes: RemotePeers
   readonly trusted: TrustedPeers
   readonly isGuest: (id: PeerId) => boolean
   /** A number that rises each time this peer restarts. */

@@ -22,7 +22,7 @@ import {
   CREDENTIAL_RATE,
   CREDENTIAL_REPEATS,
   GREETING_DELAY_MS,
-  MAX_AUTHORS,
+  MAX_REMOTE_PEERS,
   MAX_WRONG_SECRETS_REPORTED,
   REQUEST_TIMEOUT_MS,
   TOTAL_BEACON_RATE,
@@ -45,7 +45,7 @@ export class Credentials {
   readonly #context: PeerContext
   readonly #secret: Uint8Array | null
   readonly #own: Uint8Array
-  readonly #perAuthor = new KeyedGcra(CREDENTIAL_RATE, MAX_AUTHORS)
+  readonly #perPublisher = new KeyedGcra(CREDENTIAL_RATE, MAX_REMOTE_PEERS)
   readonly #unproved = new Gcra(TOTAL_BEACON_RATE)
   readonly #toldWrong = new Set<PeerId>()
   #beacons = 0
@@ -58,13 +58,13 @@ export class Credentials {
     this.#secret = secret
     this.#own = encodeCredential(
       { incarnation, trustsAll: trusted.all, name: sentName(name, network.id, trusted.scope) },
-      { run: run.id, author: network.id, secret },
+      { run: run.id, sender: network.id, secret },
     )
   }
 
   subscribe(): void {
     const { network, run } = this.#context
-    network.subscribe(credentialTopic(run.id), MAX_CREDENTIAL_BYTES, (author, bytes) => this.#receive(author, bytes))
+    network.subscribe(credentialTopic(run.id), MAX_CREDENTIAL_BYTES, (sender, bytes) => this.#receive(sender, bytes))
     network.serve(CREDENTIAL_PROTOCOL, MAX_CREDENTIAL_BYTES, async (peer, bytes) => {
       // A peer that has not joined yet sends one byte in place of its credential.
       if (bytes.length > 1) this.#receive(peer, bytes)
@@ -99,25 +99,25 @@ export class Credentials {
     return network.publish(credentialTopic(run.id), this.#own)
   }
 
-  #receive(author: PeerId, bytes: Uint8Array): Verdict {
+  #receive(sender: PeerId, bytes: Uint8Array): Verdict {
     const { network, run, clock, trusted, refuse } = this.#context
-    if (author === network.id) return 'ignore'
-    if (this.#perAuthor.take(author, clock.now()) > 0) return 'excess'
+    if (sender === network.id) return 'ignore'
+    if (this.#perPublisher.take(sender, clock.now()) > 0) return 'excess'
     let credential: ReturnType<typeof decodeCredential>
     try {
-      credential = decodeCredential(bytes, { run: run.id, author, secret: this.#secret })
+      credential = decodeCredential(bytes, { run: run.id, sender, secret: this.#secret })
     } catch {
-      refuse(author, 'bad_credential')
+      refuse(sender, 'bad_credential')
       return 'reject'
     }
     const { proof, ...shown } = credential
     // The total rate limit applies only to unproved credentials, so that a flood of them cannot block those of trusted peers.
     if (proof !== 'right' && this.#unproved.take(clock.now()) > 0) return 'ignore'
-    const isNew = trusted.note(author, { ...shown, proved: proof === 'right' })
+    const isNew = trusted.note(sender, { ...shown, proved: proof === 'right' })
     if (!isNew) return 'accept'
     this.repeat()
-    if (trusted.has(author)) this.#answer().catch(this.#context.onFailure)
-    if (proof === 'wrong' && !trusted.isMutual(author)) this.#tellWrong(author)
+    if (trusted.has(sender)) this.#answer().catch(this.#context.onFailure)
+    if (proof === 'wrong' && !trusted.isMutual(sender)) this.#tellWrong(sender)
     return 'accept'
   }
 
@@ -126,19 +126,19 @@ export class Credentials {
    * all of them answer.
    */
   async #answer(): Promise<void> {
-    const { clock, authors, signal } = this.#context
+    const { clock, remotes, signal } = this.#context
     if (this.#isAnswering) return
     this.#isAnswering = true
-    await clock.sleep(GREETING_DELAY_MS + BEACON_PERIOD_PER_PEER_MS * authors.aliveCount, signal)
+    await clock.sleep(GREETING_DELAY_MS + BEACON_PERIOD_PER_PEER_MS * remotes.aliveCount, signal)
     this.#isAnswering = false
     await this.#publish()
   }
 
   /** Warns that `author` has a different secret. Neither peer can know which of the two secrets is the creator's. */
-  #tellWrong(author: PeerId): void {
-    if (this.#toldWrong.has(author) || this.#toldWrong.size >= MAX_WRONG_SECRETS_REPORTED) return
-    this.#toldWrong.add(author)
-    const message = `This peer and peer ${shortId(author)} have different secrets for this run, so they are untrusted peers to each other and only average. The one whose invite token was wrong should join again with the token that grapevine invite prints on the run's creator.`
+  #tellWrong(sender: PeerId): void {
+    if (this.#toldWrong.has(sender) || this.#toldWrong.size >= MAX_WRONG_SECRETS_REPORTED) return
+    this.#toldWrong.add(sender)
+    const message = `This peer and peer ${shortId(sender)} have different secrets for this run, so they are untrusted peers to each other and only average. The one whose invite token was wrong should join again with the token that grapevine invite prints on the run's creator.`
     this.#context.emit({ event: 'warning', code: 'wrong_secret', message })
   }
 }

@@ -3,21 +3,21 @@
  * (joining/report.ts), or from this peer's own network, which turned it away. Anybody may send a report, so a report changes only its
  * sender's record, and both the records and the warnings are limited.
  *
- * An `Author` is this peer's record of another peer. A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
+ * A `RemotePeer` is this peer's record of another peer. A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import { shortId } from '../../observe/format.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { Gcra } from '../../util/gcra.ts'
 import { decodeJoinReport, MAX_JOIN_REPORT_BYTES } from '../../wire/join-report.ts'
 import { JOIN_REPORT_PROTOCOL } from '../../wire/protocol.ts'
-import type { Author } from './authors.ts'
 import type { PeerContext } from './context.ts'
 import { type ObservedCode, observedReason, reportedReason } from './join-reasons.ts'
 import { FAILED_JOIN_WARNINGS, MAX_FAILED_JOINS } from './limits.ts'
+import type { RemotePeer } from './remote-peers.ts'
 
 interface FailedJoinsOptions extends PeerContext {
   /** Marks a peer as having left. */
-  readonly onGone: (author: Author) => void
+  readonly onGone: (remote: RemotePeer) => void
 }
 
 interface Attempt {
@@ -68,12 +68,12 @@ export class FailedJoins {
   }
 
   #record(id: PeerId, code: string, reason: string, name: string | null): void {
-    const { authors, clock, onGone } = this.#options
-    if (authors.get(id)?.state === 'banned') return
+    const { remotes, clock, onGone } = this.#options
+    if (remotes.get(id)?.state === 'banned') return
     const attempt = this.#remember(id, name)
-    const author = authors.hear(id, clock.now())
-    author.joinFailure = { code, reason }
-    onGone(author)
+    const remote = remotes.hear(id, clock.now())
+    remote.joinFailure = { code, reason }
+    onGone(remote)
     this.#warn(id, attempt, code, reason)
   }
 
@@ -85,7 +85,7 @@ export class FailedJoins {
     if (this.#attempts.size > MAX_FAILED_JOINS) {
       const [oldest] = this.#attempts.keys()
       this.#attempts.delete(oldest!)
-      this.#options.authors.forgetStranger(oldest!)
+      this.#options.remotes.forgetStranger(oldest!)
     }
     return attempt
   }

@@ -4,7 +4,7 @@
  */
 
 /** The most peers that are remembered; the least recently heard is forgotten first. 4,096 records of about 2 KiB take 8 MiB. */
-export const MAX_AUTHORS = 4096
+export const MAX_REMOTE_PEERS = 4096
 
 /**
  * In every averaging round, a peer aligns its round number with the median of at most this many other peers' numbers. The median of 32 lies
@@ -123,7 +123,7 @@ export const DIAL_HEAD_START_MS = 250
 export const RELAYED_TURN_MS = 15_000
 
 /** The most announced addresses that are used per peer. */
-export const MAX_ADDRESSES_PER_AUTHOR = 8
+export const MAX_ANNOUNCED_ADDRESSES = 8
 
 /**
  * A peer is muted (its weights and experience are ignored) when its trust score falls below this, which takes three consecutive messages

@@ -2,7 +2,7 @@
  * Tracks which other peers take part in the run. It publishes this peer's heartbeats, receives the others' by gossip or through a relay,
  * and redials lost peers. Each change in a peer's state is emitted as a `peer` event.
  *
- * In the code, a heartbeat is a `beacon`, and an `Author` is this peer's record of another peer. A credential has a peer's name, and may
+ * In the code, a heartbeat is a `beacon`, and a `RemotePeer` is this peer's record of another peer. A credential has a peer's name, and may
  * prove that it knows the run's secret.
  */
 import { Sketcher } from '../../average/sketch.ts'
@@ -12,7 +12,6 @@ import { printableName } from '../../wire/credential.ts'
 import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
 import { isMissing } from '../../wire/missing.ts'
 import { beaconTopic } from '../../wire/protocol.ts'
-import type { Author } from './authors.ts'
 import { Beacons, type BeaconsOptions } from './beacons.ts'
 import type { PeerContext } from './context.ts'
 import { Credentials, type OwnCredential } from './credentials.ts'
@@ -22,6 +21,7 @@ import { Missing } from './missing.ts'
 import { distinctNames, withClaimedNames } from './names.ts'
 import { Redialler } from './redial.ts'
 import { Relayed } from './relayed.ts'
+import type { RemotePeer } from './remote-peers.ts'
 
 /**
  * `ownRounds` counts the averaging rounds that this peer has made, and `epoch` is that count shifted to match the other peers'.
@@ -58,7 +58,7 @@ export class Membership {
     this.#missing = isLarge
       ? new Missing({
           ...options,
-          onMissing: (author) => this.beacons.setState(author, 'silent'),
+          onMissing: (remote) => this.beacons.setState(remote, 'silent'),
           // Another peer has reported this one as missing, so the next heartbeat is sent early.
           onAccused: () => this.beacons.greet(),
         })
@@ -68,15 +68,15 @@ export class Membership {
       hasSlowHeartbeats: isLarge,
       // Each heartbeat has a sketch, a small random projection of the weights, from which peers estimate how far apart they are.
       sketcher: new Sketcher(options.run.id, options.run.initial),
-      onState: (author, state) => this.#onState(author, state),
+      onState: (remote, state) => this.#onState(remote, state),
       onPublished: (bytes) => {
         this.relayed.published(bytes)
         this.#credentials?.afterBeacon()
       },
     })
     this.#credentials = options.credential === undefined ? null : new Credentials(options, options.credential)
-    this.#failedJoins = new FailedJoins({ ...options, onGone: (author) => this.beacons.setState(author, 'left') })
-    this.relayed = new Relayed({ ...options, receive: (author, bytes) => void this.#receive(author, bytes, { overRelay: true }) })
+    this.#failedJoins = new FailedJoins({ ...options, onGone: (remote) => this.beacons.setState(remote, 'left') })
+    this.relayed = new Relayed({ ...options, receive: (sender, bytes) => void this.#receive(sender, bytes, { overRelay: true }) })
   }
 
   /**
@@ -85,7 +85,7 @@ export class Membership {
    */
   watch(): () => void {
     const { run, network } = this.#options
-    network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (author, bytes) => this.#receive(author, bytes))
+    network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (sender, bytes) => this.#receive(sender, bytes))
     this.relayed.serve()
     this.#credentials?.subscribe()
     const releases = [network.onPeer((change) => this.#onConnection(change)), this.#failedJoins.watch()]
@@ -102,8 +102,8 @@ export class Membership {
   }
 
   /** Processes a heartbeat that arrived while this peer was still joining. */
-  hear(author: PeerId, beacon: Uint8Array): void {
-    this.#receive(author, beacon)
+  hear(sender: PeerId, beacon: Uint8Array): void {
+    this.#receive(sender, beacon)
   }
 
   async exchangeCredentials(peer: PeerId): Promise<void> {
@@ -111,9 +111,9 @@ export class Membership {
   }
 
   /** Marks `author` as alive because it sent a valid message of this run, even if its first heartbeat has not arrived yet. */
-  met(author: Author): void {
-    this.#missing?.heard(author)
-    this.beacons.setState(author, 'alive')
+  met(remote: RemotePeer): void {
+    this.#missing?.heard(remote)
+    this.beacons.setState(remote, 'alive')
   }
 
   /** Reports that a partner did not respond or could not be connected to. */
@@ -123,11 +123,11 @@ export class Membership {
 
   /** Marks a peer as banned, and discards its normaliser statistics and any of its weights that wait to be averaged. */
   shutOut(id: PeerId): void {
-    const author = this.#options.authors.get(id)
-    if (author === undefined) return
-    author.pending = null
-    author.normalisers = null
-    this.beacons.setState(author, 'banned')
+    const remote = this.#options.remotes.get(id)
+    if (remote === undefined) return
+    remote.pending = null
+    remote.normalisers = null
+    this.beacons.setState(remote, 'banned')
   }
 
   /** Whether this peer has the run's secret. */
@@ -136,21 +136,21 @@ export class Membership {
   }
 
   names(): ReadonlyMap<PeerId, string> {
-    const { network, credential, authors, trusted } = this.#options
-    const others = authors.values().map(({ id }) => [id, trusted.nameOf(id)] as const)
-    const claims = authors.values().map(({ id }) => [id, this.#failedJoins.nameOf(id) ?? trusted.claimedNameOf(id)] as const)
+    const { network, credential, remotes, trusted } = this.#options
+    const others = remotes.values().map(({ id }) => [id, trusted.nameOf(id)] as const)
+    const claims = remotes.values().map(({ id }) => [id, this.#failedJoins.nameOf(id) ?? trusted.claimedNameOf(id)] as const)
     return withClaimedNames(distinctNames([[network.id, printableName(credential?.name ?? '')], ...others]), claims)
   }
 
   /** The addresses worth dialling: those that other peers announce, followed by those that this peer was given. */
   addressBook(): readonly string[] {
-    const { authors, knownAddresses } = this.#options
-    return [...new Set([...authors.announced(), ...knownAddresses])]
+    const { remotes, knownAddresses } = this.#options
+    return [...new Set([...remotes.announced(), ...knownAddresses])]
   }
 
   #onConnection({ id, state }: PeerChange): void {
-    const { authors, clock, emit, onDisconnected } = this.#options
-    const known = authors.get(id)
+    const { remotes, clock, emit, onDisconnected } = this.#options
+    const known = remotes.get(id)
     if (state === 'disconnected') {
       onDisconnected(id)
       // A peer that is alive keeps its state, because gossip may still reach it.
@@ -160,8 +160,8 @@ export class Membership {
       return
     }
     if (known?.state !== 'alive') {
-      const author = Object.assign(authors.hear(id, clock.now()), { isJoining: false, joinFailure: null })
-      authors.change(author, { state: 'connecting' })
+      const remote = Object.assign(remotes.hear(id, clock.now()), { isJoining: false, joinFailure: null })
+      remotes.change(remote, { state: 'connecting' })
       emit({ event: 'peer', id, state: 'connecting' })
     }
     if (this.#missing === null) this.beacons.greet()
@@ -189,11 +189,11 @@ export class Membership {
   #receive(id: PeerId, bytes: Uint8Array, { overRelay = false } = {}): Verdict {
     if (this.#missing !== null && isMissing(bytes)) return this.#missing.receive(id, bytes)
     const verdict = this.beacons.receive(id, bytes, overRelay)
-    if (verdict === 'accept') this.#missing?.heard(this.#options.authors.get(id)!)
+    if (verdict === 'accept') this.#missing?.heard(this.#options.remotes.get(id)!)
     return verdict
   }
 
-  #onState({ id, tookPart, joinFailure }: Author, state: PeerState): void {
+  #onState({ id, tookPart, joinFailure }: RemotePeer, state: PeerState): void {
     const { emit, onAlive, trusted } = this.#options
     const notJoined = state === 'left' && (!tookPart || joinFailure !== null)
     emit({ event: 'peer', id, state, ...(notJoined && { notJoined }) })
@@ -206,7 +206,7 @@ export class Membership {
 }
 
 /** The warning that a peer has been muted: its weights and experience are ignored for a while, because its trust score is too low. */
-export function muted({ id, refusals, trust }: Author): PeerEvent {
+export function muted({ id, refusals, trust }: RemotePeer): PeerEvent {
   const causes = [...refusals].map(([code, count]) => `${code} ${count}`).join(', ')
   const message = `Peer ${id} is not listened to for a while: too much of what it sent was refused (${causes}; trust ${trust.score.toFixed(2)}).`
   return { event: 'warning', code: 'muted', message }

@@ -5,7 +5,7 @@
  * A peer that only some others cannot reach thus causes little traffic, and false notices silence a peer only until its next heartbeat
  * arrives.
  *
- * An `Author` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. A witness is a notice's sender. A
+ * A `RemotePeer` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. A witness is a notice's sender. A
  * `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import type { PeerId, Verdict } from '../../ports/network.ts'
@@ -13,21 +13,21 @@ import { Gcra, KeyedGcra } from '../../util/gcra.ts'
 import { setLatest } from '../../util/latest.ts'
 import { decodeMissing, encodeMissing, type Missing as Notice } from '../../wire/missing.ts'
 import { beaconTopic } from '../../wire/protocol.ts'
-import type { Author } from './authors.ts'
 import type { PeerContext } from './context.ts'
 import {
   BEACON_BURST,
   BEACON_RATE_PER_SECOND,
   EXCUSED_MS,
-  MAX_AUTHORS,
+  MAX_REMOTE_PEERS,
   MISSING_WITNESSES,
   OWN_BEACON_BURST,
   TOTAL_BEACON_RATE,
 } from './limits.ts'
+import type { RemotePeer } from './remote-peers.ts'
 
 interface MissingOptions extends PeerContext {
   /** Called when MISSING_WITNESSES peers have reported `author` as missing. */
-  readonly onMissing: (author: Author) => void
+  readonly onMissing: (remote: RemotePeer) => void
   /** Called when another peer reports this one as missing. */
   readonly onAccused: () => void
 }
@@ -35,7 +35,7 @@ interface MissingOptions extends PeerContext {
 export class Missing {
   readonly #options: MissingOptions
   readonly #own = new Gcra({ perSecond: BEACON_RATE_PER_SECOND, burst: OWN_BEACON_BURST })
-  readonly #perWitness = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_AUTHORS)
+  readonly #perWitness = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_REMOTE_PEERS)
   readonly #total = new Gcra(TOTAL_BEACON_RATE)
   /**
    * For each reported peer: its incarnation (a number that rises at each restart), and the peers that have reported it since it was last
@@ -51,18 +51,18 @@ export class Missing {
 
   /** Publishes a notice that this peer could not reach `id` at its announced addresses. */
   async tell(id: PeerId): Promise<void> {
-    const { authors, network, run, clock } = this.#options
-    const author = authors.get(id)
-    if (author?.beacon == null || author.beacon.addresses.length === 0) return
-    const notice = { id, incarnation: author.beacon.incarnation }
-    if (!this.#isNews(network.id, author, notice) || this.#own.take(clock.now()) > 0) return
-    this.#count(network.id, author)
+    const { remotes, network, run, clock } = this.#options
+    const remote = remotes.get(id)
+    if (remote?.beacon == null || remote.beacon.addresses.length === 0) return
+    const notice = { id, incarnation: remote.beacon.incarnation }
+    if (!this.#isNews(network.id, remote, notice) || this.#own.take(clock.now()) > 0) return
+    this.#count(network.id, remote)
     await network.publish(beaconTopic(run.id), encodeMissing(notice))
   }
 
   /** Validates another peer's notice. It is forwarded only if it adds new information here. */
   receive(witness: PeerId, bytes: Uint8Array): Verdict {
-    const { authors, network, clock, incarnation, refuse, onAccused } = this.#options
+    const { remotes, network, clock, incarnation, refuse, onAccused } = this.#options
     if (witness === network.id) return 'ignore'
     const nowMs = clock.now()
     if (this.#perWitness.take(witness, nowMs) > 0) {
@@ -84,34 +84,34 @@ export class Missing {
       if (notice.incarnation === incarnation) onAccused()
       return 'ignore'
     }
-    const author = authors.get(notice.id)
-    const from = authors.get(witness)
-    if (author === undefined || from?.state !== 'alive' || authors.isMuted(from, nowMs) || !this.#isNews(witness, author, notice))
+    const remote = remotes.get(notice.id)
+    const from = remotes.get(witness)
+    if (remote === undefined || from?.state !== 'alive' || remotes.isMuted(from, nowMs) || !this.#isNews(witness, remote, notice))
       return 'ignore'
-    this.#count(witness, author)
+    this.#count(witness, remote)
     return 'accept'
   }
 
   /** Call when a message from another peer arrives. Clears the notices that reported that peer as missing. */
-  heard({ id, beacon }: Author): void {
+  heard({ id, beacon }: RemotePeer): void {
     const incarnation = this.#witnesses.get(id)?.incarnation
     this.#witnesses.delete(id)
     // A peer with a new incarnation has restarted, so it really was gone and is not excused from later notices.
     if (incarnation === undefined || beacon?.incarnation !== incarnation) return
-    setLatest(this.#excused, id, { atMs: this.#options.clock.now(), incarnation }, MAX_AUTHORS)
+    setLatest(this.#excused, id, { atMs: this.#options.clock.now(), incarnation }, MAX_REMOTE_PEERS)
   }
 
-  #isNews(witness: PeerId, { id, state, beacon }: Author, { incarnation }: Notice): boolean {
+  #isNews(witness: PeerId, { id, state, beacon }: RemotePeer, { incarnation }: Notice): boolean {
     if (state !== 'alive' || beacon?.incarnation !== incarnation || this.#witnesses.get(id)?.ids.has(witness) === true) return false
     const excuse = this.#excused.get(id)
     return excuse?.incarnation !== incarnation || this.#options.clock.now() - excuse.atMs >= EXCUSED_MS
   }
 
-  #count(witness: PeerId, author: Author): void {
-    const { id, beacon } = author
+  #count(witness: PeerId, remote: RemotePeer): void {
+    const { id, beacon } = remote
     const witnesses = this.#witnesses.get(id) ?? { incarnation: beacon!.incarnation, ids: new Set() }
     witnesses.ids.add(witness)
-    setLatest(this.#witnesses, id, witnesses, MAX_AUTHORS)
-    if (witnesses.ids.size >= MISSING_WITNESSES) this.#options.onMissing(author)
+    setLatest(this.#witnesses, id, witnesses, MAX_REMOTE_PEERS)
+    if (witnesses.ids.size >= MISSING_WITNESSES) this.#options.onMissing(remote)
   }
 }

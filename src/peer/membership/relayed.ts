@@ -14,7 +14,7 @@ import { RELAYED_ONLY_AFTER_MS, REQUEST_TIMEOUT_MS } from './limits.ts'
 
 interface RelayedOptions extends PeerContext {
   /** Processes a heartbeat that its sender delivered directly. */
-  readonly receive: (author: PeerId, bytes: Uint8Array) => void
+  readonly receive: (sender: PeerId, bytes: Uint8Array) => void
 }
 
 const NOTHING = new Uint8Array(0)
@@ -32,8 +32,8 @@ export class Relayed {
   }
 
   serve(): void {
-    const receive = async (author: PeerId, bytes: Uint8Array) => {
-      this.#options.receive(author, bytes)
+    const receive = async (sender: PeerId, bytes: Uint8Array) => {
+      this.#options.receive(sender, bytes)
       return NOTHING
     }
     this.#options.network.serve(this.#protocol, MAX_BEACON_BYTES, receive, { overRelay: true })
@@ -57,9 +57,9 @@ export class Relayed {
 
   /** True if this peer is connected to other peers of the run, but only through relays. */
   get isAlone(): boolean {
-    const { network, run, authors } = this.#options
+    const { network, run, remotes } = this.#options
     if (network.subscribers(beaconTopic(run.id)).length > 0) return false
-    return [...relayedPeers(network)].some((id) => authors.get(id)?.state === 'alive')
+    return [...relayedPeers(network)].some((id) => remotes.get(id)?.state === 'alive')
   }
 
   #watch(): void {

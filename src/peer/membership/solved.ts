@@ -14,9 +14,9 @@ import type { PeerId, Verdict } from '../../ports/network.ts'
 import { Gcra } from '../../util/gcra.ts'
 import { Writer } from '../../wire/binary.ts'
 import { returnsTopic } from '../../wire/protocol.ts'
-import { isNewer } from './authors.ts'
 import type { PeerContext } from './context.ts'
 import { BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS, TOTAL_BEACON_RATE } from './limits.ts'
+import { isNewer } from './remote-peers.ts'
 
 const HEAD_BYTES = 24
 
@@ -66,7 +66,9 @@ export class Solved {
   /** The returned function stops watching the learner. */
   watch(): () => void {
     const { network, run, learner, clock, onFailure } = this.#context
-    network.subscribe(returnsTopic(run.id, this.#score), HEAD_BYTES + 8 * EPISODE_WINDOW, (author, bytes) => this.#receive(author, bytes))
+    network.subscribe(returnsTopic(run.id, this.#score), HEAD_BYTES + 8 * EPISODE_WINDOW, (publisher, bytes) =>
+      this.#receive(publisher, bytes),
+    )
     return learner.onProgress((progress) => {
       this.#judge(progress)
       if (clock.now() >= this.#dueAtMs && this.#isHeard) this.#report(progress).catch(onFailure)
@@ -108,8 +110,8 @@ export class Solved {
   }
 
   async #report({ recent }: Progress): Promise<void> {
-    const { clock, authors } = this.#context
-    this.#dueAtMs = clock.now() + Math.max(BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS * authors.aliveCount)
+    const { clock, remotes } = this.#context
+    this.#dueAtMs = clock.now() + Math.max(BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS * remotes.aliveCount)
     // `recent` is a ring buffer of the last episodes' scores, and `recorded` counts all that have entered it.
     const recorded = recent?.recorded ?? this.#reported
     // A lower count means that the learner has discarded its recent episodes, because its environment has changed.
@@ -129,18 +131,18 @@ export class Solved {
   }
 
   #receive(id: PeerId, bytes: Uint8Array): Verdict {
-    const { authors, trusted, clock } = this.#context
+    const { remotes, trusted, clock } = this.#context
     if (bytes.length < HEAD_BYTES || bytes.length % 8 !== 0) return 'reject'
-    const author = authors.get(id)
+    const remote = remotes.get(id)
     // A message that this peer does not use is still forwarded, within a rate limit, because other peers may trust its sender.
-    if (!this.#pools || !author || !trusted.may(id, 'give', 'returns')) return this.#forwarded.take(clock.now()) > 0 ? 'ignore' : 'accept'
+    if (!this.#pools || !remote || !trusted.may(id, 'give', 'returns')) return this.#forwarded.take(clock.now()) > 0 ? 'ignore' : 'accept'
     const view = new DataView(bytes.buffer, bytes.byteOffset)
     const [incarnation = 0, sequence = 0, mean = 0, ...returns] = Array.from({ length: bytes.length / 8 }, (_, i) =>
       view.getFloat64(8 * i, true),
     )
     // The sender's record (`author`) keeps the number of its last message for each kind of score.
-    if (!isNewer({ incarnation, sequence }, author[this.#score])) return 'ignore'
-    author[this.#score] = { incarnation, sequence }
+    if (!isNewer({ incarnation, sequence }, remote[this.#score])) return 'ignore'
+    remote[this.#score] = { incarnation, sequence }
     this.#isWanted = true
     if (this.#threshold !== null && Number.isFinite(mean) && mean >= this.#threshold && trusted.may(id, 'give', 'totals'))
       this.#othersMean = mean

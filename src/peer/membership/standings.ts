@@ -9,7 +9,7 @@
 import type { PeerId } from '../../ports/network.ts'
 import { setLatest } from '../../util/latest.ts'
 import type { Beacon } from '../../wire/beacon.ts'
-import { BEACON_PERIOD_MS, BEHIND, MAX_AUTHORS } from './limits.ts'
+import { BEACON_PERIOD_MS, BEHIND, MAX_REMOTE_PEERS } from './limits.ts'
 
 /** The progress of another peer's replica relative to this peer's. */
 export type Standing = 'ahead' | 'level' | 'behind'
@@ -76,7 +76,7 @@ export class Standings {
    */
   level(id: PeerId, together: Marks | null, nowMs: number, wasServed = false): Pair {
     const pair: Pair = { together, apartMs: 0, heardAtMs: nowMs, standing: 'level', behindFor: 0, wasServed }
-    setLatest(this.#pairs, id, pair, MAX_AUTHORS)
+    setLatest(this.#pairs, id, pair, MAX_REMOTE_PEERS)
     return pair
   }
 

@@ -1,17 +1,21 @@
 /**
  * The peers' steps per second, computed from heartbeats. Each peer reports only its own environments' steps, so shared steps count once.
  *
- * An `Author` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. In a heartbeat, `holding` means
+ * A `RemotePeer` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. In a heartbeat, `holding` means
  * paused, and `incarnation` rises at each restart.
  */
 import type { Beacon } from '../../wire/beacon.ts'
-import type { Author, Authors, Pace } from './authors.ts'
 import { PACE_FADING } from './limits.ts'
+import type { Pace, RemotePeer, RemotePeers } from './remote-peers.ts'
 
 /**
  * Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted, was silent or ends a pause.
  */
-export function paceAfter({ pace, state, beacon: last }: Pick<Author, 'pace' | 'state' | 'beacon'>, beacon: Beacon, nowMs: number): Pace {
+export function paceAfter(
+  { pace, state, beacon: last }: Pick<RemotePeer, 'pace' | 'state' | 'beacon'>,
+  beacon: Beacon,
+  nowMs: number,
+): Pace {
   // Use the sender's clock, because heartbeats that queued up while this peer was suspended arrive all at once. Older versions send no
   // clock reading, so the arrival time is used for them.
   const atMs = beacon.clockMs ?? nowMs
@@ -25,14 +29,14 @@ export function paceAfter({ pace, state, beacon: last }: Pick<Author, 'pace' | '
 }
 
 /** Adds the other peers' speeds to this peer's. A peer that is muted for sending invalid messages is not counted. */
-export function swarmSpeed(own: number | null, authors: Authors, nowMs: number): number | null {
-  const speeds = [own, ...authors.alive().map((author) => (authors.isMuted(author, nowMs) ? null : speedOf(author)))]
+export function swarmSpeed(own: number | null, remotes: RemotePeers, nowMs: number): number | null {
+  const speeds = [own, ...remotes.alive().map((remote) => (remotes.isMuted(remote, nowMs) ? null : speedOf(remote)))]
   const known = speeds.filter((speed) => speed !== null)
   return known.length === 0 ? null : roundedRate(known.reduce((sum, speed) => sum + speed))
 }
 
 /** A live peer's steps per second, or null if they are unknown. */
-export function speedOf({ state, pace }: Author): number | null {
+export function speedOf({ state, pace }: RemotePeer): number | null {
   return state === 'alive' && pace !== null && pace.tookMs > 0 ? (1_000 * pace.steps) / pace.tookMs : null
 }
 

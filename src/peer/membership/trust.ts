@@ -1,6 +1,6 @@
 /**
  * A peer's trust score, from 1 (no rejected messages) down to 0. Each rejected message lowers it by a factor that depends on the cause
- * (authors.ts counts the causes), and it recovers over time. Below MUTE_BELOW, the peer is muted: the parameters that it sends are ignored
+ * (remote-peers.ts counts the causes), and it recovers over time. Below MUTE_BELOW, the peer is muted: the parameters that it sends are ignored
  * until the score is back at UNMUTE_AT. The functions are pure: each returns the next state.
  */
 import { pow } from '../../util/maths.ts'

@@ -10,8 +10,8 @@ import type { Network, PeerId } from '../../ports/network.ts'
 import { isLoopback, isRelayed } from '../../util/addresses/address.ts'
 import type { Credential } from '../../wire/credential.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
-import type { Authors } from './authors.ts'
-import { MAX_AUTHORS } from './limits.ts'
+import { MAX_REMOTE_PEERS } from './limits.ts'
+import type { RemotePeers } from './remote-peers.ts'
 
 /** Who is trusted without proof: all peers (true), none (false), or all except those connected from another machine (`loopback`). */
 export type Granted = boolean | 'loopback'
@@ -72,7 +72,7 @@ type KnownCredential = Credential & { readonly proved: boolean }
 
 export class TrustedPeers {
   readonly scope: TrustScope
-  readonly #authors: Authors
+  readonly #remotes: RemotePeers
   readonly #loopbackOf: Pick<Network, 'peers'> | null
   /** Proved and unproved credentials are bounded separately, so that fake peers cannot evict trusted ones. */
   readonly #proved = new Map<PeerId, KnownCredential>()
@@ -80,9 +80,9 @@ export class TrustedPeers {
   readonly #listeners = new Set<() => void>()
 
   /** If `loopbackOf` is given, the scope `all` excludes the peers that this network reaches on other machines. */
-  constructor(authors: Authors, scope: TrustScope, loopbackOf: Pick<Network, 'peers'> | null = null) {
+  constructor(remotes: RemotePeers, scope: TrustScope, loopbackOf: Pick<Network, 'peers'> | null = null) {
     this.#loopbackOf = loopbackOf
-    this.#authors = authors
+    this.#remotes = remotes
     this.scope = scope
   }
 
@@ -123,7 +123,7 @@ export class TrustedPeers {
 
   /** The sorted ids of the other live, training peers with which trust is mutual. */
   alive(): readonly PeerId[] {
-    return this.#authors
+    return this.#remotes
       .partners()
       .flatMap(({ id }) => (this.isMutual(id) ? [id] : []))
       .sort()
@@ -149,7 +149,7 @@ export class TrustedPeers {
     this.#unproved.delete(peer)
     const known = credentialState.proved ? this.#proved : this.#unproved
     known.set(peer, credentialState)
-    if (known.size > MAX_AUTHORS) known.delete(known.keys().next().value!)
+    if (known.size > MAX_REMOTE_PEERS) known.delete(known.keys().next().value!)
     this.changed()
     return true
   }
@@ -166,8 +166,8 @@ export class TrustedPeers {
   }
 
   #hasNeverJoined(peer: PeerId): boolean {
-    const author = this.#authors.get(peer)
-    return author !== undefined && author.joinFailure !== null && !author.tookPart
+    const remote = this.#remotes.get(peer)
+    return remote !== undefined && remote.joinFailure !== null && !remote.tookPart
   }
 
   #isElsewhere(peer: PeerId): boolean {

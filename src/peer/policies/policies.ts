@@ -25,7 +25,7 @@ import { LEAVING, POLICY_PROTOCOL } from './protocol.ts'
 import { PolicyServer } from './server.ts'
 
 export interface SwarmPoliciesOptions {
-  readonly peer: Pick<Peer, 'run' | 'trusted' | 'authors' | 'recentSnapshot'>
+  readonly peer: Pick<Peer, 'run' | 'trusted' | 'remotes' | 'recentSnapshot'>
   readonly ports: PeerPorts
   /** The run's secret, with which a requester can prove that it was invited. Null if this peer does not have it. */
   readonly secret: Uint8Array | null
@@ -65,9 +65,9 @@ export class SwarmPolicies {
   /** Fetches the policy of every trusted peer that is or was in the run. Never rejects. */
   fetchAll(): Promise<Fetched> {
     this.#note()
-    const { trusted, authors } = this.#options.peer
+    const { trusted, remotes } = this.#options.peer
     // Skip a formerly trusted peer that has rejoined as an untrusted one.
-    return this.#kept.fetch(this.#kept.ids.filter((id) => authors.get(id)?.state !== 'alive' || trusted.may(id, 'give', 'policy')))
+    return this.#kept.fetch(this.#kept.ids.filter((id) => remotes.get(id)?.state !== 'alive' || trusted.may(id, 'give', 'policy')))
   }
 
   /** Exchanges policies with the connected trusted peers, for at most HANDOVER_MS. The learner and the network must still be running. */
@@ -107,10 +107,10 @@ export class SwarmPolicies {
   /** Stores the names and addresses of the trusted peers that are alive. */
   #note(): void {
     const { peer, ports } = this.#options
-    const { trusted, authors } = peer
+    const { trusted, remotes } = peer
     const alive = trusted
       .alive()
-      .map((id) => ({ id, name: trusted.nameOf(id), addresses: [...(authors.get(id)?.beacon?.addresses ?? [])] }))
+      .map((id) => ({ id, name: trusted.nameOf(id), addresses: [...(remotes.get(id)?.beacon?.addresses ?? [])] }))
     // A data folder that cannot be written is reported with the next checkpoint.
     this.#kept.note(alive).catch((error: unknown) => ports.log.info('the trusted peers could not be stored', { reason: messageOf(error) }))
   }

@@ -64,9 +64,9 @@ export class PolicyServer {
   }
 
   /** Whether `credential` proves that its sender, `author`, has the run's secret. */
-  #proves(author: PeerId, credential: Uint8Array): boolean {
+  #proves(sender: PeerId, credential: Uint8Array): boolean {
     const { run, secret } = this.#options
-    return credential.length > 0 && decodeCredential(credential, { run, author, secret }).proof === 'right'
+    return credential.length > 0 && decodeCredential(credential, { run, sender, secret }).proof === 'right'
   }
 
   async #offer(index: number): Promise<StateResponse> {

@@ -13,7 +13,7 @@ import type { SearchSpace } from '../../ports/search-space.ts'
 import { KeyedGcra } from '../../util/gcra.ts'
 import { CLAIMED_COPIES, type Claim, claimTopic, decodeClaim, encodeClaim, MAX_CLAIM_BYTES } from '../../wire/search/messages.ts'
 import type { PeerContext } from '../membership/context.ts'
-import { MAX_AUTHORS } from '../membership/limits.ts'
+import { MAX_REMOTE_PEERS } from '../membership/limits.ts'
 import { CLAIM_RATE, KEPT_COPIES, MAX_CLAIMANTS } from './limits.ts'
 
 export class Claims {
@@ -21,7 +21,7 @@ export class Claims {
   readonly #space: SearchSpace
   readonly #heard = new Map<PeerId, Claim>()
   /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
-  readonly #rate = new KeyedGcra(CLAIM_RATE, MAX_AUTHORS)
+  readonly #rate = new KeyedGcra(CLAIM_RATE, MAX_REMOTE_PEERS)
   /** The records of one candidate copying another, from this peer and the others, keyed so that duplicates collapse. */
   readonly #copies = new Map<string, Copy>()
   #ownCopies: readonly Copy[] = []
@@ -35,8 +35,8 @@ export class Claims {
   /** Starts receiving claims. `onHeard` is called for each accepted claim, and must not block. */
   subscribe(onHeard: () => void): void {
     const { network, run } = this.#context
-    network.subscribe(claimTopic(run.id), MAX_CLAIM_BYTES, (author, bytes) => {
-      const verdict = this.#receive(author, bytes)
+    network.subscribe(claimTopic(run.id), MAX_CLAIM_BYTES, (publisher, bytes) => {
+      const verdict = this.#receive(publisher, bytes)
       if (verdict === 'accept') onHeard()
       return verdict
     })
@@ -55,8 +55,8 @@ export class Claims {
 
   /** The other live peers whose candidates belong to the population. */
   peers(): readonly PeerId[] {
-    const { authors, trusted } = this.#context
-    return authors.partners().flatMap(({ id }) => (trusted.may(id, 'give', 'member') ? [id] : []))
+    const { remotes, trusted } = this.#context
+    return remotes.partners().flatMap(({ id }) => (trusted.may(id, 'give', 'member') ? [id] : []))
   }
 
   members(): SearchStatus['members'] {
@@ -67,33 +67,34 @@ export class Claims {
     return [...this.#copies.values()]
   }
 
-  #receive(author: PeerId, bytes: Uint8Array): Verdict {
-    const { network, clock, authors, trusted, refuse } = this.#context
-    if (author === network.id) return 'ignore'
-    if (this.#rate.take(author, clock.now()) > 0) return 'excess'
+  #receive(publisher: PeerId, bytes: Uint8Array): Verdict {
+    const { network, clock, remotes, trusted, refuse } = this.#context
+    if (publisher === network.id) return 'ignore'
+    if (this.#rate.take(publisher, clock.now()) > 0) return 'excess'
     let claim: Claim
     try {
       claim = decodeClaim(bytes)
     } catch {
-      refuse(author, 'bad_search')
+      refuse(publisher, 'bad_search')
       return 'reject'
     }
     // An untrusted peer's claim is still forwarded, because other peers may trust it.
-    if (!trusted.may(author, 'give', 'member')) return 'accept'
-    const before = this.#heard.get(author)
+    if (!trusted.may(publisher, 'give', 'member')) return 'accept'
+    const before = this.#heard.get(publisher)
     // Ignore an old claim. `incarnation` rises at each restart of the sender, and `sequence` with each of its claims.
     if (before !== undefined && (claim.incarnation - before.incarnation || claim.sequence - before.sequence) <= 0) return 'ignore'
     if (before === undefined && this.#heard.size >= MAX_CLAIMANTS) {
-      for (const id of this.#heard.keys()) if (authors.get(id)?.state !== 'alive') this.#heard.delete(id)
+      for (const id of this.#heard.keys()) if (remotes.get(id)?.state !== 'alive') this.#heard.delete(id)
       if (this.#heard.size >= MAX_CLAIMANTS) return 'accept'
     }
     const within = (values: Copy['values']) => withinSpace(this.#space, values)
-    this.#heard.set(author, {
+    this.#heard.set(publisher, {
       ...claim,
       copies: [],
       members: claim.members.map((member) => ({ ...member, values: within(member.values) })),
     })
-    for (const copy of claim.copies) this.#note({ ...copy, peer: author, oldValues: within(copy.oldValues), values: within(copy.values) })
+    for (const copy of claim.copies)
+      this.#note({ ...copy, peer: publisher, oldValues: within(copy.oldValues), values: within(copy.values) })
     return 'accept'
   }
 

@@ -77,8 +77,8 @@ export class CandidateServer {
  * `decodeCandidate`.
  */
 export async function downloadCandidate(context: PeerContext, peer: PeerId, member: number): Promise<CandidateState> {
-  const { network, clock, authors, trusted, run, signal } = context
-  if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, authors.get(peer)?.beacon?.addresses ?? [])
+  const { network, clock, remotes, trusted, run, signal } = context
+  if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, remotes.get(peer)?.beacon?.addresses ?? [])
   // Trust is checked after connecting, because it may be limited to peers on this machine, and only a connection shows where the peer is.
   if (!trusted.may(peer, 'give', 'member')) throw notTrusted(peer)
   const over = { network, clock, protocol: SEARCH_PROTOCOL }

@@ -19,8 +19,8 @@ import {
   type OfferNumber,
 } from '../../wire/experience.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
-import { isNewer } from '../membership/authors.ts'
-import { MAX_AUTHORS } from '../membership/limits.ts'
+import { MAX_REMOTE_PEERS } from '../membership/limits.ts'
+import { isNewer } from '../membership/remote-peers.ts'
 import { protocolOf, type SharingOptions } from './options.ts'
 
 interface OfferLimits {
@@ -54,7 +54,7 @@ export class Offers {
   constructor(options: SharingOptions, limits: OfferLimits) {
     this.#options = options
     this.#limits = limits
-    this.#asked = new KeyedGcra(limits.rate, MAX_AUTHORS)
+    this.#asked = new KeyedGcra(limits.rate, MAX_REMOTE_PEERS)
   }
 
   serve(): void {

@@ -153,12 +153,12 @@ export class PooledSharing implements CooperationMode {
    * others are paused.
    */
   #judge(backoff: SharingBackoff): void {
-    const { learner, clock, authors, emit } = this.#options
+    const { learner, clock, remotes, emit } = this.#options
     // `collecting` is the share of the learner's time that it spends collecting. A learner in the simulator does not report it.
     const { steps, updates, holding, collecting = 1 } = learner.progress()
     const [taken, given] = [this.#pulls.counts.experienceIn, this.#offers.counts.experienceOut]
     const now = { atMs: clock.now(), steps, updates, taken, given }
-    if (this.#before === null || holding || this.#pulls.others().every((id) => authors.get(id)?.beacon?.holding === true))
+    if (this.#before === null || holding || this.#pulls.others().every((id) => remotes.get(id)?.beacon?.holding === true))
       this.#before = now
     const before = this.#before
     if (now.atMs - before.atMs < SHARING_WINDOW_MS || updates === before.updates) return

@@ -3,7 +3,7 @@
  * response that violates the protocol is rejected as `bad_experience`, and one with impossible rewards as `implausible_experience`. Both
  * lower the sender's trust score, and a peer that is muted for a low score is not asked.
  *
- * An `Author` is this peer's record of a sender, whose `experience` is the number of the last offer received. `view()` lists the live
+ * A `RemotePeer` is this peer's record of a sender, whose `experience` is the number of the last offer received. `view()` lists the live
  * peers, including this one. `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
  */
 import type { SharedExperience } from '../../ports/experience.ts'
@@ -18,7 +18,7 @@ import {
   splitAnswers,
 } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
-import { type Author, isNewer } from '../membership/authors.ts'
+import { isNewer, type RemotePeer } from '../membership/remote-peers.ts'
 import { protocolOf, type SharingOptions } from './options.ts'
 
 /** The number before any offer. `incarnation` rises at each restart of the sender, and `sequence` with each offer. */
@@ -32,7 +32,7 @@ export class Pulls {
   readonly #options: SharingOptions
   readonly #most: number
   /** The peers with older versions, which send only one offer per response. */
-  readonly #singly = new WeakSet<Author>()
+  readonly #singly = new WeakSet<RemotePeer>()
 
   /** `most` is the largest number of offers in one response. */
   constructor(options: SharingOptions, most = 1) {
@@ -42,18 +42,18 @@ export class Pulls {
 
   /** The other peers that are present, are trusted to send experience, and are not muted for sending invalid messages. */
   others(): PeerId[] {
-    const { network, authors, clock, view, trusted } = this.#options
+    const { network, remotes, clock, view, trusted } = this.#options
     const nowMs = clock.now()
     return view().filter((id) => {
-      const author = authors.get(id)
-      return id !== network.id && trusted.may(id, 'give', 'experience') && !(author !== undefined && authors.isMuted(author, nowMs))
+      const remote = remotes.get(id)
+      return id !== network.id && trusted.may(id, 'give', 'experience') && !(remote !== undefined && remotes.isMuted(remote, nowMs))
     })
   }
 
   /** Fetches new experience from `peer` and passes it to `use`. Returns false if there was no usable response. */
   async from(peer: PeerId, timeoutMs: number, use: Use): Promise<boolean> {
-    const { network, authors, format, signal } = this.#options
-    const known = authors.get(peer)
+    const { network, remotes, format, signal } = this.#options
+    const known = remotes.get(peer)
     const request = { after: known?.experience ?? NONE, all: this.#most > 1 && !(known !== undefined && this.#singly.has(known)) }
     let bytes: Uint8Array
     try {
@@ -83,12 +83,12 @@ export class Pulls {
   }
 
   async #check(peer: PeerId, answer: ExperienceResponse, use: Use): Promise<boolean> {
-    const { run, authors, clock, admits } = this.#options
-    const author = authors.hear(peer, clock.now())
-    if (answer.kind === 'error' && answer.code === 'unknown_request') this.#singly.add(author)
+    const { run, remotes, clock, admits } = this.#options
+    const remote = remotes.hear(peer, clock.now())
+    if (answer.kind === 'error' && answer.code === 'unknown_request') this.#singly.add(remote)
     if (answer.kind !== 'experience') return answer.kind === 'nothing'
-    if (!equalBytes(answer.runPrefix, run.prefix) || !isNewer(answer.number, author.experience)) return this.#refuse(peer, 'bad_experience')
-    author.experience = answer.number
+    if (!equalBytes(answer.runPrefix, run.prefix) || !isNewer(answer.number, remote.experience)) return this.#refuse(peer, 'bad_experience')
+    remote.experience = answer.number
     // `admits` applies the quota of senders per IP address.
     if (!admits(peer)) return this.#refuse(peer, 'quota')
     await use(answer.experience)

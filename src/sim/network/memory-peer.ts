@@ -1,6 +1,6 @@
 /**
  * One peer of the in-memory network. The hub's simulated links (`Wires`) decide whether and when a message arrives; nothing else takes
- * time. A gossip message goes from its author to all connected subscribers, which forward it after a delay to those that lack it. Each hop
+ * time. A gossip message goes from its publisher to all connected subscribers, which forward it after a delay to those that lack it. Each hop
  * validates a message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond KEPT_CONNECTIONS, each new
  * connection closes the longest-idle connection that no channel (a long-lived stream of one-way messages) depends on. The byte counters
  * cover messages, requests and responses, without framing.
@@ -53,10 +53,10 @@ interface Message {
   readonly seenAtMs: Map<MemoryPeer, number>
   /** The peers to which a copy has been sent without being lost. */
   readonly underWay: Set<MemoryPeer>
-  readonly author: PeerId
+  readonly publisher: PeerId
   readonly topic: string
   readonly bytes: Uint8Array
-  /** The time that the author's link needs to send all copies of the message. */
+  /** The time that the publisher's link needs to send all copies of the message. */
   sendingMs: number
 }
 
@@ -138,7 +138,7 @@ export class MemoryPeer implements Network {
         'local',
       )
     this.#mustRun()
-    const message: Message = { seenAtMs: new Map(), underWay: new Set(), author: this.id, topic, bytes: bytes.slice(), sendingMs: 0 }
+    const message: Message = { seenAtMs: new Map(), underWay: new Set(), publisher: this.id, topic, bytes: bytes.slice(), sendingMs: 0 }
     this.#isFirst(message, this.#hub.clock.now())
     const subscribers = this.neighbours().filter((peer) => this.#mayGet(peer, message))
     for (const peer of hasParameters(message) ? this.#rotated(subscribers) : subscribers) this.#sendGossip(message, peer)
@@ -319,8 +319,8 @@ export class MemoryPeer implements Network {
     this.messagesOut++
   }
 
-  #mayGet(neighbour: MemoryPeer, { author, topic }: Message): boolean {
-    return neighbour.id !== author && neighbour.#topics.has(topic) && !this.#isRelayed(neighbour)
+  #mayGet(neighbour: MemoryPeer, { publisher, topic }: Message): boolean {
+    return neighbour.id !== publisher && neighbour.#topics.has(topic) && !this.#isRelayed(neighbour)
   }
 
   #isFirst({ seenAtMs }: Message, nowMs: number): boolean {
@@ -352,11 +352,11 @@ export class MemoryPeer implements Network {
     })
   }
 
-  /** Sends the message without delay to the neighbours that asked for its author's messages, and returns those neighbours. */
+  /** Sends the message without delay to the neighbours that asked for its publisher's messages, and returns those neighbours. */
   #forwardAtOnce(message: Message): MemoryPeer[] {
     if (this.#urgent?.topic !== message.topic || this.#urgent.neighbours.size === 0) return []
     const { neighbours } = this.#urgent
-    const due = this.#rotated(this.neighbours().filter(({ id }) => neighbours.get(id)?.authors.has(message.author)))
+    const due = this.#rotated(this.neighbours().filter(({ id }) => neighbours.get(id)?.authors.has(message.publisher)))
     for (const peer of due) {
       const counts = neighbours.get(peer.id)!
       counts.wantedBytes += message.bytes.length
@@ -440,7 +440,7 @@ function hasParameters({ topic }: Message): boolean {
 /** Runs a validator. If the validator throws, the message is ignored and its sender is not penalised. */
 function judge(validator: Validator, message: Message): ReturnType<Validator> {
   try {
-    return validator(message.author, message.bytes)
+    return validator(message.publisher, message.bytes)
   } catch {
     return 'ignore'
   }

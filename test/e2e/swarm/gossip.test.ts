@@ -27,11 +27,11 @@ async function swarms(count: number, options: Partial<NetworkOptions> = {}): Pro
   return networks
 }
 
-/** Remembers the first byte of each message with its author. */
-function listen(network: Network, maxBytes = MAX_GOSSIP_MESSAGE_BYTES): { author: string; first: number; bytes: number }[] {
-  const heard: { author: string; first: number; bytes: number }[] = []
-  network.subscribe(TOPIC, maxBytes, (author, bytes) => {
-    heard.push({ author, first: bytes[0]!, bytes: bytes.length })
+/** Remembers the first byte of each message with its publisher. */
+function listen(network: Network, maxBytes = MAX_GOSSIP_MESSAGE_BYTES): { publisher: string; first: number; bytes: number }[] {
+  const heard: { publisher: string; first: number; bytes: number }[] = []
+  network.subscribe(TOPIC, maxBytes, (publisher, bytes) => {
+    heard.push({ publisher, first: bytes[0]!, bytes: bytes.length })
     return 'accept'
   })
   return heard
@@ -49,7 +49,7 @@ test('the largest message arrives, one byte more is refused, whether the topic i
   const largest = new Uint8Array(MAX_GOSSIP_MESSAGE_BYTES).fill(7)
   assert.equal(await a.publish(TOPIC, largest), 1)
   await until(() => heard.length === 1, 'the message')
-  assert.deepEqual(heard, [{ author: a.id, first: 7, bytes: MAX_GOSSIP_MESSAGE_BYTES }])
+  assert.deepEqual(heard, [{ publisher: a.id, first: 7, bytes: MAX_GOSSIP_MESSAGE_BYTES }])
   const tooLarge = new Uint8Array(MAX_GOSSIP_MESSAGE_BYTES + 1)
   const isRefused = (error: unknown) => error instanceof GrapevineError && error.code === 'too_large' && error.fault === 'local'
   await assert.rejects(a.publish(TOPIC, tooLarge), isRefused)
@@ -64,20 +64,20 @@ test('twelve peers that dial one at the same moment all get in, and all hear eac
   await Promise.all(others.map((other) => connect(other, hub)))
   await knowEachOther([hub], others.length)
   await knowEachOther(others, 1)
-  const authors = heard.map(() => new Set<string>())
+  const publishers = heard.map(() => new Set<string>())
   // What is forwarded before the mesh stands can be missed, so everyone goes on publishing, as peers do.
-  for (let round = 0; authors.some((known) => known.size < others.length); round++) {
+  for (let round = 0; publishers.some((known) => known.size < others.length); round++) {
     assert.ok(round < 100, 'some are never heard')
     const before = heard.map((list) => list.length)
     await Promise.all(all.map((network) => network.publish(TOPIC, new Uint8Array(FLOOD_MESSAGE_BYTES + 1).fill(round))))
     // Who missed all of this round hears the next one.
     for (let waits = 0; waits < 50 && !heard.every((list, i) => list.length > before[i]!); waits++) await sleep(10)
-    for (const [i, list] of heard.entries()) for (const { author } of list) authors[i]!.add(author)
+    for (const [i, list] of heard.entries()) for (const { publisher } of list) publishers[i]!.add(publisher)
   }
-  for (const [i, known] of authors.entries()) assert.ok(!known.has(all[i]!.id))
+  for (const [i, known] of publishers.entries()) assert.ok(!known.has(all[i]!.id))
 })
 
-test('messages of one author arrive in the order they were sent, over a third peer too', async () => {
+test('messages of one publisher arrive in the order they were sent, over a third peer too', async () => {
   const [a, b, c] = (await swarms(3)) as [Network, Network, Network]
   const heard = [a, b, c].map((network) => listen(network))
   await connect(a, b)
@@ -112,7 +112,7 @@ test('messages of one author arrive in the order they were sent, over a third pe
 
 interface Crowd {
   readonly networks: readonly Network[]
-  readonly heard: readonly { author: string; first: number; bytes: number }[][]
+  readonly heard: readonly { publisher: string; first: number; bytes: number }[][]
   /** What was sent on any connection before has arrived afterwards. */
   everythingArrived(): Promise<void>
   /** By all together. */
@@ -198,7 +198,7 @@ test('what strangers publish badly is neither heard nor forwarded, and they are 
   await node.services.gossip.publish('/elsewhere', new Uint8Array(100))
   await node.services.gossip.publish(TOPIC, new Uint8Array(500).fill(1))
   await until(() => heard[0]!.length === 1 && heard[1]!.length === 1, 'a good message')
-  assert.equal(heard[0]![0]!.author, node.peerId.toString())
+  assert.equal(heard[0]![0]!.publisher, node.peerId.toString())
   for (let round = 0; round < 500; round++) {
     await node.services.gossip.publish(TOPIC, new Uint8Array(1_001).fill(2))
     await node.services.gossip.publish(TOPIC, new Uint8Array(500).fill(3))
@@ -239,7 +239,7 @@ test('who has our key and speaks elsewhere in the swarm is heard by us, too, and
     await copy.publish(TOPIC, Uint8Array.of(tries, 1, 2))
     await sleep(50)
   }
-  assert.equal(heard[0]![0]!.author, first.id)
+  assert.equal(heard[0]![0]!.publisher, first.id)
 })
 
 test('more browser tabs than a mesh has places hear each other through one daemon', async () => {

@@ -8,7 +8,7 @@ import { EXCHANGE_PROTOCOL } from '../../../src/wire/protocol.ts'
 import { examplePeerId } from '../../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
-const stateOf = (peer: VirtualPeer, other: VirtualPeer) => peer.peer.authors.get(other.network.id)?.state
+const stateOf = (peer: VirtualPeer, other: VirtualPeer) => peer.peer.remotes.get(other.network.id)?.state
 const told = (peer: VirtualPeer) => peer.of('warning').filter(({ code }) => code === 'relayed_only')
 
 for (const strategy of ['broadcast', 'pairwise', 'push-sum']) {

@@ -54,7 +54,7 @@ test('after an hour away a peer finds its swarm by itself, takes over what it le
   await swarm.until(() => away.peer.alive === 2 && away.of('mix').length > 0, 30_000, 'all three average')
   await swarm.until(() => away.of('checkpoint').length >= 3, 60_000, 'checkpoints and addresses are kept')
   await swarm.until(() => said().frames.length >= 3, 120_000, 'it publishes')
-  const heard = third.peer.authors.get(away.network.id)!
+  const heard = third.peer.remotes.get(away.network.id)!
   const before = heard.beacon!.incarnation
   await away.crash()
   await swarm.clock.run(1_800_000)

@@ -86,7 +86,7 @@ describe('the clip of one peer', () => {
 })
 
 describe('the clip of one peer among several', () => {
-  const near = ['a', 'b', 'c'].map((author) => ({ author, norm: 2 }))
+  const near = ['a', 'b', 'c'].map((sender) => ({ author: sender, norm: 2 }))
   const far = { author: 'd', norm: 60 }
 
   test('shortens who is far from all others, by the square of three medians over it, in one mix', () => {
@@ -104,9 +104,9 @@ describe('the clip of one peer among several', () => {
     assert.deepEqual(clip.factors(own(5), [far]), [0.01])
   })
 
-  test('an author farther than six own moves is told of once that came five times more often than not, where the others are near', () => {
+  test('a sender farther than six own moves is told of once that came five times more often than not, where the others are near', () => {
     const told: string[] = []
-    const clip = new SelfCentredClip((author) => told.push(author))
+    const clip = new SelfCentredClip((sender) => told.push(sender))
     const mix = (moved: number, differences: readonly { readonly author: string; readonly norm: number }[]) => {
       const at = own(moved)
       clip.mixed(at, differences, clip.factors(at, differences))
@@ -129,17 +129,17 @@ describe('the clip of one peer among several', () => {
   })
 })
 
-describe('an author that is far', () => {
-  /** Three authors stay near, and a fourth stands at `x` where it is given; ours is one step on each time. */
+describe('a sender that is far', () => {
+  /** Three senders stay near, and a fourth stands at `x` where it is given; ours is one step on each time. */
   const met = (places: Laggards | null) => {
     const told: string[] = []
-    const clip = new SelfCentredClip((author) => told.push(author), places)
+    const clip = new SelfCentredClip((sender) => told.push(sender), places)
     let round = 0
     const mix = (x: number | null, asked = 1) => {
       round++
       const at = { moved: 1, mine: Float32Array.of(round) }
       const fourth = x === null ? [] : [{ author: 'd', norm: Math.abs(x - round), theirs: Float32Array.of(x) }]
-      const near = ['a', 'b', 'c'].map((author) => ({ author, norm: 1, theirs: Float32Array.of(round + 1) }))
+      const near = ['a', 'b', 'c'].map((sender) => ({ author: sender, norm: 1, theirs: Float32Array.of(round + 1) }))
       const factors = clip.factors(at, [...near, ...fourth])
       clip.mixed(
         at,

@@ -1,7 +1,7 @@
 /** What a peer of a run that was founded for many costs, and how soon others notice that it is gone, whatever the size of the swarm. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { MAX_AUTHORS_PER_ADDRESS } from '../../../src/peer/gossip/gate/limits.ts'
+import { MAX_SENDERS_PER_ADDRESS } from '../../../src/peer/gossip/gate/limits.ts'
 import { KEPT_CONNECTIONS } from '../../../src/sim/limits.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
@@ -67,5 +67,5 @@ test('among public addresses every peer hears of all, and averages with more of 
     },
   })
   assert.deepEqual(refused, [])
-  assert.ok(partners.size > KEPT_CONNECTIONS + MAX_AUTHORS_PER_ADDRESS, `${partners.size} partners`)
+  assert.ok(partners.size > KEPT_CONNECTIONS + MAX_SENDERS_PER_ADDRESS, `${partners.size} partners`)
 })

@@ -155,7 +155,7 @@ test('a peer that does not know the others joins such a run, takes and gives no 
   for (const peer of [a, b, stranger]) await peer.leave()
 })
 
-test('made-up parts are learned from; impossible ones are refused until their author is muted', { timeout: 60_000 }, async () => {
+test('made-up parts are learned from; impossible ones are refused until their sender is muted', { timeout: 60_000 }, async () => {
   for (const reward of [-1, 1e9]) {
     const swarm = new VirtualSwarm()
     const a = await swarm.add({ flags: FLAGS, set: SET, ...paced(50) })

@@ -106,7 +106,7 @@ test('with patience rounds come though no update is made', async () => {
   assert.deepEqual(atMs, [2_000, 4_000])
 })
 
-const epochOf = ({ network }: VirtualPeer, seenBy: VirtualPeer) => seenBy.peer.authors.get(network.id)?.beacon?.epoch ?? 0
+const epochOf = ({ network }: VirtualPeer, seenBy: VirtualPeer) => seenBy.peer.remotes.get(network.id)?.beacon?.epoch ?? 0
 
 for (const partner of ['matching', 'exponential', 'ring']) {
   test(`${partner}: a joiner of an old swarm is in step with it within seconds`, async () => {

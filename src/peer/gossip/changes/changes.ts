@@ -15,9 +15,9 @@ import type { PeerId, Verdict } from '../../../ports/network.ts'
 import type { Normaliser } from '../../../ports/replica.ts'
 import { turns } from '../../../util/turns.ts'
 import { changeTopic } from '../../../wire/protocol.ts'
-import { type Author, sendsOnlySnapshots } from '../../membership/authors.ts'
+import { type RemotePeer, sendsOnlySnapshots } from '../../membership/remote-peers.ts'
 import type { Gate } from '../gate/gate.ts'
-import { MAX_GOSSIP_FRAME_BYTES, MAX_NORMALISER_AUTHORS } from '../limits.ts'
+import { MAX_GOSSIP_FRAME_BYTES, MAX_NORMALISER_SENDERS } from '../limits.ts'
 import { type Mixed, type Rule, type RuleContext, recentSenders, tellMixed } from '../rule.ts'
 import { bounded, clampedTo, faded, lasting, usualOf, withCritics } from '../statistics.ts'
 import { Blocks } from './blocks.ts'
@@ -47,7 +47,7 @@ export class Changes implements Rule {
   /** The normaliser statistics of the messages that were accepted since the last hand-over. A round may end before the next one. */
   readonly #unhanded = new Map<PeerId, readonly Normaliser[]>()
   /** The senders whose latest message had no change, and arrived while this peer was training. */
-  readonly #idle = new WeakSet<Author>()
+  readonly #idle = new WeakSet<RemotePeer>()
   /** The delta of the hand-over that is under way. */
   readonly #delta: Float32Array
   #round: OwnRound | null = null
@@ -101,7 +101,7 @@ export class Changes implements Rule {
   }
 
   async #next(): Promise<void> {
-    const { snapshots, authors, run, beside, random } = this.#options
+    const { snapshots, remotes, run, beside, random } = this.#options
     const snapshot = await snapshots.take()
     const { parameters: shared, ...start } = snapshot
     const parameters = shared.slice()
@@ -112,7 +112,7 @@ export class Changes implements Rule {
     arrayMaths().axpy(parameters, 1, inbox.pending)
     const others = [...new Set([...(beside()?.otherMembers() ?? []), ...this.#recent([...(last?.heard ?? [])])])]
     if (last !== null) this.#boundSilent(last)
-    const heard = authors.normalisers(MAX_NORMALISER_AUTHORS)
+    const heard = remotes.normalisers(MAX_NORMALISER_SENDERS)
     const ofOthers = (index: number): Normaliser[] => heard.map((each) => each[index]!)
     this.#round = {
       inbox,
@@ -133,10 +133,10 @@ export class Changes implements Rule {
 
   /** Bounds the statistics of silent guests again, because an input that was constant when they spoke may have begun to vary. */
   #boundSilent({ heard, usual }: OwnRound): void {
-    const { authors, isGuest } = this.#options
-    for (const author of authors.values())
-      if (!heard.has(author.id) && isGuest(author.id))
-        author.normalisers &&= author.normalisers.map((each, i) => clampedTo(each, usual[i]!))
+    const { remotes, isGuest } = this.#options
+    for (const remote of remotes.values())
+      if (!heard.has(remote.id) && isGuest(remote.id))
+        remote.normalisers &&= remote.normalisers.map((each, i) => clampedTo(each, usual[i]!))
   }
 
   async #publish(parameters: Float32Array, last: OwnRound, round: OwnRound, others: readonly PeerId[]): Promise<void> {
@@ -167,13 +167,13 @@ export class Changes implements Rule {
    * assumed to contribute.
    */
   #companyOf(others: readonly PeerId[]): Company {
-    const { authors, beside } = this.#options
+    const { remotes, beside } = this.#options
     const members = beside()?.otherMembers() ?? []
-    const outside = others.filter((id) => !members.includes(id)).map((id) => authors.get(id))
+    const outside = others.filter((id) => !members.includes(id)).map((id) => remotes.get(id))
     // A paused (`holding`) peer contributes no changes, and neither does one of an older release. A heartbeat may be many rounds old, so
     // the peer's messages must confirm the pause. Otherwise peers that resume together would each give their changes the full weight.
-    const isPaused = (author: Author): boolean => author.beacon?.holding === true && this.#idle.has(author)
-    const outsiders = outside.filter((author) => !author || !(isPaused(author) || sendsOnlySnapshots(author))).length
+    const isPaused = (remote: RemotePeer): boolean => remote.beacon?.holding === true && this.#idle.has(remote)
+    const outsiders = outside.filter((remote) => !remote || !(isPaused(remote) || sendsOnlySnapshots(remote))).length
     return { members: 1 + members.length, outsiders, part: (1 + others.length) / this.#divider.divide(others) }
   }
 
@@ -184,20 +184,20 @@ export class Changes implements Rule {
   #receive(gate: Gate, id: PeerId, bytes: Uint8Array): Verdict {
     const received = gate.receiveChange(id, bytes, this.#blocks)
     if (!received.ok) return received.verdict
-    const { author, change } = received
-    if (change.count === 0 && !this.#options.learner.progress().holding) this.#idle.add(author)
-    else this.#idle.delete(author)
-    const arrival = { ...change, hasChange: change.count > 0, author, bytes: bytes.length, receivedAtMs: this.#options.clock.now() }
+    const { remote, change } = received
+    if (change.count === 0 && !this.#options.learner.progress().holding) this.#idle.add(remote)
+    else this.#idle.delete(remote)
+    const arrival = { ...change, hasChange: change.count > 0, author: remote, bytes: bytes.length, receivedAtMs: this.#options.clock.now() }
     this.take(arrival, 'broadcast', (sender, round) => {
       const isTaken = round.inbox.takeChange(id, sender, change, round)
-      if (isTaken && change.count > 0) this.#options.learned.add(this.#stepsBehind(author))
+      if (isTaken && change.count > 0) this.#options.learned.add(this.#stepsBehind(remote))
       return isTaken
     })
     return 'accept'
   }
 
   /** The number of environment steps that produced a sender's change. An untrusted sender's claim is capped at this peer's own number. */
-  #stepsBehind({ id, beacon }: Author): number {
+  #stepsBehind({ id, beacon }: RemotePeer): number {
     const { learned, isGuest } = this.#options
     const claimed = beacon?.roundSteps || learned.roundSteps
     return isGuest(id) ? Math.min(claimed, learned.roundSteps) : claimed
@@ -208,32 +208,32 @@ export class Changes implements Rule {
    * inbox excludes the sender (guard.ts).
    */
   take(arrival: Arrival, strategy: string, add: (sender: Sender, round: OwnRound) => boolean): void {
-    const { learner, authors, clock, beside, isGuest, run, driven } = this.#options
-    const { author } = arrival
+    const { learner, remotes, clock, beside, isGuest, run, driven } = this.#options
+    const { author: remote } = arrival
     const round = this.#round
-    if (round === null || beside()?.otherMembers().includes(author.id)) return
+    if (round === null || beside()?.otherMembers().includes(remote.id)) return
     const { guard, size } = round.inbox
-    const sender = guard.senderOf(author.id, isGuest(author.id), author.id === run.source)
-    round.heard.add(author.id)
+    const sender = guard.senderOf(remote.id, isGuest(remote.id), remote.id === run.source)
+    round.heard.add(remote.id)
     // In lock step, rounds take no time.
     if (!driven) sender.arrive(clock.now(), leastMessagesMs(Math.max(1, round.peers - 1), run.parameterCount))
     if (sender.isGuest && arrival.hasChange !== false) {
-      sender.rewards.count(learner.progress(), this.#stepsBehind(author))
+      sender.rewards.count(learner.progress(), this.#stepsBehind(remote))
       sender.rewards.observe(learner.describe(), arrival.normalisers, round.start.ownNormalisers, guard.hasSamePolicy(sender, size))
     }
     const isTaken = add(sender, round)
-    this.#warnings.heard(author, sender)
+    this.#warnings.heard(remote, sender)
     if (!isTaken) {
-      author.normalisers &&= faded(author.normalisers)
-      authors.refuse(author, 'left_out', clock.now())
+      remote.normalisers &&= faded(remote.normalisers)
+      remotes.refuse(remote, 'left_out', clock.now())
       return
     }
-    if (this.#unhanded.size < CROWD) this.#unhanded.set(author.id, arrival.normalisers)
+    if (this.#unhanded.size < CROWD) this.#unhanded.set(remote.id, arrival.normalisers)
     // `samples.of` subtracts the samples that this peer's statistics already include.
-    const normalisers = this.#options.samples.of(author, arrival.normalisers)
-    const given = sender.isGuest ? normalisers.map((each, i) => bounded(each, round.usual[i]!, author.normalisers?.[i])) : normalisers
+    const normalisers = this.#options.samples.of(remote, arrival.normalisers)
+    const given = sender.isGuest ? normalisers.map((each, i) => bounded(each, round.usual[i]!, remote.normalisers?.[i])) : normalisers
     // `lasting` drops the statistics that scale the critic, which must be merged in this round only.
-    author.normalisers = lasting(learner.describe(), given)
+    remote.normalisers = lasting(learner.describe(), given)
     tellMixed({ ...arrival, distance: round.magnitude === 0 ? null : sender.piece / round.magnitude }, strategy, this.#options)
     this.#handOver()
   }

@@ -46,14 +46,14 @@ export class Divider {
    * of the rollout, which is the number of peers if all are equally fast.
    */
   divide(others: readonly PeerId[]): number {
-    const { authors, learner, run, driven: isLockStep, onFailure } = this.#options
+    const { remotes, learner, run, driven: isLockStep, onFailure } = this.#options
     if (this.#division === null && others.length === 0) return 1
     this.#messages += others.length
     // A simulation in lock step starts all peers' rounds together, so speeds are not measured and count as equal.
     const speed = isLockStep ? 0 : this.#speed()
     const ratios = others.map((id) => {
       // `pace` has the other peer's recent steps and the time that they took, from its heartbeats.
-      const { steps = 0, tookMs = 0 } = authors.get(id)?.pace ?? {}
+      const { steps = 0, tookMs = 0 } = remotes.get(id)?.pace ?? {}
       const ratio = speed > 0 && tookMs >= DIVISION.timedMs ? steps / tookMs / speed : 1
       return Math.min(DIVISION.speedRatio, Math.max(1 / DIVISION.speedRatio, ratio))
     })

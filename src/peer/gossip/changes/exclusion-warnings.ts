@@ -1,5 +1,5 @@
 /** Warns once of each lasting exclusion (guard.ts), with its evidence: on the peer that leaves a guest out, and on that guest. */
-import type { Author } from '../../membership/authors.ts'
+import type { RemotePeer } from '../../membership/remote-peers.ts'
 import type { RuleContext } from '../rule.ts'
 import type { Evidence, Guard, Sender } from './guard.ts'
 import { LEFT_OUT } from './limits.ts'
@@ -14,7 +14,7 @@ function reasonOf(evidence: Evidence, { rewards: { means } }: Sender): string {
 
 export class ExclusionWarnings {
   readonly #context: RuleContext
-  readonly #named = new WeakSet<Author>()
+  readonly #named = new WeakSet<RemotePeer>()
   /** The record of the peer from which this one took its replica. */
   #source: Sender | null = null
   /** The number of this peer's consecutive changes that the others have evidence against. */
@@ -26,13 +26,13 @@ export class ExclusionWarnings {
   }
 
   /** Call after the guard has judged a message. */
-  heard(author: Author, sender: Sender): void {
-    if (author.id === this.#context.run.source) this.#source = sender
-    if (sender.evidence === null || sender.leftOut < LEFT_OUT.warned || this.#named.has(author)) return
+  heard(remote: RemotePeer, sender: Sender): void {
+    if (remote.id === this.#context.run.source) this.#source = sender
+    if (sender.evidence === null || sender.leftOut < LEFT_OUT.warned || this.#named.has(remote)) return
     // If the source peer's rewards differ from this peer's too, the fault is probably here, and `published` warns of that.
     if (this.#source?.rewards.differs) return
-    this.#named.add(author)
-    this.#warn('guest_left_out', `The changes of peer ${author.id}, which is not trusted, are left out`, reasonOf(sender.evidence, sender))
+    this.#named.add(remote)
+    this.#warn('guest_left_out', `The changes of peer ${remote.id}, which is not trusted, are left out`, reasonOf(sender.evidence, sender))
   }
 
   /** Call after each of this peer's messages. No peer reports whom it leaves out, so a guest judges itself as its source peer would. */

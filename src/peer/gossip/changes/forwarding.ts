@@ -1,8 +1,8 @@
 /**
  * Forwards gossiped parameter deltas ("changes") between peers that have no direct connection, for example when only the run's creator has
  * an open port. For each publisher ("author") that a peer is not connected to, the peer asks one neighbour to be its forwarder. The
- * forwarder passes that author's changes on immediately, whereas gossipsub would first wait to hear which peers lack them. The forwarder's
- * responses give each author a rate limit (the "allowance"), so that the forwarder's uplink can carry all the copies.
+ * forwarder passes that publisher's changes on immediately, whereas gossipsub would first wait to hear which peers lack them. The forwarder's
+ * responses give each publisher a rate limit (the "allowance"), so that the forwarder's uplink can carry all the copies.
  */
 import type { Forwarded, PeerId } from '../../../ports/network.ts'
 import { hash32 } from '../../../util/random.ts'
@@ -19,7 +19,7 @@ import { repeat } from '../../membership/polling.ts'
 import type { RuleContext } from '../rule.ts'
 import { FORWARDING } from './limits.ts'
 
-/** A neighbour that this peer asks for the changes of the authors `wanted`, with its last answer. */
+/** A neighbour that this peer asks for the changes of the publishers `wanted`, with its last answer. */
 interface Source {
   wanted: readonly PeerId[]
   dueAtMs: number
@@ -40,7 +40,7 @@ export class Forwarding {
   readonly #context: RuleContext
   readonly #sources = new Map<PeerId, Source>()
   readonly #dependents = new Map<PeerId, Dependent>()
-  /** The bytes per millisecond that this peer can forward for each author. */
+  /** The bytes per millisecond that this peer can forward for each publisher. */
   #allowed = Number.POSITIVE_INFINITY
   #judgedAtMs: number
   #limitedRounds = 0
@@ -77,17 +77,17 @@ export class Forwarding {
   }
 
   #refreshRequests(): void {
-    const { authors, network, clock } = this.#context
+    const { remotes, network, clock } = this.#context
     const neighbours = this.#neighbours()
     if (clock.now() - this.#judgedAtMs >= FORWARDING.judgedMs) this.#updateAllowance()
     for (const id of this.#sources.keys()) if (!neighbours.includes(id)) this.#sources.delete(id)
     // In a large swarm, every peer lacks many connections, and gossipsub's mesh spreads the work.
-    const isFew = neighbours.length <= FORWARDING.mostNeighbours && authors.partnerCount <= MAX_FORWARDED
-    const missing = isFew ? authors.partners().flatMap(({ id }) => (neighbours.includes(id) ? [] : id)) : []
+    const isFew = neighbours.length <= FORWARDING.mostNeighbours && remotes.partnerCount <= MAX_FORWARDED
+    const missing = isFew ? remotes.partners().flatMap(({ id }) => (neighbours.includes(id) ? [] : id)) : []
     // Both peers of a pair choose the same forwarder, so each learns the rate limit of the link that carries its own changes.
-    const bySource = Map.groupBy(missing, (author) => {
-      const able = neighbours.filter((id) => this.#sources.get(id)?.answer?.peers.includes(author))
-      return able[hash32([author, network.id].sort().join(), 0) % able.length]
+    const bySource = Map.groupBy(missing, (publisher) => {
+      const able = neighbours.filter((id) => this.#sources.get(id)?.answer?.peers.includes(publisher))
+      return able[hash32([publisher, network.id].sort().join(), 0) % able.length]
     })
     for (const id of neighbours)
       if (missing.length > 0 || this.#sources.get(id)?.wanted.length) void this.#ask(id, bySource.get(id)?.sort() ?? [])
@@ -98,7 +98,7 @@ export class Forwarding {
   }
 
   /**
-   * Asks the neighbour `id` to forward the changes of the `wanted` authors. Never rejects: peers of older releases do not answer, and
+   * Asks the neighbour `id` to forward the changes of the `wanted` publishers. Never rejects: peers of older releases do not answer, and
    * forward only through ordinary gossipsub.
    */
   async #ask(id: PeerId, wanted: readonly PeerId[]): Promise<void> {
@@ -134,7 +134,7 @@ export class Forwarding {
 }
 
 /**
- * Returns each author's next rate limit in bytes per millisecond, from the bytes that were due and sent to the `neighbours` in the last
+ * Returns each publisher's next rate limit in bytes per millisecond, from the bytes that were due and sent to the `neighbours` in the last
  * `ms`. If most neighbours missed messages, the limit drops below the measured throughput, and otherwise it rises. A majority is required
  * because a single neighbour that misses messages probably has a slow link of its own.
  */

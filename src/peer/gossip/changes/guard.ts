@@ -17,7 +17,7 @@ import type { Random } from '../../../ports/random.ts'
 import { setLatest } from '../../../util/latest.ts'
 import { pow } from '../../../util/maths.ts'
 import type { Rounded } from '../../../wire/change.ts'
-import { MAX_AUTHORS } from '../../membership/limits.ts'
+import { MAX_REMOTE_PEERS } from '../../membership/limits.ts'
 import { middleOf } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
 import { BURST_MESSAGES, CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, REWARDS, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
@@ -133,7 +133,7 @@ export class Guard {
 
   senderOf(id: PeerId, isGuest: boolean, isSource = false): Sender {
     const sender = this.#senders.get(id) ?? new Sender()
-    setLatest(this.#senders, id, sender, MAX_AUTHORS)
+    setLatest(this.#senders, id, sender, MAX_REMOTE_PEERS)
     if (this.#compared.size < CROWD) this.#compared.add(sender)
     sender.isGuest = isGuest
     sender.isJudged = isGuest && !isSource

@@ -1,7 +1,7 @@
 /** Pure functions with which gate.ts checks the shape and the order of a gossiped parameter delta, or "change" (wire/change.ts). */
 import { GrapevineError } from '../../../util/errors.ts'
 import { type Change, decodeChange } from '../../../wire/change.ts'
-import type { Author } from '../../membership/authors.ts'
+import type { RemotePeer } from '../../membership/remote-peers.ts'
 import type { Run } from '../../run/run.ts'
 import { LATE_CHANGES } from './limits.ts'
 
@@ -30,7 +30,10 @@ export function openChange(bytes: Uint8Array, blocks: BlockCounts, run: Pick<Run
  * Updates a sender's anti-replay window, or returns null if the change is a duplicate or too old. Bit i of `seen` is set if the message
  * numbered `sequence` - i has arrived. `incarnation` rises each time the sender restarts.
  */
-export function withChange(last: Author['change'], { incarnation, sequence }: Pick<Change, 'incarnation' | 'sequence'>): Author['change'] {
+export function withChange(
+  last: RemotePeer['change'],
+  { incarnation, sequence }: Pick<Change, 'incarnation' | 'sequence'>,
+): RemotePeer['change'] {
   if (last === null || incarnation > last.incarnation) return { incarnation, sequence, seen: 1 }
   const behind = last.sequence - sequence
   if (incarnation < last.incarnation || behind >= LATE_CHANGES) return null

@@ -4,7 +4,7 @@
  *
  * 1. Before the frame is read. A gossiped frame must not be this peer's own, and its sender must not be muted (trust.ts) or over its rate
  *    limit (quota.ts). For a frame that is fetched by request, only the announced length is checked, before the download.
- * 2. Without reading the payload: the frame must decode, and its author must be the authenticated sender. Its run, codec, element count and
+ * 2. Without reading the payload: the frame must decode, and its sender must be the authenticated sender. Its run, codec, element count and
  *    byte length must match the manifest.
  * 3. With one pass over the payload: the digest must match, the normalisers must have the run's sizes, and all values and moments must be
  *    valid. It must be newer than the sender's last accepted frame, by incarnation (which rises at each restart) and then by sequence
@@ -17,7 +17,7 @@
  *
  * Gossiped parameter deltas ("changes") pass step 1, the checks in change.ts, and the quota per IP address.
  *
- * An `Author` is the record of a sender, with its last heartbeat (`beacon`) and the numbers of its last accepted `frame` and `change`.
+ * A `RemotePeer` is the record of a sender, with its last heartbeat (`beacon`) and the numbers of its last accepted `frame` and `change`.
  */
 
 import { type Codec, payloadBytes } from '../../../average/codecs.ts'
@@ -29,7 +29,7 @@ import { GrapevineError } from '../../../util/errors.ts'
 import { allocateFloats, giveBack, reuseFloats } from '../../../util/memory.ts'
 import type { Change } from '../../../wire/change.ts'
 import { decodeFrame, type Frame } from '../../../wire/frame.ts'
-import { type Author, isNewer, isSame } from '../../membership/authors.ts'
+import { isNewer, isSame, type RemotePeer } from '../../membership/remote-peers.ts'
 import { codecUse, type FrameContext } from '../snapshots/own-frames.ts'
 import { type BlockCounts, openChange, withChange } from './change.ts'
 import { MAX_NORM_RATIO } from './limits.ts'
@@ -38,7 +38,7 @@ import { FrameRates, MixQuota } from './quota.ts'
 export type ReceivedFrame =
   | {
       readonly ok: true
-      readonly author: Author
+      readonly author: RemotePeer
       readonly frame: Frame
       /** The decoded parameters, or half their difference from `mine` if `VerifyOptions.mine` was given. */
       readonly parameters: Float32Array
@@ -72,7 +72,7 @@ export interface GateOptions extends FrameContext {
   /** True if a simulation or another caller starts all peers' rounds itself. Rounds then take no time, so byte rates are not limited. */
   readonly driven: boolean
   /** Called for the sender of each accepted frame, which proves that it is in the run even before its first heartbeat arrives. */
-  readonly onHeard: (author: Author) => void
+  readonly onHeard: (remote: RemotePeer) => void
   readonly catchUp: CatchingUp | null
 }
 
@@ -96,37 +96,37 @@ export class Gate {
 
   /** Validates a frame that arrived by gossip, synchronously. */
   receive(id: PeerId, bytes: Uint8Array): ReceivedFrame {
-    const author = this.#heard(id, bytes)
-    return 'ok' in author ? author : this.#judged(author, judgeFrame(id, bytes, this.#context(author)))
+    const remote = this.#heard(id, bytes)
+    return 'ok' in remote ? remote : this.#judged(remote, judgeFrame(id, bytes, this.#context(remote)))
   }
 
   /**
    * Validates a gossiped parameter delta. Deltas are additive, so one that arrives out of order is accepted, unless it is repeated or very
    * late.
    */
-  receiveChange(id: PeerId, bytes: Uint8Array, blocks: BlockCounts): Refused | { ok: true; author: Author; change: Change } {
-    const author = this.#heard(id, bytes)
-    if ('ok' in author) return author
+  receiveChange(id: PeerId, bytes: Uint8Array, blocks: BlockCounts): Refused | { ok: true; remote: RemotePeer; change: Change } {
+    const remote = this.#heard(id, bytes)
+    if ('ok' in remote) return remote
     const change = openChange(bytes, blocks, this.#options.run)
-    if (change === null) return this.#refuse(author, 'bad_change', 'reject')
-    const order = withChange(author.change, change)
+    if (change === null) return this.#refuse(remote, 'bad_change', 'reject')
+    const order = withChange(remote.change, change)
     if (order === null) return this.#late()
-    if (!this.admits(id)) return this.#refuse(author, 'quota', 'ignore')
-    author.change = order
-    if (!author.beacon?.leaving || change.incarnation > author.beacon.incarnation) this.#options.onHeard(author)
+    if (!this.admits(id)) return this.#refuse(remote, 'quota', 'ignore')
+    remote.change = order
+    if (!remote.beacon?.leaving || change.incarnation > remote.beacon.incarnation) this.#options.onHeard(remote)
     const isExchange = false
-    return this.#ifBehind(author, change, isExchange) ?? { ok: true, author, change }
+    return this.#ifBehind(remote, change, isExchange) ?? { ok: true, remote, change }
   }
 
-  #heard(id: PeerId, bytes: Uint8Array): Author | Refused {
-    const { network, authors, clock, driven } = this.#options
+  #heard(id: PeerId, bytes: Uint8Array): RemotePeer | Refused {
+    const { network, remotes, clock, driven } = this.#options
     const nowMs = clock.now()
     if (id === network.id) return { ok: false, code: 'own', verdict: 'ignore' }
-    const author = authors.hear(id, nowMs)
-    if (authors.isMuted(author, nowMs)) return { ok: false, code: 'muted', verdict: 'ignore' }
+    const remote = remotes.hear(id, nowMs)
+    if (remotes.isMuted(remote, nowMs)) return { ok: false, code: 'muted', verdict: 'ignore' }
     const over = driven ? null : this.#rates.over(id, bytes.length, nowMs)
-    if (over === 'total') return this.#refuse(author, 'rate_limited_total', 'ignore')
-    return over === null ? author : this.#refuse(author, 'rate_limited', over)
+    if (over === 'total') return this.#refuse(remote, 'rate_limited_total', 'ignore')
+    return over === null ? remote : this.#refuse(remote, 'rate_limited', over)
   }
 
   /** Whether a frame that `id` offers has this run's frame size. If not, the offer is counted as a rejection and need not be fetched. */
@@ -138,20 +138,20 @@ export class Gate {
 
   /** Validates a frame that was fetched by request. A large frame is processed in a helper thread. */
   async verify(id: PeerId, bytes: Uint8Array, { anyOrder = false, mine, draw }: VerifyOptions = {}): Promise<ReceivedFrame> {
-    const { authors, compute, clock } = this.#options
-    const author = authors.hear(id, clock.now())
-    const opened = openFrame(id, bytes, this.#context(author))
-    if (!opened.ok) return this.#judged(author, opened)
+    const { remotes, compute, clock } = this.#options
+    const remote = remotes.hear(id, clock.now())
+    const opened = openFrame(id, bytes, this.#context(remote))
+    if (!opened.ok) return this.#judged(remote, opened)
     const { frame } = opened
     const passBytes = Math.max(frame.payload.length, 4 * frame.count)
     const parameters = reuseFloats(frame.count, passBytes)
     const codec = codecUse(this.#options, frame.epoch)
     const input = { payload: frame.payload, digest: frame.digest, codec, mine: mine ?? null, into: parameters }
     const inspected = await compute.pass(payloadPass, input, passBytes)
-    const context = anyOrder ? { ...this.#context(author), last: null } : this.#context(author)
+    const context = anyOrder ? { ...this.#context(remote), last: null } : this.#context(remote)
     // A helper thread returns a different view of the same memory, so use our own view.
     const here = { ...inspected, parameters: inspected.parameters === null ? null : parameters }
-    const received = this.#judged(author, judgeOpened(frame, here, context), draw, inspected.distance)
+    const received = this.#judged(remote, judgeOpened(frame, here, context), draw, inspected.distance)
     if (!received.ok) giveBack(parameters)
     return received
   }
@@ -162,38 +162,38 @@ export class Gate {
     return !(strictQuotas || isGuest(id)) || this.#quota.admit(id, clock.now())
   }
 
-  #judged(author: Author, result: GateResult, draw?: number, distance = 0): ReceivedFrame {
+  #judged(remote: RemotePeer, result: GateResult, draw?: number, distance = 0): ReceivedFrame {
     if (!result.ok) {
       if (result.code === 'late') return this.#late()
-      return this.#refuse(author, result.code, result.hostile ? 'reject' : 'ignore')
+      return this.#refuse(remote, result.code, result.hostile ? 'reject' : 'ignore')
     }
     const { frame, parameters, moments } = result
-    const { beacon } = author
+    const { beacon } = remote
     if (beacon?.leaving && frame.incarnation <= beacon.incarnation) return this.#late()
-    if (!this.admits(author.id)) return this.#refuse(author, 'quota', 'ignore')
-    if (draw !== undefined && frame.epoch !== draw) return this.#refuse(author, 'wrong_draw', 'ignore')
-    if (isNewer(frame, author.frame)) author.frame = { incarnation: frame.incarnation, sequence: frame.sequence }
-    this.#options.onHeard(author)
-    return this.#ifBehind(author, frame, draw !== undefined) ?? { ok: true, author, frame, parameters, distance, moments }
+    if (!this.admits(remote.id)) return this.#refuse(remote, 'quota', 'ignore')
+    if (draw !== undefined && frame.epoch !== draw) return this.#refuse(remote, 'wrong_draw', 'ignore')
+    if (isNewer(frame, remote.frame)) remote.frame = { incarnation: frame.incarnation, sequence: frame.sequence }
+    this.#options.onHeard(remote)
+    return this.#ifBehind(remote, frame, draw !== undefined) ?? { ok: true, author: remote, frame, parameters, distance, moments }
   }
 
   /** Ignores a valid message, without penalising its sender, while either the sender or this peer is far behind in training. */
-  #ifBehind(author: Author, message: Pick<Change, 'version' | 'incarnation'>, isExchange: boolean): Refused | null {
-    return this.#options.catchUp?.ignores(author.id, message, isExchange) ? this.#late() : null
+  #ifBehind(remote: RemotePeer, message: Pick<Change, 'version' | 'incarnation'>, isExchange: boolean): Refused | null {
+    return this.#options.catchUp?.ignores(remote.id, message, isExchange) ? this.#late() : null
   }
 
-  #context(author: Author): GateContext {
+  #context(remote: RemotePeer): GateContext {
     const { run, codec, ownNorm } = this.#options
     const { prefix: runPrefix, parameterCount, normaliserSizes } = run
-    return { runPrefix, codec, parameterCount, normaliserSizes, last: author.frame, ownNorm: ownNorm() }
+    return { runPrefix, codec, parameterCount, normaliserSizes, last: remote.frame, ownNorm: ownNorm() }
   }
 
   #late(): Refused {
-    this.#options.authors.late++
+    this.#options.remotes.late++
     return { ok: false, code: 'late', verdict: 'ignore' }
   }
 
-  #refuse({ id }: Author, code: string, verdict: Exclude<Verdict, 'accept'>): Refused {
+  #refuse({ id }: RemotePeer, code: string, verdict: Exclude<Verdict, 'accept'>): Refused {
     this.#options.refuse(id, code)
     return { ok: false, code, verdict }
   }
@@ -219,8 +219,8 @@ export type GateResult =
    */
   | { readonly ok: false; readonly code: string; readonly hostile: boolean }
 
-export function judgeFrame(author: PeerId, bytes: Uint8Array, context: GateContext): GateResult {
-  const opened = openFrame(author, bytes, context)
+export function judgeFrame(sender: PeerId, bytes: Uint8Array, context: GateContext): GateResult {
+  const opened = openFrame(sender, bytes, context)
   if (!opened.ok) return opened
   const { frame } = opened
   const parameters = allocateFloats(context.parameterCount)
@@ -229,7 +229,7 @@ export function judgeFrame(author: PeerId, bytes: Uint8Array, context: GateConte
 
 /** Runs the checks that do not need to read the payload. */
 function openFrame(
-  author: PeerId,
+  sender: PeerId,
   bytes: Uint8Array,
   context: GateContext,
 ): { readonly ok: true; readonly frame: Frame } | Extract<GateResult, { ok: false }> {
@@ -239,7 +239,7 @@ function openFrame(
   } catch (error) {
     return refuse(error instanceof GrapevineError ? error.code : 'undecodable')
   }
-  if (frame.author !== author) return refuse('wrong_author')
+  if (frame.author !== sender) return refuse('wrong_author')
   if (!equalBytes(frame.runPrefix, context.runPrefix)) return refuse('manifest_mismatch')
   if (frame.codec !== context.codec.id || frame.count !== context.parameterCount) return refuse('manifest_mismatch')
   if (frame.payload.length !== payloadBytes(context.codec, context.parameterCount)) return refuse('wrong_length')

@@ -21,8 +21,8 @@ export const FLOOD_BYTE_RATE = { perSecond: 16_777_216, burst: 33_554_432 }
  * The most senders from one public IP address, and from one subnet, whose snapshots are averaged. That is enough for a household or a lab,
  * but limits an attacker with many identities.
  */
-export const MAX_AUTHORS_PER_ADDRESS = 4
-export const MAX_AUTHORS_PER_SUBNET = 8
+export const MAX_SENDERS_PER_ADDRESS = 4
+export const MAX_SENDERS_PER_SUBNET = 8
 
 /** Milliseconds after its last accepted snapshot at which a sender no longer counts towards the limits per address and subnet. */
 export const QUOTA_MEMORY_MS = 60_000

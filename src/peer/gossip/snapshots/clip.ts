@@ -5,7 +5,7 @@
  * the same if a codec sends only a fraction of the coordinates, because each coordinate then drifts for proportionally more rounds before
  * it is sent.
  */
-import { CROWD_LEAST, FAR_AUTHORS, FAR_FACTOR, FAR_LEAST_OTHERS, FAR_MAJORITY, FAR_STRIKES } from '../../../average/limits.ts'
+import { CROWD_LEAST, FAR_FACTOR, FAR_LEAST_OTHERS, FAR_MAJORITY, FAR_SENDERS, FAR_STRIKES } from '../../../average/limits.ts'
 import {
   afterMix,
   afterUpdates,
@@ -63,7 +63,7 @@ export class SelfCentredClip implements Clip {
    * For each sender, the number of averaging steps in which it was far, minus those in which it was not. Only positive counts are stored.
    */
   readonly #strikes = new Map<PeerId, number>()
-  readonly #onFar: (author: PeerId) => void
+  readonly #onFar: (sender: PeerId) => void
   readonly #laggards: Laggards | null
   /** The number of differences that have been clipped. */
   clipped = 0
@@ -73,7 +73,7 @@ export class SelfCentredClip implements Clip {
    * most others were near; a step in which it was not far removes one, because honest peers are far occasionally. After a partition heals
    * most senders are far, so none is reported. With `laggards`, senders that are merely slow are not reported either.
    */
-  constructor(onFar: (author: PeerId) => void = () => undefined, laggards: Laggards | null = null) {
+  constructor(onFar: (sender: PeerId) => void = () => undefined, laggards: Laggards | null = null) {
     this.#onFar = onFar
     this.#laggards = laggards
   }
@@ -85,15 +85,15 @@ export class SelfCentredClip implements Clip {
 
   factors(own: Standpoint, differences: readonly Difference[]): readonly number[] {
     const radius = clipRadius(this.#after(own))
-    return differences.map(({ author, norm }) => {
+    return differences.map(({ author: sender, norm }) => {
       // `crowdFactor` scales down a difference that is an outlier among the other senders'.
-      const beside = own.moved === null || norm <= own.moved ? 1 : crowdFactor(norm, this.#others(author, differences), own.moved)
+      const beside = own.moved === null || norm <= own.moved ? 1 : crowdFactor(norm, this.#others(sender, differences), own.moved)
       return Math.min(beside, clipFactor(norm, radius))
     })
   }
 
   mixed(own: Standpoint, differences: readonly Difference[], factors: readonly number[], within = false): void {
-    const authors = differences.map(({ author }) => author)
+    const senders = differences.map(({ author }) => author)
     this.clipped += factors.filter((factor) => factor < 1).length
     // Judge senders by our own factors. In a pairwise exchange the partner may have asked for a smaller one, which says nothing about how
     // far it is.
@@ -105,12 +105,12 @@ export class SelfCentredClip implements Clip {
       differences.map(({ norm }) => norm),
       own.moved ?? 0,
     )
-    this.#state = differences.length === 0 ? state : afterMix(state, authors, factors)
-    for (const { author, norm } of differences) setLatest(this.#lastNorms, author, norm, FAR_AUTHORS)
+    this.#state = differences.length === 0 ? state : afterMix(state, senders, factors)
+    for (const { author: sender, norm } of differences) setLatest(this.#lastNorms, sender, norm, FAR_SENDERS)
     if (differences.every(({ theirs }) => theirs !== undefined)) {
       // `stood` adds a point to this peer's past trajectory, near which a slow but honest sender is expected.
       if (!within) this.#laggards?.stood(own.mine, reach)
-      this.#laggards?.heard(authors)
+      this.#laggards?.heard(senders)
     }
     this.#judge(differences, asked)
   }
@@ -119,10 +119,10 @@ export class SelfCentredClip implements Clip {
    * The norms of the other senders' differences in this averaging step. If they are too few for an outlier test, the latest norms of
    * earlier senders are added.
    */
-  #others(author: PeerId, differences: readonly Difference[]): readonly number[] {
+  #others(sender: PeerId, differences: readonly Difference[]): readonly number[] {
     const here = new Map(differences.map((other) => [other.author, other.norm]))
     const norms: number[] = []
-    for (const [other, norm] of here) if (other !== author) norms.push(norm)
+    for (const [other, norm] of here) if (other !== sender) norms.push(norm)
     if (here.size > CROWD_LEAST) return norms
     this.#lastNorms.forEach((norm, other) => {
       if (!here.has(other)) norms.push(norm)
@@ -131,19 +131,19 @@ export class SelfCentredClip implements Clip {
   }
 
   #judge(differences: readonly Difference[], factors: readonly number[]): void {
-    for (const [i, { author }] of differences.entries()) setLatest(this.#lastFactors, author, factors[i]!, FAR_AUTHORS)
-    for (const [i, { author, norm, theirs }] of differences.entries()) {
-      const isFar = factors[i]! <= FAR_FACTOR && isAmongNear([...this.#lastFactors].filter(([other]) => other !== author))
-      const strikes = this.#strikes.get(author) ?? 0
-      if (!isFar) this.#strike(author, strikes - 1)
-      else if (theirs === undefined || this.#laggards?.isLate(author, theirs, norm) !== true) this.#strike(author, strikes + 1)
+    for (const [i, { author: sender }] of differences.entries()) setLatest(this.#lastFactors, sender, factors[i]!, FAR_SENDERS)
+    for (const [i, { author: sender, norm, theirs }] of differences.entries()) {
+      const isFar = factors[i]! <= FAR_FACTOR && isAmongNear([...this.#lastFactors].filter(([other]) => other !== sender))
+      const strikes = this.#strikes.get(sender) ?? 0
+      if (!isFar) this.#strike(sender, strikes - 1)
+      else if (theirs === undefined || this.#laggards?.isLate(sender, theirs, norm) !== true) this.#strike(sender, strikes + 1)
     }
   }
 
-  #strike(author: PeerId, strikes: number): void {
-    if (strikes > 0 && strikes < FAR_STRIKES) setLatest(this.#strikes, author, strikes, FAR_AUTHORS)
-    else this.#strikes.delete(author)
-    if (strikes >= FAR_STRIKES) this.#onFar(author)
+  #strike(sender: PeerId, strikes: number): void {
+    if (strikes > 0 && strikes < FAR_STRIKES) setLatest(this.#strikes, sender, strikes, FAR_SENDERS)
+    else this.#strikes.delete(sender)
+    if (strikes >= FAR_STRIKES) this.#onFar(sender)
   }
 
   #after({ moved }: Standpoint): ClipState {

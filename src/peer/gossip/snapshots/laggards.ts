@@ -9,7 +9,7 @@
  * of trust: its difference is still clipped.
  */
 import { squaredDistance } from '../../../average/distance.ts'
-import { FAR_AUTHORS, LATE_MIXES, LATE_PACE, LATE_WAY, MAX_PLACE_STRIDE, NEARER, PLACE_DENSITY } from '../../../average/limits.ts'
+import { FAR_SENDERS, LATE_MIXES, LATE_PACE, LATE_WAY, MAX_PLACE_STRIDE, NEARER, PLACE_DENSITY } from '../../../average/limits.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import { setLatest } from '../../../util/latest.ts'
 
@@ -67,16 +67,16 @@ export class Laggards {
   }
 
   /** Records that these senders took part in the current averaging step. */
-  heard(authors: readonly PeerId[]): void {
-    for (const author of authors) setLatest(this.#frames, author, (this.#frames.get(author) ?? 0) + 1, FAR_AUTHORS)
+  heard(senders: readonly PeerId[]): void {
+    for (const sender of senders) setLatest(this.#frames, sender, (this.#frames.get(sender) ?? 0) + 1, FAR_SENDERS)
   }
 
   /** Whether a sender in the current averaging step, whose replica is `norm` away from ours, is merely slow. */
-  isLate(author: PeerId, theirs: Float32Array, norm: number): boolean {
-    const now: Sighting = { mix: this.#mixes, place: this.#nearest(theirs, norm), norm, frames: this.#frames.get(author) ?? 0 }
-    const { reference, next } = this.#sightings.get(author) ?? { reference: START, next: START }
+  isLate(sender: PeerId, theirs: Float32Array, norm: number): boolean {
+    const now: Sighting = { mix: this.#mixes, place: this.#nearest(theirs, norm), norm, frames: this.#frames.get(sender) ?? 0 }
+    const { reference, next } = this.#sightings.get(sender) ?? { reference: START, next: START }
     const isOld = next === START || now.mix - next.mix >= LATE_MIXES
-    setLatest(this.#sightings, author, isOld ? { reference: next, next: now } : { reference, next }, FAR_AUTHORS)
+    setLatest(this.#sightings, sender, isOld ? { reference: next, next: now } : { reference, next }, FAR_SENDERS)
     return comesNearer(now, next) || movesOn(now, isOld ? next : reference)
   }
 

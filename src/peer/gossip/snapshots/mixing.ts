@@ -14,7 +14,7 @@ import { withCount } from '../../../envs/wrappers/moments.ts'
 import type { MomentMix, Moments, Normaliser } from '../../../ports/replica.ts'
 import type { TakenSnapshot } from '../../run/snapshots.ts'
 import { mostBeside } from '../beside.ts'
-import { MAX_NORMALISER_AUTHORS, MOMENT_REACH } from '../limits.ts'
+import { MAX_NORMALISER_SENDERS, MOMENT_REACH } from '../limits.ts'
 import { type Mixed, type RuleContext, tellMixed } from '../rule.ts'
 import { lasting } from '../statistics.ts'
 import type { Consensus } from './consensus.ts'
@@ -109,13 +109,13 @@ export class Mixing {
    */
   #mergeNormalisers(own: readonly Normaliser[], mixed: readonly Mixed[]): void {
     if (own.length === 0) return
-    const { authors, samples, learner, onFailure } = this.#options
+    const { remotes, samples, learner, onFailure } = this.#options
     // `samples.of` subtracts the samples that this peer has already inherited, so that none counts twice.
-    for (const { author, normalisers } of mixed)
-      author.normalisers = samples.of(author, normalisers).map((theirs, i) => withCount(theirs, Math.min(theirs.count, own[i]!.count)))
-    learner.mergeNormalisers(authors.normalisers(MAX_NORMALISER_AUTHORS)).catch(onFailure)
+    for (const { author: remote, normalisers } of mixed)
+      remote.normalisers = samples.of(remote, normalisers).map((theirs, i) => withCount(theirs, Math.min(theirs.count, own[i]!.count)))
+    learner.mergeNormalisers(remotes.normalisers(MAX_NORMALISER_SENDERS)).catch(onFailure)
     // `lasting` drops the statistics that scale the critic, which must be merged only once.
-    for (const { author } of mixed) author.normalisers = lasting(learner.describe(), author.normalisers!)
+    for (const { author: remote } of mixed) remote.normalisers = lasting(learner.describe(), remote.normalisers!)
   }
 }
 

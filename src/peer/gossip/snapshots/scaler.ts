@@ -60,11 +60,11 @@ export class Scaler {
    * Call after an averaging step with these senders, or with none after a round without other peers. If the step is `within` a round, the
    * factors can fall but not rise.
    */
-  async mixed(authors: readonly PeerId[], within = false): Promise<void> {
+  async mixed(senders: readonly PeerId[], within = false): Promise<void> {
     const { manifest, learner } = this.#options
     const { rate, shrink: mostShrink = 1 } = manifest.averaging
     const last = this.#told
-    const peers = this.#counted(1 + this.#recent(authors).length)
+    const peers = this.#counted(1 + this.#recent(senders).length)
     const wanted = rate === undefined ? 1 : Math.min(rate.cap, Math.max(1, Math.sqrt(peers / rate.from)))
     const rateFactor = Math.min(wanted, last.rateFactor * (within ? 1 : RATE_RISE))
     // The rollout's divisor: a power of two that exceeds neither argument.

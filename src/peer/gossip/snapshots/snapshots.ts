@@ -93,15 +93,16 @@ export class SnapshotAveraging implements Rule {
       rule: averaging.partner,
       // The other members of this peer's gradient-averaging group (`beside`) need no snapshots.
       isMate: (id) => Boolean(beside()?.otherMembers().includes(id) || this.diversion?.leavesOut(id)),
-      // `poolsWith` and `boosted` remain only for custom strategies of earlier releases.
+      // `authors`, `poolsWith` and `boosted` remain only for custom strategies of earlier releases.
+      authors: this.context.remotes,
       poolsWith: () => false,
       boosted: () => null,
       diverted: () => this.diversion?.take ?? null,
       partner: () => this.#partner(),
       ownFrame: (round = epoch()) => this.frames.take(round),
-      receive: (author, bytes) => gate.receive(author, bytes),
-      expects: (author, frameBytes) => gate.expects(author, frameBytes),
-      verify: (author, bytes, how) => gate.verify(author, bytes, how),
+      receive: (sender, bytes) => gate.receive(sender, bytes),
+      expects: (sender, frameBytes) => gate.expects(sender, frameBytes),
+      verify: (sender, bytes, how) => gate.verify(sender, bytes, how),
       apply: (delta, own, mixed, within) => {
         if (own.moved !== null) this.#consensus.moved(own.moved / own.norm)
         return this.#mixing.apply(delta, own, mixed, within)
@@ -164,8 +165,8 @@ export class SnapshotAveraging implements Rule {
   }
 
   #distrust(id: PeerId): void {
-    const { authors, clock } = this.context
-    const author = authors.get(id)
-    if (author !== undefined && this.context.isGuest(id)) authors.refuse(author, 'far', clock.now())
+    const { remotes, clock } = this.context
+    const remote = remotes.get(id)
+    if (remote !== undefined && this.context.isGuest(id)) remotes.refuse(remote, 'far', clock.now())
   }
 }

@@ -83,7 +83,7 @@ export class Answers {
     outcomes.settle(peer, request.settled)
     if (slots.answering(peer, id) === null) {
       // The id of this partner's previous proposal.
-      const { proposed } = context.authors.hear(peer, context.clock.now())
+      const { proposed } = context.remotes.hear(peer, context.clock.now())
       // Reject a duplicate proposal, or one that arrives after a newer one.
       if (proposed !== null && !isLater(id, proposed)) return this.#error('gone')
       if (!context.expects(peer, request.frameBytes)) return this.#error('refused')
@@ -138,7 +138,7 @@ export class Answers {
     const before = slots.with(peer)
     if (before !== null) slots.giveWay(before)
     const aside = before?.aside ?? this.#usesSlowSlot(peer, patient)
-    context.authors.hear(peer, context.clock.now()).proposed = id
+    context.remotes.hear(peer, context.clock.now()).proposed = id
     outcomes.dropBefore(peer, id.incarnation)
     const exchange = slots.begin({ role: 'responder', partner: peer, id, draw, paired: patient, aside })
     exchange.cancelExpiry = context.clock.after(exchangeTimeoutMs(frameBytes), () => slots.end(exchange))

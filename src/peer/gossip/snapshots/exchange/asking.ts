@@ -16,9 +16,9 @@ import {
 } from '../../../../wire/exchange.ts'
 import { EXCHANGE_RANGE_BYTES, MAX_EXCHANGE_RESPONSE_BYTES } from '../../../../wire/limits.ts'
 import { EXCHANGE_PROTOCOL } from '../../../../wire/protocol.ts'
-import type { Authors } from '../../../membership/authors.ts'
 import { REQUEST_TIMEOUT_MS } from '../../../membership/limits.ts'
 import { reachPeer } from '../../../membership/reach-peer.ts'
+import type { RemotePeers } from '../../../membership/remote-peers.ts'
 import {
   EXCHANGE_BASE_MS,
   EXCHANGE_BYTES_PER_SECOND,
@@ -124,7 +124,7 @@ function send(ports: AskingPorts, peer: PeerId, body: Uint8Array, into: readonly
 }
 
 interface ReachingContext extends AskingPorts {
-  readonly authors: Authors
+  readonly remotes: RemotePeers
   /** Called when a peer does not respond or cannot be connected to. */
   readonly unreached: (peer: PeerId) => void
 }
@@ -137,7 +137,7 @@ export async function reaching<T>(context: ReachingContext, peer: PeerId, work: 
   try {
     return await work().catch(async (error: unknown) => {
       if (!isUnconnected(error)) throw error
-      const addresses = context.authors.get(peer)?.beacon?.addresses ?? []
+      const addresses = context.remotes.get(peer)?.beacon?.addresses ?? []
       if (addresses.length === 0) throw error
       await reachPeer(context, addresses).catch(() => {
         throw error

@@ -60,7 +60,7 @@ export class Exchanges {
   #number = 0
 
   constructor(context: StrategyContext) {
-    const { network, clock, signal, authors } = context
+    const { network, clock, signal, remotes } = context
     this.#context = context
     this.#ledger = new Ledger(context.keepDeltas)
     this.#outcomes = new Outcomes(this.#ledger)
@@ -79,7 +79,7 @@ export class Exchanges {
       ledger: this.#ledger,
       self: network.id,
       incarnationOf: (peer) => {
-        const beacon = authors.get(peer)?.beacon
+        const beacon = remotes.get(peer)?.beacon
         if (beacon == null) return null
         return beacon.leaving ? beacon.incarnation + 1 : beacon.incarnation
       },

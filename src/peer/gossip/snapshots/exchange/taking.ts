@@ -61,11 +61,11 @@ export async function takeTheirs(
   const received = await context.verify(partner, bytes, { mine: own.mine, draw })
   giveBack(bytes)
   if (!received.ok) return null
-  const { author, frame, parameters: half, distance: norm, moments } = received
+  const { author: remote, frame, parameters: half, distance: norm, moments } = received
   const [factor = 0] = clip.factors(own, [{ author: partner, norm }])
   const distance = own.norm === 0 ? null : norm / own.norm
   const { normalisers, version, incarnation } = frame
-  const mixed = { author, normalisers, version, distance, bytes: bytes.length, receivedAtMs: clock.now() }
+  const mixed = { author: remote, normalisers, version, distance, bytes: bytes.length, receivedAtMs: clock.now() }
   return { incarnation, half, norm, factor, moments, mixed }
 }
 

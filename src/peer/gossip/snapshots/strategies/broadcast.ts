@@ -20,7 +20,7 @@ import { GRAPH_RULE, graphNamed, graphNeighbours } from '../../../../average/par
 import { ringNeighbours } from '../../../../average/partners.ts'
 import type { PeerId, Verdict } from '../../../../ports/network.ts'
 import { parameterTopic } from '../../../../wire/protocol.ts'
-import type { PendingFrame } from '../../../membership/authors.ts'
+import type { PendingFrame } from '../../../membership/remote-peers.ts'
 import { MIXES_PER_ROUND } from '../../limits.ts'
 import { weighted } from '../mixing.ts'
 import type { OwnFrame } from '../own-frames.ts'
@@ -31,7 +31,7 @@ export const broadcast: Strategy = {
   name: 'broadcast',
   rules: ['all', 'ring', GRAPH_RULE],
   start(context) {
-    const { network, run, codec, authors, robust } = context
+    const { network, run, codec, remotes, robust } = context
     const topic = parameterTopic(run.id)
     let published = 0
     let undelivered = 0
@@ -53,7 +53,7 @@ export const broadcast: Strategy = {
     // If the codec sends only some coordinates, each is averaged so rarely that the drift within one round does not matter, and snapshots
     // are not extrapolated.
     const whole = codec.coordinates(run.parameterCount) === null
-    network.subscribe(topic, context.frameBytes, (author, bytes) => receive(context, author, bytes))
+    network.subscribe(topic, context.frameBytes, (publisher, bytes) => receive(context, publisher, bytes))
 
     /**
      * The senders whose next snapshot must wait because they were already averaged in this round. The window is one step short of a round,
@@ -68,14 +68,14 @@ export const broadcast: Strategy = {
       lately = [mixed, ...lately].slice(0, mixesPerRound - 1)
     }
     const takeIn = async () => {
-      if (moved === null || !authors.hasPending(alreadyAveraged())) return remember([])
+      if (moved === null || !remotes.hasPending(alreadyAveraged())) return remember([])
       const own = await context.ownFrame()
       await mixAll({ ...own, moved: Math.max(moved, own.moved ?? 0) }, { within: true })
     }
     return {
       async round({ delivered }) {
         const listeners = network.subscribers(topic).length
-        if (listeners === 0 && !authors.hasPending()) return
+        if (listeners === 0 && !remotes.hasPending()) return
         const own = await context.ownFrame()
         roundsAtMs = [...roundsAtMs, own.snapshot.takenAtMs].slice(-EVEN_ROUNDS)
         moved = own.moved
@@ -97,15 +97,15 @@ export const broadcast: Strategy = {
 
 /** Validates a gossiped frame (gate.ts), and stores it in its sender's record (`author`) until the next averaging step. */
 function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdict {
-  const { authors, clock } = context
+  const { remotes, clock } = context
   const result = context.receive(id, bytes)
   if (!result.ok) return result.verdict
-  const { author, frame, parameters, moments } = result
+  const { author: remote, frame, parameters, moments } = result
   const { normalisers, version, epoch } = frame
   const pending = { parameters, moments, normalisers, version, epoch, bytes: bytes.length, receivedAtMs: clock.now() }
   const take = context.diverted()
-  if (take === null) authors.hold(author, pending)
-  else take({ ...pending, author })
+  if (take === null) remotes.hold(remote, pending)
+  else take({ ...pending, author: remote })
   return 'accept'
 }
 
@@ -122,9 +122,9 @@ interface MixOptions {
 
 /** Makes one averaging step, and returns the senders that it included. */
 async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, except, within }: MixOptions): Promise<readonly PeerId[]> {
-  const { authors, clock, clip, robust } = context
+  const { remotes, clock, clip, robust } = context
   const heard = heardBy(context)
-  const pending = authors.takePending(clock.now(), MAX_FRAME_AGE_MS, except)
+  const pending = remotes.takePending(clock.now(), MAX_FRAME_AGE_MS, except)
   // `isMate` is true for a peer that needs no snapshots, such as a member of this peer's group.
   const received = pending.filter(({ author: { id } }) => (heard?.includes(id) ?? true) && !context.isMate(id))
   const { mine } = own
@@ -139,9 +139,9 @@ async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, e
   const sent = received.map(({ frame }) => against(mine, own.mineFor(frame.epoch), frame.parameters))
   const frames = received.map(({ frame }) => frame)
   const theirs = evenly ? await asOfNow(own, frames, sent) : sent
-  const differences = received.map(({ author }, j) => {
+  const differences = received.map(({ author: remote }, j) => {
     const parameters = theirs[j]!
-    return { author: author.id, norm: Math.sqrt(squaredDistance(parameters, mine)), theirs: sent[j]! }
+    return { author: remote.id, norm: Math.sqrt(squaredDistance(parameters, mine)), theirs: sent[j]! }
   })
   const factors = clip.factors(own, differences)
   const votes = new Set([...received.map(({ author }) => author.id), ...earlier]).size + 1
@@ -154,8 +154,8 @@ async function mix(context: StrategyContext, own: OwnFrame, { evenly, earlier, e
     delta,
     factors.map((factor) => share * factor),
   )
-  const mixed = received.map(({ author, frame }, i) => ({
-    author,
+  const mixed = received.map(({ author: remote, frame }, i) => ({
+    author: remote,
     normalisers: frame.normalisers,
     version: frame.version,
     distance: own.norm === 0 ? null : differences[i]!.norm / own.norm,

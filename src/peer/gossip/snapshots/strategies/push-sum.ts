@@ -16,7 +16,7 @@ import { differencePass } from '../../../../average/threaded-passes.ts'
 import type { PeerId } from '../../../../ports/network.ts'
 import type { ExchangeId, ExchangeRequest, ExchangeResponse } from '../../../../wire/exchange.ts'
 import { RANGE_BYTES } from '../../../../wire/limits.ts'
-import type { Author, PendingFrame } from '../../../membership/authors.ts'
+import type { PendingFrame, RemotePeer } from '../../../membership/remote-peers.ts'
 import type { RoundOptions } from '../../rule.ts'
 import { serveExchanges } from '../exchange/answers.ts'
 import { askPatiently, exchangeTimeoutMs, isUnconnected, pullFrame, reaching } from '../exchange/asking.ts'
@@ -40,7 +40,7 @@ export const pushSum: Strategy = {
 
 interface Arrived extends Push {
   /** Null for one of our own messages that was refused and taken back. */
-  readonly from: (Omit<PendingFrame, 'parameters'> & { readonly author: Author }) | null
+  readonly from: (Omit<PendingFrame, 'parameters'> & { readonly author: RemotePeer }) | null
 }
 
 class PushSum implements RunningStrategy {
@@ -101,11 +101,11 @@ class PushSum implements RunningStrategy {
    * the weight is lost.
    */
   async #deliver(partner: PeerId, id: ExchangeId, name: string, weight: number, own: OwnFrame): Promise<void> {
-    const { clock, signal, authors, incarnation } = this.#context
+    const { clock, signal, remotes, incarnation } = this.#context
     const frameBytes = own.bytes.length
     const request: ExchangeRequest = { kind: 'push', id, weight, frameBytes, head: own.bytes.subarray(0, RANGE_BYTES) }
     const untilMs = clock.now() + GIVE_UP_MS
-    const known = authors.get(partner)?.beacon?.incarnation ?? incarnation
+    const known = remotes.get(partner)?.beacon?.incarnation ?? incarnation
     /** True once a request may have reached the partner, which may therefore have accepted it. */
     let left = false
     for (let pauseMs = ASK_AGAIN_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, ASK_AGAIN_LAST_MS)) {
@@ -123,7 +123,7 @@ class PushSum implements RunningStrategy {
         }
         left = true
       }
-      if ((authors.get(partner)?.beacon?.incarnation ?? known) > known || clock.now() > untilMs) {
+      if ((remotes.get(partner)?.beacon?.incarnation ?? known) > known || clock.now() > untilMs) {
         this.#sent.delete(name)
         this.#counts.pushesLost++
         return
@@ -185,9 +185,9 @@ class PushSum implements RunningStrategy {
     const bytes = await pullFrame(this.#context, peer, id, head, frameBytes, () => !this.#context.signal.aborted)
     const received = await this.#context.verify(peer, bytes, { anyOrder: true })
     if (!received.ok) return this.#error('refused')
-    const { author, frame, parameters, moments } = received
+    const { author: remote, frame, parameters, moments } = received
     const { normalisers, version, epoch } = frame
-    const from = { author, moments, epoch, normalisers, version, bytes: bytes.length, receivedAtMs: this.#context.clock.now() }
+    const from = { author: remote, moments, epoch, normalisers, version, bytes: bytes.length, receivedAtMs: this.#context.clock.now() }
     this.#arrived.push({ name, weight, values: parameters, from })
     this.#taken.add(name)
     this.#counts.pushesTaken++

@@ -47,7 +47,7 @@ export interface RunningStrategy {
 }
 
 type SharedWithStrategies =
-  | ('network' | 'clock' | 'random' | 'compute' | 'learner' | 'authors' | 'run' | 'codec' | 'frameBytes')
+  | ('network' | 'clock' | 'random' | 'compute' | 'learner' | 'remotes' | 'run' | 'codec' | 'frameBytes')
   | ('incarnation' | 'signal' | 'onFailure')
 
 /** What a strategy works with: the peer's ports, the run, and the steps of a round that are the same for all strategies. */
@@ -64,6 +64,8 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   view(): readonly PeerId[]
   /** Whether `peer` needs no snapshots of this peer, because the two are in one synchronous group or gossip parameter deltas instead. */
   isMate(peer: PeerId): boolean
+  /** `remotes`, under the name that custom strategies of earlier releases use. */
+  readonly authors: FrameContext['remotes']
   /** @deprecated Always false. Custom strategies of earlier releases may call it. */
   poolsWith(peer: PeerId): boolean
   /** @deprecated Always null. Custom strategies of earlier releases may call it. */
@@ -85,9 +87,9 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
    */
   ownFrame(epoch?: number): Promise<OwnFrame>
   /** Validates a gossiped frame (gate.ts). A rejected frame is counted and reported. */
-  receive(author: PeerId, bytes: Uint8Array): ReceivedFrame
+  receive(sender: PeerId, bytes: Uint8Array): ReceivedFrame
   /** Validates a frame of any size that was fetched by request. With `anyOrder`, a frame older than the sender's newest is accepted too. */
-  verify(author: PeerId, bytes: Uint8Array, options?: VerifyOptions): Promise<ReceivedFrame>
+  verify(sender: PeerId, bytes: Uint8Array, options?: VerifyOptions): Promise<ReceivedFrame>
   /** Whether an offered frame has this run's frame size. If not, the offer is counted as a rejection. */
   expects(peer: PeerId, frameBytes: number): boolean
   /** Reports an invalid message from `peer`, and lowers that peer's trust score. */

@@ -8,7 +8,7 @@ import type { PeerId } from '../../ports/network.ts'
 import type { Moments, Normaliser } from '../../ports/replica.ts'
 import type { Beacon } from '../../wire/beacon.ts'
 import type { ExchangeId } from '../../wire/exchange.ts'
-import { MAX_ADDRESSES_PER_AUTHOR, MAX_AUTHORS, MAX_PENDING_FRAMES, RECENT_MIX_MS, SAMPLED_PARTNERS } from './limits.ts'
+import { MAX_ANNOUNCED_ADDRESSES, MAX_PENDING_FRAMES, MAX_REMOTE_PEERS, RECENT_MIX_MS, SAMPLED_PARTNERS } from './limits.ts'
 import { distrusted, newTrust, type Trust, trustAt } from './trust.ts'
 
 /** A validated, decoded parameter frame that has not been averaged yet. */
@@ -31,9 +31,9 @@ export interface Pace {
   readonly tookMs: number
 }
 
-export interface Author {
+export interface RemotePeer {
   readonly id: PeerId
-  /** Change `state` and `beacon` only through `Authors.change`. */
+  /** Change `state` and `beacon` only through `RemotePeers.change`. */
   readonly state: PeerState
   heardAtMs: number
   /** False until the peer has been alive or has sent a heartbeat. */
@@ -86,8 +86,8 @@ export interface Author {
   trust: Trust
 }
 
-export class Authors {
-  readonly #byId = new Map<PeerId, Author>()
+export class RemotePeers {
+  readonly #byId = new Map<PeerId, RemotePeer>()
   /** The number of frames that were dropped before they were averaged. */
   dropped = 0
   /** The number of frames and heartbeats that arrived after a newer one from the same peer, or after it had left. */
@@ -99,25 +99,25 @@ export class Authors {
   readonly #partnerIds: PeerId[] = []
   #aliveCount = 0
   /** The peers averaged with within RECENT_MIX_MS of the last averaging step, least recent first. */
-  readonly #mixed = new Set<Author>()
+  readonly #mixed = new Set<RemotePeer>()
   /** How often the set of partners (the live peers that train and average) has changed. */
   changes = 0
-  readonly #onMuted: (author: Author) => void
+  readonly #onMuted: (remote: RemotePeer) => void
 
   /** `onMuted` is called when a peer's trust score falls so low that its messages are ignored for a while. */
-  constructor(onMuted: (author: Author) => void = () => undefined) {
+  constructor(onMuted: (remote: RemotePeer) => void = () => undefined) {
     this.#onMuted = onMuted
   }
 
-  get(id: PeerId): Author | undefined {
+  get(id: PeerId): RemotePeer | undefined {
     return this.#byId.get(id)
   }
 
   /** Returns the peer's record, creating it if needed, and marks the peer as the most recently heard. */
-  hear(id: PeerId, nowMs: number): Author {
-    let author = this.#byId.get(id)
-    if (author === undefined) {
-      author = {
+  hear(id: PeerId, nowMs: number): RemotePeer {
+    let remote = this.#byId.get(id)
+    if (remote === undefined) {
+      remote = {
         id,
         state: 'connecting',
         heardAtMs: nowMs,
@@ -147,44 +147,44 @@ export class Authors {
     } else {
       this.#byId.delete(id)
     }
-    author.heardAtMs = nowMs
-    this.#byId.set(id, author)
-    if (this.#byId.size > MAX_AUTHORS) {
+    remote.heardAtMs = nowMs
+    this.#byId.set(id, remote)
+    if (this.#byId.size > MAX_REMOTE_PEERS) {
       const [oldest] = this.#byId.values()
       this.change(oldest!, { state: 'silent' })
       this.#byId.delete(oldest!.id)
     }
-    return author
+    return remote
   }
 
   /** Updates a peer's state or last heartbeat, and the counts that depend on them. */
-  change(author: Author, news: Partial<Pick<Author, 'state' | 'beacon'>>): void {
-    const [wasPartner, wasAlive] = [isPartner(author), author.state === 'alive']
-    Object.assign(author, news)
-    if (news.beacon || news.state === 'alive') Object.assign(author, { tookPart: true, joinFailure: null })
-    if (news.beacon) author.steps = Math.max(author.steps, news.beacon.steps + (news.beacon.lostSteps ?? 0))
+  change(remote: RemotePeer, news: Partial<Pick<RemotePeer, 'state' | 'beacon'>>): void {
+    const [wasPartner, wasAlive] = [isPartner(remote), remote.state === 'alive']
+    Object.assign(remote, news)
+    if (news.beacon || news.state === 'alive') Object.assign(remote, { tookPart: true, joinFailure: null })
+    if (news.beacon) remote.steps = Math.max(remote.steps, news.beacon.steps + (news.beacon.lostSteps ?? 0))
     // The peer may have been forgotten while its frame was being read.
-    if (this.#byId.get(author.id) !== author) return
-    this.#aliveCount += Number(author.state === 'alive') - Number(wasAlive)
-    if (isPartner(author) === wasPartner) return
+    if (this.#byId.get(remote.id) !== remote) return
+    this.#aliveCount += Number(remote.state === 'alive') - Number(wasAlive)
+    if (isPartner(remote) === wasPartner) return
     this.changes++
-    const place = placeAmong(this.#partnerIds, author.id)
+    const place = placeAmong(this.#partnerIds, remote.id)
     if (wasPartner) this.#partnerIds.splice(place, 1)
-    else this.#partnerIds.splice(place, 0, author.id)
+    else this.#partnerIds.splice(place, 0, remote.id)
   }
 
   /** Forgets a peer that has gone without ever taking part. */
   forgetStranger(id: PeerId): void {
-    const author = this.#byId.get(id)
-    if (author?.state === 'left' && !author.tookPart) this.#byId.delete(id)
+    const remote = this.#byId.get(id)
+    if (remote?.state === 'left' && !remote.tookPart) this.#byId.delete(id)
   }
 
   /** Records an averaging step with this peer. */
-  mixed(author: Author, nowMs: number): void {
-    author.mixes++
-    author.lastMixMs = nowMs
-    this.#mixed.delete(author)
-    this.#mixed.add(author)
+  mixed(remote: RemotePeer, nowMs: number): void {
+    remote.mixes++
+    remote.lastMixMs = nowMs
+    this.#mixed.delete(remote)
+    this.#mixed.add(remote)
     for (const oldest of this.#mixed) {
       if (nowMs - oldest.lastMixMs! <= RECENT_MIX_MS) break
       this.#mixed.delete(oldest)
@@ -192,13 +192,13 @@ export class Authors {
   }
 
   /** The peers that were averaged with in the last RECENT_MIX_MS. */
-  mixedLately(nowMs: number): readonly Author[] {
+  mixedLately(nowMs: number): readonly RemotePeer[] {
     return [...this.#mixed].filter(({ lastMixMs }) => nowMs - lastMixMs! <= RECENT_MIX_MS)
   }
 
   /** Stores `frame` for the next averaging step, replacing any waiting frame from the same peer. */
-  hold(author: Author, frame: PendingFrame): void {
-    author.pending = frame
+  hold(remote: RemotePeer, frame: PendingFrame): void {
+    remote.pending = frame
     const waiting = this.values().filter((other) => other.pending !== null)
     if (waiting.length <= MAX_PENDING_FRAMES) return
     const oldest = waiting.reduce((a, b) => (a.pending!.receivedAtMs <= b.pending!.receivedAtMs ? a : b))
@@ -213,20 +213,20 @@ export class Authors {
     nowMs: number,
     maxAgeMs: number,
     others: readonly PeerId[] = [],
-  ): { readonly author: Author; readonly frame: PendingFrame }[] {
-    const taken: { author: Author; frame: PendingFrame }[] = []
-    for (const author of this.#byId.values()) {
-      if (author.pending === null || others.includes(author.id)) continue
-      if (nowMs - author.pending.receivedAtMs <= maxAgeMs) taken.push({ author, frame: author.pending })
+  ): { readonly author: RemotePeer; readonly frame: PendingFrame }[] {
+    const taken: { author: RemotePeer; frame: PendingFrame }[] = []
+    for (const remote of this.#byId.values()) {
+      if (remote.pending === null || others.includes(remote.id)) continue
+      if (nowMs - remote.pending.receivedAtMs <= maxAgeMs) taken.push({ author: remote, frame: remote.pending })
       else this.dropped++
-      author.pending = null
+      remote.pending = null
     }
     return taken.sort((a, b) => (a.author.id < b.author.id ? -1 : 1))
   }
 
   /** Whether a frame is waiting from any peer that is not in `others`. */
   hasPending(others: readonly PeerId[] = []): boolean {
-    return this.values().some((author) => author.pending !== null && !others.includes(author.id))
+    return this.values().some((remote) => remote.pending !== null && !others.includes(remote.id))
   }
 
   /**
@@ -240,37 +240,37 @@ export class Authors {
   }
 
   /** Counts a rejected message from this peer, and lowers its trust score. */
-  refuse(author: Author, code: string, nowMs: number): void {
-    author.refusals.set(code, (author.refusals.get(code) ?? 0) + 1)
-    const before = trustAt(author.trust, nowMs)
-    author.trust = distrusted(author.trust, code, nowMs)
-    if (!author.trust.muted || before.muted) return
-    author.pending = null
-    this.#onMuted(author)
+  refuse(remote: RemotePeer, code: string, nowMs: number): void {
+    remote.refusals.set(code, (remote.refusals.get(code) ?? 0) + 1)
+    const before = trustAt(remote.trust, nowMs)
+    remote.trust = distrusted(remote.trust, code, nowMs)
+    if (!remote.trust.muted || before.muted) return
+    remote.pending = null
+    this.#onMuted(remote)
   }
 
   /** Whether this peer's trust score is currently so low that its parameters and experience are ignored. */
-  isMuted(author: Author, nowMs: number): boolean {
-    return author.trust.muted && trustAt(author.trust, nowMs).muted
+  isMuted(remote: RemotePeer, nowMs: number): boolean {
+    return remote.trust.muted && trustAt(remote.trust, nowMs).muted
   }
 
-  values(): readonly Author[] {
+  values(): readonly RemotePeer[] {
     return [...this.#byId.values()]
   }
 
   /** The peers that a user should see. One that merely connected and disconnected is not among them. */
-  listed(): readonly Author[] {
+  listed(): readonly RemotePeer[] {
     return this.values().filter(
       ({ state, tookPart, joinFailure, refusals }) => state !== 'left' || tookPart || joinFailure !== null || refusals.size > 0,
     )
   }
 
-  alive(): readonly Author[] {
-    return this.values().filter((author) => author.state === 'alive')
+  alive(): readonly RemotePeer[] {
+    return this.values().filter((remote) => remote.state === 'alive')
   }
 
   /** The live peers that train and average. Observers are not included. */
-  partners(): readonly Author[] {
+  partners(): readonly RemotePeer[] {
     return this.values().filter(isPartner)
   }
 
@@ -288,7 +288,7 @@ export class Authors {
   }
 
   /** All partners, or if there are more than SAMPLED_PARTNERS, that many at even intervals of the sorted ids. */
-  sample(): readonly Author[] {
+  sample(): readonly RemotePeer[] {
     const ids = this.#partnerIds
     const length = Math.min(ids.length, SAMPLED_PARTNERS)
     return Array.from({ length }, (_, i) => this.#byId.get(ids[Math.floor((i * ids.length) / length)]!)!)
@@ -302,19 +302,19 @@ export class Authors {
   /** Addresses announced by peers that have neither left nor been banned. */
   announced(): readonly string[] {
     return this.values()
-      .filter((author) => author.state !== 'left' && author.state !== 'banned' && author.beacon !== null)
-      .flatMap((author) => author.beacon!.addresses.slice(0, MAX_ADDRESSES_PER_AUTHOR))
+      .filter((remote) => remote.state !== 'left' && remote.state !== 'banned' && remote.beacon !== null)
+      .flatMap((remote) => remote.beacon!.addresses.slice(0, MAX_ANNOUNCED_ADDRESSES))
   }
 
   /** The number of rejected messages by code, summed over all remembered peers. */
   refused(): Readonly<Record<string, number>> {
     const counts: Record<string, number> = {}
-    for (const author of this.values()) for (const [code, count] of author.refusals) counts[code] = (counts[code] ?? 0) + count
+    for (const remote of this.values()) for (const [code, count] of remote.refusals) counts[code] = (counts[code] ?? 0) + count
     return counts
   }
 }
 
-function isPartner({ state, beacon }: Author): boolean {
+function isPartner({ state, beacon }: RemotePeer): boolean {
   return state === 'alive' && beacon?.observing !== true
 }
 
@@ -346,10 +346,10 @@ export function isNewer(next: Order, last: Order | null): boolean {
 }
 
 /** Whether a peer has sent a parameter change, as opposed to only whole weights, since it last started. */
-export function sendsChanges(author: Author | undefined): boolean {
-  return (author?.change?.incarnation ?? -1) >= (author?.frame?.incarnation ?? 0)
+export function sendsChanges(remote: RemotePeer | undefined): boolean {
+  return (remote?.change?.incarnation ?? -1) >= (remote?.frame?.incarnation ?? 0)
 }
 
-export function sendsOnlySnapshots(author: Author): boolean {
-  return author.frame !== null && !sendsChanges(author)
+export function sendsOnlySnapshots(remote: RemotePeer): boolean {
+  return remote.frame !== null && !sendsChanges(remote)
 }
