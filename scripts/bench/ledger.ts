@@ -17,7 +17,7 @@ import { runSimulation } from '../../src/sim/simulate.ts'
 const WARM_UP = 40
 const SECONDS = 200
 
-const SOURCES = { ledger: /\/(peer|wire)\/ledger\//, heartbeats: /\/(wire\/beacon|peer\/membership\/(membership|beacons))\.ts$/ }
+const SOURCES = { ledger: /\/(peer|wire)\/ledger\//, heartbeats: /\/(wire\/heartbeat|peer\/membership\/(membership|heartbeats))\.ts$/ }
 
 export async function main(args: string[]): Promise<void> {
   const { peers = '20,1000' } = parseArgs({ args, options: { peers: { type: 'string' } } }).values

@@ -3,7 +3,7 @@
  *
  *   npm run bench -- stall [--pairs 30] [--block-ms 1000] [--min-period-ms 200]
  *
- * One peer, whole: libp2p, a learner thread, beacons, rounds. Its only partner is another process that gossips snapshots recorded from this
+ * One peer, whole: libp2p, a learner thread, heartbeats, rounds. Its only partner is another process that gossips snapshots recorded from this
  * very learner and trains nothing. Blocks with gossip and without alternate (with, without, without, with) within one run, so that whatever
  * the machine does meanwhile falls on both. Without gossip the peer neither takes snapshots nor publishes nor hears a frame.
  *
@@ -34,7 +34,7 @@ import type { Network } from '../../src/ports/network.ts'
 import type { Snapshot } from '../../src/ports/replica.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { encodedFrameBytes, encodeFrame } from '../../src/wire/frame.ts'
-import { beaconTopic, parameterTopic } from '../../src/wire/protocol.ts'
+import { heartbeatTopic, parameterTopic } from '../../src/wire/protocol.ts'
 import { numberOf } from '../usage.ts'
 
 const LEAST_RATIO = 0.98
@@ -262,7 +262,7 @@ async function partner(): Promise<void> {
       recording = order.record
       const { address, runId, payloads } = recording
       await network.dial(address, new AbortController().signal)
-      network.subscribe(beaconTopic(runId), 1024, () => 'accept')
+      network.subscribe(heartbeatTopic(runId), 1024, () => 'accept')
       network.subscribe(parameterTopic(runId), encodedFrameBytes(payloads[0]!.length), () => 'accept')
     } else if (recording !== null) {
       const active = recording

@@ -14,10 +14,10 @@ import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
-import { encodeBeacon } from '../../src/wire/beacon.ts'
 import { encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
+import { encodeHeartbeat } from '../../src/wire/heartbeat.ts'
 import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
-import { AGENT_VERSION, beaconTopic, parameterTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
+import { AGENT_VERSION, heartbeatTopic, parameterTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
 
 type Node = Libp2p<{ identify: Identify; gossip: GossipSub }>
 
@@ -55,8 +55,8 @@ export class Enemy {
     })
     const connection = await node.dial(multiaddr(address))
     const enemy = new Enemy(node, connection, address, run, count)
-    for (const topic of [beaconTopic(run), parameterTopic(run)]) node.services.gossip.subscribe(topic)
-    for (let i = 0; i < 100 && node.services.gossip.getSubscribers(beaconTopic(run)).length === 0; i++) await sleep(100)
+    for (const topic of [heartbeatTopic(run), parameterTopic(run)]) node.services.gossip.subscribe(topic)
+    for (let i = 0; i < 100 && node.services.gossip.getSubscribers(heartbeatTopic(run)).length === 0; i++) await sleep(100)
     return enemy
   }
 
@@ -113,9 +113,9 @@ export class Enemy {
     return Float32Array.from({ length: this.#count }, (_, i) => fill(i))
   }
 
-  /** Any bytes as a beacon or as parameters, with a good signature. */
-  async say(where: 'beacon' | 'frame', bytes: Uint8Array): Promise<void> {
-    await this.#node.services.gossip.publish(where === 'beacon' ? beaconTopic(this.#run) : parameterTopic(this.#run), bytes)
+  /** Any bytes as a heartbeat or as parameters, with a good signature. */
+  async say(where: 'heartbeat' | 'frame', bytes: Uint8Array): Promise<void> {
+    await this.#node.services.gossip.publish(where === 'heartbeat' ? heartbeatTopic(this.#run) : parameterTopic(this.#run), bytes)
   }
 
   /** Any bytes as a request, whole and of the length they say. */
@@ -128,13 +128,13 @@ export class Enemy {
     await stream.close()
   }
 
-  /** Beacons with a good signature, each another one. */
-  async floodBeacons(count: number, perSecond: number): Promise<number> {
-    const topic = beaconTopic(this.#run)
+  /** Heartbeats with a good signature, each another one. */
+  async floodHeartbeats(count: number, perSecond: number): Promise<number> {
+    const topic = heartbeatTopic(this.#run)
     return this.#paced(count, perSecond, (i) =>
       this.#node.services.gossip.publish(
         topic,
-        encodeBeacon({
+        encodeHeartbeat({
           incarnation: 1,
           sequence: i,
           epoch: 1,

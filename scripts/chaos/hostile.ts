@@ -224,11 +224,11 @@ export const HOSTILE: readonly Case[] = [
     const sockets = await enemy.sockets(300)
     return silent + requests + sockets
   }),
-  attack(17, 'a thousand signed beacons a second, noise, and megabytes', /refused_(rate_limited|bad_|truncated)/, async ({ enemy }) => {
-    const beacons = await enemy.floodBeacons(5_000, 1_000)
+  attack(17, 'a thousand signed heartbeats a second, noise, and megabytes', /refused_(rate_limited|bad_|truncated)/, async ({ enemy }) => {
+    const heartbeats = await enemy.floodHeartbeats(5_000, 1_000)
     const noise = await enemy.floodNoise(3_000, 1_000, 600)
     const large = await enemy.floodNoise(20, 20, 1_000_000)
-    return beacons + noise + large
+    return heartbeats + noise + large
   }),
   attack(18, 'messages over our own limits, by our own network', /refused_bad_/, async ({ address, run, frameBytes }, lab) => {
     const own = loopbackSwarm(lab.seed)
@@ -264,7 +264,7 @@ export const HOSTILE: readonly Case[] = [
       for (const [name, protocol] of [
         ['state request', STATE_PROTOCOL],
         ['frame', EXCHANGE_PROTOCOL],
-        ['beacon', null],
+        ['heartbeat', null],
         ['frame', null],
       ] as const) {
         const inputs = hostileInputs(DECODERS.find((decoder) => decoder.name === name)!, lab.seed)
@@ -273,7 +273,7 @@ export const HOSTILE: readonly Case[] = [
           const enemy = await recruit()
           for (let i = 0; i < 200; i++) {
             const bytes = inputs.next().value as Uint8Array
-            const done = protocol === null ? enemy.say(name === 'beacon' ? 'beacon' : 'frame', bytes) : enemy.ask(protocol, bytes)
+            const done = protocol === null ? enemy.say(name === 'heartbeat' ? 'heartbeat' : 'frame', bytes) : enemy.ask(protocol, bytes)
             sent += await done.then(
               () => 1,
               () => 0,

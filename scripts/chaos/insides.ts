@@ -142,7 +142,7 @@ export const INSIDES: readonly Case[] = [
           `${Math.round(share * 100)} % of its processor time before`,
         )
         await mixAgain(lab, `${length} s`, victim, others, id)
-        // Three of its beacons missed is silence, and rightly so.
+        // Three of its heartbeats missed is silence, and rightly so.
         if (length <= 5) lab.check(`${length} s: nobody was given up`, silences(all, from).length === 0)
         await sleep(4_000)
         lab.check(`${length} s: it holds it against nobody`, silences([victim], [from[0]!]).length === 0)

@@ -86,7 +86,7 @@ export class GainMeter {
   /** The present gain of all peers that train, or only of those `among` them. */
   now(among?: readonly PeerId[]): Gain | null {
     const { network, remotes, clock } = this.#context
-    const others = remotes.partners().filter((remote) => !remote.beacon?.holding && !remotes.isMuted(remote, clock.now()))
+    const others = remotes.partners().filter((remote) => !remote.heartbeat?.holding && !remotes.isMuted(remote, clock.now()))
     const own = this.#pace?.tookMs ? (1_000 * this.#pace.made) / this.#pace.tookMs : null
     const speeds = [[network.id, own] as const, ...others.map((remote) => [remote.id, speedOf(remote)] as const)].flatMap(([id, now]) =>
       (among?.includes(id) ?? true) ? (this.#ofMember(id) ?? (now ? { now } : [])) : [],

@@ -5,7 +5,7 @@
  * download. Its heartbeats mark it as an observer, so that others do not average with it. A failed download is counted, and the next peer
  * is tried. If no peer can serve a snapshot, the observer keeps its current replica.
  *
- * A `RemotePeer` is this peer's record of another peer, and `beacons` are the latest heartbeats.
+ * A `RemotePeer` is this peer's record of another peer, and `heartbeats` are the latest heartbeats.
  */
 
 import { Sketcher } from '../average/sketch.ts'
@@ -83,7 +83,7 @@ export class Observer {
     const offer = await requestOffer(this.#context, remote.id, maxBodyBytes(run), signal)
     const receivedAtMs = clock.now()
     const snapshot = await download(remote.id, offer, run, this.#context, signal, this.#sketcher)
-    if (judgeSource(snapshot, remotes.beacons(), run.initial) === 'far') {
+    if (judgeSource(snapshot, remotes.heartbeats(), run.initial) === 'far') {
       this.#counts.snapshotsFar++
       remotes.refuse(remote, 'far_donor', clock.now())
       return false

@@ -4,7 +4,7 @@
  *
  * `start` announces the peer and begins to learn; `stop` announces its departure and ends every loop.
  *
- * `driven` means that a simulation runs the peers in lock step. An `author` is this peer's record of another peer, and its `beacon` is that
+ * `driven` means that a simulation runs the peers in lock step. An `author` is this peer's record of another peer, and its `heartbeat` is that
  * peer's latest heartbeat.
  */
 
@@ -89,7 +89,7 @@ export class Peer {
       context,
       { ...options.ledger, name: options.credential?.name ?? null },
       measured,
-      () => this.membership.beacons.longestMs,
+      () => this.membership.heartbeats.longestMs,
     )
     this.solved = new Solved(context, options.threshold)
     this.succeeded = new Solved(context, options.successRate, 'successes')
@@ -103,7 +103,7 @@ export class Peer {
           ...context,
           view: () => this.averaging.view(),
           isInGroup: () => Boolean(this.way(GradientAveraging)?.otherMembers().length),
-          heartbeatMs: () => this.membership.beacons.longestMs,
+          heartbeatMs: () => this.membership.heartbeats.longestMs,
           whileHeld: (work) => this.training.whileHeld(work),
           onReplaced: () => this.averaging.restart(),
         })
@@ -119,7 +119,7 @@ export class Peer {
         for (const way of this.ways) way.onAlive?.()
         this.training.begin().catch(() => undefined)
       },
-      onBeacon: (remote, beacon) => catchUp?.hear(remote, beacon),
+      onHeartbeat: (remote, heartbeat) => catchUp?.hear(remote, heartbeat),
       onDisconnected: (peer) => this.#stateServer.forget(peer),
       onIdentityTaken: () => options.onIdentityTaken?.(),
     })
@@ -225,7 +225,7 @@ export class Peer {
   async stop(): Promise<void> {
     if (this.#stopping.signal.aborted) return
     const isHeard = this.#options.pace !== 'driven' && this.remotes.aliveCount > 0
-    await Promise.allSettled([this.ledger.leave(isHeard), this.membership.beacons.leave()])
+    await Promise.allSettled([this.ledger.leave(isHeard), this.membership.heartbeats.leave()])
     this.#stopping.abort()
     for (const release of this.#releases) release()
     // The wait is limited, because a loop that waits for a long update ends only when the learner is stopped.
@@ -274,7 +274,7 @@ export class Peer {
   /** The counts of the steps that the replica has learned from, in the form that a checkpoint stores. */
   learned(): NonNullable<Run['learned']> {
     const { learned, clock } = this.#context
-    const sinceMs = clock.now() - BEHIND.silentHeartbeats * this.membership.beacons.longestMs
+    const sinceMs = clock.now() - BEHIND.silentHeartbeats * this.membership.heartbeats.longestMs
     // `lostSteps` were lost in crashes. `together` holds the progress at which this peer was last in sync with each other peer.
     return { steps: learned.steps, lostSteps: learned.lostSteps, together: learned.standings.saved(learned.mark, sinceMs) }
   }
@@ -305,7 +305,7 @@ export class Peer {
   consensusDistance(): number | null {
     // The candidates of a search are meant to differ, so their distance is not reported.
     return this.run.manifest.search === undefined
-      ? this.membership.beacons.consensusDistance(this.way(GradientAveraging)?.otherMembers())
+      ? this.membership.heartbeats.consensusDistance(this.way(GradientAveraging)?.otherMembers())
       : null
   }
 

@@ -1,7 +1,7 @@
 /**
  * Builds a peer's status report (its progress, the other peers and its counters) as one plain, cloneable value.
  *
- * An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat. A `mix` is one averaging step with
+ * An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. A `mix` is one averaging step with
  * another peer, and a `way` is a way of cooperating, such as gradient averaging or shared `rollouts`.
  */
 
@@ -42,15 +42,15 @@ export function peerStatus(
     trusted: peer.trusted.has(remote.id),
     state: remote.state,
     ...(remote.joinFailure && { joinFailure: remote.joinFailure }),
-    steps: remote.beacon && remote.steps,
-    returnMean: remote.beacon?.returnMean ?? null,
+    steps: remote.heartbeat && remote.steps,
+    returnMean: remote.heartbeat?.returnMean ?? null,
     stepsPerSecond: speedOf(remote),
-    paused: remote.beacon?.holding === true,
+    paused: remote.heartbeat?.holding === true,
     mixedBytes: remote.mixedBytes,
     mixes: remote.mixes,
     refused: [...remote.refusals.values()].reduce((sum, count) => sum + count, 0),
-    version: remote.beacon?.version ?? null,
-    observing: remote.beacon?.observing === true,
+    version: remote.heartbeat?.version ?? null,
+    observing: remote.heartbeat?.observing === true,
     connected: connected.has(remote.id),
     relayed: connected.get(remote.id)?.relayed === true,
     heardSecondsAgo: Math.round((nowMs - remote.heardAtMs) / 1_000),

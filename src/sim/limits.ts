@@ -86,7 +86,7 @@ export const QUEUE_MS = { congested: 50, forwarded: 400, most: 1_000 }
  * A peer with more than FLOOD_NEIGHBOURS forwards heartbeats on a timer with this period in milliseconds, at the first tick that is at
  * least one whole period after their arrival.
  */
-export const BEACON_BEAT_MS = 1_000
+export const FORWARD_TICK_MS = 1_000
 
 /**
  * A restarted peer dials all running peers if there are at most this many, which equals KEPT_CONNECTIONS. In a larger swarm, it dials

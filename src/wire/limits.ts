@@ -1,7 +1,7 @@
 /**
  * Size limits of the messages and files that peers exchange. A manifest holds the settings that all peers of a run share. A replica is one
  * peer's copy of the model; a frame is a message with its parameters, and a snapshot is the copy that a joining peer downloads. A heartbeat
- * (beacon) is a peer's periodic status message.
+ * is a peer's periodic status message.
  */
 
 /** The largest manifest, in bytes. A manifest holds only settings: a preset encodes to about 1 KiB. */
@@ -37,10 +37,10 @@ export const MAX_MANIFEST_EDGES = 32_768
  * The largest heartbeat, in bytes: 604 of fixed fields (512 of them the sketch) and about ten addresses. It is small because every peer
  * sends one every few seconds.
  */
-export const MAX_BEACON_BYTES = 1_024
+export const MAX_HEARTBEAT_BYTES = 1_024
 
 /** The most addresses in a heartbeat, and the longest address in characters. A multiaddr with a DNS name and a peer id fits. */
-export const MAX_BEACON_ADDRESSES = 16
+export const MAX_HEARTBEAT_ADDRESSES = 16
 export const MAX_ADDRESS_CHARACTERS = 255
 
 /**

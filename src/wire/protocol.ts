@@ -93,12 +93,12 @@ export const MASKED_EXPERIENCE_PROTOCOL = `${EXPERIENCE_PROTOCOL}/masked`
  * Carries heartbeats, one per request, to peers that can be reached only through a relay. A prefix of the run id is enough to tell runs
  * apart.
  */
-export function relayedBeaconProtocol(run: string): string {
+export function relayedHeartbeatProtocol(run: string): string {
   return `/grapevine/beacon/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** Gossip topic of a run's beacons, the peers' periodic status messages; `run` is the run id in hex. */
-export function beaconTopic(run: string): string {
+/** Gossip topic of a run's heartbeats, the peers' periodic status messages; `run` is the run id in hex. */
+export function heartbeatTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/beacon`
 }
 

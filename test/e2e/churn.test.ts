@@ -4,7 +4,7 @@ import { connect, createServer } from 'node:net'
 import { test } from 'node:test'
 import { TestDaemon } from '../support/daemon.ts'
 
-/** Starting a daemon on a busy machine; hearing that one is silent takes three of its beacons. */
+/** Starting a daemon on a busy machine; hearing that one is silent takes three of its heartbeats. */
 const DEADLINE_MS = 60_000
 
 const listening = async (daemon: TestDaemon) => daemon.event('listening', DEADLINE_MS)

@@ -11,7 +11,7 @@ import { TestDaemon } from '../support/daemon.ts'
 const START_DEADLINE_MS = 60_000
 /** From the first step to a mean return of 475, three or four learners sharing two cores. */
 const SOLVE_DEADLINE_MS = 90_000
-/** A round, a beacon or a statistics line, with room for lost ones. */
+/** A round, a heartbeat or a statistics line, with room for lost ones. */
 const HEAR_DEADLINE_MS = 30_000
 
 const TOGETHER = ['--wait-for-peers', '2']

@@ -8,10 +8,10 @@ import { MAX_GOSSIP_MESSAGE_BYTES } from '../../src/network/limits.ts'
 import { MAX_GOSSIP_FRAME_BYTES } from '../../src/peer/gossip/limits.ts'
 import { AUTO_GOSSIP_FRAME_BYTES } from '../../src/peer/gossip/snapshots/strategies/limits.ts'
 import { resolveAveraging } from '../../src/peer/gossip/snapshots/strategies/registry.ts'
-import { type Beacon, decodeBeacon, encodeBeacon } from '../../src/wire/beacon.ts'
 import { encodedFrameBytes } from '../../src/wire/frame.ts'
+import { decodeHeartbeat, encodeHeartbeat, type Heartbeat } from '../../src/wire/heartbeat.ts'
 import {
-  MAX_BEACON_BYTES,
+  MAX_HEARTBEAT_BYTES,
   MAX_MANIFEST_BYTES,
   MAX_PARAMETERS,
   MAX_PROGRAM_MANIFEST_BYTES,
@@ -25,22 +25,22 @@ import { EXAMPLE_MANIFEST } from '../support/manifest.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 import { refusal } from '../support/refusal.ts'
 
-test('beacon: one of 1,024 bytes is read, one of 1,025 is refused', () => {
-  assert.equal(MAX_BEACON_BYTES, 1_024)
-  const beacon: Beacon = {
+test('heartbeat: one of 1,024 bytes is read, one of 1,025 is refused', () => {
+  assert.equal(MAX_HEARTBEAT_BYTES, 1_024)
+  const heartbeat: Heartbeat = {
     ...{ incarnation: 1, sequence: 1, epoch: 1, version: 1, steps: 1, returnMean: null },
     ...{ digest: new Uint8Array(32), sketch: new Float32Array(SKETCH_BUCKETS), holding: false, leaving: false, observing: false },
     addresses: [],
   }
   const named = (characters: number) =>
-    encodeBeacon({ ...beacon, addresses: ['a', 'b', 'c'].map((name) => `/dns/${name.repeat(name === 'c' ? characters : 125)}`) })
-  const room = 100 + MAX_BEACON_BYTES - named(100).length
+    encodeHeartbeat({ ...heartbeat, addresses: ['a', 'b', 'c'].map((name) => `/dns/${name.repeat(name === 'c' ? characters : 125)}`) })
+  const room = 100 + MAX_HEARTBEAT_BYTES - named(100).length
   const largest = named(room)
-  assert.equal(largest.length, MAX_BEACON_BYTES)
-  assert.equal(decodeBeacon(largest).addresses.length, 3)
+  assert.equal(largest.length, MAX_HEARTBEAT_BYTES)
+  assert.equal(decodeHeartbeat(largest).addresses.length, 3)
   // Who writes one leaves an address out; who lies about it is refused.
-  assert.ok(named(room + 1).length < MAX_BEACON_BYTES)
-  assert.match(refusal(() => decodeBeacon(Buffer.concat([largest, Uint8Array.of(0)]))).message, /over the limit of 1024/)
+  assert.ok(named(room + 1).length < MAX_HEARTBEAT_BYTES)
+  assert.match(refusal(() => decodeHeartbeat(Buffer.concat([largest, Uint8Array.of(0)]))).message, /over the limit of 1024/)
 })
 
 test('manifest: one of 64 KiB is read, one byte more is refused, written or read', () => {

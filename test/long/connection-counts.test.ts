@@ -9,13 +9,13 @@ import { Ledger } from '../../src/peer/gossip/snapshots/exchange/ledger.ts'
 import { MAX_OUTCOMES } from '../../src/peer/gossip/snapshots/exchange/limits.ts'
 import { exchangeName, type Outcome, Outcomes } from '../../src/peer/gossip/snapshots/exchange/outcomes.ts'
 import { MAX_DOWNLOADS_SERVED } from '../../src/peer/joining/limits.ts'
-import { BEACON_BURST, BEACON_RATE_PER_SECOND, MAX_REMOTE_PEERS } from '../../src/peer/membership/limits.ts'
+import { HEARTBEAT_BURST, HEARTBEAT_RATE_PER_SECOND, MAX_REMOTE_PEERS } from '../../src/peer/membership/limits.ts'
 import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import type { Network } from '../../src/ports/network.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
-import { encodeBeacon } from '../../src/wire/beacon.ts'
-import { MAX_BEACON_BYTES, MAX_RESPONSE_BYTES, SKETCH_BUCKETS } from '../../src/wire/limits.ts'
-import { beaconTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
+import { encodeHeartbeat } from '../../src/wire/heartbeat.ts'
+import { MAX_HEARTBEAT_BYTES, MAX_RESPONSE_BYTES, SKETCH_BUCKETS } from '../../src/wire/limits.ts'
+import { heartbeatTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
 import { decodeStateResponse, encodeStateRequest, type StateRequest, type StateResponse } from '../../src/wire/state.ts'
 import { rawNode } from '../network/raw-node.ts'
 import { forever, loopbackSwarm } from '../network/support.ts'
@@ -29,33 +29,33 @@ async function stranger(swarm: VirtualSwarm, number: number, to: VirtualPeer): P
   return network
 }
 
-test('beacons per sender: sixty at once are taken, one more is refused; then one a second', async () => {
-  assert.deepEqual([BEACON_BURST, BEACON_RATE_PER_SECOND], [60, 1])
+test('heartbeats per sender: sixty at once are taken, one more is refused; then one a second', async () => {
+  assert.deepEqual([HEARTBEAT_BURST, HEARTBEAT_RATE_PER_SECOND], [60, 1])
   const swarm = new VirtualSwarm()
   const victim = await swarm.add({ waitForPeers: 9 })
   const network = await stranger(swarm, 66, victim)
-  const topic = beaconTopic(victim.peer.run.id)
-  network.subscribe(topic, MAX_BEACON_BYTES, () => 'accept')
+  const topic = heartbeatTopic(victim.peer.run.id)
+  network.subscribe(topic, MAX_HEARTBEAT_BYTES, () => 'accept')
   await swarm.clock.run(100)
   let sequence = 0
   const say = async () => {
     const numbers = { incarnation: 1, sequence: ++sequence, epoch: 1, version: 1, steps: 1, returnMean: null }
     const flags = { holding: true, leaving: false, observing: false, addresses: [] }
-    const bytes = encodeBeacon({ ...numbers, ...flags, sketch: new Float32Array(SKETCH_BUCKETS) })
+    const bytes = encodeHeartbeat({ ...numbers, ...flags, sketch: new Float32Array(SKETCH_BUCKETS) })
     await network.publish(topic, bytes)
     await swarm.clock.run(10)
   }
-  const heard = () => victim.peer.remotes.get(network.id)?.beacon?.sequence
+  const heard = () => victim.peer.remotes.get(network.id)?.heartbeat?.sequence
   const refused = () => victim.of('refused').map(({ code }) => code)
-  for (let i = 0; i < BEACON_BURST; i++) await say()
-  assert.deepEqual([heard(), refused()], [BEACON_BURST, []])
+  for (let i = 0; i < HEARTBEAT_BURST; i++) await say()
+  assert.deepEqual([heard(), refused()], [HEARTBEAT_BURST, []])
   await say()
-  assert.deepEqual([heard(), refused()], [BEACON_BURST, ['rate_limited']])
+  assert.deepEqual([heard(), refused()], [HEARTBEAT_BURST, ['rate_limited']])
   await swarm.clock.run(1_000)
   await say()
-  assert.equal(heard(), BEACON_BURST + 2)
+  assert.equal(heard(), HEARTBEAT_BURST + 2)
   await say()
-  assert.deepEqual([heard(), refused()], [BEACON_BURST + 2, ['rate_limited', 'rate_limited']])
+  assert.deepEqual([heard(), refused()], [HEARTBEAT_BURST + 2, ['rate_limited', 'rate_limited']])
   await victim.leave()
   await network.stop()
 })

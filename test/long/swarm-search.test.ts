@@ -15,7 +15,7 @@ const SMALL = { layers: 16, environments: 4, rolloutLength: 16, batchSize: 32, e
 const SET = Object.entries(SMALL).map(([name, value]) => `${name}=${value}`)
 /** Beside the creator and the first joiner, members learn next to nothing. */
 const FLAGS = { algo: 'ppo', search: 'learningRate=1e-9..0.01', seed: 1, set: SET }
-/** 64 steps a second, so that a turn outlasts several beacons. */
+/** 64 steps a second, so that a turn outlasts several heartbeats. */
 const PACE = { updateMs: 1_000, sliceUpdates: 1 }
 
 const stepsOf = ({ peer }: VirtualPeer) => peer.run.learner.progress().steps

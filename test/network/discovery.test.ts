@@ -6,14 +6,14 @@ import { Discovery, serviceName } from '../../src/network/links/discovery.ts'
 import { DISCOVERY_JITTER_MS, DISCOVERY_RETRY_MS } from '../../src/network/links/limits.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { beaconTopic, parameterTopic } from '../../src/wire/protocol.ts'
+import { heartbeatTopic, parameterTopic } from '../../src/wire/protocol.ts'
 import { quiet } from './support.ts'
 
 const PEER = '12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5'
 
 test('the service is named after the run, within the 15 characters of DNS-SD', () => {
   const run = '0123456789abcdef'.repeat(4)
-  assert.equal(serviceName(beaconTopic(run)), '_gv0123456789ab._udp.local')
+  assert.equal(serviceName(heartbeatTopic(run)), '_gv0123456789ab._udp.local')
   assert.equal(serviceName(parameterTopic(run)), '_gv0123456789ab._udp.local')
   assert.equal(serviceName('/grapevine/1/short/beacon'), null)
   assert.equal(serviceName('/elsewhere'), null)

@@ -167,7 +167,7 @@ test('a machine that is busy now and then has no slow line', async () => {
   assert.ok(got >= 98, `${got}`)
 })
 
-test('beacons pass a snapshot, until a line has not moved for long', () => {
+test('heartbeats pass a snapshot, until a line has not moved for long', () => {
   let unarrivedBytes = SNAPSHOT_BYTES
   const outboxes = new Outboxes(new VirtualClock(), seededRandom('lanes'), () => ({ unarrivedBytes, roundTripMs: 20 }))
   outboxes.sent('b', SNAPSHOT_BYTES)
@@ -202,7 +202,7 @@ test('what there was to send and what was sent is known after a minute', async (
   assert.ok(sentBytes / wantedBytes > 0.2 && sentBytes / wantedBytes < 0.4, `${sentBytes / wantedBytes}`)
 })
 
-test('browser tabs share a part of the line in turns, a daemon beside them gets every snapshot, and beacons wait for no turn', async () => {
+test('browser tabs share a part of the line in turns, a daemon beside them gets every snapshot, and heartbeats wait for no turn', async () => {
   const clock = new VirtualClock()
   const tabs = new Set(Array.from({ length: 25 }, (_, i) => `tab ${i}`))
   const outboxes = new Outboxes(

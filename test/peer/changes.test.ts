@@ -400,7 +400,7 @@ test("a forwarder's allowance falls below what its link has carried, unless only
 })
 
 test("a peer's speed follows from its own clock, however its heartbeats arrive", () => {
-  const last = { state: 'alive', pace: { atMs: 1_000, steps: 0, tookMs: 0 }, beacon: { incarnation: 1, steps: 0 } }
+  const last = { state: 'alive', pace: { atMs: 1_000, steps: 0, tookMs: 0 }, heartbeat: { incarnation: 1, steps: 0 } }
   const pace = paceAfter(last as never, { incarnation: 1, steps: 400, clockMs: 3_000 } as never, 1_001)
   assert.deepEqual(pace, { atMs: 3_000, steps: 400, tookMs: 2_000 })
 })

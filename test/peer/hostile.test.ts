@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { FRAME_BYTE_RATE, MIN_FRAME_COST_BYTES, REPORTED_REFUSALS } from '../../src/peer/gossip/gate/limits.ts'
 import { parameterDigest } from '../../src/util/sha256.ts'
-import { encodeBeacon } from '../../src/wire/beacon.ts'
 import { encodeFrame } from '../../src/wire/frame.ts'
+import { encodeHeartbeat } from '../../src/wire/heartbeat.ts'
 import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
-import { beaconTopic, parameterTopic } from '../../src/wire/protocol.ts'
+import { heartbeatTopic, parameterTopic } from '../../src/wire/protocol.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
@@ -17,7 +17,7 @@ async function besieged() {
   await stranger.start(new AbortController().signal)
   const { run } = victim.peer
   stranger.subscribe(parameterTopic(run.id), 1_048_576, () => 'accept')
-  stranger.subscribe(beaconTopic(run.id), 1_024, () => 'accept')
+  stranger.subscribe(heartbeatTopic(run.id), 1_024, () => 'accept')
   await swarm.during(stranger.dial(victim.network.addresses()[0]!, new AbortController().signal))
   let sequence = 0
   const send = async (
@@ -101,8 +101,8 @@ describe('a hostile peer', () => {
     await send(moved, { sequence: 7 })
     await send(moved, { sequence: 6 })
     await stranger.publish(
-      beaconTopic(run.id),
-      encodeBeacon({
+      heartbeatTopic(run.id),
+      encodeHeartbeat({
         incarnation: 1,
         sequence: 1,
         epoch: 1,
@@ -143,9 +143,9 @@ describe('a hostile peer', () => {
     await end()
   })
 
-  test('beacons that are noise or too many are refused and counted', async () => {
+  test('heartbeats that are noise or too many are refused and counted', async () => {
     const { swarm, victim, stranger, run, end } = await besieged()
-    for (let i = 0; i < 3; i++) await stranger.publish(beaconTopic(run.id), Uint8Array.of(i, 1, 2))
+    for (let i = 0; i < 3; i++) await stranger.publish(heartbeatTopic(run.id), Uint8Array.of(i, 1, 2))
     await swarm.clock.run(500)
     const codes = victim.of('refused').map((event) => event.code)
     assert.ok(codes.length > 0 && codes.every((code) => code === 'bad_beacon'), codes.join())

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { PeerContext } from '../../src/peer/membership/context.ts'
-import { BEACON_BURST, EXCUSED_MS, TOTAL_BEACON_RATE } from '../../src/peer/membership/limits.ts'
+import { EXCUSED_MS, HEARTBEAT_BURST, TOTAL_HEARTBEAT_RATE } from '../../src/peer/membership/limits.ts'
 import { Missing } from '../../src/peer/membership/missing.ts'
 import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
-import type { Beacon } from '../../src/wire/beacon.ts'
+import type { Heartbeat } from '../../src/wire/heartbeat.ts'
 import { decodeMissing, encodeMissing } from '../../src/wire/missing.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 
@@ -18,8 +18,8 @@ function watcher() {
   const refused: string[] = []
   const state = { nowMs: 0, accused: 0 }
   for (const id of [lost, one, two]) {
-    const beacon = { incarnation: 7, addresses: ['/memory/1'] } as unknown as Beacon
-    remotes.change(remotes.hear(id, 0), { state: 'alive', beacon })
+    const heartbeat = { incarnation: 7, addresses: ['/memory/1'] } as unknown as Heartbeat
+    remotes.change(remotes.hear(id, 0), { state: 'alive', heartbeat })
   }
   const context = {
     remotes,
@@ -59,7 +59,7 @@ test('a peer that speaks again is excused for a while, in this life', () => {
   const { remotes, missing, says, state, stateOfLost } = watcher()
   const speak = (incarnation: number) => {
     const remote = remotes.get(lost)!
-    remotes.change(remote, { state: 'alive', beacon: { ...remote.beacon!, incarnation } })
+    remotes.change(remote, { state: 'alive', heartbeat: { ...remote.heartbeat!, incarnation } })
     missing.heard(remote)
   }
   says(one)
@@ -77,9 +77,9 @@ test('a peer that hears this of itself answers; what is damaged or comes too oft
   const damaged = encodeMissing({ id: lost, incarnation: 7 })
   damaged[14] = 1
   assert.deepEqual([missing.receive(one, damaged), refused], ['reject', ['bad_beacon']])
-  for (let i = 3; i < BEACON_BURST; i++) assert.notEqual(says(one), 'excess')
+  for (let i = 3; i < HEARTBEAT_BURST; i++) assert.notEqual(says(one), 'excess')
   assert.deepEqual([says(one), refused.at(-1)], ['excess', 'rate_limited'])
-  const crowd = Array.from({ length: TOTAL_BEACON_RATE.burst / BEACON_BURST }, (_, i) => examplePeerId(100 + i))
-  for (const id of crowd) for (let i = 0; i < BEACON_BURST; i++) says(id)
+  const crowd = Array.from({ length: TOTAL_HEARTBEAT_RATE.burst / HEARTBEAT_BURST }, (_, i) => examplePeerId(100 + i))
+  for (const id of crowd) for (let i = 0; i < HEARTBEAT_BURST; i++) says(id)
   assert.deepEqual([says(stranger), refused.at(-1)], ['ignore', 'rate_limited_total'])
 })

@@ -5,7 +5,7 @@ import { MAX_FRAME_AGE_MS } from '../../src/peer/gossip/snapshots/strategies/lim
 import { MAX_PENDING_FRAMES, MAX_REMOTE_PEERS, SAMPLED_PARTNERS } from '../../src/peer/membership/limits.ts'
 import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import type { Beacon } from '../../src/wire/beacon.ts'
+import type { Heartbeat } from '../../src/wire/heartbeat.ts'
 
 const frame = (receivedAtMs: number) => ({
   parameters: new Float32Array(1),
@@ -48,7 +48,10 @@ test('counts and the sorted view follow every change, also where senders are for
   remotes.change(first, { state: 'alive' })
   for (let i = 0; i < 3 * MAX_REMOTE_PEERS; i++) {
     const remote = remotes.hear(`peer ${random.below(2 * MAX_REMOTE_PEERS)}`, i)
-    remotes.change(remote, { state: random.below(3) === 0 ? 'silent' : 'alive', beacon: { observing: random.below(5) === 0 } as Beacon })
+    remotes.change(remote, {
+      state: random.below(3) === 0 ? 'silent' : 'alive',
+      heartbeat: { observing: random.below(5) === 0 } as Heartbeat,
+    })
   }
   assert.equal(remotes.get('first'), undefined)
   remotes.change(first, { state: 'alive' })

@@ -67,7 +67,7 @@ test('peers with the secret share transitions; a bare address, a wrong secret an
   )
   assert.match(status.cooperation!, /^trusted peers share transitions, because/)
   assert.equal(status.way, 'rollouts')
-  // Five peers make 100 steps a second each, and beacons are at most 2.2 s old.
+  // Five peers make 100 steps a second each, and heartbeats are at most 2.2 s old.
   const made = [a, b, ...guests].reduce((sum, { peer }) => sum + peer.run.learner.progress().steps, 0)
   assert.ok(status.swarm!.steps <= made && status.swarm!.steps > made - 4 * 300, `${status.swarm!.steps} of ${made}`)
   assert.ok(Math.abs(status.swarm!.stepsPerSecond! - 500) < 50, `${status.swarm!.stepsPerSecond}`)

@@ -1,4 +1,4 @@
-/** The beacons' estimate of how far replicas are apart, against the simulator, which sees them all. */
+/** The heartbeats' estimate of how far replicas are apart, against the simulator, which sees them all. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { consensusDistance, Sketcher } from '../../src/average/sketch.ts'

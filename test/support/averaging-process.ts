@@ -106,14 +106,14 @@ async function delivered(): Promise<void> {
 }
 
 /**
- * Gossip flows a moment after the connection stands, and drops what is published before: a beacon of everybody has come, and everybody is known to
+ * Gossip flows a moment after the connection stands, and drops what is published before: a heartbeat of everybody has come, and everybody is known to
  * take parameters, or twenty seconds have passed.
  */
 async function heard(): Promise<void> {
   const untilMs = systemClock.now() + 20_000
   const all = () => {
     const takers = network.subscribers(parameterTopic(run.id))
-    return view.every((id) => id === network.id || ((peer.remotes.get(id)?.beacon ?? null) !== null && takers.includes(id)))
+    return view.every((id) => id === network.id || ((peer.remotes.get(id)?.heartbeat ?? null) !== null && takers.includes(id)))
   }
   while (!all() && systemClock.now() < untilMs) await systemClock.sleep(5)
 }

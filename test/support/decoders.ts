@@ -6,7 +6,6 @@
 import { FrameGuard } from '../../src/network/streams/frame-guard.ts'
 import { decodeSwarmKey, encodeSwarmKey } from '../../src/store/formats/swarm-key.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { decodeBeacon, encodeBeacon } from '../../src/wire/beacon.ts'
 import { decodeChange, encodeChange } from '../../src/wire/change.ts'
 import { decodeCredential, encodeCredential } from '../../src/wire/credential.ts'
 import {
@@ -18,6 +17,7 @@ import {
 import { decodeFrame, encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'
 import { freezeReplica } from '../../src/wire/frozen.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire/group/messages.ts'
+import { decodeHeartbeat, encodeHeartbeat } from '../../src/wire/heartbeat.ts'
 import { decodeInvitation, encodeInvitation } from '../../src/wire/invitation.ts'
 import { decodeNews, encodeNews } from '../../src/wire/ledger/encoding.ts'
 import { ledgerOf, NO_ENTRY } from '../../src/wire/ledger/merge.ts'
@@ -135,10 +135,10 @@ export const DECODERS: readonly Decoder[] = [
     allowanceBytes: ALLOWANCE_BYTES,
   },
   {
-    name: 'beacon',
-    decode: decodeBeacon,
+    name: 'heartbeat',
+    decode: decodeHeartbeat,
     valid: [
-      encodeBeacon({
+      encodeHeartbeat({
         incarnation: 1,
         sequence: 2,
         epoch: 3,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { encodeBeacon } from '../../src/wire/beacon.ts'
+import { encodeHeartbeat } from '../../src/wire/heartbeat.ts'
 import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 import { decodeMissing, encodeMissing, isMissing } from '../../src/wire/missing.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
@@ -8,12 +8,12 @@ import { refusal } from '../support/refusal.ts'
 
 const word = { id: examplePeerId(7), incarnation: 1_700_000_000 }
 
-test('word of a missing peer survives the round trip, and is told from a beacon', () => {
+test('word of a missing peer survives the round trip, and is told from a heartbeat', () => {
   const bytes = encodeMissing(word)
   assert.deepEqual([bytes.length, isMissing(bytes), decodeMissing(bytes)], [52, true, word])
   const numbers = { incarnation: 1, sequence: 1, epoch: 1, version: 1, steps: 1, returnMean: null }
   const flags = { holding: false, leaving: false, observing: false, addresses: [] }
-  assert.equal(isMissing(encodeBeacon({ ...numbers, ...flags, sketch: new Float32Array(SKETCH_BUCKETS) })), false)
+  assert.equal(isMissing(encodeHeartbeat({ ...numbers, ...flags, sketch: new Float32Array(SKETCH_BUCKETS) })), false)
 })
 
 test('an id that is none is refused', () => {

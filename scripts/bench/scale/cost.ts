@@ -1,8 +1,8 @@
 /**
- * Replicas of 1,000 parameters that do not learn make a round a second. After WARM_UP seconds the time between two beacons of a peer is measured, a
+ * Replicas of 1,000 parameters that do not learn make a round a second. After WARM_UP seconds the time between two heartbeats of a peer is measured, a
  * minute at least. Then one peer is killed, and the time counts until the others have noticed.
  */
-import { CALM_BEACON_PERIOD_PER_PEER_MS } from '../../../src/peer/membership/limits.ts'
+import { CALM_HEARTBEAT_PERIOD_PER_PEER_MS } from '../../../src/peer/membership/limits.ts'
 import type { MemoryPeer } from '../../../src/sim/network/memory-peer.ts'
 import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
@@ -26,9 +26,9 @@ type Cost = {
 /** Virtual seconds in which peers that begin together greet each other. */
 const WARM_UP = 20
 const MINUTE = 60
-/** Virtual seconds that are measured: all peers have sent a beacon in them, and the same number of each. */
-const windowOf = (peers: number) => Math.max(MINUTE, Math.ceil((peers * CALM_BEACON_PERIOD_PER_PEER_MS) / 1_000))
-/** Three beacons of 1,000 peers: by then those are missed that nobody spoke of. */
+/** Virtual seconds that are measured: all peers have sent a heartbeat in them, and the same number of each. */
+const windowOf = (peers: number) => Math.max(MINUTE, Math.ceil((peers * CALM_HEARTBEAT_PERIOD_PER_PEER_MS) / 1_000))
+/** Three heartbeats of 1,000 peers: by then those are missed that nobody spoke of. */
 const NOTICE_SECONDS = 300
 
 export async function costOf(peers: number, seed: number): Promise<Cost> {

@@ -4,7 +4,7 @@
  */
 
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../../average/limits.ts'
-import { BEACON_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../../peer/membership/limits.ts'
+import { HEARTBEAT_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../../peer/membership/limits.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
 import { flag } from '../../util/advice.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
@@ -41,7 +41,7 @@ function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers:
       : `with broadcast rounds take ${(peers / stretch).toFixed(1)} times as long as with ${stretch}`
   }
   if (strategy === 'none' || partner === 'groups' || peers <= MOST_PEERS_WITHOUT_GROUPS) return null
-  const seconds = Math.round((SILENT_AFTER_PERIODS * BEACON_PERIOD_PER_PEER_MS * peers) / 1_000)
+  const seconds = Math.round((SILENT_AFTER_PERIODS * HEARTBEAT_PERIOD_PER_PEER_MS * peers) / 1_000)
   return `its partners are for ${MOST_PEERS_WITHOUT_GROUPS} at most: a peer that is gone is counted on for ${seconds} s more`
 }
 

@@ -86,8 +86,8 @@ export function tellMixed(
     with: remote.id,
     strategy,
     distance,
-    // The updates that the sender has made since, according to its last heartbeat (`beacon`).
-    staleness: remote.beacon === null ? null : Math.max(0, remote.beacon.version - version),
+    // The updates that the sender has made since, according to its last heartbeat.
+    staleness: remote.heartbeat === null ? null : Math.max(0, remote.heartbeat.version - version),
     stalenessMs: Math.round(nowMs - receivedAtMs),
     bytes,
   })

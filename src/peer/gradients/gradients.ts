@@ -5,7 +5,7 @@
  * the statuses that the members exchange before each iteration, and `driven` means that a simulation runs the peers in lock step.
  *
  * `view()` lists the live peers, including this one. A learner is `holding` while it is paused. An `author` is this peer's record of
- * another peer, and its `beacon` is that peer's latest heartbeat.
+ * another peer, and its `heartbeat` is that peer's latest heartbeat.
  */
 import { agreedGrowth } from '../../cooperation/group-growth.ts'
 import { bottleneckOf, groupMs, soonerWithOneMore, transferMs } from '../../cooperation/group-time.ts'
@@ -224,7 +224,7 @@ export class GradientAveraging extends Group {
     if (cardOf(network.id)!.digest !== tag.digest) {
       this.#counts.groupCopies++
       // `learned.steps` counts the steps of all peers that the weights have learned from, so it is copied with them.
-      this.options.learned.steps = this.options.remotes.get(source)?.beacon?.learnedSteps ?? this.options.learned.steps
+      this.options.learned.steps = this.options.remotes.get(source)?.heartbeat?.learnedSteps ?? this.options.learned.steps
       // Save the replica that is about to be replaced. The write is not awaited, so that the group does not wait for the disk.
       if (isNew && !driven) keepReplaced(await this.options.snapshots.take(), this.options.run, this.options).catch(this.options.onFailure)
     }

@@ -9,7 +9,7 @@
  * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
  * is left alone trains without waiting. In the code, a member's status is a `card`, and the message that carries it has the kind `roll`.
  *
- * `driven` means that a simulation runs the peers in lock step. An `author` is this peer's record of another peer, and its `beacon` is that
+ * `driven` means that a simulation runs the peers in lock step. An `author` is this peer's record of another peer, and its `heartbeat` is that
  * peer's latest heartbeat. A peer's `incarnation` rises at each restart. `Beside` is the interface through which parameter averaging hands
  * over changes from peers outside the group: `absorb` queues one for all members, and `addWaiting` adds the queued ones to an array.
  */
@@ -201,7 +201,7 @@ export abstract class Group implements CooperationMode, Beside {
     this.#reportedAtMs = receivedAtMs
     for (const id of otherMembers) {
       const remote = remotes.hear(id, receivedAtMs)
-      const mixed = { author: remote, version: remote.beacon?.version ?? 0, distance: 0, bytes: bytes.get(id) ?? 0, receivedAtMs }
+      const mixed = { author: remote, version: remote.heartbeat?.version ?? 0, distance: 0, bytes: bytes.get(id) ?? 0, receivedAtMs }
       tellMixed(mixed, 'gradients', this.options)
     }
   }

@@ -3,7 +3,7 @@
  * It also measures the links to them.
  *
  * `driven` means that a simulation runs the peers in lock step. `view()` lists the live peers, including this one. An `author` is this
- * peer's record of another peer, and its `beacon` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks whether that peer
+ * peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks whether that peer
  * may send such data to this one.
  */
 import type { Link } from '../../cooperation/group-time.ts'
@@ -95,7 +95,7 @@ export class Presence {
   /** Dials those of `peers` that have no direct connection. Never rejects. */
   async connect(peers: readonly PeerId[]): Promise<void> {
     const reached = this.reached(peers)
-    const addresses = peers.map((id) => (reached.includes(id) ? [] : (this.#options.remotes.get(id)?.beacon?.addresses ?? [])))
+    const addresses = peers.map((id) => (reached.includes(id) ? [] : (this.#options.remotes.get(id)?.heartbeat?.addresses ?? [])))
     await Promise.allSettled(addresses.filter(({ length }) => length > 0).map((each) => reachPeer(this.#options, each)))
   }
 

@@ -6,7 +6,7 @@
  * The replica of a guest (an untrusted peer) is never copied; guests catch up by averaging. membership/standings.ts decides who is ahead. A
  * replica's `version` is its update count.
  *
- * An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat. A peer's `incarnation` rises at each
+ * An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. A peer's `incarnation` rises at each
  * restart. `learned.mark` is this replica's progress: its version, and the steps that it has learned from. A `standing` says whether the
  * other peer is ahead or behind, counted from when both were last in sync (`together`). `level` records such a moment.
  */
@@ -15,7 +15,7 @@ import { Sketcher } from '../../average/sketch.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import type { Beacon } from '../../wire/beacon.ts'
+import type { Heartbeat } from '../../wire/heartbeat.ts'
 import type { PeerContext } from '../membership/context.ts'
 import { BEHIND } from '../membership/limits.ts'
 import { reachPeer } from '../membership/reach-peer.ts'
@@ -68,10 +68,10 @@ export class CatchUp implements CooperationMode {
   }
 
   /** Call for each heartbeat of another peer. */
-  hear(remote: RemotePeer, beacon: Beacon): void {
+  hear(remote: RemotePeer, heartbeat: Heartbeat): void {
     const { snapshots, learned, clock, isGuest } = this.#options
-    if (snapshots.latest === null || beacon.observing) return
-    this.#standings.hear(remote.id, learned.mark, beacon, clock.now(), this.#silenceMs)
+    if (snapshots.latest === null || heartbeat.observing) return
+    this.#standings.hear(remote.id, learned.mark, heartbeat, clock.now(), this.#silenceMs)
     if (this.#isAhead(remote.id) && !isGuest(remote.id)) this.#ahead.add(remote)
   }
 
@@ -79,7 +79,7 @@ export class CatchUp implements CooperationMode {
    * Whether averaging should ignore parameters or a parameter change from peer `id`, because either side is far behind. Pairwise exchanges
    * (`isExchange`) with an untrusted peer that is behind continue, because that peer can catch up only by averaging.
    */
-  ignores(id: PeerId, { version, incarnation }: Pick<Beacon, 'version' | 'incarnation'>, isExchange: boolean): boolean {
+  ignores(id: PeerId, { version, incarnation }: Pick<Heartbeat, 'version' | 'incarnation'>, isExchange: boolean): boolean {
     const { learned, clock, run, isGuest } = this.#options
     const pair = this.#standings.of(id)
     const isKnown = pair && clock.now() - pair.heardAtMs <= this.#silenceMs && incarnation <= (pair.last?.incarnation ?? incarnation)
@@ -121,7 +121,7 @@ export class CatchUp implements CooperationMode {
       if (!this.#isAhead(remote.id) || !view().includes(remote.id) || remotes.isMuted(remote, clock.now())) this.#ahead.delete(remote)
     if (this.#ahead.size === 0) this.#failuresInARow = 0
     const near = ({ id }: RemotePeer): number => Number(network.peers().some((peer) => peer.id === id))
-    const progressOf = ({ beacon }: RemotePeer): number => beacon?.learnedSteps ?? beacon?.version ?? 0
+    const progressOf = ({ heartbeat }: RemotePeer): number => heartbeat?.learnedSteps ?? heartbeat?.version ?? 0
     return [...this.#ahead].sort((a, b) => near(b) - near(a) || progressOf(b) - progressOf(a))
   }
 
@@ -149,10 +149,10 @@ export class CatchUp implements CooperationMode {
     }
   }
 
-  async #download({ id, beacon }: RemotePeer): Promise<Downloaded> {
+  async #download({ id, heartbeat }: RemotePeer): Promise<Downloaded> {
     const context = this.#options
     const { run, clock, network, signal } = context
-    if (!network.peers().some((peer) => peer.id === id)) await reachPeer(context, beacon?.addresses ?? [])
+    if (!network.peers().some((peer) => peer.id === id)) await reachPeer(context, heartbeat?.addresses ?? [])
     const late = new GrapevineError('timeout', 'network', 'That peer did not answer in time.')
     const limitMs = JOIN_TIMEOUT_MS + freezeMs(maxBodyBytes(run))
     const offer = await withDeadline(clock, limitMs, signal, late, (inTime) => requestOffer(context, id, maxBodyBytes(run), inTime))
@@ -162,7 +162,7 @@ export class CatchUp implements CooperationMode {
   async #take(snapshot: Downloaded): Promise<void> {
     const { run, learner, learned, snapshots, remotes, isGuest, whileHeld, onReplaced, emit } = this.#options
     const { from, version, replica } = snapshot
-    const witnesses = new Map([...remotes.beacons()].filter(([id]) => this.#isAhead(id) && !isGuest(id)))
+    const witnesses = new Map([...remotes.heartbeats()].filter(([id]) => this.#isAhead(id) && !isGuest(id)))
     // Refuse weights that are far from those of the other trusted peers that are ahead, and stop counting their source as ahead.
     if (judgeSource(snapshot, witnesses, run.initial) === 'far') {
       emit({ event: 'warning', code: FAR_SOURCE, message: farSource(from, 'not taken') })
@@ -179,7 +179,7 @@ export class CatchUp implements CooperationMode {
       this.#counts.catchUps++
       emit({ event: 'caught_up', from, version, before: own.version, kept })
     })
-    for (const { id, beacon } of this.#ahead)
-      if (id === from || standingOf([snapshot, beacon!], null, run.manifest.averaging.period) !== 'ahead') this.copied(id, snapshot)
+    for (const { id, heartbeat } of this.#ahead)
+      if (id === from || standingOf([snapshot, heartbeat!], null, run.manifest.averaging.period) !== 'ahead') this.copied(id, snapshot)
   }
 }

@@ -41,10 +41,10 @@ export const CATCH_UP_TIMEOUT_MS = 5_000
 export const JOIN_TIMEOUT_MS = 30_000
 
 /**
- * The most peers whose heartbeats ("beacons") a joiner keeps to check its source peer's snapshot against. A few dishonest peers cannot
+ * The most peers whose heartbeats a joiner keeps to check its source peer's snapshot against. A few dishonest peers cannot
  * shift the median of this many.
  */
-export const MAX_BEACONS_COMPARED = 64
+export const MAX_HEARTBEATS_COMPARED = 64
 
 /**
  * If a snapshot was adopted before any other peer's heartbeat arrived, it is checked after this many milliseconds, which allows two

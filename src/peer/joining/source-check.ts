@@ -1,21 +1,21 @@
 /**
  * Checks whether a source peer's snapshot is close to the rest of the swarm. While it joins, a peer receives heartbeats with sketches
  * (small random projections) of their senders' replicas, which reveal a snapshot that is far from all of them. Only the latest heartbeat
- * from each of at most MAX_BEACONS_COMPARED senders is kept.
+ * from each of at most MAX_HEARTBEATS_COMPARED senders is kept.
  *
- * In the code, a heartbeat is a `beacon`, its sender is an `author`, and `version` is a replica's update count.
+ * In the code, a heartbeat is a `heartbeat`, its sender is an `author`, and `version` is a replica's update count.
  */
 import { isFarFrom, Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
-import { type Beacon, decodeBeacon } from '../../wire/beacon.ts'
-import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
-import { beaconTopic } from '../../wire/protocol.ts'
+import { decodeHeartbeat, type Heartbeat } from '../../wire/heartbeat.ts'
+import { MAX_HEARTBEAT_BYTES } from '../../wire/limits.ts'
+import { heartbeatTopic } from '../../wire/protocol.ts'
 import { MAX_ANNOUNCED_ADDRESSES } from '../membership/limits.ts'
 import { isNewer, type RemotePeers } from '../membership/remote-peers.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
-import { ARRIVAL_CHECK_MS, MAX_BEACONS_COMPARED } from './limits.ts'
+import { ARRIVAL_CHECK_MS, MAX_HEARTBEATS_COMPARED } from './limits.ts'
 
 /** The parts of a source peer's snapshot that can be compared with heartbeats. */
 export interface SketchedSnapshot {
@@ -28,7 +28,7 @@ export interface SketchedSnapshot {
 export type SourceVerdict = 'near' | 'far' | 'unknown'
 
 export class SourceCheck {
-  readonly #beacons = new Map<PeerId, Beacon>()
+  readonly #heartbeats = new Map<PeerId, Heartbeat>()
   readonly #bytes = new Map<PeerId, Uint8Array>()
   readonly sketcher: Sketcher
   readonly #initial: Float32Array
@@ -40,7 +40,7 @@ export class SourceCheck {
     this.sketcher = new Sketcher(run.id, run.initial)
     this.#initial = run.initial
     this.#isSearch = 'search' in run.manifest
-    network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (publisher, bytes) =>
+    network.subscribe(heartbeatTopic(run.id), MAX_HEARTBEAT_BYTES, (publisher, bytes) =>
       publisher === network.id ? 'ignore' : this.#receive(publisher, bytes),
     )
   }
@@ -52,24 +52,24 @@ export class SourceCheck {
 
   /** The addresses announced in heartbeats, except those of the peers in `asked` and of peers that are leaving. */
   addresses(asked: ReadonlySet<PeerId>): readonly string[] {
-    const others = [...this.#beacons].filter(([id, { leaving }]) => !asked.has(id) && !leaving)
+    const others = [...this.#heartbeats].filter(([id, { leaving }]) => !asked.has(id) && !leaving)
     return others.flatMap(([, { addresses }]) => addresses.slice(0, MAX_ANNOUNCED_ADDRESSES))
   }
 
   judge(snapshot: SketchedSnapshot): SourceVerdict {
-    return this.#isSearch ? 'unknown' : judgeSource(snapshot, this.#beacons, this.#initial)
+    return this.#isSearch ? 'unknown' : judgeSource(snapshot, this.#heartbeats, this.#initial)
   }
 
   #receive(publisher: PeerId, bytes: Uint8Array): Verdict {
-    let beacon: Beacon
+    let heartbeat: Heartbeat
     try {
-      beacon = decodeBeacon(bytes)
+      heartbeat = decodeHeartbeat(bytes)
     } catch {
       return 'reject'
     }
-    const before = this.#beacons.get(publisher) ?? null
-    if (!isNewer(beacon, before) || (before === null && this.#beacons.size >= MAX_BEACONS_COMPARED)) return 'ignore'
-    this.#beacons.set(publisher, beacon)
+    const before = this.#heartbeats.get(publisher) ?? null
+    if (!isNewer(heartbeat, before) || (before === null && this.#heartbeats.size >= MAX_HEARTBEATS_COMPARED)) return 'ignore'
+    this.#heartbeats.set(publisher, heartbeat)
     this.#bytes.set(publisher, bytes.slice())
     return 'accept'
   }
@@ -78,13 +78,13 @@ export class SourceCheck {
 /** Judges a snapshot against the heartbeats of all peers except its source. */
 export function judgeSource(
   { from, version, sketch }: SketchedSnapshot,
-  beacons: ReadonlyMap<PeerId, Pick<Beacon, 'sketch' | 'version' | 'leaving' | 'observing'>>,
+  heartbeats: ReadonlyMap<PeerId, Pick<Heartbeat, 'sketch' | 'version' | 'leaving' | 'observing'>>,
   initial: Float32Array,
 ): SourceVerdict {
   // The replica of a peer that has not trained yet, or only observes, does not show where the swarm is.
-  const others = [...beacons]
-    .filter(([id, beacon]) => id !== from && beacon.version > 0 && !beacon.leaving && !beacon.observing)
-    .map(([, beacon]) => beacon)
+  const others = [...heartbeats]
+    .filter(([id, heartbeat]) => id !== from && heartbeat.version > 0 && !heartbeat.leaving && !heartbeat.observing)
+    .map(([, heartbeat]) => heartbeat)
   if (others.length === 0) return 'unknown'
   return isFarFrom({ sketch, version }, others, initial) ? 'far' : 'near'
 }
@@ -101,7 +101,7 @@ export function compareLater(
   emit: (event: PeerEvent) => void,
 ): () => void {
   return clock.after(ARRIVAL_CHECK_MS, () => {
-    if (judgeSource(snapshot, remotes.beacons(), initial) !== 'far') return
+    if (judgeSource(snapshot, remotes.heartbeats(), initial) !== 'far') return
     const message = farSource(snapshot.from, 'taken before others were heard; to be safe, stop and join through another one')
     emit({ event: 'warning', code: FAR_SOURCE, message })
   })

@@ -3,7 +3,7 @@
  * in byte ranges, to each joiner. A copy is kept until its joiner finishes or disconnects, or for FROZEN_SNAPSHOT_MS after its last
  * request. At most MAX_DOWNLOADS_SERVED copies exist at once; further joiners get `busy`.
  *
- * An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat.
+ * An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
@@ -130,7 +130,7 @@ export class StateServer {
   #tellServed(peer: PeerId, { version, parameterDigest }: Offer): void {
     const { remotes, emit } = this.#options
     const remote = remotes.get(peer)
-    const again = remote?.served === true && remote.beacon?.observing === true
+    const again = remote?.served === true && remote.heartbeat?.observing === true
     if (remote !== undefined) remote.served = true
     if (!again) emit({ event: 'served', peer, version, digest: encodeText(parameterDigest, 'base16') })
   }

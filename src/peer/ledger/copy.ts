@@ -161,8 +161,8 @@ export class LedgerCopy {
   }
 
   /** Whether the peer's heartbeats count. Those of a departed peer do not if a sum has replaced its entry. */
-  #isCounted({ id, beacon, state, steps }: RemotePeer): boolean {
-    if (beacon === null || state === 'banned') return false
+  #isCounted({ id, heartbeat, state, steps }: RemotePeer): boolean {
+    if (heartbeat === null || state === 'banned') return false
     if (state === 'alive') return true
     const side = this.#sideOf(id)
     return steps > this.#summed[side].mostSteps || this.#summed[side].mostSteps === 0 || this.#byPeer[side].has(id)
@@ -178,7 +178,7 @@ export class LedgerCopy {
 
 /** The entry that a peer's last heartbeat and its credential's `name` give. Peers up to version 0.6.0 send no clock. */
 function entryOf(remote: RemotePeer, name: string | null): Entry {
-  const { incarnation, sequence, clockMs = sequence, leaving, observing, holding, returnMean } = remote.beacon!
+  const { incarnation, sequence, clockMs = sequence, leaving, observing, holding, returnMean } = remote.heartbeat!
   const [state, speed] = [leaving ? 'left' : observing ? 'observing' : holding ? 'paused' : 'running', speedOf(remote)] as const
   const stepsPerSecond = speed === null ? null : Math.min(roundedRate(speed), MAX_ENTRY_STEPS)
   return {

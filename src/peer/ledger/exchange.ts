@@ -15,7 +15,7 @@ import { decodeNews, encodeNews, MAX_LEDGER_BYTES, MAX_NEWS_BYTES, type News } f
 import { mergedEntries } from '../../wire/ledger/merge.ts'
 import { ledgerProtocol, ledgerTopic } from '../../wire/protocol.ts'
 import type { PeerContext } from '../membership/context.ts'
-import { MAX_REMOTE_PEERS, REQUEST_TIMEOUT_MS, TOTAL_BEACON_RATE } from '../membership/limits.ts'
+import { MAX_REMOTE_PEERS, REQUEST_TIMEOUT_MS, TOTAL_HEARTBEAT_RATE } from '../membership/limits.ts'
 import type { LedgerCopy } from './copy.ts'
 import * as limits from './limits.ts'
 import type { OwnEntry } from './own-entry.ts'
@@ -36,7 +36,7 @@ export class LedgerExchange {
   /** The entry that was gossiped last. A guest gets no later one, because it could not pass that on to trusted peers after a crash. */
   #published: Entry | null = null
   readonly #perPeer = new KeyedGcra(limits.NEWS_RATE, MAX_REMOTE_PEERS)
-  readonly #ofGuests = new Gcra(TOTAL_BEACON_RATE)
+  readonly #ofGuests = new Gcra(TOTAL_HEARTBEAT_RATE)
   readonly #wholeLedgers = new KeyedGcra(limits.WHOLE_LEDGER_RATE, MAX_REMOTE_PEERS)
 
   /** `heartbeatMs` returns the present time between two heartbeats. */

@@ -3,10 +3,10 @@
  * run's secret, and records in trusted.ts what the others' credentials prove.
  *
  * Credentials have their own gossip topic, which untrusted peers also forward and older versions do not subscribe to. A credential is
- * published with the first few heartbeats after a peer joins, and with every CREDENTIAL_EVERY_BEACONS-th heartbeat. A trusted newcomer's
+ * published with the first few heartbeats after a peer joins, and with every CREDENTIAL_EVERY_HEARTBEATS-th heartbeat. A trusted newcomer's
  * credential is answered without waiting for a heartbeat. A peer that cannot wait for gossip requests a credential directly.
  *
- * In the code, a heartbeat is a `beacon`, and a credential's sender is its `author`. A `Gcra` is a rate limiter, whose `take` returns 0
+ * In the code, a heartbeat is a `heartbeat`, and a credential's sender is its `author`. A `Gcra` is a rate limiter, whose `take` returns 0
  * within the limit.
  */
 import { shortId } from '../../observe/format.ts'
@@ -17,15 +17,15 @@ import { MAX_CREDENTIAL_BYTES } from '../../wire/limits.ts'
 import { CREDENTIAL_PROTOCOL, credentialTopic } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
 import {
-  BEACON_PERIOD_PER_PEER_MS,
-  CREDENTIAL_EVERY_BEACONS,
+  CREDENTIAL_EVERY_HEARTBEATS,
   CREDENTIAL_RATE,
   CREDENTIAL_REPEATS,
   GREETING_DELAY_MS,
+  HEARTBEAT_PERIOD_PER_PEER_MS,
   MAX_REMOTE_PEERS,
   MAX_WRONG_SECRETS_REPORTED,
   REQUEST_TIMEOUT_MS,
-  TOTAL_BEACON_RATE,
+  TOTAL_HEARTBEAT_RATE,
 } from './limits.ts'
 import { sentName } from './names.ts'
 
@@ -46,9 +46,9 @@ export class Credentials {
   readonly #secret: Uint8Array | null
   readonly #own: Uint8Array
   readonly #perPublisher = new KeyedGcra(CREDENTIAL_RATE, MAX_REMOTE_PEERS)
-  readonly #unproved = new Gcra(TOTAL_BEACON_RATE)
+  readonly #unproved = new Gcra(TOTAL_HEARTBEAT_RATE)
   readonly #toldWrong = new Set<PeerId>()
-  #beacons = 0
+  #heartbeats = 0
   #repeats = CREDENTIAL_REPEATS
   #isAnswering = false
 
@@ -88,8 +88,8 @@ export class Credentials {
   }
 
   /** Call after each heartbeat of this peer. Publishes the credential if it is due. */
-  afterBeacon(): void {
-    const isDue = ++this.#beacons % CREDENTIAL_EVERY_BEACONS === 0 || this.#repeats > 0
+  afterHeartbeat(): void {
+    const isDue = ++this.#heartbeats % CREDENTIAL_EVERY_HEARTBEATS === 0 || this.#repeats > 0
     this.#repeats = Math.max(0, this.#repeats - 1)
     if (isDue) this.#publish().catch(this.#context.onFailure)
   }
@@ -129,7 +129,7 @@ export class Credentials {
     const { clock, remotes, signal } = this.#context
     if (this.#isAnswering) return
     this.#isAnswering = true
-    await clock.sleep(GREETING_DELAY_MS + BEACON_PERIOD_PER_PEER_MS * remotes.aliveCount, signal)
+    await clock.sleep(GREETING_DELAY_MS + HEARTBEAT_PERIOD_PER_PEER_MS * remotes.aliveCount, signal)
     this.#isAnswering = false
     await this.#publish()
   }

@@ -1,5 +1,5 @@
 /**
- * Limits on heartbeats ("beacons"), addresses and trust scores. An "author" is any peer
+ * Limits on heartbeats, addresses and trust scores. An "author" is any peer
  * whose messages this peer receives.
  */
 
@@ -22,21 +22,21 @@ export const MAX_PENDING_FRAMES = 64
  * The time between heartbeats: 50 ms per live peer, and at least 2 s. A peer thus receives at most 20 heartbeats a second in a swarm of any
  * size.
  */
-export const BEACON_PERIOD_MS = 2_000
-export const BEACON_PERIOD_PER_PEER_MS = 50
+export const HEARTBEAT_PERIOD_MS = 2_000
+export const HEARTBEAT_PERIOD_PER_PEER_MS = 50
 
 /**
- * Replaces BEACON_PERIOD_PER_PEER_MS in runs with the partner rule `groups`, which is meant for large swarms, so that at most 10 heartbeats
+ * Replaces HEARTBEAT_PERIOD_PER_PEER_MS in runs with the partner rule `groups`, which is meant for large swarms, so that at most 10 heartbeats
  * a second are received, as in a swarm of 20. Such peers depend less on heartbeats, because they report missing partners to each other
  * (missing.ts).
  */
-export const CALM_BEACON_PERIOD_PER_PEER_MS = 100
+export const CALM_HEARTBEAT_PERIOD_PER_PEER_MS = 100
 
 /**
  * With the partner rule `groups`, a peer also waits for this many rounds between heartbeats, checking every CALM_LOOK_MS. Otherwise a slow
  * run would spend more on heartbeats than on averaging.
  */
-export const CALM_ROUNDS_PER_BEACON = 2
+export const CALM_ROUNDS_PER_HEARTBEAT = 2
 export const CALM_LOOK_MS = 500
 
 /**
@@ -55,18 +55,18 @@ export const MISSING_WITNESSES = 2
  */
 export const EXCUSED_MS = 600_000
 
-/** After a connection opens the next beacon follows this soon, so that both sides know each other at once. */
+/** After a connection opens the next heartbeat follows this soon, so that both sides know each other at once. */
 export const GREETING_DELAY_MS = 150
 
 /** The rate limit for one peer's heartbeats: 1 per second, with a burst that covers a one-minute stall of this peer or the network. */
-export const BEACON_RATE_PER_SECOND = 1
-export const BEACON_BURST = 60
+export const HEARTBEAT_RATE_PER_SECOND = 1
+export const HEARTBEAT_BURST = 60
 
 /**
  * The most heartbeats that this peer sends in a burst, as when many peers connect. Older versions accept 5, and there must be room left for
  * a delayed heartbeat and the final one.
  */
-export const OWN_BEACON_BURST = 3
+export const OWN_HEARTBEAT_BURST = 3
 
 /** A peer is marked `silent` after this many heartbeat periods without a message. */
 export const SILENT_AFTER_PERIODS = 3
@@ -166,7 +166,7 @@ export const PENALTIES: Readonly<Record<string, number>> = {
 /**
  * The rate limit for heartbeats from all peers together. A swarm of any size sends at most 20 a second, so a one-minute stall queues 1,200.
  */
-export const TOTAL_BEACON_RATE = { perSecond: 50, burst: 1_200 }
+export const TOTAL_HEARTBEAT_RATE = { perSecond: 50, burst: 1_200 }
 
 /** Milliseconds between averaging rounds, and between checks for experience, while the learner is paused and no updates set the pace. */
 export const HOLDING_PERIOD_MS = 200
@@ -180,7 +180,7 @@ export const CREDENTIAL_REPEATS = 3
 /**
  * A credential is also published with every this many heartbeats (twice a minute in a small swarm), for peers that missed the earlier ones.
  */
-export const CREDENTIAL_EVERY_BEACONS = 15
+export const CREDENTIAL_EVERY_HEARTBEATS = 15
 
 /**
  * The rate limit for one peer's credentials. An honest peer sends at most one per heartbeat, and answers newcomers at most every

@@ -2,20 +2,20 @@
  * Tracks which other peers take part in the run. It publishes this peer's heartbeats, receives the others' by gossip or through a relay,
  * and redials lost peers. Each change in a peer's state is emitted as a `peer` event.
  *
- * In the code, a heartbeat is a `beacon`, and a `RemotePeer` is this peer's record of another peer. A credential has a peer's name, and may
+ * In the code, a heartbeat is a `heartbeat`, and a `RemotePeer` is this peer's record of another peer. A credential has a peer's name, and may
  * prove that it knows the run's secret.
  */
 import { Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent, PeerState } from '../../observe/events.ts'
 import type { PeerChange, PeerId, Verdict } from '../../ports/network.ts'
 import { printableName } from '../../wire/credential.ts'
-import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
+import { MAX_HEARTBEAT_BYTES } from '../../wire/limits.ts'
 import { isMissing } from '../../wire/missing.ts'
-import { beaconTopic } from '../../wire/protocol.ts'
-import { Beacons, type BeaconsOptions } from './beacons.ts'
+import { heartbeatTopic } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
 import { Credentials, type OwnCredential } from './credentials.ts'
 import { FailedJoins } from './failed-joins.ts'
+import { Heartbeats, type HeartbeatsOptions } from './heartbeats.ts'
 import { GREETING_DELAY_MS } from './limits.ts'
 import { Missing } from './missing.ts'
 import { distinctNames, withClaimedNames } from './names.ts'
@@ -25,9 +25,9 @@ import type { RemotePeer } from './remote-peers.ts'
 
 /**
  * `ownRounds` counts the averaging rounds that this peer has made, and `epoch` is that count shifted to match the other peers'.
- * `onIdentityTaken` is called if a newer process uses this peer's key, and `onBeacon` for each new heartbeat of another peer.
+ * `onIdentityTaken` is called if a newer process uses this peer's key, and `onHeartbeat` for each new heartbeat of another peer.
  */
-interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 'ownRounds' | 'onIdentityTaken' | 'onBeacon'> {
+interface MembershipOptions extends PeerContext, Pick<HeartbeatsOptions, 'epoch' | 'ownRounds' | 'onIdentityTaken' | 'onHeartbeat'> {
   /** Addresses to keep trying besides those that others announce. */
   readonly knownAddresses: readonly string[]
   /** If absent, this peer neither sends nor reads credentials. */
@@ -40,7 +40,7 @@ interface MembershipOptions extends PeerContext, Pick<BeaconsOptions, 'epoch' | 
 
 export class Membership {
   readonly #options: MembershipOptions
-  readonly beacons: Beacons
+  readonly heartbeats: Heartbeats
   readonly relayed: Relayed
   readonly #credentials: Credentials | null
   readonly #failedJoins: FailedJoins
@@ -58,12 +58,12 @@ export class Membership {
     this.#missing = isLarge
       ? new Missing({
           ...options,
-          onMissing: (remote) => this.beacons.setState(remote, 'silent'),
+          onMissing: (remote) => this.heartbeats.setState(remote, 'silent'),
           // Another peer has reported this one as missing, so the next heartbeat is sent early.
-          onAccused: () => this.beacons.greet(),
+          onAccused: () => this.heartbeats.greet(),
         })
       : null
-    this.beacons = new Beacons({
+    this.heartbeats = new Heartbeats({
       ...options,
       hasSlowHeartbeats: isLarge,
       // Each heartbeat has a sketch, a small random projection of the weights, from which peers estimate how far apart they are.
@@ -71,11 +71,11 @@ export class Membership {
       onState: (remote, state) => this.#onState(remote, state),
       onPublished: (bytes) => {
         this.relayed.published(bytes)
-        this.#credentials?.afterBeacon()
+        this.#credentials?.afterHeartbeat()
       },
     })
     this.#credentials = options.credential === undefined ? null : new Credentials(options, options.credential)
-    this.#failedJoins = new FailedJoins({ ...options, onGone: (remote) => this.beacons.setState(remote, 'left') })
+    this.#failedJoins = new FailedJoins({ ...options, onGone: (remote) => this.heartbeats.setState(remote, 'left') })
     this.relayed = new Relayed({ ...options, receive: (sender, bytes) => void this.#receive(sender, bytes, { overRelay: true }) })
   }
 
@@ -85,7 +85,7 @@ export class Membership {
    */
   watch(): () => void {
     const { run, network } = this.#options
-    network.subscribe(beaconTopic(run.id), MAX_BEACON_BYTES, (sender, bytes) => this.#receive(sender, bytes))
+    network.subscribe(heartbeatTopic(run.id), MAX_HEARTBEAT_BYTES, (sender, bytes) => this.#receive(sender, bytes))
     this.relayed.serve()
     this.#credentials?.subscribe()
     const releases = [network.onPeer((change) => this.#onConnection(change)), this.#failedJoins.watch()]
@@ -98,12 +98,12 @@ export class Membership {
   /** Starts the heartbeat and redial loops, which run until the peer stops. */
   run(): readonly Promise<void>[] {
     const redialler = new Redialler({ ...this.#options, addresses: () => this.addressBook() })
-    return [this.beacons.run(), redialler.run()]
+    return [this.heartbeats.run(), redialler.run()]
   }
 
   /** Processes a heartbeat that arrived while this peer was still joining. */
-  hear(sender: PeerId, beacon: Uint8Array): void {
-    this.#receive(sender, beacon)
+  hear(sender: PeerId, heartbeat: Uint8Array): void {
+    this.#receive(sender, heartbeat)
   }
 
   async exchangeCredentials(peer: PeerId): Promise<void> {
@@ -113,7 +113,7 @@ export class Membership {
   /** Marks `author` as alive because it sent a valid message of this run, even if its first heartbeat has not arrived yet. */
   met(remote: RemotePeer): void {
     this.#missing?.heard(remote)
-    this.beacons.setState(remote, 'alive')
+    this.heartbeats.setState(remote, 'alive')
   }
 
   /** Reports that a partner did not respond or could not be connected to. */
@@ -127,7 +127,7 @@ export class Membership {
     if (remote === undefined) return
     remote.pending = null
     remote.normalisers = null
-    this.beacons.setState(remote, 'banned')
+    this.heartbeats.setState(remote, 'banned')
   }
 
   /** Whether this peer has the run's secret. */
@@ -156,7 +156,7 @@ export class Membership {
       // A peer that is alive keeps its state, because gossip may still reach it.
       if (known?.state !== 'connecting') return
       if (known.isJoining && !known.tookPart) this.#failedJoins.observed(id, 'unexplained')
-      else this.beacons.setState(known, 'left')
+      else this.heartbeats.setState(known, 'left')
       return
     }
     if (known?.state !== 'alive') {
@@ -164,7 +164,7 @@ export class Membership {
       remotes.change(remote, { state: 'connecting' })
       emit({ event: 'peer', id, state: 'connecting' })
     }
-    if (this.#missing === null) this.beacons.greet()
+    if (this.#missing === null) this.heartbeats.greet()
     else this.#greet(id)
   }
 
@@ -180,15 +180,15 @@ export class Membership {
       await clock.sleep(GREETING_DELAY_MS, signal)
       const greeted = this.#greeted
       this.#greeted = new Set()
-      if (!this.beacons.isHeard) this.beacons.greet()
-      this.relayed.hand(await this.beacons.next(), greeted)
+      if (!this.heartbeats.isHeard) this.heartbeats.greet()
+      this.relayed.hand(await this.heartbeats.next(), greeted)
     }
     greet().catch(onFailure)
   }
 
   #receive(id: PeerId, bytes: Uint8Array, { overRelay = false } = {}): Verdict {
     if (this.#missing !== null && isMissing(bytes)) return this.#missing.receive(id, bytes)
-    const verdict = this.beacons.receive(id, bytes, overRelay)
+    const verdict = this.heartbeats.receive(id, bytes, overRelay)
     if (verdict === 'accept') this.#missing?.heard(this.#options.remotes.get(id)!)
     return verdict
   }

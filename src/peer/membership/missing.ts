@@ -5,23 +5,23 @@
  * A peer that only some others cannot reach thus causes little traffic, and false notices silence a peer only until its next heartbeat
  * arrives.
  *
- * A `RemotePeer` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. A witness is a notice's sender. A
+ * A `RemotePeer` is this peer's record of another peer, and its `heartbeat` is that peer's last heartbeat. A witness is a notice's sender. A
  * `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
 import { setLatest } from '../../util/latest.ts'
 import { decodeMissing, encodeMissing, type Missing as Notice } from '../../wire/missing.ts'
-import { beaconTopic } from '../../wire/protocol.ts'
+import { heartbeatTopic } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
 import {
-  BEACON_BURST,
-  BEACON_RATE_PER_SECOND,
   EXCUSED_MS,
+  HEARTBEAT_BURST,
+  HEARTBEAT_RATE_PER_SECOND,
   MAX_REMOTE_PEERS,
   MISSING_WITNESSES,
-  OWN_BEACON_BURST,
-  TOTAL_BEACON_RATE,
+  OWN_HEARTBEAT_BURST,
+  TOTAL_HEARTBEAT_RATE,
 } from './limits.ts'
 import type { RemotePeer } from './remote-peers.ts'
 
@@ -34,9 +34,9 @@ interface MissingOptions extends PeerContext {
 
 export class Missing {
   readonly #options: MissingOptions
-  readonly #own = new Gcra({ perSecond: BEACON_RATE_PER_SECOND, burst: OWN_BEACON_BURST })
-  readonly #perWitness = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_REMOTE_PEERS)
-  readonly #total = new Gcra(TOTAL_BEACON_RATE)
+  readonly #own = new Gcra({ perSecond: HEARTBEAT_RATE_PER_SECOND, burst: OWN_HEARTBEAT_BURST })
+  readonly #perWitness = new KeyedGcra({ perSecond: HEARTBEAT_RATE_PER_SECOND, burst: HEARTBEAT_BURST }, MAX_REMOTE_PEERS)
+  readonly #total = new Gcra(TOTAL_HEARTBEAT_RATE)
   /**
    * For each reported peer: its incarnation (a number that rises at each restart), and the peers that have reported it since it was last
    * heard.
@@ -53,11 +53,11 @@ export class Missing {
   async tell(id: PeerId): Promise<void> {
     const { remotes, network, run, clock } = this.#options
     const remote = remotes.get(id)
-    if (remote?.beacon == null || remote.beacon.addresses.length === 0) return
-    const notice = { id, incarnation: remote.beacon.incarnation }
+    if (remote?.heartbeat == null || remote.heartbeat.addresses.length === 0) return
+    const notice = { id, incarnation: remote.heartbeat.incarnation }
     if (!this.#isNews(network.id, remote, notice) || this.#own.take(clock.now()) > 0) return
     this.#count(network.id, remote)
-    await network.publish(beaconTopic(run.id), encodeMissing(notice))
+    await network.publish(heartbeatTopic(run.id), encodeMissing(notice))
   }
 
   /** Validates another peer's notice. It is forwarded only if it adds new information here. */
@@ -93,23 +93,23 @@ export class Missing {
   }
 
   /** Call when a message from another peer arrives. Clears the notices that reported that peer as missing. */
-  heard({ id, beacon }: RemotePeer): void {
+  heard({ id, heartbeat }: RemotePeer): void {
     const incarnation = this.#witnesses.get(id)?.incarnation
     this.#witnesses.delete(id)
     // A peer with a new incarnation has restarted, so it really was gone and is not excused from later notices.
-    if (incarnation === undefined || beacon?.incarnation !== incarnation) return
+    if (incarnation === undefined || heartbeat?.incarnation !== incarnation) return
     setLatest(this.#excused, id, { atMs: this.#options.clock.now(), incarnation }, MAX_REMOTE_PEERS)
   }
 
-  #isNews(witness: PeerId, { id, state, beacon }: RemotePeer, { incarnation }: Notice): boolean {
-    if (state !== 'alive' || beacon?.incarnation !== incarnation || this.#witnesses.get(id)?.ids.has(witness) === true) return false
+  #isNews(witness: PeerId, { id, state, heartbeat }: RemotePeer, { incarnation }: Notice): boolean {
+    if (state !== 'alive' || heartbeat?.incarnation !== incarnation || this.#witnesses.get(id)?.ids.has(witness) === true) return false
     const excuse = this.#excused.get(id)
     return excuse?.incarnation !== incarnation || this.#options.clock.now() - excuse.atMs >= EXCUSED_MS
   }
 
   #count(witness: PeerId, remote: RemotePeer): void {
-    const { id, beacon } = remote
-    const witnesses = this.#witnesses.get(id) ?? { incarnation: beacon!.incarnation, ids: new Set() }
+    const { id, heartbeat } = remote
+    const witnesses = this.#witnesses.get(id) ?? { incarnation: heartbeat!.incarnation, ids: new Set() }
     witnesses.ids.add(witness)
     setLatest(this.#witnesses, id, witnesses, MAX_REMOTE_PEERS)
     if (witnesses.ids.size >= MISSING_WITNESSES) this.#options.onMissing(remote)

@@ -1,13 +1,13 @@
 /**
- * What a peer knows about each other peer (an "author" of messages): when it was last heard, its last heartbeat (`beacon`), its parameter
+ * What a peer knows about each other peer (an "author" of messages): when it was last heard, its last heartbeat, its parameter
  * frame (encoded weights) that is waiting to be averaged, and which of its messages were rejected. Memory is bounded: the least recently
  * heard peer is forgotten first, and the oldest waiting frame is dropped if there are too many.
  */
 import type { JoinFailure, PeerState } from '../../observe/events.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Moments, Normaliser } from '../../ports/replica.ts'
-import type { Beacon } from '../../wire/beacon.ts'
 import type { ExchangeId } from '../../wire/exchange.ts'
+import type { Heartbeat } from '../../wire/heartbeat.ts'
 import { MAX_ANNOUNCED_ADDRESSES, MAX_PENDING_FRAMES, MAX_REMOTE_PEERS, RECENT_MIX_MS, SAMPLED_PARTNERS } from './limits.ts'
 import { distrusted, newTrust, type Trust, trustAt } from './trust.ts'
 
@@ -33,7 +33,7 @@ export interface Pace {
 
 export interface RemotePeer {
   readonly id: PeerId
-  /** Change `state` and `beacon` only through `RemotePeers.change`. */
+  /** Change `state` and `heartbeat` only through `RemotePeers.change`. */
   readonly state: PeerState
   heardAtMs: number
   /** False until the peer has been alive or has sent a heartbeat. */
@@ -52,7 +52,9 @@ export interface RemotePeer {
    * set if the change with the number `sequence - k` has arrived.
    */
   change: (Order & { readonly seen: number }) | null
-  readonly beacon: Beacon | null
+  readonly heartbeat: Heartbeat | null
+  /** `heartbeat`, under the name that custom strategies of earlier releases use. */
+  readonly beacon: Heartbeat | null
   /** The most steps that the peer has reported, including those that it lost in crashes. */
   steps: number
   /** Null until the peer's first heartbeat. */
@@ -126,6 +128,7 @@ export class RemotePeers {
         joinFailure: null,
         frame: null,
         change: null,
+        heartbeat: null,
         beacon: null,
         steps: 0,
         pace: null,
@@ -158,11 +161,12 @@ export class RemotePeers {
   }
 
   /** Updates a peer's state or last heartbeat, and the counts that depend on them. */
-  change(remote: RemotePeer, news: Partial<Pick<RemotePeer, 'state' | 'beacon'>>): void {
+  change(remote: RemotePeer, news: Partial<Pick<RemotePeer, 'state' | 'heartbeat'>>): void {
     const [wasPartner, wasAlive] = [isPartner(remote), remote.state === 'alive']
     Object.assign(remote, news)
-    if (news.beacon || news.state === 'alive') Object.assign(remote, { tookPart: true, joinFailure: null })
-    if (news.beacon) remote.steps = Math.max(remote.steps, news.beacon.steps + (news.beacon.lostSteps ?? 0))
+    if (news.heartbeat !== undefined) Object.assign(remote, { beacon: news.heartbeat })
+    if (news.heartbeat || news.state === 'alive') Object.assign(remote, { tookPart: true, joinFailure: null })
+    if (news.heartbeat) remote.steps = Math.max(remote.steps, news.heartbeat.steps + (news.heartbeat.lostSteps ?? 0))
     // The peer may have been forgotten while its frame was being read.
     if (this.#byId.get(remote.id) !== remote) return
     this.#aliveCount += Number(remote.state === 'alive') - Number(wasAlive)
@@ -295,15 +299,20 @@ export class RemotePeers {
   }
 
   /** The latest heartbeat of each live peer. */
-  beacons(): ReadonlyMap<PeerId, Beacon> {
-    return new Map(this.alive().flatMap(({ id, beacon }) => (beacon === null ? [] : [[id, beacon]])))
+  heartbeats(): ReadonlyMap<PeerId, Heartbeat> {
+    return new Map(this.alive().flatMap(({ id, heartbeat }) => (heartbeat === null ? [] : [[id, heartbeat]])))
+  }
+
+  /** `heartbeats`, under the name that custom strategies of earlier releases use. */
+  beacons(): ReadonlyMap<PeerId, Heartbeat> {
+    return this.heartbeats()
   }
 
   /** Addresses announced by peers that have neither left nor been banned. */
   announced(): readonly string[] {
     return this.values()
-      .filter((remote) => remote.state !== 'left' && remote.state !== 'banned' && remote.beacon !== null)
-      .flatMap((remote) => remote.beacon!.addresses.slice(0, MAX_ANNOUNCED_ADDRESSES))
+      .filter((remote) => remote.state !== 'left' && remote.state !== 'banned' && remote.heartbeat !== null)
+      .flatMap((remote) => remote.heartbeat!.addresses.slice(0, MAX_ANNOUNCED_ADDRESSES))
   }
 
   /** The number of rejected messages by code, summed over all remembered peers. */
@@ -314,8 +323,8 @@ export class RemotePeers {
   }
 }
 
-function isPartner({ state, beacon }: RemotePeer): boolean {
-  return state === 'alive' && beacon?.observing !== true
+function isPartner({ state, heartbeat }: RemotePeer): boolean {
+  return state === 'alive' && heartbeat?.observing !== true
 }
 
 /** How many of `sorted` come before `id`. */

@@ -15,7 +15,7 @@ import { Gcra } from '../../util/gcra.ts'
 import { Writer } from '../../wire/binary.ts'
 import { returnsTopic } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
-import { BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS, TOTAL_BEACON_RATE } from './limits.ts'
+import { HEARTBEAT_PERIOD_MS, HEARTBEAT_PERIOD_PER_PEER_MS, TOTAL_HEARTBEAT_RATE } from './limits.ts'
 import { isNewer } from './remote-peers.ts'
 
 const HEAD_BYTES = 24
@@ -38,7 +38,7 @@ export class Solved {
   readonly #window: Episodes
   readonly #listeners = new Set<Listener>()
   /** Limits the rate of messages that are only passed on. `take` returns 0 within the limit. */
-  readonly #forwarded = new Gcra(TOTAL_BEACON_RATE)
+  readonly #forwarded = new Gcra(TOTAL_HEARTBEAT_RATE)
   #solved: Progress['solved'] = null
   /** The mean with which another peer has reported the run as solved. */
   #othersMean: number | undefined
@@ -111,7 +111,7 @@ export class Solved {
 
   async #report({ recent }: Progress): Promise<void> {
     const { clock, remotes } = this.#context
-    this.#dueAtMs = clock.now() + Math.max(BEACON_PERIOD_MS, BEACON_PERIOD_PER_PEER_MS * remotes.aliveCount)
+    this.#dueAtMs = clock.now() + Math.max(HEARTBEAT_PERIOD_MS, HEARTBEAT_PERIOD_PER_PEER_MS * remotes.aliveCount)
     // `recent` is a ring buffer of the last episodes' scores, and `recorded` counts all that have entered it.
     const recorded = recent?.recorded ?? this.#reported
     // A lower count means that the learner has discarded its recent episodes, because its environment has changed.

@@ -8,8 +8,8 @@
  */
 import type { PeerId } from '../../ports/network.ts'
 import { setLatest } from '../../util/latest.ts'
-import type { Beacon } from '../../wire/beacon.ts'
-import { BEACON_PERIOD_MS, BEHIND, MAX_REMOTE_PEERS } from './limits.ts'
+import type { Heartbeat } from '../../wire/heartbeat.ts'
+import { BEHIND, HEARTBEAT_PERIOD_MS, MAX_REMOTE_PEERS } from './limits.ts'
 
 /** The progress of another peer's replica relative to this peer's. */
 export type Standing = 'ahead' | 'level' | 'behind'
@@ -23,7 +23,7 @@ export interface ReplicaProgress {
 export type Marks = readonly [mine: ReplicaProgress, theirs: ReplicaProgress]
 
 /** `incarnation` rises at each restart of the sender, `sequence` with each heartbeat, and `clockMs` is the sender's clock. */
-type Heartbeat = ReplicaProgress & Pick<Beacon, 'incarnation' | 'sequence' | 'clockMs'>
+type HeardProgress = ReplicaProgress & Pick<Heartbeat, 'incarnation' | 'sequence' | 'clockMs'>
 
 interface Pair {
   /** The progress of both replicas when they were last known to be in sync, or null if they never were. */
@@ -34,7 +34,7 @@ interface Pair {
    */
   apartMs: number
   heardAtMs: number
-  last?: Heartbeat
+  last?: HeardProgress
   standing: Standing
   /** The consecutive heartbeats that showed the other peer behind. */
   behindFor: number
@@ -81,7 +81,7 @@ export class Standings {
   }
 
   /** Records a heartbeat of peer `id`. A gap of more than `silenceMs` means that the peers have been out of contact. */
-  hear(id: PeerId, mine: ReplicaProgress, heartbeat: Heartbeat, nowMs: number, silenceMs: number): void {
+  hear(id: PeerId, mine: ReplicaProgress, heartbeat: HeardProgress, nowMs: number, silenceMs: number): void {
     const pair = this.#pairs.get(id) ?? this.level(id, null, Number.NEGATIVE_INFINITY)
     const marks: Marks = [mine, { version: heartbeat.version, learnedSteps: heartbeat.learnedSteps }]
     const [myMs, theirMs] = [nowMs - pair.heardAtMs, pair.last ? msBetween(pair.last, heartbeat) : 0]
@@ -115,7 +115,7 @@ export class Standings {
  * The time that passed for a sender between two of its heartbeats. Infinity if the sender has restarted, because it may have resumed from a
  * checkpoint of any age.
  */
-function msBetween(last: Heartbeat, next: Heartbeat): number {
+function msBetween(last: HeardProgress, next: HeardProgress): number {
   if (next.incarnation !== last.incarnation) return Number.POSITIVE_INFINITY
-  return next.clockMs === undefined ? BEACON_PERIOD_MS * (next.sequence - last.sequence) : next.clockMs - (last.clockMs ?? 0)
+  return next.clockMs === undefined ? HEARTBEAT_PERIOD_MS * (next.sequence - last.sequence) : next.clockMs - (last.clockMs ?? 0)
 }

@@ -1,10 +1,10 @@
 /**
  * The peers' steps per second, computed from heartbeats. Each peer reports only its own environments' steps, so shared steps count once.
  *
- * A `RemotePeer` is this peer's record of another peer, and its `beacon` is that peer's last heartbeat. In a heartbeat, `holding` means
+ * A `RemotePeer` is this peer's record of another peer, and its `heartbeat` is that peer's last heartbeat. In a heartbeat, `holding` means
  * paused, and `incarnation` rises at each restart.
  */
-import type { Beacon } from '../../wire/beacon.ts'
+import type { Heartbeat } from '../../wire/heartbeat.ts'
 import { PACE_FADING } from './limits.ts'
 import type { Pace, RemotePeer, RemotePeers } from './remote-peers.ts'
 
@@ -12,18 +12,18 @@ import type { Pace, RemotePeer, RemotePeers } from './remote-peers.ts'
  * Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted, was silent or ends a pause.
  */
 export function paceAfter(
-  { pace, state, beacon: last }: Pick<RemotePeer, 'pace' | 'state' | 'beacon'>,
-  beacon: Beacon,
+  { pace, state, heartbeat: last }: Pick<RemotePeer, 'pace' | 'state' | 'heartbeat'>,
+  heartbeat: Heartbeat,
   nowMs: number,
 ): Pace {
   // Use the sender's clock, because heartbeats that queued up while this peer was suspended arrive all at once. Older versions send no
   // clock reading, so the arrival time is used for them.
-  const atMs = beacon.clockMs ?? nowMs
-  const resumes = last?.holding === true && !beacon.holding
-  if (pace === null || state === 'silent' || resumes || last?.incarnation !== beacon.incarnation) return { atMs, steps: 0, tookMs: 0 }
+  const atMs = heartbeat.clockMs ?? nowMs
+  const resumes = last?.holding === true && !heartbeat.holding
+  if (pace === null || state === 'silent' || resumes || last?.incarnation !== heartbeat.incarnation) return { atMs, steps: 0, tookMs: 0 }
   return {
     atMs,
-    steps: PACE_FADING * pace.steps + Math.max(0, beacon.steps - last.steps),
+    steps: PACE_FADING * pace.steps + Math.max(0, heartbeat.steps - last.steps),
     tookMs: PACE_FADING * pace.tookMs + Math.max(0, atMs - pace.atMs),
   }
 }

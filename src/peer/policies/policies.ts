@@ -3,7 +3,7 @@
  * policy to trusted peers, and stores theirs. It fetches them soon after a peer joins, every minute, on request, and when either peer
  * stops. Its data folder therefore has them after all peers have stopped, in whatever order.
  *
- * An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks
+ * An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks
  * whether that peer may send such data to this one.
  */
 import { savedCandidates } from '../../learn/search/saved.ts'
@@ -110,7 +110,7 @@ export class SwarmPolicies {
     const { trusted, remotes } = peer
     const alive = trusted
       .alive()
-      .map((id) => ({ id, name: trusted.nameOf(id), addresses: [...(remotes.get(id)?.beacon?.addresses ?? [])] }))
+      .map((id) => ({ id, name: trusted.nameOf(id), addresses: [...(remotes.get(id)?.heartbeat?.addresses ?? [])] }))
     // A data folder that cannot be written is reported with the next checkpoint.
     this.#kept.note(alive).catch((error: unknown) => ports.log.info('the trusted peers could not be stored', { reason: messageOf(error) }))
   }

@@ -4,7 +4,7 @@
  * its score is published, so no request waits for the learner.
  *
  * In `trusted.may`, 'give' asks whether the other peer may send to this one, and 'get' whether it may receive from this one. An `author` is
- * this peer's record of another peer, and its `beacon` is that peer's latest heartbeat.
+ * this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { CandidateState } from '../../ports/search.ts'
@@ -78,7 +78,7 @@ export class CandidateServer {
  */
 export async function downloadCandidate(context: PeerContext, peer: PeerId, member: number): Promise<CandidateState> {
   const { network, clock, remotes, trusted, run, signal } = context
-  if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, remotes.get(peer)?.beacon?.addresses ?? [])
+  if (!network.peers().some(({ id }) => id === peer)) await reachPeer(context, remotes.get(peer)?.heartbeat?.addresses ?? [])
   // Trust is checked after connecting, because it may be limited to peers on this machine, and only a connection shows where the peer is.
   if (!trusted.may(peer, 'give', 'member')) throw notTrusted(peer)
   const over = { network, clock, protocol: SEARCH_PROTOCOL }

@@ -6,7 +6,7 @@
  * fetched only while that speeds up training (backoff.ts). Untrusted peers are neither asked nor answered.
  *
  * The way of cooperating `rollouts` means that parts are shared. A learner is `holding` while it is paused. `view()` lists the live peers,
- * including this one. An `author` is this peer's record of another peer, and its `beacon` is that peer's latest heartbeat. `trusted.may(id,
+ * including this one. An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. `trusted.may(id,
  * 'give', kind)` asks whether that peer may send such data to this one.
  */
 
@@ -158,7 +158,7 @@ export class PooledSharing implements CooperationMode {
     const { steps, updates, holding, collecting = 1 } = learner.progress()
     const [taken, given] = [this.#pulls.counts.experienceIn, this.#offers.counts.experienceOut]
     const now = { atMs: clock.now(), steps, updates, taken, given }
-    if (this.#before === null || holding || this.#pulls.others().every((id) => remotes.get(id)?.beacon?.holding === true))
+    if (this.#before === null || holding || this.#pulls.others().every((id) => remotes.get(id)?.heartbeat?.holding === true))
       this.#before = now
     const before = this.#before
     if (now.atMs - before.atMs < SHARING_WINDOW_MS || updates === before.updates) return

@@ -24,8 +24,8 @@ import type {
 } from '../../ports/network.ts'
 import { joined } from '../../util/bytes.ts'
 import { type Fault, GrapevineError } from '../../util/errors.ts'
-import { MAX_BEACON_BYTES } from '../../wire/limits.ts'
-import { BEACON_BEAT_MS, FLOOD_NEIGHBOURS, FORWARD_HOLD_MS, KEEP_ALIVE_MS, KEPT_CONNECTIONS, MESH_DEGREE, QUEUE_MS } from '../limits.ts'
+import { MAX_HEARTBEAT_BYTES } from '../../wire/limits.ts'
+import { FLOOD_NEIGHBOURS, FORWARD_HOLD_MS, FORWARD_TICK_MS, KEEP_ALIVE_MS, KEPT_CONNECTIONS, MESH_DEGREE, QUEUE_MS } from '../limits.ts'
 import { Pending } from './pending.ts'
 import { Rejections } from './rejections.ts'
 import type { StreamFate, Wires } from './wires.ts'
@@ -375,9 +375,9 @@ export class MemoryPeer implements Network {
 
   #holdMs(message: Message): number {
     if (hasParameters(message)) return FORWARD_HOLD_MS + Math.min(QUEUE_MS.most, message.sendingMs)
-    if (message.bytes.length > MAX_BEACON_BYTES) return FORWARD_HOLD_MS
+    if (message.bytes.length > MAX_HEARTBEAT_BYTES) return FORWARD_HOLD_MS
     // 617 is coprime with the period, so the peers' timers are spread evenly over it.
-    return 2 * BEACON_BEAT_MS - ((this.#hub.clock.now() + 617 * this.slot) % BEACON_BEAT_MS)
+    return 2 * FORWARD_TICK_MS - ((this.#hub.clock.now() + 617 * this.slot) % FORWARD_TICK_MS)
   }
 
   #sendGossip(message: Message, peer: MemoryPeer): void {

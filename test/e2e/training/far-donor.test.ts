@@ -1,11 +1,11 @@
-/** Donors whose snapshots are far from where the swarm's beacons say it is. */
+/** Donors whose snapshots are far from where the swarm's heartbeats say it is. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { FAR_RATIO, LEAST_FAR, MOST_HEAD_START } from '../../../src/average/limits.ts'
 import { isFarFrom } from '../../../src/average/sketch.ts'
 import { ARRIVAL_CHECK_MS, JOIN_TIMEOUT_MS } from '../../../src/peer/joining/limits.ts'
-import { MAX_BEACON_BYTES, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES, SKETCH_BUCKETS } from '../../../src/wire/limits.ts'
-import { beaconTopic, STATE_PROTOCOL } from '../../../src/wire/protocol.ts'
+import { MAX_HEARTBEAT_BYTES, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES, SKETCH_BUCKETS } from '../../../src/wire/limits.ts'
+import { heartbeatTopic, STATE_PROTOCOL } from '../../../src/wire/protocol.ts'
 import { decodeStateRequest } from '../../../src/wire/state.ts'
 import { examplePeerId } from '../../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
@@ -42,7 +42,7 @@ async function swarmWithLiar(pace: { readonly updateMs?: number } = {}) {
   const liar = await swarm.add({ join: founder.network.addresses(), waitForPeers: 60, ...pace })
   await liar.peer.run.learner.mix(liar.peer.run.initial.map((_, i) => (i % 2 === 0 ? 5 : -5)))
   await swarm.until(() => liar.peer.alive === 2, 10_000, 'all know each other')
-  // Digests and sketches in beacons are new again.
+  // Digests and sketches in heartbeats are new again.
   await swarm.clock.run(5_000)
   const end = async () => {
     for (const peer of [liar, other, founder]) await peer.leave()
@@ -58,7 +58,7 @@ test('a donor far from all others is passed over for one that is near, with a wa
   const front = swarm.hub.join(examplePeerId(90))
   await front.start(forever)
   await swarm.during(front.dial(liar.network.addresses()[0]!, forever))
-  front.subscribe(beaconTopic(liar.peer.run.id), MAX_BEACON_BYTES, () => 'accept')
+  front.subscribe(heartbeatTopic(liar.peer.run.id), MAX_HEARTBEAT_BYTES, () => 'accept')
   front.serve(STATE_PROTOCOL, MAX_REQUEST_BYTES, async (_peer, body) => {
     if (decodeStateRequest(body).kind === 'snapshot') await swarm.clock.sleep(3_000)
     return front.request(liar.network.id, STATE_PROTOCOL, body, { maxResponseBytes: MAX_RESPONSE_BYTES, timeoutMs: 5_000 })
@@ -85,7 +85,7 @@ test('where nobody else gives any, far weights are taken, and the warning says s
   const front = swarm.hub.join(examplePeerId(90))
   await front.start(forever)
   await swarm.during(front.dial(liar.network.addresses()[0]!, forever))
-  front.subscribe(beaconTopic(liar.peer.run.id), MAX_BEACON_BYTES, () => 'accept')
+  front.subscribe(heartbeatTopic(liar.peer.run.id), MAX_HEARTBEAT_BYTES, () => 'accept')
   front.serve(STATE_PROTOCOL, MAX_REQUEST_BYTES, async (_peer, body) => {
     if (decodeStateRequest(body).kind === 'snapshot') await swarm.clock.sleep(3_000)
     return front.request(liar.network.id, STATE_PROTOCOL, body, { maxResponseBytes: MAX_RESPONSE_BYTES, timeoutMs: 5_000 })

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DIRECT_TIMEOUT_MS } from '../../../src/peer/joining/limits.ts'
 import { RELAYED_ONLY_AFTER_MS } from '../../../src/peer/membership/limits.ts'
-import { MAX_BEACON_BYTES } from '../../../src/wire/limits.ts'
+import { MAX_HEARTBEAT_BYTES } from '../../../src/wire/limits.ts'
 import { EXCHANGE_PROTOCOL } from '../../../src/wire/protocol.ts'
 import { examplePeerId } from '../../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
@@ -27,8 +27,8 @@ for (const strategy of ['broadcast', 'pairwise', 'push-sum']) {
     const steps = a.peer.run.learner.progress().steps
     const windowMs = 30_000
     await swarm.clock.run(windowMs)
-    // Beacons, every four seconds or less often, are all that passes.
-    assert.ok(bytes() > sentBefore && bytes() - sentBefore <= 2 * MAX_BEACON_BYTES * (windowMs / 3_600 + 1), `${bytes() - sentBefore}`)
+    // Heartbeats, every four seconds or less often, are all that passes.
+    assert.ok(bytes() > sentBefore && bytes() - sentBefore <= 2 * MAX_HEARTBEAT_BYTES * (windowMs / 3_600 + 1), `${bytes() - sentBefore}`)
     assert.deepEqual([stateOf(a, b), stateOf(b, a)], ['alive', 'alive'])
     assert.equal(mixes(), before)
     assert.ok(a.peer.run.learner.progress().steps > steps)

@@ -5,9 +5,9 @@ import { MemoryStorage } from '../../../src/platform/inline/storage.ts'
 import { resolveSettings } from '../../../src/settings/settings.ts'
 import { listCheckpoints } from '../../../src/store/checkpoints.ts'
 import { GrapevineError } from '../../../src/util/errors.ts'
-import { decodeBeacon } from '../../../src/wire/beacon.ts'
 import { decodeFrameHeader } from '../../../src/wire/frame.ts'
-import { beaconTopic, parameterTopic } from '../../../src/wire/protocol.ts'
+import { decodeHeartbeat } from '../../../src/wire/heartbeat.ts'
+import { heartbeatTopic, parameterTopic } from '../../../src/wire/protocol.ts'
 import { examplePeerId } from '../../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
@@ -55,7 +55,7 @@ test('after an hour away a peer finds its swarm by itself, takes over what it le
   await swarm.until(() => away.of('checkpoint').length >= 3, 60_000, 'checkpoints and addresses are kept')
   await swarm.until(() => said().frames.length >= 3, 120_000, 'it publishes')
   const heard = third.peer.remotes.get(away.network.id)!
-  const before = heard.beacon!.incarnation
+  const before = heard.heartbeat!.incarnation
   await away.crash()
   await swarm.clock.run(1_800_000)
   await founder.leave()
@@ -75,16 +75,16 @@ test('after an hour away a peer finds its swarm by itself, takes over what it le
     30_000,
     'both average again',
   )
-  assert.ok(heard.beacon!.incarnation > before)
+  assert.ok(heard.heartbeat!.incarnation > before)
   assert.deepEqual(third.of('refused'), [])
   await swarm.until(() => said().frames.length >= once.frames.length + 3, 120_000, 'it publishes again')
   const all = said()
-  for (const kind of ['beacons', 'frames'] as const) {
+  for (const kind of ['heartbeats', 'frames'] as const) {
     const [first, later] = [once[kind], all[kind].slice(once[kind].length)]
     assert.ok(first.length >= 3 && later.length >= 3, `${first.length} and ${later.length} ${kind}`)
     // Each is newer than the one before, over both lives, and every one of the second life carries its incarnation.
     assert.ok(isRising(all[kind]), JSON.stringify(all[kind]))
-    assert.ok(later.every(([incarnation]) => incarnation === heard.beacon!.incarnation))
+    assert.ok(later.every(([incarnation]) => incarnation === heard.heartbeat!.incarnation))
   }
   await back.leave()
   await third.leave()
@@ -94,10 +94,10 @@ test('after an hour away a peer finds its swarm by itself, takes over what it le
 async function listenTo(swarm: VirtualSwarm, peer: VirtualPeer) {
   const ear = swarm.hub.join(examplePeerId(99))
   await ear.start(new AbortController().signal)
-  const heard: { beacons: [number, number][]; frames: [number, number][] } = { beacons: [], frames: [] }
-  ear.subscribe(beaconTopic(peer.peer.run.id), 1_024, (from, bytes) => {
-    const { incarnation, sequence } = decodeBeacon(bytes)
-    if (from === peer.network.id) heard.beacons.push([incarnation, sequence])
+  const heard: { heartbeats: [number, number][]; frames: [number, number][] } = { heartbeats: [], frames: [] }
+  ear.subscribe(heartbeatTopic(peer.peer.run.id), 1_024, (from, bytes) => {
+    const { incarnation, sequence } = decodeHeartbeat(bytes)
+    if (from === peer.network.id) heard.heartbeats.push([incarnation, sequence])
     return 'accept'
   })
   ear.subscribe(parameterTopic(peer.peer.run.id), 1_048_576, (from, bytes) => {
@@ -114,7 +114,7 @@ async function listenTo(swarm: VirtualSwarm, peer: VirtualPeer) {
     swarm.clock.after(1_000, redial)
   }
   redial()
-  return () => ({ beacons: [...heard.beacons], frames: [...heard.frames] })
+  return () => ({ heartbeats: [...heard.heartbeats], frames: [...heard.frames] })
 }
 
 function isRising(pairs: readonly (readonly [number, number])[]): boolean {

@@ -19,7 +19,7 @@ for (const [nodes, groups] of [
     const exchanges = () => swarm.map(({ peer }) => peer!.counters()).map((counts) => counts.exchanges! + counts.exchangesAnswered!)
     let first: readonly number[] = []
     let last: readonly number[] = []
-    // Rounds in which a beacon gets everywhere: it may wait for two seconds at each peer that passes it on.
+    // Rounds in which a heartbeat gets everywhere: it may wait for two seconds at each peer that passes it on.
     const flags = { ...FLAGS, 'update-time': '8s', nodes, rounds: ROUNDS, expect: nodes }
     const { summary, averaging } = await runSimulation(resolveSimulation(flags), {
       onSwarm: (all) => {

@@ -4,8 +4,8 @@ import { ARRIVING_MS } from '../../../src/peer/gossip/limits.ts'
 import { Rounds } from '../../../src/peer/gossip/rounds.ts'
 import { MAX_EPOCH } from '../../../src/peer/membership/limits.ts'
 import { VirtualClock } from '../../../src/sim/clock.ts'
-import { encodeBeacon } from '../../../src/wire/beacon.ts'
-import { beaconTopic } from '../../../src/wire/protocol.ts'
+import { encodeHeartbeat } from '../../../src/wire/heartbeat.ts'
+import { heartbeatTopic } from '../../../src/wire/protocol.ts'
 import { examplePeerId } from '../../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
@@ -106,7 +106,7 @@ test('with patience rounds come though no update is made', async () => {
   assert.deepEqual(atMs, [2_000, 4_000])
 })
 
-const epochOf = ({ network }: VirtualPeer, seenBy: VirtualPeer) => seenBy.peer.remotes.get(network.id)?.beacon?.epoch ?? 0
+const epochOf = ({ network }: VirtualPeer, seenBy: VirtualPeer) => seenBy.peer.remotes.get(network.id)?.heartbeat?.epoch ?? 0
 
 for (const partner of ['matching', 'exponential', 'ring']) {
   test(`${partner}: a joiner of an old swarm is in step with it within seconds`, async () => {
@@ -124,7 +124,7 @@ for (const partner of ['matching', 'exponential', 'ring']) {
     await swarm.clock.run(4_000)
     const apart = epochOf(joiner, founder) - epochOf(founder, second)
     assert.ok(epochOf(founder, second) > 100)
-    // Beacons are up to two seconds apart, which are ten rounds.
+    // Heartbeats are up to two seconds apart, which are ten rounds.
     assert.ok(Math.abs(apart) <= 15, `${apart} rounds apart`)
     for (const peer of [joiner, third, second, founder]) await peer.leave()
   })
@@ -151,8 +151,8 @@ test('a claim of more rounds than there can be breaks no counter', async () => {
     observing: false,
     addresses: [],
   }
-  await swarm.until(() => liar.subscribers(beaconTopic(run.id)).length > 0, 10_000, 'the founder listens')
-  await swarm.during(liar.publish(beaconTopic(run.id), encodeBeacon(claim)))
+  await swarm.until(() => liar.subscribers(heartbeatTopic(run.id)).length > 0, 10_000, 'the founder listens')
+  await swarm.during(liar.publish(heartbeatTopic(run.id), encodeHeartbeat(claim)))
   const second = await swarm.add({ updateMs: 40, join: founder.network.addresses() })
   await swarm.until(() => second.of('mix').length > 3, 60_000, 'they average all the same')
   assert.ok(epochOf(founder, second) <= MAX_EPOCH + 1_000)

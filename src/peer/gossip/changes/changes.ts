@@ -5,7 +5,7 @@
  *
  * The learner never waits for the network. It collects with its own raw change, until `#handOver` replaces that with the weighted and
  * quantised change that was published. `beside()` is the synchronous group with which this peer averages gradients, if it has one. An
- * "author" is the record of a sending peer, its `beacon` is its last heartbeat, and a "guest" is an untrusted peer.
+ * "author" is the record of a sending peer, its `heartbeat` is its last heartbeat, and a "guest" is an untrusted peer.
  */
 
 import { pay, rootMeanSquare } from '../../../average/changes.ts'
@@ -172,7 +172,7 @@ export class Changes implements Rule {
     const outside = others.filter((id) => !members.includes(id)).map((id) => remotes.get(id))
     // A paused (`holding`) peer contributes no changes, and neither does one of an older release. A heartbeat may be many rounds old, so
     // the peer's messages must confirm the pause. Otherwise peers that resume together would each give their changes the full weight.
-    const isPaused = (remote: RemotePeer): boolean => remote.beacon?.holding === true && this.#idle.has(remote)
+    const isPaused = (remote: RemotePeer): boolean => remote.heartbeat?.holding === true && this.#idle.has(remote)
     const outsiders = outside.filter((remote) => !remote || !(isPaused(remote) || sendsOnlySnapshots(remote))).length
     return { members: 1 + members.length, outsiders, part: (1 + others.length) / this.#divider.divide(others) }
   }
@@ -197,9 +197,9 @@ export class Changes implements Rule {
   }
 
   /** The number of environment steps that produced a sender's change. An untrusted sender's claim is capped at this peer's own number. */
-  #stepsBehind({ id, beacon }: RemotePeer): number {
+  #stepsBehind({ id, heartbeat }: RemotePeer): number {
     const { learned, isGuest } = this.#options
-    const claimed = beacon?.roundSteps || learned.roundSteps
+    const claimed = heartbeat?.roundSteps || learned.roundSteps
     return isGuest(id) ? Math.min(claimed, learned.roundSteps) : claimed
   }
 

@@ -17,7 +17,7 @@
  *
  * Gossiped parameter deltas ("changes") pass step 1, the checks in change.ts, and the quota per IP address.
  *
- * A `RemotePeer` is the record of a sender, with its last heartbeat (`beacon`) and the numbers of its last accepted `frame` and `change`.
+ * A `RemotePeer` is the record of a sender, with its last heartbeat and the numbers of its last accepted `frame` and `change`.
  */
 
 import { type Codec, payloadBytes } from '../../../average/codecs.ts'
@@ -113,7 +113,7 @@ export class Gate {
     if (order === null) return this.#late()
     if (!this.admits(id)) return this.#refuse(remote, 'quota', 'ignore')
     remote.change = order
-    if (!remote.beacon?.leaving || change.incarnation > remote.beacon.incarnation) this.#options.onHeard(remote)
+    if (!remote.heartbeat?.leaving || change.incarnation > remote.heartbeat.incarnation) this.#options.onHeard(remote)
     const isExchange = false
     return this.#ifBehind(remote, change, isExchange) ?? { ok: true, remote, change }
   }
@@ -168,8 +168,8 @@ export class Gate {
       return this.#refuse(remote, result.code, result.hostile ? 'reject' : 'ignore')
     }
     const { frame, parameters, moments } = result
-    const { beacon } = remote
-    if (beacon?.leaving && frame.incarnation <= beacon.incarnation) return this.#late()
+    const { heartbeat } = remote
+    if (heartbeat?.leaving && frame.incarnation <= heartbeat.incarnation) return this.#late()
     if (!this.admits(remote.id)) return this.#refuse(remote, 'quota', 'ignore')
     if (draw !== undefined && frame.epoch !== draw) return this.#refuse(remote, 'wrong_draw', 'ignore')
     if (isNewer(frame, remote.frame)) remote.frame = { incarnation: frame.incarnation, sequence: frame.sequence }

@@ -130,14 +130,14 @@ interface ReachingContext extends AskingPorts {
 }
 
 /**
- * Runs `work`, which sends a request to `peer`. If the peer is not connected, this dials the addresses from its heartbeat (`beacon`) and
+ * Runs `work`, which sends a request to `peer`. If the peer is not connected, this dials the addresses from its heartbeat and
  * tries once more. The error `refused` means that nothing was sent.
  */
 export async function reaching<T>(context: ReachingContext, peer: PeerId, work: () => Promise<T>): Promise<T> {
   try {
     return await work().catch(async (error: unknown) => {
       if (!isUnconnected(error)) throw error
-      const addresses = context.remotes.get(peer)?.beacon?.addresses ?? []
+      const addresses = context.remotes.get(peer)?.heartbeat?.addresses ?? []
       if (addresses.length === 0) throw error
       await reachPeer(context, addresses).catch(() => {
         throw error

@@ -6,7 +6,7 @@
  * trust each other. A message is resent until it is answered, and is accepted only once. If it is refused, its weight returns to the
  * sender. [Kempe, Dobra, Gehrke 2003]
  *
- * An `OwnFrame` is this peer's encoded snapshot, and its `mine` is the parameters as a receiver decodes them. `beacon` is a peer's last
+ * An `OwnFrame` is this peer's encoded snapshot, and its `mine` is the parameters as a receiver decodes them. `heartbeat` is a peer's last
  * heartbeat. A peer's `incarnation` rises each time it restarts.
  */
 
@@ -105,7 +105,7 @@ class PushSum implements RunningStrategy {
     const frameBytes = own.bytes.length
     const request: ExchangeRequest = { kind: 'push', id, weight, frameBytes, head: own.bytes.subarray(0, RANGE_BYTES) }
     const untilMs = clock.now() + GIVE_UP_MS
-    const known = remotes.get(partner)?.beacon?.incarnation ?? incarnation
+    const known = remotes.get(partner)?.heartbeat?.incarnation ?? incarnation
     /** True once a request may have reached the partner, which may therefore have accepted it. */
     let left = false
     for (let pauseMs = ASK_AGAIN_FIRST_MS; ; pauseMs = Math.min(2 * pauseMs, ASK_AGAIN_LAST_MS)) {
@@ -123,7 +123,7 @@ class PushSum implements RunningStrategy {
         }
         left = true
       }
-      if ((remotes.get(partner)?.beacon?.incarnation ?? known) > known || clock.now() > untilMs) {
+      if ((remotes.get(partner)?.heartbeat?.incarnation ?? known) > known || clock.now() > untilMs) {
         this.#sent.delete(name)
         this.#counts.pushesLost++
         return

@@ -1,5 +1,5 @@
 /**
- * The beacon is a peer's heartbeat: it shows that the peer is alive, and reports its status. It has at most MAX_BEACON_BYTES. It has no
+ * The heartbeat is a peer's heartbeat: it shows that the peer is alive, and reports its status. It has at most MAX_HEARTBEAT_BYTES. It has no
  * sender field, because the sender is the peer that signed the message.
  *
  * Layout, little-endian: magic GVBN, major, minor, flags, number of addresses (8 bytes in all); incarnation, sequence, epoch, version,
@@ -15,10 +15,10 @@ import { byReach } from '../util/addresses/address-reach.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { Reader, Writer } from './binary.ts'
 import { readHalves, writeHalves } from './floats.ts'
-import { MAX_ADDRESS_CHARACTERS, MAX_BEACON_ADDRESSES, MAX_BEACON_BYTES, SKETCH_BUCKETS } from './limits.ts'
+import { MAX_ADDRESS_CHARACTERS, MAX_HEARTBEAT_ADDRESSES, MAX_HEARTBEAT_BYTES, SKETCH_BUCKETS } from './limits.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
 
-export interface Beacon {
+export interface Heartbeat {
   /** A number that rises each time the sender restarts. */
   readonly incarnation: number
   /** Orders the heartbeats that the sender has sent since it last started. */
@@ -69,17 +69,17 @@ const PROGRESS = { magic: 0x52505647, bytes: 32 }
 const FIXED_BYTES = 8 + 5 * 8 + 8 + PROGRESS.bytes + 4 + 2 * SKETCH_BUCKETS
 
 /** Addresses are sorted with the most widely reachable first. Those that do not fit are left out. */
-export function encodeBeacon(beacon: Beacon): Uint8Array {
-  const { suffix, stems } = fit(beacon.addresses)
+export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
+  const { suffix, stems } = fit(heartbeat.addresses)
   const writer = new Writer(FIXED_BYTES + stems.reduce((sum, stem) => sum + 1 + stem.length, 1 + suffix.length))
   for (const byte of [...MAGIC, ...PROTOCOL_VERSION]) writer.u8(byte)
-  const state = (beacon.holding ? HOLDING : 0) | (beacon.leaving ? LEAVING : 0) | (beacon.observing ? OBSERVING : 0)
-  writer.u8(state | (beacon.returnMean === null ? 0 : HAS_RETURN))
+  const state = (heartbeat.holding ? HOLDING : 0) | (heartbeat.leaving ? LEAVING : 0) | (heartbeat.observing ? OBSERVING : 0)
+  writer.u8(state | (heartbeat.returnMean === null ? 0 : HAS_RETURN))
   writer.u8(stems.length)
-  for (const value of [beacon.incarnation, beacon.sequence, beacon.epoch, beacon.version, beacon.steps]) writer.u53(value)
-  writer.f64(beacon.returnMean ?? 0)
-  writeProgress(writer, beacon)
-  writeSketch(writer, beacon.sketch)
+  for (const value of [heartbeat.incarnation, heartbeat.sequence, heartbeat.epoch, heartbeat.version, heartbeat.steps]) writer.u53(value)
+  writer.f64(heartbeat.returnMean ?? 0)
+  writeProgress(writer, heartbeat)
+  writeSketch(writer, heartbeat.sketch)
   for (const part of [suffix, ...stems]) {
     writer.u8(part.length)
     writer.set(fromString(part, 'ascii'))
@@ -91,48 +91,49 @@ export function encodeBeacon(beacon: Beacon): Uint8Array {
  * Caches decoded heartbeats. Simulated peers all receive the same byte array; without the cache, a thousand peers would hold a million
  * copies.
  */
-const decoded = new WeakMap<Uint8Array, Beacon>()
+const decoded = new WeakMap<Uint8Array, Heartbeat>()
 
 /** Throws `protocol_version` or `bad_beacon` (the sender's fault). `bytes` must not change afterwards. */
-export function decodeBeacon(bytes: Uint8Array): Beacon {
+export function decodeHeartbeat(bytes: Uint8Array): Heartbeat {
   const known = decoded.get(bytes)
   if (known !== undefined) return known
-  const beacon = read(bytes)
-  decoded.set(bytes, beacon)
-  return beacon
+  const heartbeat = read(bytes)
+  decoded.set(bytes, heartbeat)
+  return heartbeat
 }
 
-function read(bytes: Uint8Array): Beacon {
-  if (bytes.length > MAX_BEACON_BYTES) throw badBeacon(`it is ${bytes.length} bytes long, over the limit of ${MAX_BEACON_BYTES}`)
-  const reader = new Reader(bytes, badBeacon)
-  for (const byte of MAGIC) if (reader.u8() !== byte) throw badBeacon('it does not begin like one')
+function read(bytes: Uint8Array): Heartbeat {
+  if (bytes.length > MAX_HEARTBEAT_BYTES) throw badHeartbeat(`it is ${bytes.length} bytes long, over the limit of ${MAX_HEARTBEAT_BYTES}`)
+  const reader = new Reader(bytes, badHeartbeat)
+  for (const byte of MAGIC) if (reader.u8() !== byte) throw badHeartbeat('it does not begin like one')
   const major = reader.u8()
   const minor = reader.u8()
   if (major !== PROTOCOL_VERSION[0]) {
     throw new GrapevineError(
       'protocol_version',
       'peer',
-      `A beacon speaks protocol ${major}.${minor}, we speak ${PROTOCOL_VERSION.join('.')}.`,
+      `A heartbeat speaks protocol ${major}.${minor}, we speak ${PROTOCOL_VERSION.join('.')}.`,
     )
   }
   const flags = reader.u8()
-  if (flags > (HOLDING | LEAVING | HAS_RETURN | OBSERVING)) throw badBeacon('it has unknown flags')
+  if (flags > (HOLDING | LEAVING | HAS_RETURN | OBSERVING)) throw badHeartbeat('it has unknown flags')
   const addressCount = reader.u8()
-  if (addressCount > MAX_BEACON_ADDRESSES) throw badBeacon(`it has ${addressCount} addresses, over the limit of ${MAX_BEACON_ADDRESSES}`)
+  if (addressCount > MAX_HEARTBEAT_ADDRESSES)
+    throw badHeartbeat(`it has ${addressCount} addresses, over the limit of ${MAX_HEARTBEAT_ADDRESSES}`)
   const incarnation = reader.u53()
   const sequence = reader.u53()
   const epoch = reader.u53()
   const version = reader.u53()
   const steps = reader.u53()
   const returnMean = reader.f64()
-  if (!Number.isFinite(returnMean)) throw badBeacon('its mean return is not finite')
-  const progress = readProgress(new Reader(reader.bytes(PROGRESS.bytes), badBeacon))
+  if (!Number.isFinite(returnMean)) throw badHeartbeat('its mean return is not finite')
+  const progress = readProgress(new Reader(reader.bytes(PROGRESS.bytes), badHeartbeat))
   const sketch = readSketch(reader)
   const suffix = reader.ascii(reader.u8())
   const addresses: string[] = []
   for (let i = 0; i < addressCount; i++) {
     const address = reader.ascii(reader.u8()) + suffix
-    if (address.length === 0 || address.length > MAX_ADDRESS_CHARACTERS) throw badBeacon(`an address has ${address.length} characters`)
+    if (address.length === 0 || address.length > MAX_ADDRESS_CHARACTERS) throw badHeartbeat(`an address has ${address.length} characters`)
     addresses.push(address)
   }
   reader.end()
@@ -153,13 +154,13 @@ function read(bytes: Uint8Array): Beacon {
   }
 }
 
-function writeProgress(writer: Writer, { roundSteps = 0, learnedSteps, lostSteps = 0, clockMs = 0 }: Beacon): void {
+function writeProgress(writer: Writer, { roundSteps = 0, learnedSteps, lostSteps = 0, clockMs = 0 }: Heartbeat): void {
   writer.u32(learnedSteps === undefined ? 0 : PROGRESS.magic)
   writer.u32(roundSteps)
   for (const value of [learnedSteps ?? 0, lostSteps, clockMs]) writer.u53(value)
 }
 
-function readProgress(reader: Reader): Partial<Beacon> {
+function readProgress(reader: Reader): Partial<Heartbeat> {
   if (reader.u32() !== PROGRESS.magic) return {}
   return { roundSteps: reader.u32(), learnedSteps: reader.u53(), lostSteps: reader.u53(), clockMs: reader.u53() }
 }
@@ -176,11 +177,11 @@ function writeSketch(writer: Writer, sketch: Float32Array): void {
 
 function readSketch(reader: Reader): Float32Array {
   const scale = reader.f32()
-  if (!Number.isFinite(scale) || scale < 0) throw badBeacon('the scale of its sketch is no magnitude')
+  if (!Number.isFinite(scale) || scale < 0) throw badHeartbeat('the scale of its sketch is no magnitude')
   const sketch = new Float32Array(SKETCH_BUCKETS)
   readHalves(reader.bytes(2 * SKETCH_BUCKETS), sketch)
   for (let b = 0; b < SKETCH_BUCKETS; b++) {
-    if (!(Math.abs(sketch[b]!) <= 1)) throw badBeacon('its sketch has values over its scale')
+    if (!(Math.abs(sketch[b]!) <= 1)) throw badHeartbeat('its sketch has values over its scale')
     sketch[b]! *= scale
   }
   return sketch
@@ -189,12 +190,12 @@ function readSketch(reader: Reader): Float32Array {
 /** Splits as many addresses as fit in a heartbeat into their longest common suffix and the remaining stems. */
 function fit(addresses: readonly string[]): { suffix: string; stems: string[] } {
   const usable = addresses.filter((address) => /^[\x21-\x7e]+$/.test(address) && address.length <= MAX_ADDRESS_CHARACTERS)
-  let kept = byReach(usable).slice(0, MAX_BEACON_ADDRESSES)
+  let kept = byReach(usable).slice(0, MAX_HEARTBEAT_ADDRESSES)
   for (;;) {
     const suffix = commonEnd(kept)
     const stems = kept.map((address) => address.slice(0, address.length - suffix.length))
     const length = stems.reduce((sum, stem) => sum + 1 + stem.length, 1 + suffix.length)
-    if (FIXED_BYTES + length <= MAX_BEACON_BYTES) return { suffix, stems }
+    if (FIXED_BYTES + length <= MAX_HEARTBEAT_BYTES) return { suffix, stems }
     kept = kept.slice(0, -1)
   }
 }
@@ -209,6 +210,6 @@ function commonEnd(texts: readonly string[]): string {
   return length === 0 ? '' : first.slice(-length)
 }
 
-function badBeacon(problem: string): GrapevineError {
-  return new GrapevineError('bad_beacon', 'peer', `A beacon was refused: ${problem}.`)
+function badHeartbeat(problem: string): GrapevineError {
+  return new GrapevineError('bad_beacon', 'peer', `A heartbeat was refused: ${problem}.`)
 }

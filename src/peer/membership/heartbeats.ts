@@ -1,5 +1,5 @@
 /**
- * Sends and receives heartbeats ("beacons"): small messages that show that a peer is alive and report its status. One is sent every 2 s
+ * Sends and receives heartbeats: small messages that show that a peer is alive and report its status. One is sent every 2 s
  * with jitter, or less often in a large swarm. Extra ones are sent soon after a new connection, and on leaving.
  *
  * A `RemotePeer` is this peer's record of another peer. A peer's `incarnation` rises each time it restarts. A `Gcra` is a rate limiter, whose
@@ -11,33 +11,33 @@ import type { PeerId, Verdict } from '../../ports/network.ts'
 import { follow } from '../../util/abort.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
-import { type Beacon, decodeBeacon, encodeBeacon } from '../../wire/beacon.ts'
+import { decodeHeartbeat, encodeHeartbeat, type Heartbeat } from '../../wire/heartbeat.ts'
 import { SKETCH_BUCKETS } from '../../wire/limits.ts'
-import { beaconTopic } from '../../wire/protocol.ts'
+import { heartbeatTopic } from '../../wire/protocol.ts'
 import type { PeerContext } from './context.ts'
 import {
-  BEACON_BURST,
-  BEACON_PERIOD_MS,
-  BEACON_PERIOD_PER_PEER_MS,
-  BEACON_RATE_PER_SECOND,
-  CALM_BEACON_PERIOD_PER_PEER_MS,
+  CALM_HEARTBEAT_PERIOD_PER_PEER_MS,
   CALM_LONGEST_MS,
   CALM_LONGEST_PER_PEER_MS,
   CALM_LOOK_MS,
-  CALM_ROUNDS_PER_BEACON,
+  CALM_ROUNDS_PER_HEARTBEAT,
   GREETING_DELAY_MS,
+  HEARTBEAT_BURST,
+  HEARTBEAT_PERIOD_MS,
+  HEARTBEAT_PERIOD_PER_PEER_MS,
+  HEARTBEAT_RATE_PER_SECOND,
   MAX_EPOCH,
   MAX_REMOTE_PEERS,
-  OWN_BEACON_BURST,
+  OWN_HEARTBEAT_BURST,
   SILENT_AFTER_PERIODS,
   SKETCH_MS_PER_PARAMETER,
   SKETCH_PERIOD_MS,
-  TOTAL_BEACON_RATE,
+  TOTAL_HEARTBEAT_RATE,
 } from './limits.ts'
 import { isNewer, isSame, type RemotePeer } from './remote-peers.ts'
 import { paceAfter } from './totals.ts'
 
-export interface BeaconsOptions extends PeerContext {
+export interface HeartbeatsOptions extends PeerContext {
   /** Makes the sketch in each heartbeat: a small random projection of the weights, from which peers estimate how far apart they are. */
   readonly sketcher: Sketcher
   /** True if peers report missing partners (missing.ts), which allows less frequent heartbeats. */
@@ -50,18 +50,18 @@ export interface BeaconsOptions extends PeerContext {
   /** Called if a process that started later uses this peer's identity. Other peers then accept only that process's messages. */
   readonly onIdentityTaken: () => void
   /** Called for each new heartbeat of another peer. */
-  readonly onBeacon?: (remote: RemotePeer, beacon: Beacon) => void
+  readonly onHeartbeat?: (remote: RemotePeer, heartbeat: Heartbeat) => void
   /** Called for each heartbeat that this peer publishes. */
   readonly onPublished: (bytes: Uint8Array) => void
 }
 
-export class Beacons {
+export class Heartbeats {
   /** Whether the last heartbeat was sent to at least one gossip neighbour. */
   isHeard = false
-  readonly #options: BeaconsOptions
-  readonly #own = new Gcra({ perSecond: BEACON_RATE_PER_SECOND, burst: OWN_BEACON_BURST })
-  readonly #perPublisher = new KeyedGcra({ perSecond: BEACON_RATE_PER_SECOND, burst: BEACON_BURST }, MAX_REMOTE_PEERS)
-  readonly #total = new Gcra(TOTAL_BEACON_RATE)
+  readonly #options: HeartbeatsOptions
+  readonly #own = new Gcra({ perSecond: HEARTBEAT_RATE_PER_SECOND, burst: OWN_HEARTBEAT_BURST })
+  readonly #perPublisher = new KeyedGcra({ perSecond: HEARTBEAT_RATE_PER_SECOND, burst: HEARTBEAT_BURST }, MAX_REMOTE_PEERS)
+  readonly #total = new Gcra(TOTAL_HEARTBEAT_RATE)
   #sequence = 0
   #leaving = false
   #greeting: (() => void) | null = null
@@ -69,7 +69,7 @@ export class Beacons {
   #sketch: Float32Array | null = null
   #sketchedAtMs = Number.NEGATIVE_INFINITY
 
-  constructor(options: BeaconsOptions) {
+  constructor(options: HeartbeatsOptions) {
     this.#options = options
   }
 
@@ -94,7 +94,7 @@ export class Beacons {
    */
   async #pause(signal: AbortSignal): Promise<void> {
     const { clock, random, ownRounds } = this.#options
-    const dueRounds = ownRounds() + CALM_ROUNDS_PER_BEACON
+    const dueRounds = ownRounds() + CALM_ROUNDS_PER_HEARTBEAT
     const jitter = 0.9 + 0.2 * random.uniform()
     let waitedMs = 0
     for (let dueMs = jitter * this.periodMs; waitedMs < dueMs; dueMs = jitter * this.periodMs) {
@@ -132,27 +132,27 @@ export class Beacons {
     // Honest peers send heartbeats more slowly than this limit.
     if (this.#perPublisher.take(id, nowMs) > 0) return this.#refuse(remote, 'rate_limited', 'excess')
     if (this.#total.take(nowMs) > 0) return this.#refuse(remote, 'rate_limited_total', 'ignore')
-    let beacon: Beacon
+    let heartbeat: Heartbeat
     try {
-      beacon = decodeBeacon(bytes)
+      heartbeat = decodeHeartbeat(bytes)
     } catch (error) {
       return this.#refuse(remote, error instanceof GrapevineError ? error.code : 'undecodable', 'reject')
     }
-    const twice = isSame(beacon, remote.beacon)
-    if (twice && (overRelay || isSame(beacon, remote.relayed))) return 'ignore'
-    if (overRelay) remote.relayed = { incarnation: beacon.incarnation, sequence: beacon.sequence }
+    const twice = isSame(heartbeat, remote.heartbeat)
+    if (twice && (overRelay || isSame(heartbeat, remote.relayed))) return 'ignore'
+    if (overRelay) remote.relayed = { incarnation: heartbeat.incarnation, sequence: heartbeat.sequence }
     if (twice) return this.#refuse(remote, 'stale_beacon', 'ignore')
-    if (!isNewer(beacon, remote.beacon)) {
+    if (!isNewer(heartbeat, remote.heartbeat)) {
       remotes.late++
       return 'ignore'
     }
-    remote.pace = paceAfter(remote, beacon, nowMs)
-    remotes.change(remote, { beacon })
-    remote.ahead = Math.min(beacon.epoch, MAX_EPOCH) - this.#options.ownRounds()
+    remote.pace = paceAfter(remote, heartbeat, nowMs)
+    remotes.change(remote, { heartbeat })
+    remote.ahead = Math.min(heartbeat.epoch, MAX_EPOCH) - this.#options.ownRounds()
     // Discard the weights of a departing peer that still wait to be averaged.
-    if (beacon.leaving) remote.pending = null
-    this.setState(remote, beacon.leaving ? 'left' : 'alive')
-    this.#options.onBeacon?.(remote, beacon)
+    if (heartbeat.leaving) remote.pending = null
+    this.setState(remote, heartbeat.leaving ? 'left' : 'alive')
+    this.#options.onHeartbeat?.(remote, heartbeat)
     return 'accept'
   }
 
@@ -163,7 +163,7 @@ export class Beacons {
   #ofOurKey(bytes: Uint8Array): Verdict {
     const { incarnation, onIdentityTaken } = this.#options
     try {
-      if (isNewer(decodeBeacon(bytes), { incarnation, sequence: this.#sequence })) onIdentityTaken()
+      if (isNewer(decodeHeartbeat(bytes), { incarnation, sequence: this.#sequence })) onIdentityTaken()
     } catch {
       // An invalid heartbeat is no evidence of another process with this key.
     }
@@ -188,18 +188,18 @@ export class Beacons {
     if (own === null) return null
     const others = remotes.mixedLately(clock.now()).filter(({ id }) => !identical.includes(id))
     if (others.length === 0 && identical.length > 0) return 0
-    const sketches = [...others.flatMap(({ beacon }) => (beacon === null ? [] : [beacon.sketch])), ...identical.map(() => own)]
+    const sketches = [...others.flatMap(({ heartbeat }) => (heartbeat === null ? [] : [heartbeat.sketch])), ...identical.map(() => own)]
     // An observer's own sketch is left out, because its replica is only a copy of another peer's.
     if (!this.#options.observing) sketches.push(own)
     return sketches.length < 2 ? null : consensusDistance(sketches, this.#options.sketcher.dimension)
   }
 
-  /** Time between two beacons, before jitter. */
+  /** Time between two heartbeats, before jitter. */
   get periodMs(): number {
     const { remotes, hasSlowHeartbeats } = this.#options
     return Math.max(
-      BEACON_PERIOD_MS,
-      (hasSlowHeartbeats ? CALM_BEACON_PERIOD_PER_PEER_MS : BEACON_PERIOD_PER_PEER_MS) * (remotes.aliveCount + 1),
+      HEARTBEAT_PERIOD_MS,
+      (hasSlowHeartbeats ? CALM_HEARTBEAT_PERIOD_PER_PEER_MS : HEARTBEAT_PERIOD_PER_PEER_MS) * (remotes.aliveCount + 1),
     )
   }
 
@@ -214,7 +214,7 @@ export class Beacons {
     const bytes = await this.next()
     this.#own.spend(clock.now())
     onPublished(bytes)
-    this.isHeard = (await network.publish(beaconTopic(run.id), bytes)) > 0
+    this.isHeard = (await network.publish(heartbeatTopic(run.id), bytes)) > 0
   }
 
   /** Encodes a heartbeat with this peer's current status. */
@@ -223,7 +223,7 @@ export class Beacons {
     await this.#refresh()
     const progress = learner.progress()
     this.#sequence++
-    const beacon: Beacon = {
+    const heartbeat: Heartbeat = {
       incarnation,
       sequence: this.#sequence,
       epoch: epoch(),
@@ -241,7 +241,7 @@ export class Beacons {
       observing: this.#options.observing,
       addresses: network.addresses(),
     }
-    return encodeBeacon(beacon)
+    return encodeHeartbeat(heartbeat)
   }
 
   async #refresh(): Promise<void> {

@@ -1,7 +1,7 @@
-/** When beacons of a run for many go out, and when their absence counts. */
+/** When heartbeats of a run for many go out, and when their absence counts. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Beacons, type BeaconsOptions } from '../../src/peer/membership/beacons.ts'
+import { Heartbeats, type HeartbeatsOptions } from '../../src/peer/membership/heartbeats.ts'
 import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 
@@ -9,21 +9,21 @@ import { VirtualClock } from '../../src/sim/clock.ts'
 function setting(roundMs: number, others: number, hasSlowHeartbeats = true) {
   const [clock, remotes, stopping] = [new VirtualClock(), new RemotePeers(), new AbortController()]
   const sentAtMs: number[] = []
-  const beacons = new Beacons({
+  const heartbeats = new Heartbeats({
     ...{ clock, remotes, signal: stopping.signal, hasSlowHeartbeats, random: { uniform: () => 0.5 }, run: { id: 'run' } },
     ...{ network: { publish: async () => sentAtMs.push(clock.now()) }, onPublished() {}, onState() {}, onFailure: assert.ifError },
     ownRounds: () => Math.floor(clock.now() / roundMs),
-  } as unknown as BeaconsOptions)
-  beacons.next = async () => new Uint8Array(0)
+  } as unknown as HeartbeatsOptions)
+  heartbeats.next = async () => new Uint8Array(0)
   const hear = (i: number) => remotes.change(remotes.hear(`peer ${i}`, clock.now()), { state: 'alive' })
   for (let i = 0; i < others; i++) hear(i)
-  void beacons.run()
+  void heartbeats.run()
   return { clock, remotes, sentAtMs, hear, stop: () => stopping.abort() }
 }
 
-test('a newcomer that goes on hearing of others sends its second beacon when the whole swarm has had its turn', async () => {
+test('a newcomer that goes on hearing of others sends its second heartbeat when the whole swarm has had its turn', async () => {
   const { clock, sentAtMs, hear, stop } = setting(1_000, 0)
-  // Ten beacons a second, of 299 others.
+  // Ten heartbeats a second, of 299 others.
   for (let i = 0; i < 299; i++) {
     hear(i)
     await clock.run(100)
@@ -40,7 +40,7 @@ for (const [what, roundMs, others, hasSlowHeartbeats, apartMs] of [
   ['rounds of an hour of 3 peers', 3_600_000, 2, true, 2_000],
   ['rounds of an hour in a run that released peers can join', 3_600_000, 39, false, 2_000],
 ] as const) {
-  test(`with ${what} beacons are ${apartMs} ms apart`, async () => {
+  test(`with ${what} heartbeats are ${apartMs} ms apart`, async () => {
     const { clock, sentAtMs, stop } = setting(roundMs, others, hasSlowHeartbeats)
     await clock.run(2.5 * apartMs)
     stop()
@@ -48,7 +48,7 @@ for (const [what, roundMs, others, hasSlowHeartbeats, apartMs] of [
   })
 }
 
-test('a quick peer waits for three beacons of the slowest before it calls any silent', async () => {
+test('a quick peer waits for three heartbeats of the slowest before it calls any silent', async () => {
   const { clock, remotes, stop } = setting(200, 39)
   await clock.run(45_000)
   assert.equal(remotes.aliveCount, 39)

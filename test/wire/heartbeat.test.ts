@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { Beacon } from '../../src/wire/beacon.ts'
-import { decodeBeacon, encodeBeacon } from '../../src/wire/beacon.ts'
-import { MAX_ADDRESS_CHARACTERS, MAX_BEACON_ADDRESSES, MAX_BEACON_BYTES, SKETCH_BUCKETS } from '../../src/wire/limits.ts'
+import type { Heartbeat } from '../../src/wire/heartbeat.ts'
+import { decodeHeartbeat, encodeHeartbeat } from '../../src/wire/heartbeat.ts'
+import { MAX_ADDRESS_CHARACTERS, MAX_HEARTBEAT_ADDRESSES, MAX_HEARTBEAT_BYTES, SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 import { refusal, survivesDamage } from '../support/refusal.ts'
 
 const suffix = `/p2p/${examplePeerId(1)}`
 
-const beacon: Beacon = {
+const heartbeat: Heartbeat = {
   incarnation: 1_700_000_000,
   sequence: 12,
   epoch: 34,
@@ -28,14 +28,14 @@ const beacon: Beacon = {
   addresses: [`/ip4/192.168.1.10/tcp/4001${suffix}`, `/ip6/fe80::1/tcp/4001${suffix}`],
 }
 
-test('a beacon survives the round trip', () => {
-  assert.deepEqual(decodeBeacon(encodeBeacon(beacon)), beacon)
-  const other: Beacon = { ...beacon, returnMean: null, holding: false, leaving: true, observing: true, addresses: [] }
-  assert.deepEqual(decodeBeacon(encodeBeacon(other)), other)
-  assert.equal(encodeBeacon(other).length, 605)
+test('a heartbeat survives the round trip', () => {
+  assert.deepEqual(decodeHeartbeat(encodeHeartbeat(heartbeat)), heartbeat)
+  const other: Heartbeat = { ...heartbeat, returnMean: null, holding: false, leaving: true, observing: true, addresses: [] }
+  assert.deepEqual(decodeHeartbeat(encodeHeartbeat(other)), other)
+  assert.equal(encodeHeartbeat(other).length, 605)
 })
 
-test('any beacon survives the round trip, its sketch within the precision of halves', () => {
+test('any heartbeat survives the round trip, its sketch within the precision of halves', () => {
   const counter = fc.maxSafeNat()
   const any = fc.record({
     incarnation: counter,
@@ -52,12 +52,12 @@ test('any beacon survives the round trip, its sketch within the precision of hal
     holding: fc.boolean(),
     leaving: fc.boolean(),
     observing: fc.boolean(),
-    addresses: fc.array(fc.stringMatching(/^[!-~]{1,20}$/), { maxLength: MAX_BEACON_ADDRESSES }),
+    addresses: fc.array(fc.stringMatching(/^[!-~]{1,20}$/), { maxLength: MAX_HEARTBEAT_ADDRESSES }),
   })
   const property = fc.property(any, (sent) => {
-    const bytes = encodeBeacon(sent)
-    assert.ok(bytes.length <= MAX_BEACON_BYTES)
-    const { sketch, ...received } = decodeBeacon(bytes)
+    const bytes = encodeHeartbeat(sent)
+    assert.ok(bytes.length <= MAX_HEARTBEAT_BYTES)
+    const { sketch, ...received } = decodeHeartbeat(bytes)
     const { sketch: exact, ...rest } = sent
     assert.deepEqual(received, rest)
     const largest = exact.reduce((max, value) => Math.max(max, Math.abs(value)), 0)
@@ -70,39 +70,39 @@ test('any beacon survives the round trip, its sketch within the precision of hal
 
 test('ten addresses fit; what does not fit is left out from the end', () => {
   const many = Array.from({ length: 40 }, (_, i) => `/ip4/192.168.100.${100 + i}/tcp/40001${suffix}`)
-  const bytes = encodeBeacon({ ...beacon, addresses: many })
-  assert.ok(bytes.length <= MAX_BEACON_BYTES)
-  const { addresses } = decodeBeacon(bytes)
+  const bytes = encodeHeartbeat({ ...heartbeat, addresses: many })
+  assert.ok(bytes.length <= MAX_HEARTBEAT_BYTES)
+  const { addresses } = decodeHeartbeat(bytes)
   assert.ok(addresses.length >= 10, String(addresses.length))
   assert.deepEqual(addresses, many.slice(0, addresses.length))
   const long = [`/dns/${'x'.repeat(MAX_ADDRESS_CHARACTERS)}`, 'with space', '/ip4/1.2.3.4/tcp/5']
-  assert.deepEqual(decodeBeacon(encodeBeacon({ ...beacon, addresses: long })).addresses, ['/ip4/1.2.3.4/tcp/5'])
+  assert.deepEqual(decodeHeartbeat(encodeHeartbeat({ ...heartbeat, addresses: long })).addresses, ['/ip4/1.2.3.4/tcp/5'])
   const twins = ['/ip4/1.2.3.4/tcp/5', '/ip4/1.2.3.4/tcp/5']
-  assert.deepEqual(decodeBeacon(encodeBeacon({ ...beacon, addresses: twins })).addresses, twins)
+  assert.deepEqual(decodeHeartbeat(encodeHeartbeat({ ...heartbeat, addresses: twins })).addresses, twins)
 })
 
-test('a replica that is not finite still has a beacon', () => {
+test('a replica that is not finite still has a heartbeat', () => {
   assert.ok(
-    decodeBeacon(encodeBeacon({ ...beacon, sketch: new Float32Array(SKETCH_BUCKETS).fill(Number.NaN) })).sketch.every(
+    decodeHeartbeat(encodeHeartbeat({ ...heartbeat, sketch: new Float32Array(SKETCH_BUCKETS).fill(Number.NaN) })).sketch.every(
       (value) => value === 0,
     ),
   )
 })
 
 test('another major version, a long message and impossible values are refused', () => {
-  const bytes = encodeBeacon(beacon)
+  const bytes = encodeHeartbeat(heartbeat)
   const changed = (offset: number, ...values: number[]) => {
     const copy = bytes.slice()
     copy.set(values, offset)
     return copy
   }
-  const { code, message } = refusal(() => decodeBeacon(changed(4, 2)))
-  assert.deepEqual([code, message], ['protocol_version', 'A beacon speaks protocol 2.0, we speak 1.0.'])
+  const { code, message } = refusal(() => decodeHeartbeat(changed(4, 2)))
+  assert.deepEqual([code, message], ['protocol_version', 'A heartbeat speaks protocol 2.0, we speak 1.0.'])
   const cases = [
-    new Uint8Array(MAX_BEACON_BYTES + 1),
+    new Uint8Array(MAX_HEARTBEAT_BYTES + 1),
     changed(0, 0x48),
     changed(6, 16),
-    changed(7, MAX_BEACON_ADDRESSES + 1),
+    changed(7, MAX_HEARTBEAT_ADDRESSES + 1),
     changed(14, 0x20), // incarnation 2^53
     changed(48, 0, 0, 0, 0, 0, 0, 0xf0, 0x7f), // mean return infinite
     changed(88, 0, 0, 0xc0, 0x7f), // scale NaN
@@ -111,11 +111,11 @@ test('another major version, a long message and impossible values are refused', 
     changed(92, 0x00, 0x7e), // sketch value NaN
     Buffer.concat([bytes, Uint8Array.of(0)]),
   ]
-  for (const [i, forgery] of cases.entries()) assert.equal(refusal(() => decodeBeacon(forgery)).code, 'bad_beacon', `case ${i}`)
+  for (const [i, forgery] of cases.entries()) assert.equal(refusal(() => decodeHeartbeat(forgery)).code, 'bad_beacon', `case ${i}`)
 })
 
-test('any damage gives a beacon or a typed error', () => {
-  survivesDamage(encodeBeacon(beacon), decodeBeacon)
+test('any damage gives a heartbeat or a typed error', () => {
+  survivesDamage(encodeHeartbeat(heartbeat), decodeHeartbeat)
 })
 
 test('however many Docker networks a machine has, its relays and its own network are told', () => {
@@ -123,6 +123,6 @@ test('however many Docker networks a machine has, its relays and its own network
   const local = `/ip4/192.168.178.23/tcp/40123${suffix}`
   const docker = Array.from({ length: 14 }, (_, i) => `/ip4/172.${17 + i}.0.1/tcp/40123${suffix}`)
   const addresses = [`/ip4/127.0.0.1/tcp/40123${suffix}`, local, ...docker, ...relayed]
-  const told = decodeBeacon(encodeBeacon({ ...beacon, addresses })).addresses
+  const told = decodeHeartbeat(encodeHeartbeat({ ...heartbeat, addresses })).addresses
   assert.deepEqual(told.slice(0, 3), [...relayed, local])
 })
