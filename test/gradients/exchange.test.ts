@@ -10,17 +10,17 @@ import type { Part } from '../../src/ports/group.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { KEPT_CONNECTIONS } from '../../src/sim/limits.ts'
 import { memoryNetwork } from '../../src/sim/network/network.ts'
-import { decodeMessage, encodeMessage, type MemberStatus } from '../../src/wire/group/messages.ts'
+import { decodeMessage, encodeMessage, type Header, type MemberStatus } from '../../src/wire/group/messages.ts'
 
 const IDS = ['a', 'b', 'c']
 const DEADLINE_MS = DEADLINE.leastMs
 const LAN = { latencyMs: 0.1, msPerByte: 8e-6 }
-const card = (id: string, more: Partial<MemberStatus> = {}): MemberStatus => ({
+const status = (id: string, more: Partial<MemberStatus> = {}): MemberStatus => ({
   ...{ id, serial: id.charCodeAt(0), digest: 1, steps: 100, scheduleAt: 100, iterationMs: 100, share: 1 / 3, mixes: false },
   ...{ reaches: [...IDS, 'd'], link: LAN, ...more },
 })
-const rolls = (cards: MemberStatus[], newcomers: MemberStatus[] = []) => cards.map((each) => ({ card: each, newcomers }))
-const plan = nextPlan(rolls(IDS.map((id) => card(id))), null)
+const rolls = (statuses: MemberStatus[], newcomers: MemberStatus[] = []) => statuses.map((each) => ({ status: each, newcomers }))
+const plan = nextPlan(rolls(IDS.map((id) => status(id))), null)
 
 async function three(length: number, untrusted = '') {
   const clock = new VirtualClock()
@@ -144,18 +144,41 @@ test("a contribution's header comes back as it went, unless it is cut short or i
 })
 
 test('a header may have unknown fields, but no impossible ones', () => {
-  const decoded = (more: object) => decodeMessage(encodeMessage({ kind: 'knock', card: { ...card('a'), ...more } }).bytes)
-  assert.deepEqual(decoded({ later: 1 }), { kind: 'knock', card: card('a'), body: new Uint8Array(0) })
+  const decoded = (more: object) => decodeMessage(encodeMessage({ kind: 'knock', status: { ...status('a'), ...more } }).bytes)
+  assert.deepEqual(decoded({ later: 1 }), { kind: 'knock', status: status('a'), body: new Uint8Array(0) })
   for (const bad of [{ iterationMs: 0 }, { share: 2 }, { steps: Number.NaN }, { reaches: Array(99).fill('a') }])
     assert.equal(decoded(bad), null)
 })
 
+test('statuses travel under the keys that released peers read', () => {
+  const [own, { tag, source, isNew, statuses }] = [status('a'), plan]
+  const sent = [
+    [
+      { kind: 'knock', status: own },
+      { kind: 'knock', card: own },
+    ],
+    [
+      { kind: 'roll', tag, status: own, newcomers: [] },
+      { kind: 'roll', tag, card: own, newcomers: [] },
+    ],
+    [
+      { kind: 'welcome', plan },
+      { kind: 'welcome', plan: { tag, source, isNew, cards: statuses } },
+    ],
+  ] satisfies [Header, object][]
+  for (const [head, onWire] of sent) {
+    const { bytes, body } = encodeMessage(head)
+    assert.equal(new TextDecoder().decode(bytes.subarray(4)).trimEnd(), JSON.stringify(onWire))
+    assert.deepEqual(decodeMessage(bytes), { ...head, body })
+  }
+})
+
 test("the state is that of most members, in a tie the lowest id's, or a newcomer's with more steps", () => {
   const source = (digests: number[], newcomers: MemberStatus[] = []) =>
-    nextPlan(rolls(digests.map((digest, i) => card(IDS[i]!, { digest, steps: 100 + i })).reverse(), newcomers), plan).source
+    nextPlan(rolls(digests.map((digest, i) => status(IDS[i]!, { digest, steps: 100 + i })).reverse(), newcomers), plan).source
   assert.deepEqual([source([1, 2, 2]), source([1, 1, 2]), source([3, 2, 1])], ['b', 'a', 'a'])
   assert.deepEqual(
-    [50, 500].map((steps) => source([1, 1, 1], [card('d', { digest: 9, steps })])),
+    [50, 500].map((steps) => source([1, 1, 1], [status('d', { digest: 9, steps })])),
     ['a', 'd'],
   )
 })
@@ -163,16 +186,16 @@ test("the state is that of most members, in a tie the lowest id's, or a newcomer
 test('members reach each other, and a newcomer is known to all of them', () => {
   const ids = (all: ReturnType<typeof rolls>) =>
     nextPlan(all, plan)
-      .cards.map(({ id }) => id)
+      .statuses.map(({ id }) => id)
       .join('')
-  assert.equal(ids(rolls([card('a', { reaches: ['b'] }), card('b'), card('c')])), 'ab')
-  assert.equal(ids(rolls([card('a'), card('b')], [card('d')])), 'abd')
-  assert.equal(ids([...rolls([card('a')], [card('d')]), ...rolls([card('b')])]), 'ab')
+  assert.equal(ids(rolls([status('a', { reaches: ['b'] }), status('b'), status('c')])), 'ab')
+  assert.equal(ids(rolls([status('a'), status('b')], [status('d')])), 'abd')
+  assert.equal(ids([...rolls([status('a')], [status('d')]), ...rolls([status('b')])]), 'ab')
 })
 
 test('shares follow the speeds, but not their noise', () => {
   const shares = (iterationMs: number) =>
-    nextPlan(rolls([card('a'), card('b'), card('c', { iterationMs })]), plan).cards.map(({ share }) => share.toFixed(3))
+    nextPlan(rolls([status('a'), status('b'), status('c', { iterationMs })]), plan).statuses.map(({ share }) => share.toFixed(3))
   assert.deepEqual(shares(300), ['0.429', '0.429', '0.143'])
   assert.deepEqual(shares(104), ['0.333', '0.333', '0.333'])
 })

@@ -1,7 +1,7 @@
 /**
  * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. A peer joins only if
  * that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts). An
- * iteration is one rollout and its updates. Within a rollout, a member's normalisers see only its own new samples. In the code, `cards` are
+ * iteration is one rollout and its updates. Within a rollout, a member's normalisers see only its own new samples. In the code, `statuses` are
  * the statuses that the members exchange before each iteration, and `driven` means that a simulation runs the peers in lock step.
  *
  * `view()` lists the live peers, including this one. A learner is `holding` while it is paused. An `author` is this peer's record of
@@ -129,7 +129,7 @@ export class GradientAveraging extends Group {
         soonerWithOneMore: otherMembers.length + 1 < MAX_GROUP_PEERS ? soonerWithOneMore(facts, spent.waiting) : 1,
       }
     const gain = this.options.gain.now([this.options.network.id, ...otherMembers])
-    const speedup = times && gain && { factor: gain.factor, limit: bottleneckOf(this.cards, measuredMs) }
+    const speedup = times && gain && { factor: gain.factor, limit: bottleneckOf(this.statuses, measuredMs) }
     return { group: { peers: 1 + otherMembers.length, share: this.share, ...(times ? { times } : {}), ...(speedup ? { speedup } : {}) } }
   }
 
@@ -138,11 +138,11 @@ export class GradientAveraging extends Group {
    * long. Undefined for any other peer, and until an iteration has been timed.
    */
   speedOf(peer: PeerId): PeerSpeed | undefined {
-    const [card, { stated, groupMs: measuredMs }] = [this.cards.find(({ id }) => id === peer), this.#times]
-    if (card === undefined || !measuredMs) return undefined
-    const withoutWaits = (1_000 * stated.steps) / (card.aloneMs ?? card.iterationMs)
+    const [status, { stated, groupMs: measuredMs }] = [this.statuses.find(({ id }) => id === peer), this.#times]
+    if (status === undefined || !measuredMs) return undefined
+    const withoutWaits = (1_000 * stated.steps) / (status.aloneMs ?? status.iterationMs)
     // A member with a limited step rate briefly runs faster after a wait.
-    return { now: Math.min(withoutWaits, (1_000 * card.share * stated.steps) / measuredMs), withoutWaits }
+    return { now: Math.min(withoutWaits, (1_000 * status.share * stated.steps) / measuredMs), withoutWaits }
   }
 
   counters(): Readonly<Record<string, number>> {
@@ -201,12 +201,12 @@ export class GradientAveraging extends Group {
 
   /** Sets how long this member waits for the others, and returns the expected time of the iteration. */
   #setDeadline(exchange: Exchange): number {
-    const { cards, isNew, tag } = exchange.plan
+    const { statuses, isNew, tag } = exchange.plan
     this.#resize()
-    const claimedMs = Math.max(this.#times.groupMs ?? 0, ...cards.map(({ share, iterationMs }) => share * iterationMs))
-    const ms = this.#times.scale(agreedGrowth(cards)) * Math.min(claimedMs, DEADLINE.timesAlone * this.iterationMs)
+    const claimedMs = Math.max(this.#times.groupMs ?? 0, ...statuses.map(({ share, iterationMs }) => share * iterationMs))
+    const ms = this.#times.scale(agreedGrowth(statuses)) * Math.min(claimedMs, DEADLINE.timesAlone * this.iterationMs)
     // `tag.digest` is the hash of the state that the group starts from. Members with another hash must copy that state.
-    const lacking = cards.filter(({ digest }) => digest !== tag.digest).length
+    const lacking = statuses.filter(({ digest }) => digest !== tag.digest).length
     const copyMs = lacking && transferMs(STATE_BYTES_PER_PARAMETER * this.options.run.parameterCount, lacking, exchange.link)
     exchange.deadlineMs = DEADLINE.iterations * ms + copyMs + (isNew ? DEADLINE.firstMs : DEADLINE.leastMs)
     return ms
@@ -214,14 +214,14 @@ export class GradientAveraging extends Group {
 
   protected async iterate(exchange: Exchange): Promise<boolean> {
     const { clock, driven, network } = this.options
-    const { cards, isNew, tag, source } = exchange.plan
-    const cardOf = (peer: PeerId): MemberStatus | undefined => cards.find(({ id }) => id === peer)
+    const { statuses, isNew, tag, source } = exchange.plan
+    const statusOf = (peer: PeerId): MemberStatus | undefined => statuses.find(({ id }) => id === peer)
     if (this.#stateDigest === null) {
       this.#beganAtMs = clock.now()
       if (!(await this.#holdForGroup())) return false
     }
     let expectedMs = this.#setDeadline(exchange)
-    if (cardOf(network.id)!.digest !== tag.digest) {
+    if (statusOf(network.id)!.digest !== tag.digest) {
       this.#counts.groupCopies++
       // `learned.steps` counts the steps of all peers that the weights have learned from, so it is copied with them.
       this.options.learned.steps = this.options.remotes.get(source)?.heartbeat?.learnedSteps ?? this.options.learned.steps
@@ -235,7 +235,7 @@ export class GradientAveraging extends Group {
       this.#times.restart()
     }
     // `mixes` marks a member that holds a parameter change from peers outside the group.
-    if (cards.some(({ mixes }) => mixes)) await mixOutsiders(this.options, exchange, this.takeOutside())
+    if (statuses.some(({ mixes }) => mixes)) await mixOutsiders(this.options, exchange, this.takeOutside())
     const made = await learnInGroup(this.options, exchange, PATIENCE.iterations * expectedMs + PATIENCE.leastMs)
     if (made === null) return false
 
@@ -245,7 +245,7 @@ export class GradientAveraging extends Group {
     const waiting = Math.max(0, clock.now() - this.#beganAtMs - collecting - updating)
     const spent = this.#times.paced({ collecting, updating, waiting }, ownSteps)
     this.#stateDigest = stateDigest
-    const allSteps = Math.max(ownSteps, steps - (cardOf(source)?.steps ?? steps))
+    const allSteps = Math.max(ownSteps, steps - (statusOf(source)?.steps ?? steps))
     this.options.learned.steps += allSteps - ownSteps
     this.#counts.groupIterations++
     this.#counts.groupWaitMs += spent.waiting

@@ -2,7 +2,7 @@
  * One member's side of an iteration of gradient averaging. It first synchronises its state with the other members, and then runs the
  * learner's iteration, which calls the all-reduces.
  *
- * In the iteration's plan, `cards` are the members' statuses. Each has a hash (`digest`) of that member's training state, and `tag.digest`
+ * In the iteration's plan, each member's status has a hash (`digest`) of that member's training state, and `tag.digest`
  * is the hash of the state that all must start from. `exchange.total` is the all-reduce.
  */
 import { agreedGrowth } from '../../cooperation/group-growth.ts'
@@ -19,8 +19,8 @@ type Context = Pick<PeerContext, 'learner' | 'network' | 'clock' | 'signal' | 'r
  * fails to get the group's state.
  */
 export async function agreeOnState({ learner, network }: Context, exchange: Exchange, mailbox: Mailbox): Promise<boolean> {
-  const { tag, cards, source } = exchange.plan
-  const lacking = cards.filter(({ digest }) => digest !== tag.digest).map(({ id }) => id)
+  const { tag, statuses, source } = exchange.plan
+  const lacking = statuses.filter(({ digest }) => digest !== tag.digest).map(({ id }) => id)
   if (source === network.id ? lacking.length === 0 : !lacking.includes(network.id)) return true
   const own = await learner.inGroup!({ kind: 'save' })
   if (own === null || !('state' in own)) return false
@@ -54,16 +54,16 @@ export async function learnInGroup(
   exchange: Exchange,
   patienceMs: number,
 ): Promise<{ readonly stateDigest: StateDigest; readonly allReduceMs: readonly number[] } | null> {
-  const { cards } = exchange.plan
-  const rank = cards.findIndex(({ id }) => id === network.id)
+  const { statuses } = exchange.plan
+  const rank = statuses.findIndex(({ id }) => id === network.id)
   // All members use the furthest position that any has reached in the hyperparameter schedules.
-  const scheduleAt = Math.max(...cards.map((card) => card.scheduleAt))
+  const scheduleAt = Math.max(...statuses.map((status) => status.scheduleAt))
   const allReduceMs: number[] = []
   if (signal.aborted) return null
   if (learner.hurry) void exchange.isAwaited(patienceMs).then((isLate) => isLate && learner.hurry!())
   // `share` is this member's fraction of the rollout, and `growth` is the factor by which the group enlarges its minibatches.
   const answer = await learner.inGroup!(
-    { kind: 'begin', rank, share: cards[rank]!.share, scheduleAt, growth: agreedGrowth(cards) },
+    { kind: 'begin', rank, share: statuses[rank]!.share, scheduleAt, growth: agreedGrowth(statuses) },
     async (own) => {
       const beganAtMs = clock.now()
       const total = await exchange.total(own)

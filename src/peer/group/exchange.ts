@@ -6,7 +6,7 @@
  * A member is dropped for the rest of the iteration if it misses a deadline, disconnects, or continues without this peer. A malformed or
  * non-finite contribution is left out, even if it is this peer's own.
  *
- * The plan's `cards` are the members' statuses. A contribution has `values`, such as a gradient, and `sums`, which are statistics to add
+ * A contribution has `values`, such as a gradient, and `sums`, which are statistics to add
  * up. With `inHalves`, the values travel as float16.
  */
 
@@ -50,9 +50,9 @@ export class Exchange {
   constructor(options: ExchangeOptions) {
     this.#options = options
     this.plan = options.plan
-    this.#members = options.plan.cards.map(({ id }) => id)
+    this.#members = options.plan.statuses.map(({ id }) => id)
     this.otherMembers = this.#members.filter((id) => id !== options.self)
-    const worst = (of: keyof Link) => Math.max(...options.plan.cards.map(({ link }) => link?.[of] ?? 0))
+    const worst = (of: keyof Link) => Math.max(...options.plan.statuses.map(({ link }) => link?.[of] ?? 0))
     this.link = { latencyMs: worst('latencyMs'), msPerByte: worst('msPerByte') }
     for (const id of this.otherMembers) options.mailbox.of(id)
   }

@@ -7,7 +7,7 @@
  * 3. From these, each member computes the same plan (plan.ts) and welcomes the newcomers.
  *
  * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
- * is left alone trains without waiting. In the code, a member's status is a `card`, and the message that carries it has the kind `roll`.
+ * is left alone trains without waiting. The message that carries a member's status has the kind `roll`.
  *
  * `driven` means that a simulation runs the peers in lock step. An `author` is this peer's record of another peer, and its `heartbeat` is that
  * peer's latest heartbeat. A peer's `incarnation` rises at each restart. `Beside` is the interface through which parameter averaging hands
@@ -182,12 +182,12 @@ export abstract class Group implements CooperationMode, Beside {
   }
 
   /** The members' statuses in the current iteration. */
-  protected get cards(): readonly MemberStatus[] {
-    return this.#exchange?.plan.cards ?? []
+  protected get statuses(): readonly MemberStatus[] {
+    return this.#exchange?.plan.statuses ?? []
   }
 
   protected get share(): number {
-    return this.cards.find(({ id }) => id === this.#self)?.share ?? 1
+    return this.statuses.find(({ id }) => id === this.#self)?.share ?? 1
   }
 
   /** Emits one `mix` event per other member, no more often than parameter averaging would. */
@@ -269,7 +269,7 @@ export abstract class Group implements CooperationMode, Beside {
   async #exchangeStatuses(): Promise<Plan | null> {
     const [last, mailbox] = [this.#exchange, this.mailbox]
     // Drop join requests that are already fulfilled. A newcomer may have been admitted through another member.
-    for (const { id, serial } of last?.plan.cards ?? [])
+    for (const { id, serial } of last?.plan.statuses ?? [])
       if (mailbox.joinRequests.get(id)?.serial === serial) mailbox.joinRequests.delete(id)
     mailbox.keep(this.otherMembers())
     const requesters = [...mailbox.joinRequests.keys()]
@@ -277,15 +277,15 @@ export abstract class Group implements CooperationMode, Beside {
       .sort()
       .slice(0, MAX_GROUP_PEERS - this.#members.length)
     const own = {
-      card: this.#ownStatus([...this.otherMembers(), ...requesters]),
+      status: this.#ownStatus([...this.otherMembers(), ...requesters]),
       newcomers: requesters.map((id) => mailbox.joinRequests.get(id)!),
     }
     if (last !== null) mailbox.send(last.otherMembers, { kind: 'roll', tag: last.plan.tag, ...own })
     const plan = nextPlan([own, ...((await last?.gather('roll'))?.values() ?? [])], last?.plan ?? null)
-    const has = (peer: PeerId) => plan.cards.some(({ id }) => id === peer)
+    const has = (peer: PeerId) => plan.statuses.some(({ id }) => id === peer)
     last?.drop(last.otherMembers.filter((id) => !has(id)))
     for (const id of requesters) if (has(id) || last === null) mailbox.joinRequests.delete(id)
-    if (!has(this.#self) || plan.cards.length < 2) return null
+    if (!has(this.#self) || plan.statuses.length < 2) return null
     mailbox.send(requesters.filter(has), { kind: 'welcome', plan })
     return plan
   }

@@ -1,6 +1,6 @@
 /**
  * A newcomer's side of joining a gradient-averaging group (group.ts). The newcomer sends every member a join request (`knock`) with its
- * status (`card`), and waits for a `welcome` message with the plan of the next iteration.
+ * status, and waits for a `welcome` message with the plan of the next iteration.
  *
  * A status has a random `serial` that identifies it, and lists the directly connected peers in `reaches`. `view()` lists the live peers,
  * including this one.
@@ -30,10 +30,10 @@ export async function requestToJoin(
   ms: number,
 ): Promise<{ readonly plan: Plan | null; readonly isInTime: boolean }> {
   const isWelcome = (message: Message): message is Message<'welcome'> =>
-    message.kind === 'welcome' && message.plan.cards.some(({ id, serial }) => id === status.id && serial === status.serial)
+    message.kind === 'welcome' && message.plan.statuses.some(({ id, serial }) => id === status.id && serial === status.serial)
   const asked = new Set<PeerId>()
   const dialledAtMs = new Map<PeerId, number>()
-  let card = status
+  let sent = status
   let plan = null as Plan | null
 
   // A newcomer is admitted only if it reaches every member and the other newcomers. So the request lists as many connected peers as fit
@@ -44,10 +44,10 @@ export async function requestToJoin(
     for (const id of peers) expected.add(id)
     for (const id of dialled) dialledAtMs.set(id, clock.now())
     if (dialled.length > 0) void presence.connect(dialled).then(() => mailbox.wake())
-    const reachesMore = peers.some((id) => reaches.includes(id) && !card.reaches.includes(id))
-    if (reachesMore) card = { ...status, reaches }
+    const reachesMore = peers.some((id) => reaches.includes(id) && !sent.reaches.includes(id))
+    if (reachesMore) sent = { ...status, reaches }
     const due = members.filter((id) => reaches.includes(id) && (reachesMore || !asked.has(id)))
-    if (due.length > 0) mailbox.send(due, { kind: 'knock', card })
+    if (due.length > 0) mailbox.send(due, { kind: 'knock', status: sent })
     for (const id of due) asked.add(id)
   }
   const isOver = (): boolean => {
@@ -61,11 +61,11 @@ export async function requestToJoin(
 
   const isInTime = await mailbox.until(isOver, ms)
   expected.clear()
-  // A null `card` withdraws the request from the peers that did not end up in this peer's group.
-  const members = plan?.cards.map(({ id }) => id) ?? []
+  // A null `status` withdraws the request from the peers that did not end up in this peer's group.
+  const members = plan?.statuses.map(({ id }) => id) ?? []
   mailbox.send(
     [...asked].filter((id) => !members.includes(id)),
-    { kind: 'knock', card: null },
+    { kind: 'knock', status: null },
   )
   return { plan, isInTime }
 }

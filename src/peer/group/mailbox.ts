@@ -1,6 +1,6 @@
 /**
  * Sends and buffers the messages of a group of peers that train in step (group.ts), over long-lived streams. It accepts messages only from
- * mutually trusted peers, and every wait has a deadline. In the messages, `knock` is a join request and `card` is the sender's status.
+ * mutually trusted peers, and every wait has a deadline. In the messages, `knock` is a join request.
  *
  * In `trusted.may`, 'give' asks whether the other peer may send to this one, and 'get' whether it may receive from this one.
  */
@@ -116,14 +116,14 @@ export class Mailbox {
 
   #receive(peer: PeerId, bytes: Uint8Array): void {
     const message = decodeMessage(bytes)
-    if (message === null || ('card' in message && (message.card?.id ?? peer) !== peer)) {
+    if (message === null || ('status' in message && (message.status?.id ?? peer) !== peer)) {
       this.refused++
       this.#options.refuse(peer, 'malformed')
       this.#broke(peer)
     } else if (message.kind === 'probe') this.send([peer], { kind: 'echo', serial: message.serial })
     else if (message.kind === 'echo') {
       if (this.#echoes.get(peer) === message.serial) this.#echoes.delete(peer)
-    } else if (message.kind === 'knock') this.#takeJoinRequest(peer, message.card)
+    } else if (message.kind === 'knock') this.#takeJoinRequest(peer, message.status)
     else if (this.#boxes.has(peer) || this.#boxes.size < 2 * MAX_GROUP_PEERS) {
       const box = this.of(peer)
       if (message.kind === 'waiting') box.waitingAtMs = this.#options.clock.now()
@@ -132,10 +132,10 @@ export class Mailbox {
     this.wake()
   }
 
-  #takeJoinRequest(peer: PeerId, card: MemberStatus | null): void {
+  #takeJoinRequest(peer: PeerId, status: MemberStatus | null): void {
     // A request without a status withdraws the earlier one.
-    if (card === null) this.joinRequests.delete(peer)
-    else this.joinRequests.set(peer, card)
+    if (status === null) this.joinRequests.delete(peer)
+    else this.joinRequests.set(peer, status)
   }
 
   #broke(peer: PeerId): void {

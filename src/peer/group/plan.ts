@@ -1,5 +1,5 @@
 /**
- * Plans the next iteration of a gradient-averaging group from its peers' statuses (`cards`): its members, their shares of the rollout, and
+ * Plans the next iteration of a gradient-averaging group from its peers' statuses: its members, their shares of the rollout, and
  * whose state they start from. The function is pure, so members that received the same statuses compute the same plan.
  *
  * In a status, `serial` is a random number that identifies it, `digest` is a hash of the peer's training state, and `reaches` lists the
@@ -11,7 +11,7 @@ import { SHARE } from './limits.ts'
 
 /** What a member reports between iterations: its own status, and the statuses of the peers that asked it to join. */
 export interface StatusReport {
-  readonly card: MemberStatus
+  readonly status: MemberStatus
   readonly newcomers: readonly MemberStatus[]
 }
 
@@ -20,15 +20,15 @@ export interface StatusReport {
  * peer's report.
  */
 export function nextPlan(reports: readonly StatusReport[], last: Plan | null): Plan {
-  const members = connected([], byId(reports.map(({ card }) => card)))
-  const heard = reports.filter(({ card }) => members.includes(card))
+  const members = connected([], byId(reports.map(({ status }) => status)))
+  const heard = reports.filter(({ status }) => members.includes(status))
   const isKnownToAll = ({ id, serial }: MemberStatus) =>
-    heard.every(({ newcomers }) => newcomers.some((card) => card.id === id && card.serial === serial))
+    heard.every(({ newcomers }) => newcomers.some((status) => status.id === id && status.serial === serial))
   // A newcomer repeats its request when it reaches more peers. Members may hold different copies, so all use the first member's.
-  const { newcomers } = heard.find(({ card }) => card === members[0])!
+  const { newcomers } = heard.find(({ status }) => status === members[0])!
   const all = byId(connected(members, byId(newcomers.filter(isKnownToAll))))
   // True if the members differ from those of the last iteration.
-  const isNew = all.length > members.length || all.length !== last?.cards.length
+  const isNew = all.length > members.length || all.length !== last?.statuses.length
   const source = sourceOf(members, all)
   // The tag identifies this iteration in the members' messages.
   const tag = {
@@ -37,11 +37,11 @@ export function nextPlan(reports: readonly StatusReport[], last: Plan | null): P
     digest: source.digest,
   }
   const shares = sharesOf(all, isNew)
-  return { tag, source: source.id, isNew, cards: all.map((card, i) => ({ ...card, reaches: [], share: shares[i]! })) }
+  return { tag, source: source.id, isNew, statuses: all.map((status, i) => ({ ...status, reaches: [], share: shares[i]! })) }
 }
 
-function byId(cards: readonly MemberStatus[]): MemberStatus[] {
-  return cards.toSorted((a, b) => (a.id < b.id ? -1 : 1))
+function byId(statuses: readonly MemberStatus[]): MemberStatus[] {
+  return statuses.toSorted((a, b) => (a.id < b.id ? -1 : 1))
 }
 
 /**
@@ -50,9 +50,9 @@ function byId(cards: readonly MemberStatus[]): MemberStatus[] {
  */
 function connected(taken: readonly MemberStatus[], more: readonly MemberStatus[]): MemberStatus[] {
   const all = [...taken]
-  for (const card of more) {
-    const fits = all.every(({ id, reaches }) => id !== card.id && reaches.includes(card.id) && card.reaches.includes(id))
-    if (fits && all.length < MAX_GROUP_PEERS) all.push(card)
+  for (const status of more) {
+    const fits = all.every(({ id, reaches }) => id !== status.id && reaches.includes(status.id) && status.reaches.includes(id))
+    if (fits && all.length < MAX_GROUP_PEERS) all.push(status)
   }
   return all
 }
@@ -61,16 +61,16 @@ function connected(taken: readonly MemberStatus[], more: readonly MemberStatus[]
  * The peer whose state the group uses: the first member that has the most common state, unless a newcomer's state has more training steps.
  */
 function sourceOf(members: readonly MemberStatus[], all: readonly MemberStatus[]): MemberStatus {
-  const holders = (card: MemberStatus) => members.filter(({ digest }) => digest === card.digest).length
-  const usual = members.reduce((best, card) => (holders(card) > holders(best) ? card : best))
-  return all.reduce((best, card) => (!members.includes(card) && card.steps > best.steps ? card : best), usual)
+  const holders = (status: MemberStatus) => members.filter(({ digest }) => digest === status.digest).length
+  const usual = members.reduce((best, status) => (holders(status) > holders(best) ? status : best))
+  return all.reduce((best, status) => (!members.includes(status) && status.steps > best.steps ? status : best), usual)
 }
 
 /** The members' shares of the rollout, in proportion to their speeds. */
-function sharesOf(cards: readonly MemberStatus[], isNew: boolean): number[] {
+function sharesOf(statuses: readonly MemberStatus[], isNew: boolean): number[] {
   const inProportion = (values: number[]) => values.map((value) => value / values.reduce((sum, each) => sum + each))
-  const bySpeed = inProportion(cards.map(({ iterationMs }) => 1 / iterationMs))
-  const wanted = inProportion(bySpeed.map((share) => Math.max(share, SHARE.least / cards.length)))
-  const stay = !isNew && cards.every(({ share }, i) => Math.abs(share / wanted[i]! - 1) < SHARE.tolerance)
-  return stay ? cards.map(({ share }) => share) : wanted
+  const bySpeed = inProportion(statuses.map(({ iterationMs }) => 1 / iterationMs))
+  const wanted = inProportion(bySpeed.map((share) => Math.max(share, SHARE.least / statuses.length)))
+  const stay = !isNew && statuses.every(({ share }, i) => Math.abs(share / wanted[i]! - 1) < SHARE.tolerance)
+  return stay ? statuses.map(({ share }) => share) : wanted
 }

@@ -28,7 +28,7 @@ const perMember = <T extends z.ZodMiniType>(item: T) => z.array(item).check(z.ma
 const milliseconds = z.number().check(z.positive(), z.maximum(1e8))
 
 /**
- * A member's status at the start of an iteration, which the messages call a `card`.
+ * A member's status at the start of an iteration.
  * - `serial` is a random number that identifies this status, and `digest` is a hash of the member's training state.
  * - `scheduleAt` is the member's position in the hyperparameter schedules, and `share` is its fraction of the group's work.
  * - `reaches` lists the peers that the member is willing to form a group with.
@@ -37,7 +37,7 @@ const milliseconds = z.number().check(z.positive(), z.maximum(1e8))
  * - `growth.wanted` is the factor by which the member wants minibatches enlarged, and `growth.room` is the multiple of the usual rollout
  *   that it has room for.
  */
-const card = z.object({
+const status = z.object({
   ...{ id: peer, serial: count, digest, steps: amount, scheduleAt: amount, iterationMs: milliseconds },
   ...{ share: amount.check(z.maximum(1)), reaches: z.array(peer).check(z.maxLength(2 * MAX_GROUP_PEERS)), mixes: z.boolean() },
   aloneMs: z.optional(milliseconds),
@@ -49,10 +49,13 @@ const card = z.object({
 const tag = z.object({ iteration: count, members: digest, digest })
 
 /**
- * The plan of one iteration. `cards` are the members' statuses, sorted by id, each with that member's share of the iteration. `source` is
+ * The plan of one iteration. The members' `statuses` are sorted by id, each with that member's share of the iteration. `source` is
  * the peer whose state all start from. `isNew` is true if the members differ from those of the previous iteration.
  */
-const plan = z.object({ tag, cards: perMember(card), source: peer, isNew: z.boolean() })
+const plan = z.pipe(
+  z.object({ tag, cards: perMember(status), source: peer, isNew: z.boolean() }),
+  z.transform(({ cards, ...rest }) => ({ ...rest, statuses: cards })),
+)
 
 const payload = { sums: count, scale: z.optional(amount) }
 
@@ -60,12 +63,18 @@ const header = z.discriminatedUnion('kind', [
   // Gossiped by a peer that can be in a group. `iterationMs` is its iteration time when training alone. Peers with the same `engine`
   // compute bit-identical optimiser steps.
   z.object({ kind: z.literal('presence'), members: perMember(peer), iterationMs: milliseconds, engine: engineName }),
-  // A request to join the group. A null `card` withdraws the request.
-  z.object({ kind: z.literal('knock'), card: z.nullable(card) }),
+  // A request to join the group. A null `status` withdraws the request.
+  z.pipe(
+    z.object({ kind: z.literal('knock'), card: z.nullable(status) }),
+    z.transform(({ card, ...rest }) => ({ ...rest, status: card })),
+  ),
   // Accepts a join request, and gives the new member the plan of its first iteration.
   z.object({ kind: z.literal('welcome'), plan }),
   // A member's status for the next iteration. `tag` identifies the iteration that has just ended. `newcomers` ask to join.
-  z.object({ kind: z.literal('roll'), tag, card, newcomers: perMember(card) }),
+  z.pipe(
+    z.object({ kind: z.literal('roll'), tag, card: status, newcomers: perMember(status) }),
+    z.transform(({ card, ...rest }) => ({ ...rest, status: card })),
+  ),
   // The source peer's training state, sent to the members whose state differs.
   z.object({ kind: z.literal('state'), tag, ...payload }),
   // The sender is alive, but is waiting for a third peer.
@@ -77,7 +86,7 @@ const header = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('echo'), serial: count }),
 ])
 
-export type MemberStatus = z.infer<typeof card>
+export type MemberStatus = z.infer<typeof status>
 export type Tag = z.infer<typeof tag>
 export type Plan = z.infer<typeof plan>
 
@@ -110,12 +119,21 @@ export function sameTag(a: Tag, b: Tag): boolean {
 /** Encodes the header. The caller fills in `body`, which is a view of the last `bodyBytes` of `bytes`. */
 export function encodeMessage(head: Header, bodyBytes = 0): { readonly bytes: Uint8Array; readonly body: Uint8Array } {
   if (head.kind === 'part') return encodePart(head, bodyBytes)
-  const text = fromString(JSON.stringify(head))
+  const text = fromString(JSON.stringify(withWireKeys(head)))
   const length = 8 * Math.ceil((4 + text.length) / 8) - 4
   const writer = new Writer(4 + length + bodyBytes)
   writer.u32(length)
   writer.reserve(length).fill(0x20).set(text)
   return { bytes: writer.bytes, body: writer.reserve(bodyBytes) }
+}
+
+/** The released JSON keys of `status` and `statuses` are `card` and `cards`. The schemas above rename them back. */
+function withWireKeys(head: Header): object {
+  if (head.kind === 'knock') return { kind: head.kind, card: head.status }
+  if (head.kind === 'roll') return { kind: head.kind, tag: head.tag, card: head.status, newcomers: head.newcomers }
+  if (head.kind !== 'welcome') return head
+  const { statuses, ...rest } = head.plan
+  return { kind: head.kind, plan: { ...rest, cards: statuses } }
 }
 
 function encodePart({ tag, exchange, refused, sums, weight, scale = 0 }: PartHeader, bodyBytes: number) {
