@@ -57,9 +57,9 @@ function forNewRun(request: CooperationRequest, { times, periodWork }: Facts): C
   if (request.gossip) return { way: 'averaging', reason: 'gossip' }
   if (typeof share === 'number') return { way: sharesAll(share) ? 'rollouts' : 'samples', reason: 'asked', experience: { share } }
   // An environment that the user's program steps cannot be timed in advance, so such a run starts with shared replay.
-  const isDriven = environment === 'driven'
-  const rollouts = settingsAgainstReplay(request) ?? (isDriven ? null : timesAgainstReplay(request, times))
-  if (rollouts === null) return { way: 'rollouts', reason: isDriven ? 'driven' : 'slow_steps', experience: { share: 1, auto: true } }
+  const isProgram = environment === 'program'
+  const rollouts = settingsAgainstReplay(request) ?? (isProgram ? null : timesAgainstReplay(request, times))
+  if (rollouts === null) return { way: 'rollouts', reason: isProgram ? 'driven' : 'slow_steps', experience: { share: 1, auto: true } }
   const gradients = settingsAgainstGroup(request, periodWork)
   if (gradients === null) return { way: 'gradients', reason: outer === 'rounds' ? 'asked' : 'algorithm' }
   return { way: 'averaging', reason: averages ? gradients : 'no_averaging', rejected: { rollouts, gradients } }
@@ -94,7 +94,7 @@ function settingsAgainstGroup(
   const unable = algorithmAgainstGroup(algorithm)
   if (unable !== null || outer === 'rounds') return unable
   // A group would change the number of environments and wait for their steps, and the user's program decides both.
-  if (environment === 'driven') return 'own_pace'
+  if (environment === 'program') return 'own_pace'
   // If the step time is unknown, an iteration may turn out long enough for gradient averaging. The peers measure that while they run.
   // `periodWork` is samples times epochs times parameters, or 0 if the run raises its learning rate with the number of peers.
   if (periodWork < LEAST_GROUP_WORK && environment === 'fast') return periodWork === 0 ? 'rising_rate' : 'short_iterations'

@@ -24,8 +24,8 @@ export function cooperationOf(manifest: CooperationFields): Cooperation {
   if (pooling(manifest) === 'adaptive') return { way: 'rollouts', reason: 'slow_steps' }
   if (experience !== undefined) return { way: sharesAll(experience.share) ? 'rollouts' : 'samples', reason: 'asked', experience }
   // The user's program steps such an environment at its own pace, so a group could not set the size of its rollouts.
-  const isDriven = !ruleOf(manifest).groups && sourceOf(environment?.id ?? '').kind === 'program'
-  const unable = algorithmAgainstGroup(algorithm?.id ?? null) ?? (isDriven ? 'own_pace' : null)
+  const isProgram = !ruleOf(manifest).groups && sourceOf(environment?.id ?? '').kind === 'program'
+  const unable = algorithmAgainstGroup(algorithm?.id ?? null) ?? (isProgram ? 'own_pace' : null)
   if (unable === null && asksForGroup(manifest) && suitsGroup(averaging)) return { way: 'gradients', reason: 'manifest' }
   return { way: 'averaging', reason: averaging.strategy === 'none' ? 'no_averaging' : (unable ?? 'manifest') }
 }

@@ -11,6 +11,7 @@ export type WayName = Exclude<NonNullable<PeerStatus['way']>, 'rounds'>
 
 /** Why a way of cooperating was chosen or rejected. texts.ts has a sentence for each reason. */
 export type Reason =
+  // `driven` is the released code for an environment that the user's program steps.
   | ('asked' | 'gossip' | 'manifest' | 'slow_steps' | 'driven' | 'no_averaging' | 'fast_link')
   // Settings that rule out a way for the whole run.
   | ('turned_off' | 'custom_averaging' | 'algorithm' | 'training_loop' | 'custom_model' | 'recurrent' | 'deterministic' | 'many_peers')
@@ -68,8 +69,8 @@ export interface CooperationRequest {
   readonly deterministic: boolean
   /** Null for a custom training loop. */
   readonly algorithm: string | null
-  /** `fast`: a built-in, tuned environment whose steps take microseconds. `driven`: the user's program steps the environment. */
-  readonly environment?: 'fast' | 'driven' | undefined
+  /** `fast`: a built-in, tuned environment whose steps take microseconds. `program`: the user's program steps the environment. */
+  readonly environment?: 'fast' | 'program' | undefined
   /** Set if the kind of network rules out shared replay by default. */
   readonly network?: 'recurrent' | 'custom_model' | undefined
 }

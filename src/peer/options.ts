@@ -63,10 +63,10 @@ export interface PeerOptions {
   /** If absent, there is no evaluation. */
   readonly evaluation?: EvaluationChoice | null
   /**
-   * With `own` (the default), the peer schedules its rounds itself. With `driven`, a round happens only when `round` is called, so that the
+   * With `own` (the default), the peer schedules its rounds itself. With `lockStep`, a round happens only when `round` is called, so that the
    * simulator can run all peers in lock step.
    */
-  readonly pace?: 'own' | 'driven'
+  readonly pace?: 'own' | 'lockStep'
   /**
    * A shared, sorted list of all participating peers, including this one, for lock step. By default, the peer uses those that it knows to
    * be alive.

@@ -4,7 +4,7 @@
  *
  * `start` announces the peer and begins to learn; `stop` announces its departure and ends every loop.
  *
- * `driven` means that a simulation runs the peers in lock step. An `author` is this peer's record of another peer, and its `heartbeat` is that
+ * An `author` is this peer's record of another peer, and its `heartbeat` is that
  * peer's latest heartbeat.
  */
 
@@ -76,7 +76,7 @@ export class Peer {
     this.run = run
     this.#options = options
     const { minPeriodMs, evaluation, observing = false } = options
-    const driven = options.pace === 'driven'
+    const isLockStep = options.pace === 'lockStep'
     const context = contextOf(run, ports, options, this.#stopping.signal)
     this.#context = context
     const measured = () => ({
@@ -96,7 +96,7 @@ export class Peer {
     this.runClock = run.manifest.algorithm?.horizonSeconds === undefined ? null : new RunClock(context)
     // Catching up replaces a replica that is far behind. Peers in lock step cannot fall behind, and with `keepDeltas` the caller must be
     // able to account for every change of the parameters.
-    const skipsCatchUp = driven || observing || options.keepDeltas || run.manifest.averaging.strategy === 'none'
+    const skipsCatchUp = isLockStep || observing || options.keepDeltas || run.manifest.averaging.strategy === 'none'
     const catchUp = skipsCatchUp
       ? null
       : new CatchUp({
@@ -130,7 +130,7 @@ export class Peer {
       strictQuotas: options.strictQuotas === true,
       keepDeltas: options.keepDeltas === true,
       catchUp,
-      driven,
+      isLockStep,
       view: options.view,
       collectsAlone: () => run.cooperation.way === 'rollouts' && this.cooperation().way !== 'rollouts',
       // The gradient-averaging group, through which a member applies the changes of peers outside it.
@@ -143,7 +143,7 @@ export class Peer {
       ...context,
       gain: this.gain,
       minPeriodMs,
-      driven,
+      isLockStep,
       averagesGradients: options.averageGradients !== false,
       membership: this.membership,
       view: () => this.averaging.view(),
@@ -172,7 +172,7 @@ export class Peer {
   }
 
   async start(): Promise<void> {
-    const driven = this.#options.pace === 'driven'
+    const isLockStep = this.#options.pace === 'lockStep'
     for (const way of this.ways) way.start?.()
     this.#stateServer.serve()
     this.#releases = [
@@ -185,9 +185,9 @@ export class Peer {
     if (this.#options.successRate !== undefined) this.#releases.push(this.succeeded.watch())
     if (this.evaluations !== null) this.#releases.push(this.evaluations.watch())
     this.#loops = [...this.membership.run(), this.stats.run()]
-    if (!driven) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
-    if (!driven && this.#observer !== null) this.#loops.push(this.#observer.run())
-    if (!driven) this.#loops.push(this.ledger.run())
+    if (!isLockStep) this.#loops.push(...this.ways.flatMap((way) => way.run?.() ?? []))
+    if (!isLockStep && this.#observer !== null) this.#loops.push(this.#observer.run())
+    if (!isLockStep) this.#loops.push(this.ledger.run())
     for (const loop of this.#loops) loop.catch(this.#context.onFailure)
     await this.averaging.begin()
     this.#arrive()
@@ -199,7 +199,7 @@ export class Peer {
       this.#loops.push(this.runClock.run().catch(this.#context.onFailure))
     }
     const source = this.#options.adopted?.source.from
-    await Promise.all([...this.ways.flatMap((way) => way.arrive?.(source) ?? []), !driven && source && this.#takeLedgerOf(source)])
+    await Promise.all([...this.ways.flatMap((way) => way.arrive?.(source) ?? []), !isLockStep && source && this.#takeLedgerOf(source)])
     await this.training.begin()
   }
 
@@ -224,7 +224,7 @@ export class Peer {
   /** Stops the peer. It is idempotent. The learner and the network must be stopped by their owner. */
   async stop(): Promise<void> {
     if (this.#stopping.signal.aborted) return
-    const isHeard = this.#options.pace !== 'driven' && this.remotes.aliveCount > 0
+    const isHeard = this.#options.pace !== 'lockStep' && this.remotes.aliveCount > 0
     await Promise.allSettled([this.ledger.leave(isHeard), this.membership.heartbeats.leave()])
     this.#stopping.abort()
     for (const release of this.#releases) release()
@@ -247,15 +247,15 @@ export class Peer {
   }
 
   /**
-   * Runs exactly one averaging round; this requires `pace: 'driven'`. Resolves when the round is over, or immediately if the strategy has
+   * Runs exactly one averaging round; this requires `pace: 'lockStep'`. Resolves when the round is over, or immediately if the strategy has
    * no rounds or there is no other peer. Rejects if the round fails.
    */
   async round(options: RoundOptions = {}): Promise<void> {
-    if (this.#options.pace !== 'driven') {
+    if (this.#options.pace !== 'lockStep') {
       throw new GrapevineError(
         'not_driven',
         'local',
-        'This peer makes its rounds at its own pace; start it with pace: driven to drive them.',
+        'This peer makes its rounds at its own pace; start it with pace: lockStep to start them yourself.',
       )
     }
     await this.averaging.once(options)
@@ -281,6 +281,11 @@ export class Peer {
 
   get remotes(): RemotePeers {
     return this.#context.remotes
+  }
+
+  /** `remotes`, under the name that a simulation's hooks knew in earlier releases. */
+  get authors(): RemotePeers {
+    return this.remotes
   }
 
   get trusted(): TrustedPeers {

@@ -22,7 +22,7 @@ export interface CooperationContext extends PeerContext, Pick<Averaging, 'view' 
   /** The least time between two averaging rounds. */
   readonly minPeriodMs: number
   /** True if a simulator runs the peers in lock step. `run` is then not called, and the simulator triggers each exchange. */
-  readonly driven: boolean
+  readonly isLockStep: boolean
 }
 
 export interface CooperationMode {

@@ -53,7 +53,7 @@ export function cooperationRequest(
   const { kind } = sourceOf(task.environment)
   return {
     ...request,
-    environment: kind === 'program' ? 'driven' : kind === 'builtin' && hasPreset(task.algorithm, task.environment) ? 'fast' : undefined,
+    environment: kind === 'program' ? 'program' : kind === 'builtin' && hasPreset(task.algorithm, task.environment) ? 'fast' : undefined,
     network: given.network !== undefined ? 'custom_model' : hasMemory(task) ? 'recurrent' : undefined,
   }
 }

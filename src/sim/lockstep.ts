@@ -32,7 +32,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
   let view: readonly PeerId[] = []
   const nodes = await populate(context, {
     network: ({ id }) => hub.join(id),
-    peerOptions: { pace: 'driven', view: () => view },
+    peerOptions: { pace: 'lockStep', view: () => view },
     known: () => [],
     addresses: () => [],
   })

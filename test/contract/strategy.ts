@@ -24,7 +24,7 @@ export function strategyContract({ name, flags = {}, rounds, keepsMean }: Strate
   const start = async (count = PEERS) => {
     const swarm = new VirtualSwarm()
     const ids: string[] = []
-    const options = { waitForPeers: 60, pace: 'driven', view: () => ids } as const
+    const options = { waitForPeers: 60, pace: 'lockStep', view: () => ids } as const
     const peers = [await swarm.add({ ...options, set: { layers: 16 }, flags: { strategy: name, robust: 'none', ...flags } })]
     for (let i = 1; i < count; i++) peers.push(await swarm.add({ ...options, join: peers[0]!.network.addresses() }))
     for (const [i, one] of peers.entries()) {

@@ -63,7 +63,7 @@ test('heartbeats per sender: sixty at once are taken, one more is refused; then 
 test('exchanges in flight per peer: of two who propose to one peer at once, one exchanges and one hears busy', async () => {
   const swarm = new VirtualSwarm()
   const ids: string[] = []
-  const options = { waitForPeers: 60, pace: 'driven', view: () => ids } as const
+  const options = { waitForPeers: 60, pace: 'lockStep', view: () => ids } as const
   const asked = await swarm.add({ ...options, flags: { strategy: 'pairwise' } })
   const join = asked.network.addresses()
   const proposers = [await swarm.add({ ...options, join }), await swarm.add({ ...options, join })]

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
-test('driven rounds: all publish, then all mix, and three replicas are their mean', async () => {
+test('rounds in lock step: all publish, then all mix, and three replicas are their mean', async () => {
   const swarm = new VirtualSwarm()
   const ids: string[] = []
-  const driven = { waitForPeers: 9, pace: 'driven', view: () => ids } as const
-  const a = await swarm.add(driven)
-  const b = await swarm.add({ ...driven, join: a.network.addresses() })
-  const c = await swarm.add({ ...driven, join: a.network.addresses() })
+  const lockStep = { waitForPeers: 9, pace: 'lockStep', view: () => ids } as const
+  const a = await swarm.add(lockStep)
+  const b = await swarm.add({ ...lockStep, join: a.network.addresses() })
+  const c = await swarm.add({ ...lockStep, join: a.network.addresses() })
   const peers = [a, b, c]
   ids.push(...peers.map(({ network }) => network.id).sort())
   await swarm.clock.run(20_000)
@@ -35,7 +35,7 @@ test('driven rounds: all publish, then all mix, and three replicas are their mea
   for (const peer of peers) await peer.leave()
 })
 
-test('a peer at its own pace is not driven', async () => {
+test('a peer at its own pace refuses a round that a caller starts', async () => {
   const swarm = new VirtualSwarm()
   const a = await swarm.add()
   await assert.rejects(a.peer.round(), { code: 'not_driven' })

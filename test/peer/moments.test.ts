@@ -15,7 +15,7 @@ const SECOND: Moments = [-1, 9, 300]
 async function pair(flags: Readonly<Record<string, unknown>>, optimiser: 'adam' | 'rmsprop') {
   const swarm = new VirtualSwarm()
   const ids: string[] = []
-  const options = { waitForPeers: 60, pace: 'driven', view: () => ids } as const
+  const options = { waitForPeers: 60, pace: 'lockStep', view: () => ids } as const
   const set = { optimiser, optimiserDecay: 0.999 }
   const peers = [await swarm.add({ ...options, flags: { algo: 'a2c', ...flags }, set })]
   peers.push(await swarm.add({ ...options, join: peers[0]!.network.addresses() }))

@@ -14,7 +14,7 @@ const parametersOf = async ({ peer }: VirtualPeer) => (await peer.run.learner.sn
 async function held(count: number, flags: Readonly<Record<string, unknown>> = {}) {
   const swarm = new VirtualSwarm()
   const ids: string[] = []
-  const options = { waitForPeers: 60, pace: 'driven', view: () => ids } as const
+  const options = { waitForPeers: 60, pace: 'lockStep', view: () => ids } as const
   const peers = [await swarm.add({ set: { layers: 16 }, ...options, flags: { ...pairwise, ...flags } })]
   for (let i = 1; i < count; i++) peers.push(await swarm.add({ ...options, join: peers[0]!.network.addresses() }))
   // Everybody is connected to everybody.

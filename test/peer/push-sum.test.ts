@@ -22,7 +22,7 @@ async function sums(peers: readonly VirtualPeer[]) {
 test('push-sum: whatever is on its way, no weight and no parameter is lost; all meet at the mean', async () => {
   const swarm = new VirtualSwarm()
   const ids: string[] = []
-  const options = { waitForPeers: 60, pace: 'driven', view: () => ids } as const
+  const options = { waitForPeers: 60, pace: 'lockStep', view: () => ids } as const
   const peers = [await swarm.add({ ...options, set: { layers: 16 }, flags: { strategy: 'push-sum' } })]
   for (let i = 1; i < 5; i++) peers.push(await swarm.add({ ...options, join: peers[0]!.network.addresses() }))
   for (const [i, a] of peers.entries()) {
@@ -56,7 +56,7 @@ test('push-sum: whatever is on its way, no weight and no parameter is lost; all 
 test('push-sum: of one place so many senders are taken, and what is refused goes back to its sender', async () => {
   const swarm = new VirtualSwarm()
   const ids: string[] = []
-  const options = { waitForPeers: 60, pace: 'driven', view: () => ids } as const
+  const options = { waitForPeers: 60, pace: 'lockStep', view: () => ids } as const
   const strict = await swarm.add({ ...options, flags: { strategy: 'push-sum', 'strict-quotas': true } })
   const others: VirtualPeer[] = []
   for (let i = 0; i < MAX_SENDERS_PER_ADDRESS + 1; i++) others.push(await swarm.add({ ...options, join: strict.network.addresses() }))

@@ -39,7 +39,7 @@ test('a far partner costs the others no rounds, and the mean stays as it was', a
     return wires
   })
   const ids: string[] = []
-  const options = { waitForPeers: 60, pace: 'driven', keepDeltas: true, view: () => ids } as const
+  const options = { waitForPeers: 60, pace: 'lockStep', keepDeltas: true, view: () => ids } as const
   const peers = [await swarm.add({ ...options, flags: { strategy: 'pairwise', robust: 'none' } })]
   for (let i = 1; i < 6; i++) peers.push(await swarm.add({ ...options, join: peers[0]!.network.addresses() }))
   for (const [i, one] of peers.entries()) {

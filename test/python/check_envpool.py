@@ -2,7 +2,7 @@
 
 import envpool
 import gymnasium as gym
-from test_drivers import driven, pool_loop
+from test_drivers import stepped, pool_loop
 from test_train import InHome, train
 from test_vectors import VectorTask, copied, opened, transitions
 
@@ -29,7 +29,7 @@ class Pools(InHome):
         for count in (1, 3):
             expected = pool_loop(game(count), 300)
             for task in (VectorTask(game, count), VectorTask(lambda n: gym.vector.VectorWrapper(game(n)), count)):
-                self.assertTrue(driven(opened(task, count), 300) == expected)
+                self.assertTrue(stepped(opened(task, count), 300) == expected)
 
     def test_a_function_and_an_instance_are_trained(self):
         policy = train(lambda n: envpool.make_gymnasium("CartPole-v1", num_envs=n), 50_000, vector=True, seed=1)

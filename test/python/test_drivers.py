@@ -25,7 +25,7 @@ def transition(seen, reward, ends, cuts, after):
     return np.ravel(seen).tolist(), float(reward), (int(ends), int(cuts)), np.ravel(after).tolist() if ends or cuts else None
 
 
-def driven(rows, steps=STEPS):
+def stepped(rows, steps=STEPS):
     return [[(seen, reward, flags, final and final[0]) for seen, _, reward, flags, final, _ in own] for own in transitions(rows, steps)]
 
 
@@ -83,12 +83,12 @@ class Drivers(Closing):
             for count in (1, 2):
                 with self.subTest(case, count=count):
                     rows, expected = opened(VectorTask(make, 2), count), [single_loop(Tour(), seed) for seed in range(count)]
-                    self.assertTrue(driven(rows) == expected)
+                    self.assertTrue(stepped(rows) == expected)
                     # An evaluation ends in the step that ends an episode, and the next one resets all rows.
                     while not rows.step(bytes(4 * count)):
                         pass
                     rows.reset(b"\1" * count, list(range(count)), None)
-                    self.assertTrue(driven(rows) == expected)
+                    self.assertTrue(stepped(rows) == expected)
                 self.tearDown()
 
     def test_set_attr_holds_in_a_copy(self):
@@ -101,7 +101,7 @@ class Drivers(Closing):
                 env.reset()
                 env.set_attr("ending", [0.0, 0.9])
                 env.set_attr("_max_episode_steps", 5)
-                self.assertTrue(driven(opened(copied(env), 2)) == expected)
+                self.assertTrue(stepped(opened(copied(env), 2)) == expected)
                 self.assertEqual(env.get_attr("ending"), (0.0, 0.9))
 
     def test_the_vectors_of_stable_baselines3(self):
@@ -111,7 +111,7 @@ class Drivers(Closing):
 
         for kind in (DummyVecEnv, functools.partial(SubprocVecEnv, start_method="fork")):
             rows = opened(VectorTask(lambda n, kind=kind: kind([Tour] * n), 2), 2)
-            self.assertTrue(driven(rows) == [single_loop(Tour(), seed) for seed in range(2)])
+            self.assertTrue(stepped(rows) == [single_loop(Tour(), seed) for seed in range(2)])
 
     def test_a_lost_life_does_not_restart_the_game_of_a_pool(self):
         pool = vector_stand_ins.EnvPoolMixin
@@ -119,7 +119,7 @@ class Drivers(Closing):
             expected = pool_loop(pool(count))
             self.assertEqual({final[0] for *_, final in expected[0] if final}, {0, 1, 2})
             with mock.patch.object(bridge("vectors.drivers"), "recipe_of", return_value=None):
-                self.assertTrue(driven(opened(VectorTask(make), count)) == expected)
+                self.assertTrue(stepped(opened(VectorTask(make), count)) == expected)
 
 
 class Pair(pettingzoo.ParallelEnv):
@@ -170,7 +170,7 @@ class SuperSuit(Closing):
         for base_class in ("gymnasium", "stable_baselines3", None):
             with self.subTest(base_class):
                 env = self.vector(Pair(), 2, base_class)
-                self.assertTrue(driven(opened(copied(env), env.num_envs)) == [single_loop(Tour(), row // 2) for row in range(env.num_envs)])
+                self.assertTrue(stepped(opened(copied(env), env.num_envs)) == [single_loop(Tour(), row // 2) for row in range(env.num_envs)])
 
     def test_the_policy_plays_every_agent_in_an_evaluation(self):
         policy = train(self.vector(Duet(), 2, "gymnasium"), 2_000, seed=1, deterministic=True, n_steps=32, learning_rate=3e-3, eval_every=0)

@@ -213,8 +213,8 @@ test('a search lies around the fitted learning rate, and agents get a whole roll
     const { low, high } = search!.learningRate!
     assert.ok(Math.abs(Math.sqrt(low * high) / Number(algorithm.hyperparameters.learningRate) - 1) < 0.1)
   }
-  const [driven, stepped] = [AGENT, SWITCH].map((env) => planned({ env }).algorithm.hyperparameters)
-  assert.deepEqual(driven, { ...stepped, environments: 1, rolloutLength: Number(stepped!.environments) * Number(stepped!.rolloutLength) })
+  const [ofAgent, stepped] = [AGENT, SWITCH].map((env) => planned({ env }).algorithm.hyperparameters)
+  assert.deepEqual(ofAgent, { ...stepped, environments: 1, rolloutLength: Number(stepped!.environments) * Number(stepped!.rolloutLength) })
 })
 
 test('a new run says what was chosen', () => {

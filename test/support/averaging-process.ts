@@ -1,5 +1,5 @@
 /**
- * Entry of a process that averages and does not learn: the real network, a peer whose rounds are driven, a replica of the wanted size from
+ * Entry of a process that averages and does not learn: the real network, a peer whose rounds run in lock step, a replica of the wanted size from
  * N(0, 1). Started by `startAveraging` (averaging.ts), which it serves over the channel between the processes.
  */
 import process from 'node:process'
@@ -78,7 +78,7 @@ const peer = new Peer(run, ports, {
   minPeriodMs: 0,
   knownAddresses: [],
   waitForPeers: 1_000,
-  pace: 'driven',
+  pace: 'lockStep',
   view: () => view,
   emit: (event) => {
     if (event.event === 'mix') mixes.push({ with: event.with, atMs: wallMs() })

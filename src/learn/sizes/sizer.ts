@@ -53,8 +53,8 @@ export class Sizer {
     const { environments = this.run.environments, shards = 1, workers = 1, wholeVectors } = settings.machine ?? {}
     this.layout = { environments, shards }
     this.leastEach = wholeVectors ? environments / shards : Math.max(workers / shards, Number(settings.environment.options.processes) || 1)
-    const isDriven = sourceOf(settings.environment.id).kind === 'program'
-    this.#keepsAll = isGiven || isDriven || hasTrials(settings.environment.options) || settings.machine?.step?.waitsTogether === true
+    const isProgram = sourceOf(settings.environment.id).kind === 'program'
+    this.#keepsAll = isGiven || isProgram || hasTrials(settings.environment.options) || settings.machine?.step?.waitsTogether === true
     this.demand = [workers > 1 ? environments : 0, this.#keepsAll ? environments : this.leastEach]
     this.#horizon = settings.algorithm
     this.#runFor = runFor

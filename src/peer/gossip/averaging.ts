@@ -49,7 +49,7 @@ export class Averaging {
   }
 
   start(): void {
-    const { network, remotes, driven, observing, catchUp, beside } = this.#options
+    const { network, remotes, isLockStep, observing, catchUp, beside } = this.#options
     if (!observing) this.#snapshots.start(this.#gate)
     if (this.#snapshots.strategy === null) return
     this.#currentRule()
@@ -59,8 +59,8 @@ export class Averaging {
       inCompany: () => this.view().length > 1,
       isCovered: () => this.view().every((id) => id === network.id || beside()?.otherMembers().includes(id)),
       isBehind: () => catchUp?.isWaiting === true,
-      // How many rounds the others are ahead. A simulation that starts all rounds itself (`driven`) needs no such alignment.
-      ahead: () => (driven ? [] : remotes.sample().flatMap((remote) => remote.ahead ?? [])),
+      // How many rounds the others are ahead. A simulation that starts all rounds itself needs no such alignment.
+      ahead: () => (isLockStep ? [] : remotes.sample().flatMap((remote) => remote.ahead ?? [])),
     })
   }
 
@@ -157,7 +157,7 @@ export class Averaging {
   }
 
   #isThere(id: PeerId): boolean {
-    const { remotes, clock, driven: isLockStep } = this.#options
+    const { remotes, clock, isLockStep } = this.#options
     const remote = remotes.get(id)
     // Peers in lock step learn before they have heard each other. If each made its first update as a peer alone does, the sum of those
     // updates would push the policy far towards what pays at once.

@@ -32,7 +32,7 @@ export interface RuleContext extends PeerContext {
   /**
    * True if a simulation or another caller starts all peers' rounds in lock step. All peers are then equally fast, and rounds take no time.
    */
-  readonly driven: boolean
+  readonly isLockStep: boolean
   /** Removes the samples that this peer has already counted from other peers' normaliser statistics. */
   readonly samples: NewSamples
   /** False if the peer `id` has left, gone silent, or been muted for misbehaving. */

@@ -2,7 +2,6 @@
  * Decides whether this peer should be in a gradient-averaging group, by passing its measurements to `againstGroup`. Backoff keeps the
  * peer from repeatedly joining and leaving.
  *
- * `driven` means that a simulation runs the peers in lock step.
  */
 import { againstGroup } from '../../cooperation/choose.ts'
 import { withBestGrowth } from '../../cooperation/group-growth.ts'
@@ -57,7 +56,7 @@ export class GroupChoice {
    */
   growthWith(others: readonly PeerId[]): MemberStatus['growth'] {
     const { growing } = this.#times.next
-    if (growing === undefined || this.#options.driven) return undefined
+    if (growing === undefined || this.#options.isLockStep) return undefined
     this.#wantedGrowth = this.factsWith(others)?.growth ?? this.#wantedGrowth
     // `room` is the multiple of the usual rollout that this learner has room for.
     return { wanted: this.#wantedGrowth, room: growing.room }
@@ -69,7 +68,7 @@ export class GroupChoice {
    */
   against(group: GroupFacts | null): Reason | null {
     if (group === null || !Number.isFinite(group.link.latencyMs)) return 'none_ready'
-    return this.#options.driven ? null : againstGroup(group)
+    return this.#options.isLockStep ? null : againstGroup(group)
   }
 
   /** Measures the link to `others` in the background. */

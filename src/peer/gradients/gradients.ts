@@ -67,7 +67,7 @@ export class GradientAveraging extends Group {
     super(options, `${engine.split(' ')[0]}${sizing ? '-sized' : ''}${revision}`)
     this.#times = new Times(group!)
     this.#choice = new GroupChoice(options, this.presence, this.#times)
-    if (options.driven) this.#times.iterationMs = 1
+    if (options.isLockStep) this.#times.iterationMs = 1
   }
 
   override async run(): Promise<void> {
@@ -170,16 +170,16 @@ export class GradientAveraging extends Group {
 
   protected isWilling(others?: readonly PeerId[]): boolean {
     if (others) return this.#choice.against(this.#choice.factsWith(others)) === null
-    const { view, driven, learner } = this.options
-    const isFew = view().length > 1 && (!driven || view().length <= MAX_GROUP_PEERS)
+    const { view, isLockStep, learner } = this.options
+    const isFew = view().length > 1 && (!isLockStep || view().length <= MAX_GROUP_PEERS)
     const { holding, outage } = learner.progress()
     return isFew && this.#times.iterationMs !== null && this.#choice.stopped === null && !holding && outage === undefined
   }
 
   protected async prepare(isJoining: boolean): Promise<StateSummary | null> {
-    const { learner, clock, driven, signal } = this.options
+    const { learner, clock, isLockStep, signal } = this.options
     const times = this.#times
-    if (driven) {
+    if (isLockStep) {
       if (!(await this.#holdForGroup())) return null
     } else if (isJoining && this.#stateDigest !== null) await this.leave()
     else if (!isJoining && this.#stateDigest === null)
@@ -213,7 +213,7 @@ export class GradientAveraging extends Group {
   }
 
   protected async iterate(exchange: Exchange): Promise<boolean> {
-    const { clock, driven, network } = this.options
+    const { clock, isLockStep, network } = this.options
     const { statuses, isNew, tag, source } = exchange.plan
     const statusOf = (peer: PeerId): MemberStatus | undefined => statuses.find(({ id }) => id === peer)
     if (this.#stateDigest === null) {
@@ -226,7 +226,8 @@ export class GradientAveraging extends Group {
       // `learned.steps` counts the steps of all peers that the weights have learned from, so it is copied with them.
       this.options.learned.steps = this.options.remotes.get(source)?.heartbeat?.learnedSteps ?? this.options.learned.steps
       // Save the replica that is about to be replaced. The write is not awaited, so that the group does not wait for the disk.
-      if (isNew && !driven) keepReplaced(await this.options.snapshots.take(), this.options.run, this.options).catch(this.options.onFailure)
+      if (isNew && !isLockStep)
+        keepReplaced(await this.options.snapshots.take(), this.options.run, this.options).catch(this.options.onFailure)
     }
     if (!(await agreeOnState(this.options, exchange, this.mailbox))) return false
     if (isNew) {
@@ -255,7 +256,7 @@ export class GradientAveraging extends Group {
     // Adds this member's share of the squared distance that the parameters moved, which bounds the changes from outside peers.
     this.ownSquares += stateDigest.movedSquares * this.share
     // Only an iteration with the same members as the previous one is timed.
-    if (exchange.isSteady && !driven) {
+    if (exchange.isSteady && !isLockStep) {
       this.#times.together(spent, ownSteps, allSteps)
       this.#choice.judge(exchange.otherMembers)
     }

@@ -9,7 +9,7 @@
  * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
  * is left alone trains without waiting. The message that carries a member's status has the kind `roll`.
  *
- * `driven` means that a simulation runs the peers in lock step. An `author` is this peer's record of another peer, and its `heartbeat` is that
+ * An `author` is this peer's record of another peer, and its `heartbeat` is that
  * peer's latest heartbeat. A peer's `incarnation` rises at each restart. `Beside` is the interface through which parameter averaging hands
  * over changes from peers outside the group: `absorb` queues one for all members, and `addWaiting` adds the queued ones to an array.
  */
@@ -115,11 +115,11 @@ export abstract class Group implements CooperationMode, Beside {
 
   /** Runs one iteration with other peers. Returns false if there is none to take part in. */
   async once(): Promise<boolean> {
-    const { clock, driven } = this.options
+    const { clock, isLockStep } = this.options
     this.look()
     // When a simulation drives them in lock step, peers announce themselves and then send join requests within one instant of virtual time.
     // Yield twice to let both arrive.
-    for (let turn = 0; driven && turn < 2 && !this.#hasGroupWork(); turn++) await clock.sleep(0)
+    for (let turn = 0; isLockStep && turn < 2 && !this.#hasGroupWork(); turn++) await clock.sleep(0)
     const isIdle = () => !this.#hasGroupWork() && !this.#hasLearner
     if (isIdle()) return false
     return this.#inTurn(async () => {

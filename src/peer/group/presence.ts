@@ -2,7 +2,7 @@
  * Tracks, from gossip, which trusted peers can be in a group that trains in step (group.ts), how fast they are, and which groups they form.
  * It also measures the links to them.
  *
- * `driven` means that a simulation runs the peers in lock step. `view()` lists the live peers, including this one. An `author` is this
+ * `view()` lists the live peers, including this one. An `author` is this
  * peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks whether that peer
  * may send such data to this one.
  */
@@ -38,7 +38,7 @@ export class Presence {
     this.#mailbox = mailbox
     this.#engine = engine
     this.#topic = groupTopic(options.run.id)
-    if (options.driven) this.link = { latencyMs: 0, msPerByte: 0 }
+    if (options.isLockStep) this.link = { latencyMs: 0, msPerByte: 0 }
   }
 
   listen(): void {
@@ -50,8 +50,8 @@ export class Presence {
    * that it does not take part.
    */
   say(members: PeerId[], iterationMs: number): void {
-    const { network, clock, driven } = this.#options
-    const isDue = members.length > 0 && (driven || clock.now() - this.#said.atMs >= this.#periodMs)
+    const { network, clock, isLockStep } = this.#options
+    const isDue = members.length > 0 && (isLockStep || clock.now() - this.#said.atMs >= this.#periodMs)
     if (members.join() === this.#said.members && !isDue) return
     this.#said = { members: members.join(), atMs: clock.now() }
     const { bytes } = encodeMessage({ kind: 'presence', members, iterationMs, engine: this.#engine })
@@ -87,9 +87,9 @@ export class Presence {
 
   /** Those of `peers` to which there is a direct connection. */
   reached(peers: readonly PeerId[]): PeerId[] {
-    const { network, driven } = this.#options
+    const { network, isLockStep } = this.#options
     const connected = network.peers()
-    return peers.filter((peer) => driven || connected.some(({ id, relayed }) => id === peer && !relayed))
+    return peers.filter((peer) => isLockStep || connected.some(({ id, relayed }) => id === peer && !relayed))
   }
 
   /** Dials those of `peers` that have no direct connection. Never rejects. */
@@ -101,8 +101,8 @@ export class Presence {
 
   /** Measures the link to one of `peers`, if a probe is due. Bandwidth is measured only if `isPromising` accepts the link's latency. */
   async probe(peers: readonly PeerId[], isPromising: (link: Link) => boolean): Promise<void> {
-    const { clock, driven } = this.#options
-    if (driven || peers.length === 0 || this.#isProbing || clock.now() < this.#probeAtMs) return
+    const { clock, isLockStep } = this.#options
+    if (isLockStep || peers.length === 0 || this.#isProbing || clock.now() < this.#probeAtMs) return
     this.#isProbing = true
     const peer = peers[this.#probes++ % peers.length]!
     await this.connect([peer])

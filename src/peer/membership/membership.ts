@@ -101,6 +101,11 @@ export class Membership {
     return [this.heartbeats.run(), redialler.run()]
   }
 
+  /** `heartbeats`, under the name that a simulation's hooks knew in earlier releases. */
+  get beacons(): Heartbeats {
+    return this.heartbeats
+  }
+
   /** Processes a heartbeat that arrived while this peer was still joining. */
   hear(sender: PeerId, heartbeat: Uint8Array): void {
     this.#receive(sender, heartbeat)

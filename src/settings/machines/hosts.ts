@@ -57,11 +57,11 @@ export function coresOfEach(available: number, peers: number): number {
   return Math.max(1, Math.floor(available / peers))
 }
 
-/** Adds a fault for each setting that conflicts with hosts. `isDriven` is true if a user's program steps the environment or trains. */
+/** Adds a fault for each setting that conflicts with hosts. `hasProgram` is true if a user's program steps the environment or trains. */
 export function refuseWithHosts(
   command: 'start' | 'join',
   given: Readonly<Partial<Record<'allow' | 'rendezvous' | 'observe' | 'strategy' | 'server', unknown>>>,
-  isDriven: boolean,
+  hasProgram: boolean,
   faults: Faults,
 ): void {
   if (command === 'join') faults.add('usage', HOSTS_GO_WITH_START)
@@ -80,7 +80,7 @@ export function refuseWithHosts(
       'usage',
       `${flag('allow')} cannot list the peers that ${flag('hosts')} will launch; leave it out, since a swarm key closes the run.`,
     )
-  if (isDriven)
+  if (hasProgram)
     faults.add('usage', `${flag('hosts')} starts Grapevine on each host, and cannot start your program; start it on each machine yourself.`)
 }
 

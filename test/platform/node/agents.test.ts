@@ -4,8 +4,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { layout } from '../../../src/engines/layout/layout.ts'
+import { AgentVector } from '../../../src/envs/agents/agent-vector.ts'
 import { Channel, policiesOf, type ToldPolicy } from '../../../src/envs/agents/channel.ts'
-import { DrivenVector } from '../../../src/envs/agents/driven-vector.ts'
 import { ExternalAgent } from '../../../src/platform/node/agents/agent.ts'
 import { AHEAD_STEPS, WAITING_STEPS } from '../../../src/platform/node/agents/limits.ts'
 import { type AgentSpaces, type AgentTask, declareAgent, readAgentFile } from '../../../src/platform/node/agents/task.ts'
@@ -28,7 +28,7 @@ function learnerOf(context: TestContext, task: AgentTask, algorithm = 'ppo', wra
   const channel = new Channel<ToldPolicy>(policiesOf(task.episodes.line))
   const facts = policyFacts({ environment, algorithm, ...plan, normalisers: [], run: '', version: 0, steps: 0, returnMean: null })
   channel.send({ facts, parameters: new Float32Array(layout(facts.network).parameterCount), epsilon: 0, seed: 1 })
-  const vector = new DrivenVector(1, task.seen.space, actionSpace, task.masked, task.episodes.line)
+  const vector = new AgentVector(1, task.seen.space, actionSpace, task.masked, task.episodes.line)
   context.after(() => {
     channel.close()
     vector.close()
@@ -113,7 +113,7 @@ test('what an agent does too far ahead of its learner is not learned from, and i
 test('a learner has one environment of agents, however many there are', () => {
   const task = declared()
   const space = { kind: 'discrete', n: 2 } as const
-  assert.throws(() => new DrivenVector(2, task.seen.space, space, false, task.episodes.line), {
+  assert.throws(() => new AgentVector(2, task.seen.space, space, false, task.episodes.line), {
     code: 'usage',
     message: /^Agents are one environment for their learner, however many there are;/,
   })

@@ -40,7 +40,7 @@ test('without crashes everything settles: no ledger has anything left, and the m
     return wires
   })
   const ids: string[] = []
-  const options = { waitForPeers: 60, pace: 'driven', keepDeltas: true, view: () => ids } as const
+  const options = { waitForPeers: 60, pace: 'lockStep', keepDeltas: true, view: () => ids } as const
   const peers = [await swarm.add({ ...options, flags: { strategy: 'pairwise', codec: 'int8', robust: 'none' } })]
   for (let i = 1; i < 6; i++) peers.push(await swarm.add({ ...options, join: peers[0]!.network.addresses() }))
   for (const [i, one] of peers.entries()) {

@@ -36,7 +36,7 @@ async function besieged(
 ) {
   const swarm = new VirtualSwarm()
   const ids = [examplePeerId(1), examplePeerId(66)]
-  const victim = await swarm.add({ flags: FLAGS, set: SMALL, pace: 'driven', view: () => ids })
+  const victim = await swarm.add({ flags: FLAGS, set: SMALL, pace: 'lockStep', view: () => ids })
   const { run } = victim.peer
   const format = run.learner.describe().experience!
   const stranger = swarm.hub.join(ids[1]!)
@@ -101,7 +101,7 @@ describe('shared experience', () => {
 
   test('a peer answers with its last offer what is newer than the asker has, and only so often', async () => {
     const swarm = new VirtualSwarm()
-    const donor = await swarm.add({ flags: FLAGS, set: SMALL, updateMs: 1, pace: 'driven', view: () => [] })
+    const donor = await swarm.add({ flags: FLAGS, set: SMALL, updateMs: 1, pace: 'lockStep', view: () => [] })
     const format = donor.peer.run.learner.describe().experience!
     const asker = swarm.hub.join(examplePeerId(66))
     await asker.start(new AbortController().signal)
@@ -141,7 +141,7 @@ describe('shared experience', () => {
       close() {},
     }))
     const swarm = new VirtualSwarm()
-    const { peer, leave } = await swarm.add({ flags: { ...FLAGS, env: 'Test/Large-v0' }, set: SMALL, pace: 'driven', view: () => [] })
+    const { peer, leave } = await swarm.add({ flags: { ...FLAGS, env: 'Test/Large-v0' }, set: SMALL, pace: 'lockStep', view: () => [] })
     await swarm.clock.run(200)
     await swarm.during(peer.way(SampledSharing)!.offer())
     assert.equal(peer.counters().experienceWithheld, 1)

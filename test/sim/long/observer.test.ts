@@ -13,8 +13,8 @@ async function history(strategy: string, observed: boolean) {
   const swarm = new VirtualSwarm()
   const until = 'steps=12000'
   const flags = { algo: 'a2c', strategy, deterministic: true, seed: 3, until }
-  // Who proposes first depends on chance, which heartbeats draw from as well: pairs are driven.
-  const common = { waitForPeers: 1, ...(strategy === 'pairwise' ? { pace: 'driven' as const } : {}) }
+  // Who proposes first depends on chance, which heartbeats draw from as well: pairs run in lock step.
+  const common = { waitForPeers: 1, ...(strategy === 'pairwise' ? { pace: 'lockStep' as const } : {}) }
   const first = await swarm.add({ ...common, flags })
   const second = await swarm.add({ ...common, flags: { until }, join: first.network.addresses() })
   const learners = [first, second]

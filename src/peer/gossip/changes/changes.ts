@@ -64,8 +64,8 @@ export class Changes implements Rule {
     this.#warnings = new ExclusionWarnings(options)
     this.#recent = recentSenders(options)
     // No change has arrived yet, so the rollout is divided among the connected peers. A full first rollout on every peer would spend much
-    // of a small step budget on one update. A simulation that starts all rounds itself (`driven`) relies on `expect` instead.
-    if (!options.driven) this.#divider.divide(network.peers().map(({ id }) => id))
+    // of a small step budget on one update. A simulation that starts all rounds itself relies on `expect` instead.
+    if (!options.isLockStep) this.#divider.divide(network.peers().map(({ id }) => id))
     learner.setRateFactor(1).catch(onFailure)
     network.subscribe(changeTopic(run.id), MAX_GOSSIP_FRAME_BYTES, (id, bytes) => this.#receive(gate, id, bytes))
   }
@@ -208,7 +208,7 @@ export class Changes implements Rule {
    * inbox excludes the sender (guard.ts).
    */
   take(arrival: Arrival, strategy: string, add: (sender: Sender, round: OwnRound) => boolean): void {
-    const { learner, remotes, clock, beside, isGuest, run, driven } = this.#options
+    const { learner, remotes, clock, beside, isGuest, run, isLockStep } = this.#options
     const { author: remote } = arrival
     const round = this.#round
     if (round === null || beside()?.otherMembers().includes(remote.id)) return
@@ -216,7 +216,7 @@ export class Changes implements Rule {
     const sender = guard.senderOf(remote.id, isGuest(remote.id), remote.id === run.source)
     round.heard.add(remote.id)
     // In lock step, rounds take no time.
-    if (!driven) sender.arrive(clock.now(), leastMessagesMs(Math.max(1, round.peers - 1), run.parameterCount))
+    if (!isLockStep) sender.arrive(clock.now(), leastMessagesMs(Math.max(1, round.peers - 1), run.parameterCount))
     if (sender.isGuest && arrival.hasChange !== false) {
       sender.rewards.count(learner.progress(), this.#stepsBehind(remote))
       sender.rewards.observe(learner.describe(), arrival.normalisers, round.start.ownNormalisers, guard.hasSamePolicy(sender, size))

@@ -46,7 +46,7 @@ export class Divider {
    * of the rollout, which is the number of peers if all are equally fast.
    */
   divide(others: readonly PeerId[]): number {
-    const { remotes, learner, run, driven: isLockStep, onFailure } = this.#options
+    const { remotes, learner, run, isLockStep, onFailure } = this.#options
     if (this.#division === null && others.length === 0) return 1
     this.#messages += others.length
     // A simulation in lock step starts all peers' rounds together, so speeds are not measured and count as equal.

@@ -49,8 +49,7 @@ export class Forwarding {
     const { network, run, clock, onFailure } = context
     this.#context = context
     this.#judgedAtMs = clock.now()
-    // `driven` means that a simulation starts all peers' rounds in lock step.
-    if (network.forwardAtOnce === undefined || context.driven) return
+    if (network.forwardAtOnce === undefined || context.isLockStep) return
     network.forwardAtOnce(changeTopic(run.id), this.#dependents, (id) => Boolean(this.#sources.get(id)?.wanted.length))
     network.serve(forwardingProtocol(run.id), MAX_FORWARDING_BYTES, async (id, bytes) => this.#answer(id, decodeForwarding(bytes)))
     repeat(context, () => this.#refreshRequests()).catch(onFailure)

@@ -48,7 +48,7 @@ export class Outbox {
     const otherBytes = changeBytes(0, this.#blocks.critic.length, start.ownNormalisers)
     const whole = { blocks: hasChange ? this.#blocks.count : 0, pieceValues: inbox.pieceValues(peers), otherBytes }
     // A simulation in lock step starts all peers' rounds itself. Its rounds take no time, so bandwidth does not limit them.
-    const { driven: isLockStep, network, run } = this.#context
+    const { isLockStep, network, run } = this.#context
     const ms = isLockStep ? Number.POSITIVE_INFINITY : Math.max(1, start.takenAtMs - last.start.takenAtMs)
     // This peer's link carries one copy for each neighbour. The other peers get theirs from a forwarder.
     const neighbours = network.subscribers(changeTopic(run.id)).length

@@ -70,7 +70,7 @@ export interface GateOptions extends FrameContext {
   /** Applies the quota of senders per IP address to trusted peers, and to private and loopback addresses too. */
   readonly strictQuotas: boolean
   /** True if a simulation or another caller starts all peers' rounds itself. Rounds then take no time, so byte rates are not limited. */
-  readonly driven: boolean
+  readonly isLockStep: boolean
   /** Called for the sender of each accepted frame, which proves that it is in the run even before its first heartbeat arrives. */
   readonly onHeard: (remote: RemotePeer) => void
   readonly catchUp: CatchingUp | null
@@ -119,12 +119,12 @@ export class Gate {
   }
 
   #heard(id: PeerId, bytes: Uint8Array): RemotePeer | Refused {
-    const { network, remotes, clock, driven } = this.#options
+    const { network, remotes, clock, isLockStep } = this.#options
     const nowMs = clock.now()
     if (id === network.id) return { ok: false, code: 'own', verdict: 'ignore' }
     const remote = remotes.hear(id, nowMs)
     if (remotes.isMuted(remote, nowMs)) return { ok: false, code: 'muted', verdict: 'ignore' }
-    const over = driven ? null : this.#rates.over(id, bytes.length, nowMs)
+    const over = isLockStep ? null : this.#rates.over(id, bytes.length, nowMs)
     if (over === 'total') return this.#refuse(remote, 'rate_limited_total', 'ignore')
     return over === null ? remote : this.#refuse(remote, 'rate_limited', over)
   }

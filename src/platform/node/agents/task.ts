@@ -5,8 +5,8 @@
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
+import { AgentVector, notPlayable } from '../../../envs/agents/agent-vector.ts'
 import { type Line, WORDS } from '../../../envs/agents/channel.ts'
-import { DrivenVector, notPlayable } from '../../../envs/agents/driven-vector.ts'
 import { hasSequence, isTooManyRows, MAX_ROWS, MAX_ROWS_OPTION, maxRowsIn } from '../../../envs/max-rows.ts'
 import { type ActionForm, actionForm } from '../../../envs/module/acting.ts'
 import type { DeclaredSpace } from '../../../envs/module/declared.ts'
@@ -131,7 +131,7 @@ export function registerAgent({ file, version, masked = false }: OwnModule): str
   }
   const make = () => ({ ...spaces, reset: refuse, step: refuse })
   const [{ space: seen }, { space: acted }] = [observedForm(spaces), actionForm(spaces.actionSpace)]
-  const makeVector = (rows: number) => new DrivenVector(rows, seen, acted, masked, source)
+  const makeVector = (rows: number) => new AgentVector(rows, seen, acted, masked, source)
   return registerModule(file, { id, make, makeVector }, version, masked)
 }
 

@@ -12,7 +12,7 @@ import { choicesOf, sampleAction } from '../spaces.ts'
 import type { ActionMasks, BoxSpace, Space, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Channel, type Line, stepsOf, TAKEN, TOLD, type Told } from './channel.ts'
 
-export class DrivenVector implements VectorEnvironment {
+export class AgentVector implements VectorEnvironment {
   readonly count: number
   readonly observationSpace: BoxSpace
   readonly actionSpace: Space
