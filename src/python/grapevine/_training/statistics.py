@@ -1,4 +1,4 @@
-"""What training and evaluation report."""
+"""The results that users get: `Statistics` in a callback, the `Summary` of a run, and an `Evaluation`."""
 
 from __future__ import annotations
 
@@ -10,38 +10,41 @@ from .curriculum import CURRENT, Curriculum
 
 
 def info_metrics(said: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields `success_rate` and `info`, from a message of the daemon. JSON writes 1.0 as 1."""
+    """The fields `success_rate` and `info`, from a message of the daemon. Values are converted to float, because JSON writes 1.0 as 1."""
     rate = said.get("successRate")
     return {"success_rate": None if rate is None else float(rate), "info": {name: float(mean) for name, mean in said.get("info", {}).items()}}
 
 
 @dataclass(frozen=True)
 class Statistics:
-    """How training stands, as a callback gets it. Means are over the last 100 episodes since `set_attr` changed a value, and None before the first has ended."""
+    """
+    The progress of training, which a callback receives. Means cover the last 100 episodes since `set_attr` changed a value. They are None
+    until the first episode has ended.
+    """
 
-    #: Environment steps of this peer, with those of earlier calls in the same data folder.
+    #: Environment steps of this peer, including those of earlier calls in the same data folder.
     steps: int
-    #: The same of all peers together.
+    #: Environment steps of all peers together.
     swarm_steps: int
     updates: int
     episodes: int
-    #: Since this call began to train.
+    #: Seconds since this call began to train.
     seconds: float
     return_mean: float | None
-    #: From `info["is_success"]`; None where the environment has none.
+    #: The mean of `info["is_success"]`, or None if the environment does not report it.
     success_rate: float | None
     #: Means of the other numbers in the last `info` of an episode.
     info: Mapping[str, float]
-    #: Other peers that train the run now.
+    #: The number of other peers that are training in this run.
     peers: int
     data_dir: str
     #: The dashboard's URL.
     dashboard: str | None
-    #: What others give as `join`. It makes them trusted peers, so keep it out of logs.
+    #: The invitation that other peers pass as `join`. It makes them trusted peers, so keep it out of logs.
     invitation: str | None = field(repr=False)
-    #: The mean return of the latest evaluation with greedy actions, in `eval_env` or else the environment as it was given. None before the first.
+    #: The mean return of the latest evaluation with greedy actions, in `eval_env` or else the environment as it was given. None before the first evaluation.
     eval_mean: float | None = None
-    #: This peer's steps at that evaluation.
+    #: This peer's steps at the latest evaluation.
     eval_steps: int | None = None
     #: "lower" or "upper" if `return_mean` includes episodes that may never end.
     return_bound: str | None = None
@@ -71,7 +74,7 @@ def _curriculum(method: str) -> Curriculum:
 
 @dataclass(frozen=True)
 class Summary:
-    """What a run has achieved, as `policy.summary` has it. It describes the policy that was returned."""
+    """The result of a run, available as `policy.summary`. It describes the policy that was returned."""
 
     #: The mean return, and the standard deviation over `episodes` episodes. None if no episode has ended.
     mean: float | None
@@ -79,22 +82,22 @@ class Summary:
     #: The mean returns of random actions and of the best constant action that was tried. None if they were not measured.
     random_mean: float | None
     constant_mean: float | None
-    #: Whether the policy beats both beyond noise. None if that is not known.
+    #: Whether the policy beats `random_mean` and `constant_mean` by more than noise. None if that is not known.
     learned: bool | None
     #: Whether the return was still rising. None if that is not known.
     improving: bool | None
-    #: Of all peers.
+    #: Environment steps of all peers together.
     steps: int
-    #: "steps", "minutes", "plateau", "solved", "success" or "stopped".
+    #: Why training ended: "steps", "minutes", "plateau", "solved", "success" or "stopped".
     reason: str
     episodes: int
-    #: "evaluation", or "training" for the last training episodes.
+    #: Where `mean` comes from: "evaluation", or "training" for the last training episodes.
     source: str
-    #: The same in sentences, with a next step.
+    #: The summary in sentences, with advice on what to do next.
     text: str = field(repr=False)
     #: True if the policy has learned only with `deterministic=False`, which `mean` then describes.
     sampled: bool = False
-    #: The evaluation's episodes that were cut before their end. They count with their return so far, so `mean` is then a bound.
+    #: The number of evaluation episodes that were cut short. They count with their return so far, so `mean` is then a bound.
     cut_episodes: int = 0
     #: The mean return of the last training episodes when the policy was taken, to compare with `mean`. None if it is not known.
     training_mean: float | None = None
@@ -104,7 +107,7 @@ class Summary:
     seconds: float | None = None
     #: The speed of the fastest peer alone. None with one peer, or if no speed alone was measured.
     alone_steps_per_second: float | None = None
-    #: The mean of `is_success` over those of the episodes that reported it. None if none did.
+    #: The mean of `is_success` over the episodes that reported it. None if none did.
     success_rate: float | None = None
 
     def __str__(self) -> str:
@@ -112,7 +115,7 @@ class Summary:
 
 
 def summary_of(said: Mapping[str, Any]) -> Summary:
-    """From the daemon's event `summary`."""
+    """Builds a `Summary` from the daemon's `summary` event."""
     mean, std, random, constant = (None if said[name] is None else float(said[name]) for name in ("mean", "std", "randomMean", "constantMean"))
     same = {name: said[name] for name in ("learned", "improving", "steps", "reason", "episodes", "source")}
     same["training_mean"] = None if said.get("trainingMean") is None else float(said["trainingMean"])
@@ -129,12 +132,12 @@ class Seat:
     wins: int
     draws: int
     losses: int
-    #: Mean return; None without a game.
+    #: The mean return, or None if no game was played.
     mean: float | None
 
 
 def game_results(said: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields of `Evaluation` for games, from the output of `grapevine eval`; none where the environment is no game."""
+    """The fields of `Evaluation` for games, from the output of `grapevine eval`. Empty if the environment is not a game."""
     if "seats" not in said:
         return {}
     seats = tuple(Seat(one["wins"], one["draws"], one["losses"], None if one["mean"] is None else float(one["mean"])) for one in said["seats"])
@@ -144,26 +147,26 @@ def game_results(said: Mapping[str, Any]) -> dict[str, Any]:
 
 @dataclass(frozen=True)
 class Evaluation:
-    """Of whole episodes. `std` is over their returns, as in Stable-Baselines3's `evaluate_policy`."""
+    """The result of playing whole episodes. `mean` and `std` describe their returns, as in Stable-Baselines3's `evaluate_policy`."""
 
     mean: float
     std: float
-    #: From `info["is_success"]`; None where the environment has none.
+    #: The mean of `info["is_success"]`, or None if the environment does not report it.
     success_rate: float | None
     #: Means of the other numbers in the last `info` of an episode.
     info: Mapping[str, float]
     returns: list[float]
     lengths: list[int]
-    #: This and the fields below are None unless the environment is a game in turns.
+    #: This and the fields below are None unless the environment is a turn-based game.
     opponent: str | None = None
     wins: int | None = None
     draws: int | None = None
     losses: int | None = None
-    #: As player 0 and as player 1.
+    #: The results as player 0 and as player 1.
     seats: tuple[Seat, ...] | None = None
-    #: Games that differ in seat, a position or a move.
+    #: The number of games that differ in the seat, a position or a move.
     distinct_games: int | None = None
-    #: What a best response wins against the policy; only KuhnPoker-v0 computes it.
+    #: The mean return of a best response against the policy. Only KuhnPoker-v0 computes it.
     exploitability: float | None = None
 
     def __repr__(self) -> str:
