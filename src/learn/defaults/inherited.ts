@@ -65,8 +65,9 @@ export function inheritedNetwork(trained: NetworkSpec, planned: NetworkSpec, cho
   const source = withRowsOf(trained, sequencesOf(planned))
   const isSameInput = String(source.input) === String(planned.input)
   const isDense = (network: NetworkSpec) => network.parts === undefined && !isConvolutional(network)
-  const reads = (isSameInput && hasTables(source) === hasTables(planned)) || (isDense(source) && isDense(planned))
-  if (source.own !== undefined || !reads || familyOf(source) !== familyOf(planned) || !hasLayers(source, chosen)) return planned
+  // Dense layers fit an input of any size. Convolutions and tables need the input that they were trained on.
+  const fitsInput = (isSameInput && hasTables(source) === hasTables(planned)) || (isDense(source) && isDense(planned))
+  if (source.own !== undefined || !fitsInput || familyOf(source) !== familyOf(planned) || !hasLayers(source, chosen)) return planned
   const heads = planned.heads.map((head) => {
     const same = source.heads.find(({ name }) => name === head.name)
     return { ...head, layers: (same ?? source.heads[0]!).layers, gain: (same ?? head).gain }
@@ -95,17 +96,18 @@ function familyOf({ heads }: NetworkSpec): string | undefined {
 /** Whether the user's chosen layers match this network, as they do if the command that trained it is repeated. */
 function hasLayers({ parts = [], torso, heads, critics }: NetworkSpec, { layers, criticLayers, convolutions }: ChosenLayers): boolean {
   const unitsOf = (chain: readonly LayerSpec[]) => chain.flatMap((layer) => (layer.kind === 'dense' ? [layer.units] : []))
-  const seeing = [...parts.map((part) => part.layers), torso].find(([first]) => first?.kind === 'conv') ?? []
+  // The chain of layers that begins with a convolution. It is empty in a network without image observations.
+  const imageLayers = [...parts.map((part) => part.layers), torso].find(([first]) => first?.kind === 'conv') ?? []
   if (convolutions !== undefined) {
-    const begins = convolutions.every((layer, i) => textOf(layer) === textOf(seeing[i]))
-    if (!begins || seeing[convolutions.length]?.kind === 'conv') return false
+    const beginsAlike = convolutions.every((layer, i) => textOf(layer) === textOf(imageLayers[i]))
+    if (!beginsAlike || imageLayers[convolutions.length]?.kind === 'conv') return false
   }
   const critic = critics?.heads[0] ?? heads.find(({ name }) => name === 'value')
   if (criticLayers && critic && String(criticLayers) !== String(unitsOf(critic.layers))) return false
-  const own = unitsOf(heads[0]!.layers)
+  const headUnits = unitsOf(heads[0]!.layers)
   // The dense layers that summarise an image are not among those that `layers` sets.
-  const summary = seeing !== torso ? 0 : convolutions === undefined ? 1 : unitsOf(convolutions).length
-  return layers === undefined || String(layers) === String(own.length > 0 ? own : unitsOf(torso).slice(summary))
+  const summaryLayerCount = imageLayers !== torso ? 0 : convolutions === undefined ? 1 : unitsOf(convolutions).length
+  return layers === undefined || String(layers) === String(headUnits.length > 0 ? headUnits : unitsOf(torso).slice(summaryLayerCount))
 }
 
 function textOf(layer: LayerSpec | undefined): string {
