@@ -27,7 +27,7 @@ export interface ClipState {
   readonly moves: readonly number[]
   /** The power of two by which the radius has been widened because all differences kept being clipped. */
   readonly boost: number
-  /** The number of consecutive averaging steps in which every difference was clipped. `authors` are the senders of those differences. */
+  /** The number of consecutive averaging steps in which every difference was clipped. `senders` sent those differences. */
   readonly clippedMixes: number
   readonly senders: readonly string[]
 }

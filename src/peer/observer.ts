@@ -4,8 +4,6 @@
  * other peers send in their heartbeats. It never sends parameters, so it affects no other replica, and costs other peers only an occasional
  * download. Its heartbeats mark it as an observer, so that others do not average with it. A failed download is counted, and the next peer
  * is tried. If no peer can serve a snapshot, the observer keeps its current replica.
- *
- * A `RemotePeer` is this peer's record of another peer, and `heartbeats` are the latest heartbeats.
  */
 
 import { Sketcher } from '../average/sketch.ts'

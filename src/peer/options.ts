@@ -63,8 +63,8 @@ export interface PeerOptions {
   /** If absent, there is no evaluation. */
   readonly evaluation?: EvaluationChoice | null
   /**
-   * With `own` (the default), the peer schedules its rounds itself. With `lockStep`, a round happens only when `round` is called, so that the
-   * simulator can run all peers in lock step.
+   * With `own` (the default), the peer schedules its rounds itself. With `lockStep`, a round happens only when `round` is called, so that
+   * the simulator can run all peers in lock step.
    */
   readonly pace?: 'own' | 'lockStep'
   /**

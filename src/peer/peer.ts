@@ -3,9 +3,6 @@
  * storage and workers), so the same code runs in a real process and, on virtual time, in the simulator.
  *
  * `start` announces the peer and begins to learn; `stop` announces its departure and ends every loop.
- *
- * An `author` is this peer's record of another peer, and its `heartbeat` is that
- * peer's latest heartbeat.
  */
 
 import { chooseCooperation } from '../cooperation/choose.ts'

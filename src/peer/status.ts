@@ -1,8 +1,7 @@
 /**
  * Builds a peer's status report (its progress, the other peers and its counters) as one plain, cloneable value.
  *
- * An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. A `mix` is one averaging step with
- * another peer, and a `way` is a way of cooperating, such as gradient averaging or shared `rollouts`.
+ * A `mix` is one averaging step with another peer, and a `way` is a way of cooperating, such as gradient averaging or shared `rollouts`.
  */
 
 import { graphNamed } from '../average/partners/graph.ts'

@@ -34,11 +34,11 @@ export interface Share {
 export type AllReduce = (own: Part) => Promise<Part>
 
 /**
- * What a peer asks of its learner. `stand` makes the learner abandon any iteration that it is running alone, and wait. `save` and `load`
- * read and replace the learner's `GroupState`, and `begin` runs a whole iteration.
+ * What a peer asks of its learner. `waitForGroup` makes the learner abandon any iteration that it is running alone, and wait. `save` and
+ * `load` read and replace the learner's `GroupState`, and `begin` runs a whole iteration.
  */
 export type GroupCall =
-  | { readonly kind: 'stand' }
+  | { readonly kind: 'waitForGroup' }
   | { readonly kind: 'save' }
   | { readonly kind: 'load'; readonly state: GroupState }
   | ({ readonly kind: 'begin'; readonly scheduleAt: number } & Share)

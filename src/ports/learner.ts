@@ -182,7 +182,7 @@ export interface LearnerCalls {
    */
   offerExperience(most: number): Promise<SharedExperience | null>
   /**
-   * Stores experience from the peer `author` for training, up to the run's share of foreign experience. Returns false, and discards the
+   * Stores experience from the peer `sender` for training, up to the run's share of foreign experience. Returns false, and discards the
    * experience, if its rewards are implausible compared with those that this learner has seen.
    */
   takeExperience(sender: string, experience: SharedExperience): Promise<boolean>

@@ -12,14 +12,15 @@ export type PeerId = string
  * - `accept` delivers and forwards the message.
  * - `ignore` drops it without a penalty.
  * - `reject` drops it and lowers the score of the neighbour that sent it.
- * - `excess` drops a message far over its publisher's rate limit. The neighbour is penalised only if it is the publisher, and not if it merely
- *   forwarded the message.
+ * - `excess` drops a message far over its publisher's rate limit. The neighbour is penalised only if it is the publisher, and not if it
+ *   merely forwarded the message.
  */
 export type Verdict = 'accept' | 'ignore' | 'reject' | 'excess'
 
 /**
- * Called once per message, before it is forwarded. It must return quickly and must not throw. `author` is the authenticated signer. That
- * can be this peer, if our own message comes back or another process uses our key; such a message is never forwarded, whatever the verdict.
+ * Called once per message, before it is forwarded. It must return quickly and must not throw. `publisher` is the peer that signed the
+ * message, and not the neighbour that forwarded it. It can be this peer, if our own message comes back or another process uses our key;
+ * such a message is never forwarded, whatever the verdict.
  */
 export type Validator = (publisher: PeerId, bytes: Uint8Array) => Verdict
 
@@ -187,7 +188,7 @@ export interface Network {
   forwardAtOnce?(topic: string, neighbours: ReadonlyMap<PeerId, Forwarded>, isForwarder: (peer: PeerId) => boolean): void
 }
 
-/** The publishers whose messages a neighbour gets only through this peer, and the bytes of those messages that were due and that were sent. */
+/** The publishers whose messages a neighbour gets only through this peer, and the bytes of those messages that were due and sent. */
 export interface Forwarded {
   /** The publishers, under the name that was released. */
   readonly authors: ReadonlySet<PeerId>

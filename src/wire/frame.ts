@@ -1,6 +1,6 @@
 /**
- * The parameter frame: a message with one peer's encoded model parameters and normalisers (running statistics), its sender (`author`), and
- * the sender's progress counters.
+ * The parameter frame: a message with one peer's encoded model parameters and normalisers (running statistics), its sender, and the
+ * sender's progress counters.
  *
  * Layout, little-endian: magic GVPF, major, minor, codec, zero (8 bytes in all); element count, payload length (4 each); run id prefix
  * (16); author (38); zero (2); incarnation, sequence, version, epoch (8 each); SHA-256 of the payload (32); then the payload and the
@@ -25,6 +25,7 @@ export const RUN_PREFIX_BYTES = 16
 
 export interface FrameHeader {
   readonly runPrefix: Uint8Array
+  /** The sender. Custom strategies and the codes `bad_author` and `wrong_author` know it by this name. */
   readonly author: PeerId
   /** A number that rises each time the sender restarts. */
   readonly incarnation: number

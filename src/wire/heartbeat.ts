@@ -1,6 +1,6 @@
 /**
- * The heartbeat is a peer's heartbeat: it shows that the peer is alive, and reports its status. It has at most MAX_HEARTBEAT_BYTES. It has no
- * sender field, because the sender is the peer that signed the message.
+ * A heartbeat shows that its sender is alive, and reports its status. It has at most MAX_HEARTBEAT_BYTES. It has no sender field, because
+ * the sender is the peer that signed the message.
  *
  * Layout, little-endian: magic GVBN, major, minor, flags, number of addresses (8 bytes in all); incarnation, sequence, epoch, version,
  * steps (8 each); mean return as float64; the progress section (32); the sketch's scale as float32, and its 256 values as float16; then the

@@ -97,7 +97,7 @@ export function relayedHeartbeatProtocol(run: string): string {
   return `/grapevine/beacon/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** Gossip topic of a run's heartbeats, the peers' periodic status messages; `run` is the run id in hex. */
+/** Gossip topic of a run's heartbeats, whose released name ends in `beacon`. `run` is the run id in hex. */
 export function heartbeatTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/beacon`
 }

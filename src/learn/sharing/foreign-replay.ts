@@ -1,8 +1,8 @@
 /**
- * A replay buffer that draws a fixed share of each batch from other peers' transitions. Each sending peer (sender) has its own small
- * buffer, so that none can displace another's transitions or outweigh them with invented TD errors. Priorities count only within one
- * sender's buffer, and importance weights only within the rows drawn from it. The batch has a few equal sections for senders. If there are
- * more senders than sections, they take turns. With a share of 0, only this peer's own buffer is used.
+ * A replay buffer that draws a fixed share of each batch from other peers' transitions. Each sender has its own small buffer, so that none
+ * can displace another's transitions or outweigh them with invented TD errors. Priorities count only within one sender's buffer, and
+ * importance weights only within the rows drawn from it. The batch has a few equal sections for senders. If there are more senders than
+ * sections, they take turns. With a share of 0, only this peer's own buffer is used.
  */
 import type { SharedExperience, SharedTransitions, TransitionFormat } from '../../ports/experience.ts'
 import type { Random } from '../../ports/random.ts'

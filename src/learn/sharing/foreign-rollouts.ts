@@ -1,6 +1,6 @@
 /**
  * Other peers' rollouts, for an algorithm that corrects for their policies with importance weights. The newest rollout of each sending peer
- * (sender) waits for its turn. At most one in any 1 / share consecutive updates uses another peer's rollout, and at most one in any 1 /
+ * waits for its turn. At most one in any 1 / share consecutive updates uses another peer's rollout, and at most one in any 1 /
  * MAX_SENDER_SHARE uses one sender's.
  */
 import type { Space } from '../../envs/types.ts'

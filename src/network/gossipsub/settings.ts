@@ -35,7 +35,7 @@ export const SETTINGS: Partial<GossipsubOpts> = {
   awaitRpcMessageHandler: false,
   idontwantMinDataSize: limits.FLOOD_MESSAGE_BYTES + 1,
   idontwantMaxMessages: limits.MAX_FRAME_MESSAGE_IDS,
-  // Recognises duplicates by publisher and sequence number, to avoid verifying their signature again. Only verified messages enter this cache.
+  // Recognises duplicates by publisher and sequence number, to avoid verifying their signature again. Only verified messages are cached.
   fastMsgIdFn: (message) => `${latin1(message.from)}|${latin1(message.seqno)}`,
   heartbeatInterval: limits.HEARTBEAT_MS,
   mcacheLength: limits.HISTORY_HEARTBEATS,

@@ -5,7 +5,7 @@
 /** Milliseconds between two checks of every connection. Heartbeats arrive at least every 2 s, so most checks find new data. */
 export const LOOK_MS = 1_000
 
-/** The number of checks between pings on an active connection. The fastest reply gives the link's round-trip time (gossip/outboxes.ts). */
+/** The checks between two pings on an active connection. The fastest reply gives the link's round-trip time (gossipsub/outboxes.ts). */
 export const CHECKS_PER_PING = 5
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Reduces a stream's yamux window updates. yamux sends one after every frame, so every heartbeat would cost a second packet. Here an update
  * is sent only after more than SMALL_MESSAGE_BYTES have been received, which is precise enough for senders, who use the updates to see
- * whether a large message has arrived (gossip/outboxes.ts).
+ * whether a large message has arrived (gossipsub/outboxes.ts).
  *
  * yamux multiplexes the streams of a connection. A window update tells the sender that it may send more.
  */

@@ -3,7 +3,7 @@
  * validation of received messages (gate/gate.ts). The rule is either `changes`, in which peers gossip quantised parameter deltas, or
  * `snapshots`, in which they average whole copies of their parameters. Nothing happens before `start`, or with the strategy `none`.
  *
- * `authors` holds this peer's record of each other peer. `beside()` is the group with which this peer averages gradients, if it has one.
+ * `beside()` is the group with which this peer averages gradients, if it has one.
  */
 
 import type { PeerId } from '../../ports/network.ts'
@@ -151,7 +151,7 @@ export class Averaging {
     const { view, remotes, network } = this.#options
     if (view !== undefined) return view()
     const relayed = relayedPeers(network)
-    // `authors.changes` counts how often the set of peers has changed.
+    // `remotes.changes` counts how often the set of peers has changed.
     if (this.#view?.changes !== remotes.changes) this.#view = { changes: remotes.changes, ids: remotes.viewOf(network.id) }
     return relayed.size === 0 ? this.#view.ids : this.#view.ids.filter((id) => !relayed.has(id))
   }

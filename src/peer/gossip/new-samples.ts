@@ -36,7 +36,7 @@ export class NewSamples {
   }
 
   /**
-   * Returns the statistics that `author` has `reported`, minus the samples that this peer inherited. The critic's PopArt statistics cover
+   * Returns the statistics that `remote` has `reported`, minus the samples that this peer inherited. The critic's PopArt statistics cover
    * only the last few rollouts, and are returned unchanged.
    */
   of(remote: RemotePeer, reported: readonly Normaliser[]): readonly Normaliser[] {

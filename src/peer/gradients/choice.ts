@@ -1,7 +1,6 @@
 /**
  * Decides whether this peer should be in a gradient-averaging group, by passing its measurements to `againstGroup`. Backoff keeps the
  * peer from repeatedly joining and leaving.
- *
  */
 import { againstGroup } from '../../cooperation/choose.ts'
 import { withBestGrowth } from '../../cooperation/group-growth.ts'

@@ -1,11 +1,9 @@
 /**
  * Gradient averaging among trusted peers. A group makes the same updates as one learner with all the members' samples. A peer joins only if
  * that is worthwhile (choice.ts). Members whose state differs first copy the group's, and then all run the iteration (iteration.ts). An
- * iteration is one rollout and its updates. Within a rollout, a member's normalisers see only its own new samples. In the code, `statuses` are
- * the statuses that the members exchange before each iteration, and `driven` means that a simulation runs the peers in lock step.
+ * iteration is one rollout and its updates. Within a rollout, a member's normalisers see only its own new samples.
  *
- * `view()` lists the live peers, including this one. A learner is `holding` while it is paused. An `author` is this peer's record of
- * another peer, and its `heartbeat` is that peer's latest heartbeat.
+ * `view()` lists the live peers, including this one. A learner is `holding` while it is paused.
  */
 import { agreedGrowth } from '../../cooperation/group-growth.ts'
 import { bottleneckOf, groupMs, soonerWithOneMore, transferMs } from '../../cooperation/group-time.ts'
@@ -194,7 +192,7 @@ export class GradientAveraging extends Group {
 
   /** Makes the learner wait for the group. Returns false if it is paused. */
   async #holdForGroup(): Promise<boolean> {
-    const answer = await this.options.learner.inGroup!({ kind: 'stand' })
+    const answer = await this.options.learner.inGroup!({ kind: 'waitForGroup' })
     this.#stateDigest = answer !== null && 'stateDigest' in answer ? answer.stateDigest : null
     return this.#stateDigest !== null
   }

@@ -2,8 +2,8 @@
  * One member's side of an iteration of gradient averaging. It first synchronises its state with the other members, and then runs the
  * learner's iteration, which calls the all-reduces.
  *
- * In the iteration's plan, each member's status has a hash (`digest`) of that member's training state, and `tag.digest`
- * is the hash of the state that all must start from. `exchange.total` is the all-reduce.
+ * In the iteration's plan, each member's status has a hash (`digest`) of that member's training state, and `tag.digest` is the hash of the
+ * state that all must start from. `exchange.total` is the all-reduce.
  */
 import { agreedGrowth } from '../../cooperation/group-growth.ts'
 import type { StateDigest } from '../../ports/group.ts'

@@ -6,8 +6,8 @@
  * A member is dropped for the rest of the iteration if it misses a deadline, disconnects, or continues without this peer. A malformed or
  * non-finite contribution is left out, even if it is this peer's own.
  *
- * A contribution has `values`, such as a gradient, and `sums`, which are statistics to add
- * up. With `inHalves`, the values travel as float16.
+ * A contribution has `values`, such as a gradient, and `sums`, which are statistics to add up. With `inHalves`, the values travel as
+ * float16.
  */
 
 import { allReduceOf, type Link } from '../../cooperation/group-time.ts'

@@ -9,9 +9,8 @@
  * There is no leader. If members disagree about who is present, they split into separate groups, which merge again by step 1. A peer that
  * is left alone trains without waiting. The message that carries a member's status has the kind `roll`.
  *
- * An `author` is this peer's record of another peer, and its `heartbeat` is that
- * peer's latest heartbeat. A peer's `incarnation` rises at each restart. `Beside` is the interface through which parameter averaging hands
- * over changes from peers outside the group: `absorb` queues one for all members, and `addWaiting` adds the queued ones to an array.
+ * A peer's `incarnation` rises at each restart. `Beside` is the interface through which parameter averaging hands over changes from peers
+ * outside the group: `absorb` queues one for all members, and `addWaiting` adds the queued ones to an array.
  */
 import { arrayMaths } from '../../engines/wasm/kernels/arrays.ts'
 import type { PeerId } from '../../ports/network.ts'

@@ -1,6 +1,6 @@
 /**
- * Plans the next iteration of a gradient-averaging group from its peers' statuses: its members, their shares of the rollout, and
- * whose state they start from. The function is pure, so members that received the same statuses compute the same plan.
+ * Plans the next iteration of a gradient-averaging group from its peers' statuses: its members, their shares of the rollout, and whose
+ * state they start from. The function is pure, so members that received the same statuses compute the same plan.
  *
  * In a status, `serial` is a random number that identifies it, `digest` is a hash of the peer's training state, and `reaches` lists the
  * peers with which it can form a group.

@@ -2,9 +2,7 @@
  * Tracks, from gossip, which trusted peers can be in a group that trains in step (group.ts), how fast they are, and which groups they form.
  * It also measures the links to them.
  *
- * `view()` lists the live peers, including this one. An `author` is this
- * peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks whether that peer
- * may send such data to this one.
+ * `view()` lists the live peers, including this one. `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
  */
 import type { Link } from '../../cooperation/group-time.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'

@@ -6,9 +6,9 @@
  * The replica of a guest (an untrusted peer) is never copied; guests catch up by averaging. membership/standings.ts decides who is ahead. A
  * replica's `version` is its update count.
  *
- * An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. A peer's `incarnation` rises at each
- * restart. `learned.mark` is this replica's progress: its version, and the steps that it has learned from. A `standing` says whether the
- * other peer is ahead or behind, counted from when both were last in sync (`together`). `level` records such a moment.
+ * A peer's `incarnation` rises at each restart. `learned.mark` is this replica's progress: its version, and the steps that it has learned
+ * from. A `standing` says whether the other peer is ahead or behind, counted from when both were last in sync (`together`). `level` records
+ * such a moment.
  */
 
 import { Sketcher } from '../../average/sketch.ts'

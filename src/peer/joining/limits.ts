@@ -41,8 +41,8 @@ export const CATCH_UP_TIMEOUT_MS = 5_000
 export const JOIN_TIMEOUT_MS = 30_000
 
 /**
- * The most peers whose heartbeats a joiner keeps to check its source peer's snapshot against. A few dishonest peers cannot
- * shift the median of this many.
+ * The most peers whose heartbeats a joiner keeps to check its source peer's snapshot against. A few dishonest peers cannot shift the median
+ * of this many.
  */
 export const MAX_HEARTBEATS_COMPARED = 64
 

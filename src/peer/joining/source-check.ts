@@ -3,7 +3,7 @@
  * (small random projections) of their senders' replicas, which reveal a snapshot that is far from all of them. Only the latest heartbeat
  * from each of at most MAX_HEARTBEATS_COMPARED senders is kept.
  *
- * In the code, a heartbeat is a `heartbeat`, its sender is an `author`, and `version` is a replica's update count.
+ * A replica's `version` is its update count.
  */
 import { isFarFrom, Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent } from '../../observe/events.ts'

@@ -2,8 +2,6 @@
  * The source peer's side of /grapevine/state/1. It serves the manifest to any peer that asks, and a fixed ("frozen") copy of its weights,
  * in byte ranges, to each joiner. A copy is kept until its joiner finishes or disconnects, or for FROZEN_SNAPSHOT_MS after its last
  * request. At most MAX_DOWNLOADS_SERVED copies exist at once; further joiners get `busy`.
- *
- * An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat.
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'

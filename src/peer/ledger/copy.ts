@@ -1,6 +1,6 @@
 /**
  * This peer's copy of the ledger's entries: those that it has loaded or received, and what the latest heartbeats add. Heartbeats are read
- * where membership keeps them (a `RemotePeer` is its record of another peer), so receiving one costs the ledger nothing.
+ * where membership keeps them, so receiving one costs the ledger nothing.
  */
 import { timedNow } from '../../observe/run-description.ts'
 import type { Entries, Entry, Ledger } from '../../ports/ledger.ts'
@@ -54,7 +54,7 @@ export class LedgerCopy {
     return [this.#context.network.id, ...this.#context.remotes.alive().map(({ id }) => id)]
   }
 
-  /** Takes the entry that `author` has sent about itself. */
+  /** Takes the entry that `sender` has sent about itself. */
   takeEntry(sender: PeerId, entry: Entry): void {
     const side = this.#sideOf(sender)
     if (side === 'guests' && this.#isOlderThanRun(entry)) return

@@ -6,8 +6,7 @@
  * published with the first few heartbeats after a peer joins, and with every CREDENTIAL_EVERY_HEARTBEATS-th heartbeat. A trusted newcomer's
  * credential is answered without waiting for a heartbeat. A peer that cannot wait for gossip requests a credential directly.
  *
- * In the code, a heartbeat is a `heartbeat`, and a credential's sender is its `author`. A `Gcra` is a rate limiter, whose `take` returns 0
- * within the limit.
+ * A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import { shortId } from '../../observe/format.ts'
 import type { Network, PeerId, Verdict } from '../../ports/network.ts'
@@ -134,7 +133,7 @@ export class Credentials {
     await this.#publish()
   }
 
-  /** Warns that `author` has a different secret. Neither peer can know which of the two secrets is the creator's. */
+  /** Warns that `sender` has a different secret. Neither peer can know which of the two secrets is the creator's. */
   #tellWrong(sender: PeerId): void {
     if (this.#toldWrong.has(sender) || this.#toldWrong.size >= MAX_WRONG_SECRETS_REPORTED) return
     this.#toldWrong.add(sender)

@@ -3,7 +3,7 @@
  * (joining/report.ts), or from this peer's own network, which turned it away. Anybody may send a report, so a report changes only its
  * sender's record, and both the records and the warnings are limited.
  *
- * A `RemotePeer` is this peer's record of another peer. A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
+ * A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import { shortId } from '../../observe/format.ts'
 import type { PeerId } from '../../ports/network.ts'

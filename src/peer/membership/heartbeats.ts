@@ -1,9 +1,8 @@
 /**
- * Sends and receives heartbeats: small messages that show that a peer is alive and report its status. One is sent every 2 s
- * with jitter, or less often in a large swarm. Extra ones are sent soon after a new connection, and on leaving.
+ * Sends and receives heartbeats: small messages that show that a peer is alive and report its status. One is sent every 2 s with jitter, or
+ * less often in a large swarm. Extra ones are sent soon after a new connection, and on leaving.
  *
- * A `RemotePeer` is this peer's record of another peer. A peer's `incarnation` rises each time it restarts. A `Gcra` is a rate limiter, whose
- * `take` returns 0 within the limit.
+ * A peer's `incarnation` rises each time it restarts. A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import { consensusDistance, type Sketcher } from '../../average/sketch.ts'
 import type { PeerState } from '../../observe/events.ts'

@@ -1,7 +1,4 @@
-/**
- * Limits on heartbeats, addresses and trust scores. An "author" is any peer
- * whose messages this peer receives.
- */
+/** Limits on heartbeats, addresses and trust scores. */
 
 /** The most peers that are remembered; the least recently heard is forgotten first. 4,096 records of about 2 KiB take 8 MiB. */
 export const MAX_REMOTE_PEERS = 4096
@@ -26,9 +23,9 @@ export const HEARTBEAT_PERIOD_MS = 2_000
 export const HEARTBEAT_PERIOD_PER_PEER_MS = 50
 
 /**
- * Replaces HEARTBEAT_PERIOD_PER_PEER_MS in runs with the partner rule `groups`, which is meant for large swarms, so that at most 10 heartbeats
- * a second are received, as in a swarm of 20. Such peers depend less on heartbeats, because they report missing partners to each other
- * (missing.ts).
+ * Replaces HEARTBEAT_PERIOD_PER_PEER_MS in runs with the partner rule `groups`, which is meant for large swarms, so that at most 10
+ * heartbeats a second are received, as in a swarm of 20. Such peers depend less on heartbeats, because they report missing partners to each
+ * other (missing.ts).
  */
 export const CALM_HEARTBEAT_PERIOD_PER_PEER_MS = 100
 

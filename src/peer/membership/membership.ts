@@ -2,8 +2,7 @@
  * Tracks which other peers take part in the run. It publishes this peer's heartbeats, receives the others' by gossip or through a relay,
  * and redials lost peers. Each change in a peer's state is emitted as a `peer` event.
  *
- * In the code, a heartbeat is a `heartbeat`, and a `RemotePeer` is this peer's record of another peer. A credential has a peer's name, and may
- * prove that it knows the run's secret.
+ * A credential has a peer's name, and may prove that it knows the run's secret.
  */
 import { Sketcher } from '../../average/sketch.ts'
 import type { PeerEvent, PeerState } from '../../observe/events.ts'
@@ -115,7 +114,7 @@ export class Membership {
     await this.#credentials?.exchange(peer)
   }
 
-  /** Marks `author` as alive because it sent a valid message of this run, even if its first heartbeat has not arrived yet. */
+  /** Marks `remote` as alive because it sent a valid message of this run, even if its first heartbeat has not arrived yet. */
   met(remote: RemotePeer): void {
     this.#missing?.heard(remote)
     this.heartbeats.setState(remote, 'alive')

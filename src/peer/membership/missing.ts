@@ -5,8 +5,7 @@
  * A peer that only some others cannot reach thus causes little traffic, and false notices silence a peer only until its next heartbeat
  * arrives.
  *
- * A `RemotePeer` is this peer's record of another peer, and its `heartbeat` is that peer's last heartbeat. A witness is a notice's sender. A
- * `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
+ * A witness is a notice's sender. A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { Gcra, KeyedGcra } from '../../util/gcra.ts'
@@ -26,7 +25,7 @@ import {
 import type { RemotePeer } from './remote-peers.ts'
 
 interface MissingOptions extends PeerContext {
-  /** Called when MISSING_WITNESSES peers have reported `author` as missing. */
+  /** Called when MISSING_WITNESSES peers have reported `remote` as missing. */
   readonly onMissing: (remote: RemotePeer) => void
   /** Called when another peer reports this one as missing. */
   readonly onAccused: () => void

@@ -1,7 +1,7 @@
 /**
- * Handles peers that are reachable only through a relay. Gossip does not run over relayed connections, so every second heartbeat
- * is sent to each of these peers as a request. A relay has no capacity for larger messages, such as parameters. A peer with only relayed
- * connections trains alone. Its user is warned each time that has lasted for RELAYED_ONLY_AFTER_MS.
+ * Handles peers that are reachable only through a relay. Gossip does not run over relayed connections, so every second heartbeat is sent to
+ * each of these peers as a request. A relay has no capacity for larger messages, such as parameters. A peer with only relayed connections
+ * trains alone. Its user is warned each time that has lasted for RELAYED_ONLY_AFTER_MS.
  */
 
 import { RELAYED_ONLY } from '../../observe/terminal/status-text.ts'

@@ -1,7 +1,7 @@
 /**
- * What a peer knows about each other peer (an "author" of messages): when it was last heard, its last heartbeat, its parameter
- * frame (encoded weights) that is waiting to be averaged, and which of its messages were rejected. Memory is bounded: the least recently
- * heard peer is forgotten first, and the oldest waiting frame is dropped if there are too many.
+ * What a peer knows about each other peer: when it was last heard, its last heartbeat, its parameter frame (encoded weights) that is
+ * waiting to be averaged, and which of its messages were rejected. Memory is bounded: the least recently heard peer is forgotten first, and
+ * the oldest waiting frame is dropped if there are too many.
  */
 import type { JoinFailure, PeerState } from '../../observe/events.ts'
 import type { PeerId } from '../../ports/network.ts'

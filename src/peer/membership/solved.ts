@@ -140,7 +140,7 @@ export class Solved {
     const [incarnation = 0, sequence = 0, mean = 0, ...returns] = Array.from({ length: bytes.length / 8 }, (_, i) =>
       view.getFloat64(8 * i, true),
     )
-    // The sender's record (`author`) keeps the number of its last message for each kind of score.
+    // The sender's record keeps the number of its last message for each kind of score.
     if (!isNewer({ incarnation, sequence }, remote[this.#score])) return 'ignore'
     remote[this.#score] = { incarnation, sequence }
     this.#isWanted = true

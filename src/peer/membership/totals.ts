@@ -1,8 +1,7 @@
 /**
  * The peers' steps per second, computed from heartbeats. Each peer reports only its own environments' steps, so shared steps count once.
  *
- * A `RemotePeer` is this peer's record of another peer, and its `heartbeat` is that peer's last heartbeat. In a heartbeat, `holding` means
- * paused, and `incarnation` rises at each restart.
+ * In a heartbeat, `holding` means paused, and `incarnation` rises at each restart.
  */
 import type { Heartbeat } from '../../wire/heartbeat.ts'
 import { PACE_FADING } from './limits.ts'

@@ -1,7 +1,7 @@
 /**
  * A peer's trust score, from 1 (no rejected messages) down to 0. Each rejected message lowers it by a factor that depends on the cause
- * (remote-peers.ts counts the causes), and it recovers over time. Below MUTE_BELOW, the peer is muted: the parameters that it sends are ignored
- * until the score is back at UNMUTE_AT. The functions are pure: each returns the next state.
+ * (remote-peers.ts counts the causes), and it recovers over time. Below MUTE_BELOW, the peer is muted: the parameters that it sends are
+ * ignored until the score is back at UNMUTE_AT. The functions are pure: each returns the next state.
  */
 import { pow } from '../../util/maths.ts'
 import { DEFAULT_PENALTY, MUTE_BELOW, PENALTIES, TRUST_HALF_LIFE_MS, UNMUTE_AT } from './limits.ts'

@@ -3,8 +3,7 @@
  * policy to trusted peers, and stores theirs. It fetches them soon after a peer joins, every minute, on request, and when either peer
  * stops. Its data folder therefore has them after all peers have stopped, in whatever order.
  *
- * An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. `trusted.may(id, 'give', kind)` asks
- * whether that peer may send such data to this one.
+ * `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
  */
 import { savedCandidates } from '../../learn/search/saved.ts'
 import type { PeerId } from '../../ports/network.ts'

@@ -63,7 +63,7 @@ export class PolicyServer {
     return answerDownload(held ?? [], request, () => this.#keep())
   }
 
-  /** Whether `credential` proves that its sender, `author`, has the run's secret. */
+  /** Whether `credential` proves that `sender` has the run's secret. */
   #proves(sender: PeerId, credential: Uint8Array): boolean {
     const { run, secret } = this.#options
     return credential.length > 0 && decodeCredential(credential, { run, sender, secret }).proof === 'right'

@@ -3,8 +3,7 @@
  * their scores. A claim is never taken on trust; it only nominates a candidate for local evaluation. Reported hyperparameters are clamped
  * to the search space.
  *
- * A claim's `author` is its sender, and its `values` are hyperparameters. `trusted.may(id, 'give', kind)` asks whether that peer may send
- * such data to this one.
+ * A claim's `values` are hyperparameters. `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
  */
 import { withinSpace } from '../../learn/search/space.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'

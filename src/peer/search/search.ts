@@ -125,7 +125,6 @@ export class Search implements CooperationMode {
   async #offerAndClaim(): Promise<void> {
     const { learner, remotes, clock, signal } = this.#context
     const members = this.#own?.members
-    // `authors` are the records of the other peers.
     if (members === undefined || remotes.aliveCount === 0) return
     for (const number of new Set([...this.#offered.keys(), ...members.map(({ member }) => member)])) {
       const member = members.find((own) => own.member === number)

@@ -3,8 +3,7 @@
  * tells a joiner its position in the order of joining, which determines the joiner's first learning rates. A candidate is serialised before
  * its score is published, so no request waits for the learner.
  *
- * In `trusted.may`, 'give' asks whether the other peer may send to this one, and 'get' whether it may receive from this one. An `author` is
- * this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat.
+ * In `trusted.may`, 'give' asks whether the other peer may send to this one, and 'get' whether it may receive from this one.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { CandidateState } from '../../ports/search.ts'

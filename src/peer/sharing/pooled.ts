@@ -6,8 +6,7 @@
  * fetched only while that speeds up training (backoff.ts). Untrusted peers are neither asked nor answered.
  *
  * The way of cooperating `rollouts` means that parts are shared. A learner is `holding` while it is paused. `view()` lists the live peers,
- * including this one. An `author` is this peer's record of another peer, and its `heartbeat` is that peer's latest heartbeat. `trusted.may(id,
- * 'give', kind)` asks whether that peer may send such data to this one.
+ * including this one. `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
  */
 
 import { chooseCooperation } from '../../cooperation/choose.ts'

@@ -3,8 +3,7 @@
  * response that violates the protocol is rejected as `bad_experience`, and one with impossible rewards as `implausible_experience`. Both
  * lower the sender's trust score, and a peer that is muted for a low score is not asked.
  *
- * A `RemotePeer` is this peer's record of a sender, whose `experience` is the number of the last offer received. `view()` lists the live
- * peers, including this one. `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
+ * `view()` lists the live peers, including this one. `trusted.may(id, 'give', kind)` asks whether that peer may send such data to this one.
  */
 import type { SharedExperience } from '../../ports/experience.ts'
 import type { PeerId } from '../../ports/network.ts'

@@ -1,7 +1,7 @@
 /**
  * One peer of the in-memory network. The hub's simulated links (`Wires`) decide whether and when a message arrives; nothing else takes
- * time. A gossip message goes from its publisher to all connected subscribers, which forward it after a delay to those that lack it. Each hop
- * validates a message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond KEPT_CONNECTIONS, each new
+ * time. A gossip message goes from its publisher to all connected subscribers, which forward it after a delay to those that lack it. Each
+ * hop validates a message before forwarding it, and ignores a neighbour after a few invalid messages. Beyond KEPT_CONNECTIONS, each new
  * connection closes the longest-idle connection that no channel (a long-lived stream of one-way messages) depends on. The byte counters
  * cover messages, requests and responses, without framing.
  */

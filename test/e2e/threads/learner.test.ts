@@ -79,9 +79,9 @@ test('requests are served while it runs, in order, and it goes on', async () => 
 
 test('for a group a thread stands, makes the iteration asked for, and trains on when it is released', async () => {
   await withLearner({}, async (learner) => {
-    assert.equal(await learner.inGroup!({ kind: 'stand' }), null)
+    assert.equal(await learner.inGroup!({ kind: 'waitForGroup' }), null)
     await learner.run()
-    await learner.inGroup!({ kind: 'stand' })
+    await learner.inGroup!({ kind: 'waitForGroup' })
     const { steps } = await learner.snapshot()
     await learner.inGroup!({ kind: 'begin', rank: 0, share: 1, scheduleAt: 0 }, async (own) => structuredClone(own))
     assert.deepEqual([(await learner.snapshot()).steps, learner.progress().holding], [steps + 40, false])

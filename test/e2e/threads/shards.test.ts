@@ -101,7 +101,7 @@ test('without a budget, a shard sleeps until the rollout has grown enough for it
 test("in a group, a peer's shards make one contribution, and members with other hardware agree on the sizes", async (context) => {
   const settings = exact({ ...GROWING, until: 'total=300k' }, 1e9)
   const [learner, { member }] = await Promise.all([started(context, inShards(settings, 2, 16)), createLearner(settings)])
-  await Promise.all([learner.run(), learner.inGroup!({ kind: 'stand' })])
+  await Promise.all([learner.run(), learner.inGroup!({ kind: 'waitForGroup' })])
   const saved = member!.answer({ kind: 'save' })
   assert.ok(saved && 'state' in saved)
   await learner.inGroup!({ kind: 'load', state: saved.state })
@@ -160,7 +160,7 @@ for (const shards of [1, 3]) {
     const reported = new Promise((resolve) => learner.onProgress(resolve))
     await learner.run()
     await reported
-    await learner.inGroup!({ kind: 'stand' })
+    await learner.inGroup!({ kind: 'waitForGroup' })
     const { steps, updates } = learner.progress()
     assert.ok(steps > 0 && steps < 6_000 && updates === 0, `${steps} steps, ${updates} updates`)
     await learner.inGroup!({ kind: 'begin', rank: 0, share: 0.005, scheduleAt: 0 }, async (own) => own)

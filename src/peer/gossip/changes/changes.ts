@@ -4,8 +4,8 @@
  * average/changes.ts has the equations. `#publish` sends this peer's change, and `#receive` handles another peer's.
  *
  * The learner never waits for the network. It collects with its own raw change, until `#handOver` replaces that with the weighted and
- * quantised change that was published. `beside()` is the synchronous group with which this peer averages gradients, if it has one. An
- * "author" is the record of a sending peer, its `heartbeat` is its last heartbeat, and a "guest" is an untrusted peer.
+ * quantised change that was published. `beside()` is the synchronous group with which this peer averages gradients, if it has one. A
+ * "guest" is an untrusted peer.
  */
 
 import { pay, rootMeanSquare } from '../../../average/changes.ts'

@@ -1,8 +1,8 @@
 /**
  * Forwards gossiped parameter deltas ("changes") between peers that have no direct connection, for example when only the run's creator has
- * an open port. For each publisher ("author") that a peer is not connected to, the peer asks one neighbour to be its forwarder. The
- * forwarder passes that publisher's changes on immediately, whereas gossipsub would first wait to hear which peers lack them. The forwarder's
- * responses give each publisher a rate limit (the "allowance"), so that the forwarder's uplink can carry all the copies.
+ * an open port. For each publisher that a peer is not connected to, the peer asks one neighbour to be its forwarder. The forwarder passes
+ * that publisher's changes on immediately, whereas gossipsub would first wait to hear which peers lack them. The forwarder's responses give
+ * each publisher a rate limit (the "allowance"), so that the forwarder's uplink can carry all the copies.
  */
 import type { Forwarded, PeerId } from '../../../ports/network.ts'
 import { hash32 } from '../../../util/random.ts'
@@ -28,8 +28,8 @@ interface Source {
 }
 
 /**
- * A neighbour that has asked this peer to forward the changes of `authors`. The byte counts cover the time since the allowance was last
- * updated.
+ * A neighbour that has asked this peer to forward the changes of some publishers. The byte counts cover the time since the allowance was
+ * last updated.
  */
 interface Dependent extends Forwarded {
   readonly authors: ReadonlySet<PeerId>

@@ -4,8 +4,8 @@
  *
  * 1. Before the frame is read. A gossiped frame must not be this peer's own, and its sender must not be muted (trust.ts) or over its rate
  *    limit (quota.ts). For a frame that is fetched by request, only the announced length is checked, before the download.
- * 2. Without reading the payload: the frame must decode, and its sender must be the authenticated sender. Its run, codec, element count and
- *    byte length must match the manifest.
+ * 2. Without reading the payload: the frame must decode, and the sender that it names must be the authenticated one. Its run, codec,
+ *    element count and byte length must match the manifest.
  * 3. With one pass over the payload: the digest must match, the normalisers must have the run's sizes, and all values and moments must be
  *    valid. It must be newer than the sender's last accepted frame, by incarnation (which rises at each restart) and then by sequence
  *    number, and its norm at most MAX_NORM_RATIO times ours.
@@ -16,8 +16,6 @@
  * delivers frames out of order.
  *
  * Gossiped parameter deltas ("changes") pass step 1, the checks in change.ts, and the quota per IP address.
- *
- * A `RemotePeer` is the record of a sender, with its last heartbeat and the numbers of its last accepted `frame` and `change`.
  */
 
 import { type Codec, payloadBytes } from '../../../average/codecs.ts'

@@ -2,7 +2,7 @@
  * Limits the work that other peers' parameter frames can cause: the bytes read per second, and the number of senders per IP address that
  * are averaged with.
  *
- * An `author` is a frame's sender. A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
+ * A `Gcra` is a rate limiter, whose `take` returns 0 within the limit.
  */
 import type { Network, PeerId } from '../../../ports/network.ts'
 import { networkOf } from '../../../util/addresses/address-range.ts'

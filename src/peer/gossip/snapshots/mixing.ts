@@ -2,8 +2,8 @@
  * Applies one averaging step (a "mix"): adds the delta to the replica, merges the senders' normaliser statistics, and emits one `mix` event
  * per sender.
  *
- * The replica is this peer's copy of the parameters, and an `author` is the record of a sender. `beside()` is the group with which this
- * peer averages gradients, if it has one. In a group, `mostBeside` limits how far outside peers may move this one.
+ * The replica is this peer's copy of the parameters. `beside()` is the group with which this peer averages gradients, if it has one. In a
+ * group, `mostBeside` limits how far outside peers may move this one.
  */
 
 import { sumOfSquares } from '../../../average/distance.ts'

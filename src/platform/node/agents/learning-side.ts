@@ -22,7 +22,7 @@ export interface LearningSide {
   setPaused(isPaused: boolean): void
 }
 
-/** Returns null if the environment is not stepped by the user's program. Throws `network_layer` for a custom network that cannot run standalone. */
+/** Returns null unless agents step the environment. Throws `network_layer` for a custom network that cannot run standalone. */
 export async function learningSide(settings: LearnerSettings, core: LearnerCore): Promise<LearningSide | null> {
   const { modules, environment, wrappers, algorithm, network, actorSeed } = settings
   const module = modules.find(({ file }) => namedSource(file)?.kind === 'program')

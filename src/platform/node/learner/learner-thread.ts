@@ -191,7 +191,7 @@ class ThreadLearner extends CalledByName implements Learner {
     if (this.#closed) return null
     this.#allReduce = allReduce
     const answer = this.#calls.make('inGroup', [call])
-    if (call.kind === 'stand') this.#thread.setLate(true)
+    if (call.kind === 'waitForGroup') this.#thread.setLate(true)
     try {
       return await answer
     } finally {

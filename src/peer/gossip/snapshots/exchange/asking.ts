@@ -130,8 +130,8 @@ interface ReachingContext extends AskingPorts {
 }
 
 /**
- * Runs `work`, which sends a request to `peer`. If the peer is not connected, this dials the addresses from its heartbeat and
- * tries once more. The error `refused` means that nothing was sent.
+ * Runs `work`, which sends a request to `peer`. If the peer is not connected, this dials the addresses from its heartbeat and tries once
+ * more. The error `refused` means that nothing was sent.
  */
 export async function reaching<T>(context: ReachingContext, peer: PeerId, work: () => Promise<T>): Promise<T> {
   try {

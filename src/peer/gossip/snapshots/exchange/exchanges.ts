@@ -12,7 +12,7 @@
  * each other at once, the proposal from the lower peer id wins. An exchange that is not committed in time has no effect.
  *
  * A frame is an encoded snapshot, and a clip factor in [0, 1] scales down a suspiciously large difference. `draw` and `epoch` are the round
- * number, and `heartbeat` is a peer's last heartbeat. A peer's `incarnation` rises each time it restarts.
+ * number. A peer's `incarnation` rises each time it restarts.
  */
 import type { PeerId } from '../../../../ports/network.ts'
 import type { ExchangeRequest, ExchangeResponse } from '../../../../wire/exchange.ts'

@@ -95,7 +95,7 @@ export const broadcast: Strategy = {
   },
 }
 
-/** Validates a gossiped frame (gate.ts), and stores it in its sender's record (`author`) until the next averaging step. */
+/** Validates a gossiped frame (gate.ts), and stores it in its sender's record until the next averaging step. */
 function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdict {
   const { remotes, clock } = context
   const result = context.receive(id, bytes)

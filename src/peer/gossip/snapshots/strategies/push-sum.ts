@@ -6,8 +6,8 @@
  * trust each other. A message is resent until it is answered, and is accepted only once. If it is refused, its weight returns to the
  * sender. [Kempe, Dobra, Gehrke 2003]
  *
- * An `OwnFrame` is this peer's encoded snapshot, and its `mine` is the parameters as a receiver decodes them. `heartbeat` is a peer's last
- * heartbeat. A peer's `incarnation` rises each time it restarts.
+ * An `OwnFrame` is this peer's encoded snapshot, and its `mine` is the parameters as a receiver decodes them. A peer's `incarnation` rises
+ * each time it restarts.
  */
 
 import { GRAPH_RULE } from '../../../../average/partners/graph.ts'
