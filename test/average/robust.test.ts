@@ -100,7 +100,7 @@ test('one stranger alone, or one whose difference is not clipped, never widens i
   assert.equal(clipRadius(state), clipRadius(moved))
 })
 
-test('one sender moves us by at most weight times radius, whatever he sends', () => {
+test('one sender moves us by at most weight times radius, whatever it sends', () => {
   const vector = fc.float32Array({ minLength: 6, maxLength: 6, noNaN: true, min: -Math.fround(1e15), max: Math.fround(1e15) })
   const property = fc.property(vector, vector, vector, (mine, honest, hostile) => {
     const radius = 0.5

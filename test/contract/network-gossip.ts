@@ -5,7 +5,7 @@ import type { Network } from '../../src/ports/network.ts'
 import { type NetworkFixture, TOPIC } from './network-fixture.ts'
 
 export function gossipContract(on: NetworkFixture): void {
-  test('a message reaches every subscriber, over several hops, with its true publisher, and not its publisher', async () => {
+  test('a message reaches every other subscriber, over several hops, with its true publisher', async () => {
     const [a, b, c] = (await on.started(3)) as [Network, Network, Network]
     const heard = [a, b, c].map((network) => on.listen(network))
     await on.connect(a, b)

@@ -151,7 +151,7 @@ test('pending outcomes: 256 are known; with one more the oldest goes to the ledg
   assert.equal(outcomes.get('a', id(2))?.factor, 1)
 })
 
-test('senders remembered: 4,096, and for one more the least recently heard is forgotten', () => {
+test('remote peers remembered: 4,096, and for one more the least recently heard is forgotten', () => {
   assert.equal(MAX_REMOTE_PEERS, 4_096)
   const remotes = new RemotePeers()
   for (let i = 0; i < MAX_REMOTE_PEERS; i++) remotes.hear(`${i}`, i)

@@ -61,7 +61,7 @@ describe('the acceptance gate', () => {
     assert.equal(result.frame.version, 100)
   })
 
-  test('the sender must be the authenticated sender', () => {
+  test('a frame must name its authenticated sender', () => {
     assert.equal(verdict(frame({ author: PEER_B })), 'wrong_author')
     assert.equal(verdict(frame(), PEER_B), 'wrong_author')
   })

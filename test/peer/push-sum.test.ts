@@ -53,7 +53,7 @@ test('push-sum: whatever is on its way, no weight and no parameter is lost; all 
   for (const peer of peers) await peer.leave()
 })
 
-test('push-sum: of one place so many senders are taken, and what is refused goes back to its sender', async () => {
+test('push-sum: of one place so many peers are taken, and what is refused goes back to its sender', async () => {
   const swarm = new VirtualSwarm()
   const ids: string[] = []
   const options = { waitForPeers: 60, pace: 'lockStep', view: () => ids } as const

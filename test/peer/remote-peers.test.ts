@@ -41,7 +41,7 @@ test('a frame of a minute is mixed, an older one is not', () => {
   assert.equal(remotes.dropped, 1)
 })
 
-test('counts and the sorted view follow every change, also where senders are forgotten', () => {
+test('counts and the sorted view follow every change, also where peers are forgotten', () => {
   const remotes = new RemotePeers()
   const random = seededRandom('remotes')
   const first = remotes.hear('first', 0)
@@ -61,7 +61,7 @@ test('counts and the sorted view follow every change, also where senders are for
   assert.equal(new Set(remotes.sample()).size, SAMPLED_PARTNERS)
 })
 
-test('a sender counts as mixed lately for half a minute', () => {
+test('a peer counts as mixed lately for half a minute', () => {
   const remotes = new RemotePeers()
   const [a, b] = [remotes.hear('a', 0), remotes.hear('b', 0)]
   remotes.mixed(a, 0)

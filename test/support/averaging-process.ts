@@ -1,6 +1,6 @@
 /**
- * Entry of a process that averages and does not learn: the real network, a peer whose rounds run in lock step, a replica of the wanted size from
- * N(0, 1). Started by `startAveraging` (averaging.ts), which it serves over the channel between the processes.
+ * Entry of a process that averages and does not learn: the real network, a peer whose rounds run in lock step, a replica of the wanted size
+ * from N(0, 1). Started by `startAveraging` (averaging.ts), which it serves over the channel between the processes.
  */
 import process from 'node:process'
 import { meanOf, squaredDistance } from '../../src/average/distance.ts'
@@ -106,8 +106,8 @@ async function delivered(): Promise<void> {
 }
 
 /**
- * Gossip flows a moment after the connection stands, and drops what is published before: a heartbeat of everybody has come, and everybody is known to
- * take parameters, or twenty seconds have passed.
+ * Gossip flows a moment after the connection stands, and drops what is published before: a heartbeat of everybody has come, and everybody
+ * is known to take parameters, or twenty seconds have passed.
  */
 async function heard(): Promise<void> {
   const untilMs = systemClock.now() + 20_000

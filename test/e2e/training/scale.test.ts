@@ -7,7 +7,10 @@ import type { SimulatedNode } from '../../../src/sim/node.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
 import { runSimulation } from '../../../src/sim/simulate.ts'
 
-/** Seconds: when all know each other; how long is measured, which is two heartbeats of 60 peers; and in which one that then crashes is missed. */
+/**
+ * Seconds: when all know each other; how long is measured, which is two heartbeats of 60 peers; and in which one that then crashes is
+ * missed.
+ */
 const FROM = 5
 const WINDOW = 12
 const NOTICED = 8

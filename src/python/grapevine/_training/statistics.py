@@ -42,7 +42,8 @@ class Statistics:
     dashboard: str | None
     #: The invitation that other peers pass as `join`. It makes them trusted peers, so keep it out of logs.
     invitation: str | None = field(repr=False)
-    #: The mean return of the latest evaluation with greedy actions, in `eval_env` or else the environment as it was given. None before the first evaluation.
+    #: The mean return of the latest evaluation with greedy actions, in `eval_env` or else the environment as it was given.
+    #: None before the first evaluation.
     eval_mean: float | None = None
     #: This peer's steps at the latest evaluation.
     eval_steps: int | None = None
