@@ -2,26 +2,50 @@
  * `npm run chaos -- --case 20 | --all | --list [--seed S] [--soak 10m]`: runs cases of the fault bench against real daemons, one after the other.
  * One JSON line per case on stdout, a table at the end on stderr. `--case` may come more than once, or name several: 4,33. `--soak` is how long
  * the long cases (28, 32) take: 90s, 10m or 12h. `--reboots` is case 34 (an even seed does without multicast) and `--early-founder` case 35;
- * `--times 5` has these two do what they do so often. Exit code 1 when a case failed: a check that did not hold, or a fault that was never injected;
+ * `--times 5` is the number of repetitions in cases 34 to 42: reboots, tries, inputs, kills, joins or seeds.
+ * Exit code 1 when a case failed: a check that did not hold, or a fault that was never injected;
  * also when it was inconclusive, because the processor's speed changed meanwhile: run it again on a steadier machine.
  */
 import { parseArgs } from 'node:util'
 import { headOf, Misuse, misuse, refuse } from '../usage.ts'
+import { BUDGETS } from './budgets.ts'
 import type { Case, CaseResult } from './case.ts'
+import { CHURN } from './churn.ts'
 import { COLLUDERS } from './colluders.ts'
 import { EARLY_FOUNDER } from './early-founder.ts'
+import { FUZZ } from './fuzz.ts'
 import { HOSTILE } from './hostile.ts'
 import { INSIDES } from './insides.ts'
+import { JOIN_FAULTS } from './join-faults.ts'
+import { KILLS } from './kill.ts'
 import { Lab } from './lab.ts'
 import { LINES } from './lines.ts'
+import { LIVES } from './lives.ts'
 import { duration, LONG } from './long.ts'
 import { Machines } from './network.ts'
 import { PROCESSES } from './processes.ts'
 import { REBOOTS } from './reboots.ts'
+import { RENDEZVOUS } from './rendezvous.ts'
 
-const CASES = [...HOSTILE, ...COLLUDERS, ...PROCESSES, ...INSIDES, ...LINES, ...LONG, REBOOTS, EARLY_FOUNDER].sort(
-  (a, b) => a.number - b.number,
-)
+const CASES = [
+  HOSTILE,
+  COLLUDERS,
+  PROCESSES,
+  INSIDES,
+  LINES,
+  LONG,
+  REBOOTS,
+  EARLY_FOUNDER,
+  FUZZ,
+  KILLS,
+  JOIN_FAULTS,
+  RENDEZVOUS,
+  LIVES,
+  CHURN,
+  BUDGETS,
+]
+  .flat()
+  .sort((a, b) => a.number - b.number)
 
 try {
   await main(process.argv.slice(2))

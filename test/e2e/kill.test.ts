@@ -1,7 +1,7 @@
-/** A daemon killed without warning, some times in a row: the cheap form of `npm run bench -- kill --daemon`. */
+/** A daemon killed without warning, some times in a row: the cheap form of `npm run chaos -- --case 37`. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { killDaemon } from '../../scripts/bench/kill/daemon.ts'
+import { killDaemon } from '../../scripts/chaos/kill/daemon.ts'
 
 /** One after it averaged, one at any moment. */
 const KILLS = 2

@@ -1,4 +1,4 @@
-/** One command started several times with --rendezvous, for its test and its benchmark. */
+/** One command started several times with --rendezvous, for its test and the fault bench. */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

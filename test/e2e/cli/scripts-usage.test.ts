@@ -32,8 +32,8 @@ describe('scripts that are given what they do not take', () => {
     [
       'no number',
       'bench/main.ts',
-      ['churn', '--seeds', 'x'],
-      /^--seeds x is no number\. "npm run bench -- churn --help" says what it takes\.$/,
+      ['bytes', '--seeds', 'x'],
+      /^--seeds x is no number\. "npm run bench -- bytes --help" says what it takes\.$/,
     ],
     [
       'a swarm that cannot be',

@@ -1,15 +1,10 @@
 /**
  * Three limits on time that hold only on a machine with a free core, so that no test can assert them:
  *
- *   npm run bench -- budgets
- *
  * `decision`: the time of `act` of a small policy over that of its plain multiplications.
  * `frames`: the frames a second of the dashboard with 50 peers, in Chromium (`npm run test:tools` installs the driver).
  * `pythonStepMs`: the step of Gymnasium's CartPole as a start measures it. A larger value would give CartPole workers that it cannot use.
- *
- * Prints one JSON line for each, and exits with code 1 if a limit is missed.
  */
-import { parseArgs } from 'node:util'
 import { layout } from '../../src/engines/layout/layout.ts'
 import { preset, presetNetwork } from '../../src/learn/presets.ts'
 import { serveDashboard } from '../../src/observe/dashboard/server.ts'
@@ -18,9 +13,10 @@ import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { loadPolicy } from '../../src/policy.ts'
 import { sealTensors } from '../../src/store/formats/sealed-tensors.ts'
 import { policyTensors } from '../../src/store/policy-file.ts'
-import { launchBrowser } from '../../test/support/browser.ts'
 import { someParameters } from '../../test/support/networks.ts'
 import { fakeObserved } from '../../test/support/observed.ts'
+import type { Case } from './case.ts'
+import type { Lab } from './lab.ts'
 
 /** The fastest of `turns` turns of `calls` calls each counts. */
 const DECISION = { mostRatio: 2, turns: 20, calls: 4_000 }
@@ -28,17 +24,20 @@ const DECISION = { mostRatio: 2, turns: 20, calls: 4_000 }
 const FRAMES = { least: 30, peers: 50, tickMs: 250, seconds: 5 }
 const MOST_PYTHON_STEP_MS = 0.1
 
-export async function main(args: string[]): Promise<void> {
-  parseArgs({ args })
-  report('decision', await decisionRatio(), { most: DECISION.mostRatio })
-  report('frames', await framesPerSecond(), { least: FRAMES.least })
-  report('pythonStepMs', pythonStepCost('gym:CartPole-v1', {})!.stepMs, { most: MOST_PYTHON_STEP_MS })
+export const BUDGETS: Case = {
+  number: 43,
+  title: "limits on the time of a decision, of the dashboard's frames and of a step in Python",
+  run: async (lab) => {
+    checkLimit(lab, 'decision', await decisionRatio(), { most: DECISION.mostRatio })
+    checkLimit(lab, 'frames', await framesPerSecond(), { least: FRAMES.least })
+    checkLimit(lab, 'pythonStepMs', pythonStepCost('gym:CartPole-v1', {})!.stepMs, { most: MOST_PYTHON_STEP_MS })
+  },
 }
 
-function report(budget: string, value: number, limit: { readonly most: number } | { readonly least: number }): void {
-  const ok = 'most' in limit ? value <= limit.most : value >= limit.least
-  console.log(JSON.stringify({ bench: 'budgets', budget, value: Number(value.toPrecision(3)), ...limit, ok }))
-  if (!ok) process.exitCode = 1
+function checkLimit(lab: Lab, name: string, value: number, limit: { readonly most: number } | { readonly least: number }): void {
+  // This case injects no fault, so each measurement counts in its place.
+  lab.injected++
+  lab.check(name, 'most' in limit ? value <= limit.most : value >= limit.least, { value: Number(value.toPrecision(3)), ...limit })
 }
 
 async function decisionRatio(): Promise<number> {
@@ -78,6 +77,8 @@ function plainPass(kernels: readonly Float64Array[], values: readonly Float64Arr
 }
 
 async function framesPerSecond(): Promise<number> {
+  // The other cases must run where the browser's driver is not installed.
+  const { launchBrowser } = await import('../../test/support/browser.ts')
   const browser = await launchBrowser()
   const observed = fakeObserved(FRAMES.peers)
   const dashboard = await serveDashboard(observed, { host: '127.0.0.1', port: 0 }, 'token')

@@ -14,7 +14,7 @@ const writer = new CheckpointWriter(storage, run)
 for (let updates = 1; ; updates++) {
   const facts: CheckpointFacts = {
     run,
-    peer: 'bench',
+    peer: 'writer',
     incarnation,
     savedAtUnixSeconds: 0,
     version: updates,

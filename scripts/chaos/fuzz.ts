@@ -1,22 +1,26 @@
 /**
- * `npm run bench -- fuzz [--inputs N] [--seed S] [--only NAME]`: N hostile inputs (1,000,000) for every decoder. Each must end in a value or a
- * typed error; one in a hundred is also measured: memory at most twice the input and an allowance (64 KiB; the manifest's is larger), and time per input. One JSON line per decoder;
- * exit code 1 when any input broke a promise, with the input in hex and the seed.
+ * Hostile inputs for every decoder. Each must end in a value or a typed error. One in a hundred is also timed, and may allocate at most twice
+ * its length plus the decoder's allowance. A failed check holds the input in hex.
  */
-import { parseArgs } from 'node:util'
 import { GrapevineError } from '../../src/util/errors.ts'
 import { DECODERS, type Decoder, hostileInputs } from '../../test/support/decoders.ts'
+import type { Case } from './case.ts'
 
+/** For each decoder. */
+const INPUTS = 1_000_000
 const MEASURED_EVERY = 100
 
-export async function main(args: string[]): Promise<void> {
-  const { values } = parseArgs({ args, options: { inputs: { type: 'string' }, seed: { type: 'string' }, only: { type: 'string' } } })
-  const [inputs, seed] = [Number(values.inputs ?? 1_000_000), Number(values.seed ?? 1)]
-  for (const decoder of DECODERS.filter(({ name }) => values.only === undefined || name === values.only)) {
-    const result = fuzz(decoder, inputs, seed)
-    console.log(JSON.stringify({ bench: 'fuzz', decoder: decoder.name, inputs, seed, ...result }))
-    if (result.broken !== null) process.exitCode = 1
-  }
+export const FUZZ: Case = {
+  number: 36,
+  title: 'hostile inputs for every decoder',
+  run: async (lab) => {
+    const inputs = lab.times ?? INPUTS
+    for (const decoder of DECODERS) {
+      const result = fuzz(decoder, inputs, lab.seed)
+      lab.injected += inputs
+      lab.check(`${decoder.name}: values or typed errors, in bounded memory`, result.broken === null, result)
+    }
+  },
 }
 
 function fuzz(decoder: Decoder, count: number, seed: number) {
