@@ -5,12 +5,12 @@
  */
 import { mean } from './runner/statistics.ts'
 import type { Row, Study } from './runner/study.ts'
-import { measure, type SuiteRun } from './suite/measure.ts'
+import { measure, type SlowRun } from './slow/measure.ts'
 
 const STEP_SECONDS = 0.02
 const PEERS = [1, 4]
 
-export const study: Study<SuiteRun> = {
+export const study: Study<SlowRun> = {
   setup: { steps: 10_000, episodes: 8, evaluations: 8, fastest: true, flags: {} },
   tasks: {
     HalfCheetah: { env: 'gym:HalfCheetah-v5', episodes: 4 },

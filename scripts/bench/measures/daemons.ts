@@ -60,14 +60,12 @@ export async function withDaemons<T>(run: DaemonRun, use: (all: [Daemon, ...Daem
 
 export class Daemon {
   readonly dataDir: string
-  readonly #words: readonly string[]
   readonly #child: ChildProcess
   readonly #ended: Promise<unknown>
   readonly #command = Promise.withResolvers<string>()
 
   constructor(command: readonly string[], dataDir = mkdtempSync(join(tmpdir(), 'grapevine-bench-'))) {
     this.dataDir = dataDir
-    this.#words = command
     const [program, ...words] = command
     const until = words.some((word) => word.startsWith('--until=')) ? [] : ['--until', `minutes=${ORPHAN_MINUTES}`]
     const own = ['--data-dir', this.dataDir, '--no-http', ...until]
@@ -102,12 +100,6 @@ export class Daemon {
   async kill(): Promise<void> {
     this.signal('SIGKILL')
     await this.#ended
-  }
-
-  /** Kills the daemon, and runs its command again on the same folder. */
-  async restarted(): Promise<Daemon> {
-    await this.kill()
-    return new Daemon(this.#words, this.dataDir)
   }
 
   async stop(): Promise<void> {

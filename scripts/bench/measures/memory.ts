@@ -7,11 +7,6 @@ export function peakMegabytes(pid: number): number {
   return Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1_024
 }
 
-/** What a process has resident now, in MiB. Linux only. */
-export function residentMegabytes(pid: number): number {
-  return Number(/VmRSS:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1_024
-}
-
 /** What these processes have resident now, in MiB, with shared pages counted once. Linux only. */
 export function proportionalMegabytes(pids: readonly number[]): number {
   let kibibytes = 0

@@ -9,12 +9,6 @@ export function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length
 }
 
-/** Without the lowest and the highest quarter. [Agarwal et al. 2021, arXiv 2108.13264] */
-export function interquartileMean(values: readonly number[]): number {
-  const quarter = Math.floor(values.length / 4)
-  return mean(values.toSorted((a, b) => a - b).slice(quarter, values.length - quarter))
-}
-
 /** The mean of two or more values, and its standard error. */
 export function meanWithError(values: readonly number[]): { readonly mean: number; readonly error: number } {
   const centre = mean(values)

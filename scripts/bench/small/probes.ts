@@ -1,4 +1,4 @@
-/** Tasks for the ablation alone: each triggers a heuristic that none of the suite does. */
+/** Tasks for the ablation alone: each triggers a heuristic that none of the small tasks does. */
 import { boxSpace } from '../../../src/envs/spaces.ts'
 import type { BoxSpace } from '../../../src/envs/types.ts'
 import { sumOf } from '../../../src/util/numbers.ts'

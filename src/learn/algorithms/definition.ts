@@ -161,7 +161,7 @@ export interface Preset {
   readonly normalisesValues?: true
   /** Steps per peer over which the schedules run. */
   readonly horizonSteps: number
-  /** If the run's budget has fewer steps than this, the general preset is the default instead (`npm run bench -- presets`). */
+  /** If the run's budget has fewer steps than this, the general preset is the default instead. */
   readonly leastSteps?: number
   /** Updates between two averaging rounds. */
   readonly period: number
