@@ -1,43 +1,15 @@
 /** Numbers, times and names as a person reads them in a terminal. Unknown (null) is a dash. */
 import type { Bound } from '../ports/info.ts'
+import { compact, count, mean, percent, shortId, UNKNOWN } from './charts/numbers.js'
 
-const UNKNOWN = '-'
+// Browsers load these without a build step, so they are written in JavaScript.
+export { compact, count, mean, percent, shortId }
 
 const BOUNDS = { lower: 'at least ', upper: 'at most ' }
-
-/** 143000 -> "143,000" */
-export function count(value: number | null): string {
-  return value === null ? UNKNOWN : Math.round(value).toLocaleString('en-US')
-}
-
-/** Three digits and a suffix, for narrow columns: 35214 -> "35.2k". Values below 10 get one decimal: 0.52 -> "0.5". */
-export function compact(value: number | null): string {
-  if (value === null) return UNKNOWN
-  for (const [unit, size] of [
-    ['G', 1e9],
-    ['M', 1e6],
-    ['k', 1e3],
-  ] as const) {
-    // From 0.9995 of a unit on, rounding to three digits gives a whole unit.
-    if (value >= 0.9995 * size) return `${(value / size).toPrecision(3)}${unit}`
-  }
-  return String(value < 9.95 ? Number(value.toFixed(1)) : Math.round(value))
-}
-
-/** A return, with at least three significant digits: 476.2, 8.25, 0.500, 0.00123. */
-export function mean(value: number | null): string {
-  if (value === null) return UNKNOWN
-  return value === 0 || Math.abs(value) >= 10 ? value.toFixed(1) : value.toPrecision(3)
-}
 
 /** A mean return that may be a bound: "at least 612.0". */
 export function bounded(value: number | null, bound: Bound | undefined): string {
   return `${bound ? BOUNDS[bound] : ''}${mean(value)}`
-}
-
-/** A rate: 0.873 -> "87.3%", 1 -> "100%" */
-export function percent(rate: number): string {
-  return `${Number((100 * rate).toPrecision(3))}%`
 }
 
 /** A distance: two significant digits, small ones in scientific notation. */
@@ -66,11 +38,6 @@ export function duration(seconds: number): string {
 export function date(unixSeconds: number): string {
   const text = new Date(unixSeconds * 1_000).toISOString()
   return `${text.slice(0, 10)} ${text.slice(11, 16)} UTC`
-}
-
-/** The end of a peer id. The start is left out because it is the same for all ids. */
-export function shortId(id: string): string {
-  return `..${id.slice(-8)}`
 }
 
 /** A peer by its name, or by the end of its id where it has none. */

@@ -1,8 +1,8 @@
 /** Seeds of one setting in a report of several runs. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { LinePoint } from '../../src/observe/charts/chart.ts'
 import { overSwarmSteps, withBands } from '../../src/observe/reports/bands.ts'
-import type { LinePoint } from '../../src/observe/reports/charts.ts'
 import { RunRecord } from '../../src/observe/reports/run-record.ts'
 import { bySetting, type LabelledReport } from '../../src/observe/reports/seeds.ts'
 

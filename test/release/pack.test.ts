@@ -141,7 +141,7 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
     'lib/index.d.ts',
     'lib/observe/dashboard/page/index.html',
     'lib/observe/reports/report-page/page.css',
-    'lib/observe/reports/report-page/plots.js',
+    'lib/observe/charts/plot.js',
     'lib/policy.js',
     'lib/policy.d.ts',
     'lib/engines/wasm/kernels/kernels-wide.wasm',

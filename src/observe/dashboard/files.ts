@@ -23,9 +23,8 @@ const TYPES: Readonly<Record<string, string>> = {
 
 /** Returns the files by URL path. `/` is the page itself. */
 export async function readPage(): Promise<ReadonlyMap<string, PageFile>> {
-  const folder = ownFile('observe/dashboard/page/')
-  const names = (await readdir(fileURLToPath(folder), { recursive: true })).map((name) => name.replaceAll(sep, '/'))
-  const own = names.map((name): [string, URL] => [name, new URL(name, folder)])
+  // The page imports `../../charts/plot.js`. A URL cannot climb above its root, so a browser asks for `/charts/plot.js`.
+  const own = [...(await filesIn('observe/dashboard/page/', '')), ...(await filesIn('observe/charts/', 'charts/'))]
   const plots = Object.entries(PLOTS).map(([name, file]): [string, URL] => [name, plotsFile(file)])
   const files = new Map<string, PageFile>()
   for (const [name, url] of [...own, ...plots]) {
@@ -33,4 +32,10 @@ export async function readPage(): Promise<ReadonlyMap<string, PageFile>> {
     if (type !== undefined) files.set(name === 'index.html' ? '/' : `/${name}`, { type, bytes: await readFile(url) })
   }
   return files
+}
+
+async function filesIn(path: string, prefix: string): Promise<[name: string, URL][]> {
+  const folder = ownFile(path)
+  const names = (await readdir(fileURLToPath(folder), { recursive: true })).map((name) => name.replaceAll(sep, '/'))
+  return names.map((name) => [prefix + name, new URL(name, folder)])
 }

@@ -1,7 +1,9 @@
 /**
  * Pure functions that combine the curves of several seeds into a mean with a min-max band, and plot curves over the steps of a whole swarm.
  */
-import { type Chart, type Line, type LinePoint, pointsOf } from './charts.ts'
+import type { Axis, Chart, Line, LinePoint } from '../charts/chart.ts'
+import { rising } from '../charts/lines.js'
+import { pointsOf } from './charts.ts'
 import type { RunRecord } from './run-record.ts'
 
 /** The number of x positions at which the seeds are averaged: one for every few pixels. */
@@ -20,8 +22,8 @@ export function withBands({ lines, ...chart }: Chart): Chart {
  * The mean covers only the range that all seeds reached, because a mean of only the longer runs would be biased. Beyond that range, each
  * seed is drawn separately.
  */
-function band(seeds: readonly Line[], axis: 'time' | 'steps'): Line[] {
-  const curves = seeds.map(({ points }) => rising(points.map(([seconds, steps, value]) => [axis === 'time' ? seconds : steps, value])))
+function band(seeds: readonly Line[], axis: Axis): Line[] {
+  const curves = seeds.map(({ points }) => rising(points, axis))
   const from = Math.max(...curves.map((curve) => curve[0]![0]))
   const to = Math.min(...curves.map((curve) => curve.at(-1)![0]))
   const line = (curve: Curve, part?: Line['part']): Line => {
@@ -55,13 +57,6 @@ export function overSwarmSteps({ curves, peers }: RunRecord): (point: LinePoint)
     const others = (begun(counted) ? [counted] : heard.filter(begun)).reduce((sum, curve) => sum + valueAt(curve, seconds), 0)
     return [seconds, steps + Math.round(others), value]
   }
-}
-
-/** Makes x strictly increasing. Steps go back when a peer resumes from a checkpoint, and the later points then replace the earlier ones. */
-function rising(points: Curve): Curve {
-  const kept: Curve[number][] = []
-  for (const point of points.toReversed()) if (point[0] < (kept.at(-1)?.[0] ?? Infinity)) kept.push(point)
-  return kept.reverse()
 }
 
 /** Interpolates linearly between points, and is constant beyond the ends. */

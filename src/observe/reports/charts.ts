@@ -2,36 +2,13 @@
  * A report's charts as plain values, and the charts that single-run and comparison reports share, with one line for each run's recorded
  * history (`RunRecord`).
  */
+import type { Axis, Caption, Chart, Line, LinePoint } from '../charts/chart.ts'
+import { ownStyle } from '../charts/lines.js'
+import { EVALUATION, HEADINGS, infoPanels, LARGE, type Panel, type Point, SUCCESS_RATE, statistic, TRAINING } from '../charts/titles.js'
 import type { RecordedPoint, RunRecord } from './run-record.ts'
 
-export type LinePoint = readonly [seconds: number, steps: number, value: number]
-
-export interface Line {
-  readonly label: string
-  /** The name of a colour variable in the style sheet. */
-  readonly stroke: string
-  readonly dash?: string
-  readonly dots?: boolean
-  /** If set, the line is drawn only with this x axis. */
-  readonly axis?: ReportData['axis']
-  /** Marks a line that belongs to the preceding mean over seeds: an edge of its min-max band, or a seed that ran longer than the others. */
-  readonly part?: 'low' | 'high' | 'seed'
-  readonly points: readonly LinePoint[]
-}
-
-export interface Chart {
-  readonly title: string
-  readonly about: string
-  readonly lines: readonly Line[]
-  readonly log?: boolean
-  /** True if the values lie between 0 and 1. */
-  readonly isShare?: boolean
-  /** True if the values are settings, not measurements. Each then holds until the next, and is shown with all its digits. */
-  readonly isSetting?: boolean
-}
-
 export interface ReportData {
-  readonly axis: 'time' | 'steps'
+  readonly axis: Axis
   /** The label of the step axis, if it does not count one peer's steps. */
   readonly stepsLabel?: string
   /** The large charts at the top. */
@@ -49,7 +26,7 @@ export interface ReportData {
 }
 
 /** Labelled intervals on an axis from `first` to `last`. */
-export interface Timeline extends Pick<Chart, 'title' | 'about'> {
+export interface Timeline extends Pick<Caption, 'title' | 'about'> {
   readonly bars: readonly { readonly label: string; readonly from: number; readonly to: number }[]
   readonly first: number
   readonly last: number
@@ -62,29 +39,8 @@ export interface Drawn extends Omit<Line, 'points'> {
   readonly place?: (point: LinePoint) => LinePoint
 }
 
-export const SUCCESS_RATE = 'rollout/success_rate'
-const INFO_PREFIX = 'info/'
-
-/** Statistics that come first, with their titles and what they show. */
-const LEADING: readonly (readonly [name: string, title: string, about?: string])[] = [
-  ['game/exploitability', 'Exploitability', 'What a best response wins against the policy; 0 at an equilibrium.'],
-  ['game/elo', 'Elo rating', "Against the peer's earlier snapshots; the untrained network has 0."],
-  ['rollout/ep_len_mean', 'Episode length', 'Mean steps of the last 100 training episodes.'],
-  ['train/approx_kl', 'KL divergence', 'Estimated between the policy that collected a rollout and the updated one.'],
-  ['train/explained_variance', 'Explained variance', 'Of the returns, by the value function: 1 is perfect, 0 no better than their mean.'],
-]
-const SHOWN_ELSEWHERE = [
-  'eval/mean_reward',
-  'eval/success_rate',
-  'rollout/ep_rew_mean',
-  'train/n_updates',
-  SUCCESS_RATE,
-  ...LEADING.map(([name]) => name),
-]
-
-/** The number of colours `--peer-N` in the style sheet. Further lines repeat them with dashes. */
-const COLOURS = 6
-const DASHES = ['solid', 'dashed', 'dotted'] as const
+/** Statistics that get no small chart in a report, because its large charts or its tiles show them. */
+const SHOWN_ELSEWHERE = [EVALUATION, 'eval/success_rate', 'rollout/ep_rew_mean', 'train/n_updates', SUCCESS_RATE]
 
 /** The most points of a line in a small chart, which is about that many pixels wide. */
 const MAX_SMALL_POINTS = 300
@@ -94,10 +50,6 @@ const MAX_SMALL_POINTS = 300
  * number.
  */
 const DIGITS = 6
-
-export function lineStyle(number: number): { readonly stroke: string; readonly dash: string } {
-  return { stroke: `--peer-${number % COLOURS}`, dash: DASHES[Math.floor(number / COLOURS) % DASHES.length]! }
-}
 
 /** The points for which `pick` returns a finite number. */
 export function pointsOf<T extends { readonly seconds: number; readonly steps: number }>(
@@ -131,7 +83,7 @@ export function chartOf({ lines, ...chart }: Chart): Chart[] {
 }
 
 /** A list with the chart thinned for small size, or an empty list if no line has two points. */
-export function smallChart({ lines, ...chart }: Chart): Chart[] {
+function smallChart({ lines, ...chart }: Chart): Chart[] {
   const thin = lines.map((line) => ({ ...line, points: thinned(line.points, MAX_SMALL_POINTS) }))
   return thin.some(({ points }) => points.length > 1) ? chartOf({ ...chart, lines: thin }) : []
 }
@@ -149,32 +101,52 @@ export function linesOf(drawn: readonly Drawn[], points: (record: RunRecord) => 
 /** The chart of the success rate. `more` are lines to draw in addition to the training lines. */
 export function successChart(drawn: readonly Drawn[], about: string, more: readonly Line[] = []): Chart[] {
   const lines = [...linesOf(drawn, (record) => statisticPoints(record, SUCCESS_RATE)), ...more]
-  return chartOf({ title: 'Success rate', about, lines, isShare: true })
+  return chartOf({ ...LARGE.success, about, lines })
 }
 
-/** The charts of the training statistics, in groups. `meanings` describes each statistic by name. */
+/** The charts of the training statistics, in groups. One without a title is called by its key, and described by `meanings`. */
 export function statisticGroups(drawn: readonly Drawn[], meanings: Readonly<Record<string, string>>): ReportData['groups'] {
   const all = drawn.flatMap(({ record }) => withStatistics(record).flatMap(({ statistics }) => Object.keys(statistics ?? {})))
-  const names = [...new Set(all)].filter((name) => !SHOWN_ELSEWHERE.includes(name)).sort()
-  const chart = (name: string, title: string, about = Object.hasOwn(meanings, name) ? meanings[name]! : '') => {
-    const lines = linesOf(drawn, (record) => statisticPoints(record, name))
-    const neverHappened = name.endsWith('/skipped_updates') && lines.every(({ points }) => points.every(([, , value]) => value === 0))
-    return neverHappened ? [] : smallChart({ title, about, lines })
-  }
-  const ofInfo = (name: string) => chart(name, name, 'From the last info of an episode; mean of the last 100 training episodes.')
+  const keys = [...new Set(all)].filter((key) => !SHOWN_ELSEWHERE.includes(key)).sort()
+  const [training, info] = [TRAINING.filter(({ key }) => keys.includes(key!)), infoPanels(keys)]
+  const others = keys
+    .filter((key) => ![...training, ...info].some((panel) => panel.key === key))
+    .map((key) => statistic(key, key, Object.hasOwn(meanings, key) ? meanings[key]! : ''))
+  const charts = (panels: readonly Panel[]) => panelCharts(drawn, panels, withStatistics)
   return [
-    { title: 'Learning', charts: LEADING.flatMap((leading) => chart(...leading)) },
-    { title: 'Metrics of the environment', charts: names.filter((name) => name.startsWith(INFO_PREFIX)).flatMap(ofInfo) },
+    { title: HEADINGS.training, charts: charts(training) },
+    { title: HEADINGS.info, charts: charts(info) },
     {
-      title: 'Other training statistics',
-      charts: names.filter((name) => !name.startsWith(INFO_PREFIX)).flatMap((name) => chart(name, name)),
+      title: 'Other statistics',
+      charts: charts(others).filter((chart) => !chart.title.endsWith('/skipped_updates') || isEverPositive(chart)),
     },
   ]
 }
 
-export function speedChart(drawn: readonly Drawn[], about: string): Chart[] {
-  const lines = linesOf(drawn, ({ curves }) => pointsOf(curves.points, ({ stepsPerSecond }) => stepsPerSecond))
-  return smallChart({ title: 'Steps per second', about, lines })
+/** The charts of panels about speed and averaging. Those that are always 0 are left out. */
+export function speedCharts(drawn: readonly Drawn[], panels: readonly Panel[]): Chart[] {
+  return panelCharts(drawn, panels, ({ curves }) => curves.points).filter(isEverPositive)
+}
+
+/** A small chart for each panel that has values. A panel's unnamed line gets the name and style of each record. */
+function panelCharts(
+  drawn: readonly Drawn[],
+  panels: readonly Panel[],
+  source: (record: RunRecord) => readonly (Point & { readonly steps: number })[],
+): Chart[] {
+  return panels.flatMap((panel) => {
+    const lines = panel.lines.flatMap(({ label, of }, number) =>
+      linesOf(label === '' ? drawn : drawn.map((one) => ({ ...one, label, ...ownStyle(number) })), (record) => {
+        const points = source(record)
+        return pointsOf(points, (point, i) => of(point, points[i - 1]))
+      }),
+    )
+    return smallChart({ ...panel, lines })
+  })
+}
+
+function isEverPositive({ lines }: Chart): boolean {
+  return lines.some(({ points }) => points.some(([, , value]) => value > 0))
 }
 
 function statisticPoints(record: RunRecord, name: string): LinePoint[] {

@@ -3,19 +3,12 @@
  * functions only.
  */
 
+import type { LinePoint } from '../charts/chart.ts'
+import { lineStyle } from '../charts/lines.js'
+import { LARGE, STEPS_PER_SECOND } from '../charts/titles.js'
 import { compact, count, date, duration, mean, percent, plural } from '../format.ts'
 import { overSwarmSteps, withBands } from './bands.ts'
-import {
-  chartOf,
-  type LinePoint,
-  lineStyle,
-  linesOf,
-  type ReportData,
-  returnPoints,
-  speedChart,
-  statisticGroups,
-  successChart,
-} from './charts.ts'
+import { chartOf, linesOf, type ReportData, returnPoints, speedCharts, statisticGroups, successChart } from './charts.ts'
 import { differingSettings } from './differences.ts'
 import { missingNotes, REPORT_GENERATOR, resultsOf } from './report-page.ts'
 import { card } from './report-tables.ts'
@@ -55,12 +48,12 @@ function comparisonData(settings: readonly Setting[]): ReportData | null {
     axis: 'steps',
     ...(drawn.some(({ record }) => record.peers.all.length > 0) && { stepsLabel: 'steps of all peers' }),
     results: [
-      ...chartOf({ title: 'Mean return', about, lines: linesOf(drawn, runReturns) }),
+      ...chartOf({ ...LARGE.returns, about, lines: linesOf(drawn, runReturns) }),
       ...successChart(drawn, 'Share of the last 100 training episodes that ended with is_success.'),
     ].map(withBands),
     groups: [
       ...statisticGroups(drawn, settings[0]!.runs[0]!.meanings),
-      { title: 'Speed', charts: speedChart(drawn, 'Environment steps of one peer.') },
+      { title: 'Speed', charts: speedCharts(drawn, [STEPS_PER_SECOND]) },
     ].map(({ title, charts }) => ({ title, charts: charts.map(withBands) })),
     namesLines: true,
   }

@@ -1,23 +1,22 @@
 /** The data that the script in a run's report draws, as plain values: the charts, the restarts, and when other peers were present. */
+import type { Chart, Line } from '../charts/chart.ts'
+import { lineStyle } from '../charts/lines.js'
+import { HEADINGS, LARGE, RECORDED, SPEED } from '../charts/titles.js'
 import { count, peerLabel } from '../format.ts'
 import type { SearchView } from '../search/view.ts'
 import {
-  type Chart,
   chartOf,
   type Drawn,
-  type Line,
-  lineStyle,
   linesOf,
   pointsOf,
   type ReportData,
   returnPoints,
-  smallChart,
-  speedChart,
+  speedCharts,
   statisticGroups,
   successChart,
   type Timeline,
 } from './charts.ts'
-import type { RecordedPoint, RunRecord } from './run-record.ts'
+import type { RunRecord } from './run-record.ts'
 import type { RunReport } from './run-report.ts'
 
 /** The most peers that get a row in the presence timeline. */
@@ -36,10 +35,10 @@ export function reportData({ record, meanings }: Pick<RunReport, 'record' | 'mea
     axis: 'time',
     results: scored ? search.scores : episodes,
     groups: [
-      ...(search === null ? [] : [{ title: 'Values of the candidates', charts: search.values }]),
+      ...(search === null ? [] : [{ title: HEADINGS.values, charts: search.values }]),
       ...(scored ? [{ title: 'Training episodes', charts: episodes }] : []),
       ...statisticGroups(own, meanings),
-      { title: 'Speed and swarm', charts: [...speedChart(own, 'Environment steps of this peer.'), ...swarmCharts(record)] },
+      { title: HEADINGS.speed, charts: speedCharts(own, [...SPEED, ...RECORDED]) },
     ],
     namesLines: false,
     restarts: record.lives.slice(1).map(({ seconds, steps }) => [seconds, steps]),
@@ -72,7 +71,7 @@ function returnChart(record: RunRecord, own: readonly Drawn[]): Chart[] {
     evaluationLine(record, 'evaluation, greedy', '--text', ({ deterministic }) => deterministic),
     evaluationLine(record, 'evaluation, sampled', '--fault', ({ stochastic }) => stochastic),
   ]
-  return chartOf({ title: 'Mean return', about: about.join(' '), lines })
+  return chartOf({ ...LARGE.returns, about: about.join(' '), lines })
 }
 
 type Evaluation = RunRecord['evaluations']['points'][number]['event']
@@ -84,45 +83,6 @@ function evaluationLine(record: RunRecord, label: string, stroke: string, pick: 
     return { ...event, seconds: taken?.seconds ?? seconds }
   })
   return { label, stroke, dots: true, points: pointsOf(evaluations, pick) }
-}
-
-function swarmCharts({ curves: { points } }: RunRecord): Chart[] {
-  const line = (label: string, pick: (point: RecordedPoint, i: number) => number | null, stroke = '--second') => ({
-    label,
-    stroke,
-    points: pointsOf(points, pick),
-  })
-  /** Bytes per second since the previous point. It is null across a restart, which resets the counters. */
-  const rate = (what: 'bytesIn' | 'bytesOut') => (point: RecordedPoint, i: number) => {
-    const before = points[i - 1]
-    return before === undefined || point[what] < before[what] ? null : (point[what] - before[what]) / (point.seconds - before.seconds)
-  }
-  if (points.every(({ peers }) => peers === 0)) return []
-  return [
-    {
-      title: 'Consensus distance',
-      about: 'Distance of the replicas from their mean, divided by the norm of the mean.',
-      lines: [line('distance', ({ consensusDistance }) => consensusDistance || null)],
-      log: true,
-    },
-    {
-      title: 'Distance of mixes',
-      about: "Relative distance of averaged snapshots from this peer's parameters.",
-      lines: [line('distance', ({ mixDistance }) => mixDistance || null)],
-      log: true,
-    },
-    {
-      title: 'Staleness of mixes',
-      about: 'Updates that the sender of an averaged snapshot had made since it took it.',
-      lines: [line('updates', ({ staleness }) => staleness)],
-    },
-    { title: 'Peers', about: 'Other peers that are alive.', lines: [line('peers', ({ peers }) => peers)] },
-    {
-      title: 'Network',
-      about: 'Bytes per second of this peer.',
-      lines: [line('received', rate('bytesIn')), line('sent', rate('bytesOut'), '--fault')],
-    },
-  ].flatMap(smallChart)
 }
 
 /** The intervals in which each peer was present: from its `alive` event until its next change of state. */

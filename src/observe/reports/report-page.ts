@@ -2,11 +2,13 @@
  * Renders a run as one self-contained HTML page that can be mailed, with curves, tables and a list of what is missing. Pure functions only.
  * Names and messages from other peers are always escaped.
  */
+
 import { toString as encodeText } from 'uint8arrays/to-string'
+import { SUCCESS_RATE } from '../charts/titles.js'
 import { compact, count, date, duration, mean, peerLabel, percent, plural } from '../format.ts'
 import { searchView } from '../search/view.ts'
 import { warningLines } from '../terminal/run-text.ts'
-import { lastStatistic, SUCCESS_RATE } from './charts.ts'
+import { lastStatistic } from './charts.ts'
 import { reportData } from './report-data.ts'
 import {
   checkpointTable,

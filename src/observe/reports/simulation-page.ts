@@ -2,11 +2,13 @@
  * A simulation as one HTML page that needs nothing else: curves of return, consensus distance and bytes, and a timeline of what went wrong.
  * These are pure functions: the caller supplies the results, styles and scripts, and gets the HTML.
  */
+import type { Chart, Line } from '../charts/chart.ts'
+import { HEADINGS, LARGE } from '../charts/titles.js'
 import { compact, count, distance, duration, mean, plural } from '../format.ts'
 import type { SearchNews } from '../search/history.ts'
 import { searchView } from '../search/view.ts'
 import type { SimulationCurves, SimulationOutcome } from '../terminal/simulation-text.ts'
-import { type Chart, chartOf, type Line, pointsOf, type ReportData, thinned } from './charts.ts'
+import { chartOf, pointsOf, type ReportData, thinned } from './charts.ts'
 import { card, searchCards } from './report-tables.ts'
 import { escaped, type PageParts, selfContainedPage, tileList } from './self-contained.ts'
 import { number } from './table-markup.ts'
@@ -46,7 +48,7 @@ export function simulationPage(report: SimulationReport, history: SearchNews | n
 <div id="results"></div>
 ${searchCards(search)}
 ${card('Injected faults', 'The steps of the scenario.', [number('Time'), 'What happened'], faults)}`
-  const groups = [{ title: 'Values of the candidates', charts: search.values }]
+  const groups = [{ title: HEADINGS.values, charts: search.values }]
   return page(report, main, { axis: 'steps', results: search.scores, groups, namesLines: true }, parts)
 }
 
@@ -79,7 +81,7 @@ function averagingData({ curves, faults, axis }: SimulationReport): ReportData {
     return { label, stroke, points: pointsOf(thinned(all, MAX_POINTS), ({ round }) => values[round]) }
   }
   const returns = chartOf({
-    title: 'Mean return',
+    ...LARGE.returns,
     about: 'Last 100 episodes of each peer: the mean over peers, and from the lowest to the highest.',
     lines: [
       line('mean', '--accent', curves.returnMean),

@@ -2,9 +2,10 @@
  * Renders a table as HTML, for reports and the dashboard. Every value goes through `escaped`. No element has a `style` attribute, because
  * the dashboard forbids inline styles.
  */
+
+import { lineStyle } from '../charts/lines.js'
 import { count } from '../format.ts'
 import { MAX_RECORDED_EVENTS } from '../limits.ts'
-import { lineStyle } from './charts.ts'
 import { escaped } from './self-contained.ts'
 
 /** The most rows in a table: as many as the events of one kind that a record keeps. */

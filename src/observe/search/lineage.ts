@@ -3,9 +3,10 @@
  * the code), and an arrow for each time that a candidate took over another's weights, in order. A lane takes the colour of the candidate
  * from which its weights descend, which shows whose descendants took over.
  */
+
+import { lineStyle } from '../charts/lines.js'
 import { count } from '../format.ts'
 import { MAX_COPIES_DRAWN } from '../limits.ts'
-import { lineStyle } from '../reports/charts.ts'
 import { escaped } from '../reports/self-contained.ts'
 import { strokeOf } from '../reports/table-markup.ts'
 import { memberKey, type SearchNews } from './history.ts'

@@ -2,9 +2,12 @@
  * What the dashboard and the report show of a hyperparameter search, as plain values: charts, tables, and a diagram of which candidate
  * (`member` in the code) copied which. Each page only lays them out.
  */
+
 import type { SearchRange } from '../../ports/search-space.ts'
+import type { Chart } from '../charts/chart.ts'
+import { lineStyle } from '../charts/lines.js'
 import { count, duration, mean } from '../format.ts'
-import { type Chart, chartOf, lineStyle, pointsOf } from '../reports/charts.ts'
+import { chartOf, pointsOf } from '../reports/charts.ts'
 import { type Cell, number, tableMarkup } from '../reports/table-markup.ts'
 import type { CandidateCurve, CandidatePoint, SearchNews } from './history.ts'
 import { lineage } from './lineage.ts'
@@ -43,6 +46,7 @@ export function searchView(heard: SearchNews): SearchView {
     scores: chartOf({
       title: 'Score of each candidate',
       about: "Mean return on fresh episodes. After a copy, a candidate continues from its source's weights and steps.",
+      kind: 'return',
       lines: lines(({ score }) => score),
     }),
     values: Object.entries(space).flatMap(valueChart),

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { after, before, describe, type TestContext, test } from 'node:test'
 import type { Page } from 'playwright-core'
 import { STATISTICS } from '../../../src/learn/statistics.ts'
+import { TRAINING } from '../../../src/observe/charts/titles.js'
 import { serveDashboard } from '../../../src/observe/dashboard/server.ts'
 import type { Observed } from '../../../src/observe/dashboard/source.ts'
 import type { PeerStatus } from '../../../src/observe/events.ts'
@@ -136,9 +137,9 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
       `${unnamed} 8.25`,
     ])
     assert.deepEqual(await texts(page, '#swarm-way, #swarm-line'), ['Shared replay', 'The reason.'])
-    const first = ['Evaluation', 'Exploitability', 'Elo rating', 'Episode length', 'Approximate KL divergence', 'Explained variance']
+    const first = ['Evaluation return', 'Exploitability', 'Elo rating', 'Episode length', 'Approximate KL divergence', 'Explained variance']
     assert.deepEqual((await texts(page, '#training h3')).slice(0, 6), first)
-    const known = await page.evaluate(async (path) => (await import(path)).TRAINING.map(({ key }: { key: string }) => key), '/panels.js')
+    const known = TRAINING.map(({ key }) => key)
     assert.deepEqual(await texts(page, '#training code'), known, 'every chart is of a statistic that learners report')
     assert.deepEqual(await texts(page, '#info h3'), info.toSorted())
     assert.equal(await page.locator('main img[src=x]').count(), 0)
@@ -194,14 +195,5 @@ describe('what the page shows', { skip: skipWithoutBrowser }, () => {
     await page.waitForSelector('#returns >> text=host0')
     assert.deepEqual(await lines(), later)
     assert.equal(await page.locator('#policy-card').isVisible(), false)
-  })
-
-  test('marks of an axis keep the digits that tell them apart', async (context) => {
-    const page = await open(context, 0, () => ({}))
-    const marks = await page.evaluate(
-      async (path) => [499.25, 0.1 + 0.2, -12_500, 1_002, 0.00025, 0].map((await import(path)).mark),
-      '/format.js',
-    )
-    assert.deepEqual(marks, ['499.25', '0.3', '-12.5k', '1002', '2.5e-4', '0'])
   })
 })

@@ -174,7 +174,7 @@ test('what others named stays text, and nothing is loaded from anywhere', () => 
   const page = reportPage(reportOf(recordOf(EVIL)), UNPLAYED, parts)
   assert.ok(!page.includes(EVIL))
   assert.ok(!/<img/.test(page))
-  assert.equal(page.match(/<script/g)?.length, 4)
+  assert.equal(page.match(/<script/g)?.length, 3)
   assert.match(page, /default-src 'none'/)
   assert.ok(!/(src|href)\s*=\s*["']/.test(textOf(page)))
 })
@@ -209,7 +209,7 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
     writeFileSync(search, reportPage(reportOf(RunRecord.parse(searched.lines())), UNPLAYED, parts))
     const simulation = join(folder, 'simulation.html')
     writeFileSync(simulation, simulationPage(SIMULATED, null, parts))
-    const others = ['Mean return', 'Success rate', 'KL divergence', `info/${EVIL}`, 'train/value_loss']
+    const others = ['Mean return', 'Success rate', 'Approximate KL divergence', 'Value loss', EVIL]
     for (const options of [{ width: 1200 }, { width: 390, dark: true }]) {
       const browser = await launchBrowser(options)
       context.after(() => browser.close())
@@ -223,6 +223,8 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
         void dialog.dismiss()
       })
       page.on('request', (request) => requests.push(request.url()))
+      const firstLegend = () =>
+        page.$eval('.names', ({ children }) => [...children].map((entry) => entry.lastChild!.previousSibling!.textContent!.trim()))
       for (const [path, lines, first] of [
         [file, ['this peer', `gpu ${EVIL}`, 'evaluation, greedy', 'evaluation, sampled'], others],
         [several, [`1 ${EVIL}`, `2 ${EVIL} (2 seeds)`], others],
@@ -230,14 +232,13 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
       ] as const) {
         await page.goto(`file://${path}`)
         await page.waitForSelector('.uplot canvas')
-        const titles = () =>
-          page.locator('section:has(.uplot) h2').evaluateAll((all) => all.map(({ firstChild }) => firstChild!.textContent))
+        const titles = () => page.locator('.curve :is(h2, h3)').allTextContents()
         const drawn = await titles()
         assert.deepEqual(drawn.slice(0, 5), first)
         assert.equal(await page.$eval('.uplot canvas', (canvas) => (canvas as HTMLCanvasElement).width > 200), true)
         await page.click('button:has-text("over steps")')
         assert.deepEqual(await titles(), drawn)
-        const legend = await page.locator('.u-legend').first().locator('.u-label:visible').allTextContents()
+        const legend = await firstLegend()
         assert.deepEqual(legend, [path === several ? 'steps of all peers' : 'steps', ...lines])
         assert.deepEqual(await page.$$eval('img', (all) => all.map(({ naturalWidth }) => naturalWidth)), path === file ? [2] : [])
         const wider = await page.evaluate(() => document.documentElement.scrollWidth - document.documentElement.clientWidth)
@@ -251,13 +252,17 @@ describe('in a browser', { skip: skipWithoutBrowser }, () => {
       }
       await page.goto(`file://${simulation}`)
       await page.waitForSelector('.uplot canvas')
-      assert.deepEqual(await page.locator('section h2').allTextContents(), [
+      assert.deepEqual(await page.locator(':is(section h2, .curve h2, .curve h3)').allTextContents(), [
         'Injected faults',
         'Mean return',
         'Consensus distance',
         'Bytes sent',
       ])
-      assert.deepEqual(await page.locator('#results .u-label:visible').allTextContents(), ['virtual seconds', 'mean', 'lowest', 'highest'])
+      assert.deepEqual(await firstLegend(), ['virtual seconds', 'mean', 'lowest', 'highest'])
+      const pixels = () => page.$eval('.uplot canvas', (canvas) => (canvas as HTMLCanvasElement).toDataURL())
+      const withMean = await pixels()
+      await page.click('.names span:has-text("mean")')
+      assert.notEqual(await pixels(), withMean, 'a click on its name hides a line')
       assert.equal(await page.getAttribute('.track i', 'title'), 'kill: peer 1, from 1 to 2')
       assert.deepEqual(complaints, [])
       assert.deepEqual(requests, [`file://${file}`, `file://${several}`, `file://${search}`, `file://${simulation}`])

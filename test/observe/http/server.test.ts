@@ -54,6 +54,7 @@ test('every route answers, and says that nothing foreign may be loaded', async (
   for (const path of [
     '/',
     '/main.js',
+    '/charts/plot.js',
     '/theme.css',
     '/style.css',
     '/uplot.js',

@@ -2,8 +2,9 @@
  * What the page asks the daemon: JSON by GET, commands by POST with the token, and two streams that come again by themselves.
  * The token is kept in this tab only, and never in an address.
  */
+
+import { byId } from '../../charts/elements.js'
 import { ask } from './dialogs.js'
-import { byId } from './format.js'
 
 const TOKEN = 'grapevine-token'
 

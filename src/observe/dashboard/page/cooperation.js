@@ -1,5 +1,5 @@
 /** Which way this peer works with the others, why, and where its time goes. The daemon decides, and words the reason. */
-import { byId, write } from './format.js'
+import { byId, write } from '../../charts/elements.js'
 import { peersOfRun } from './whole-run.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */

@@ -2,28 +2,26 @@
  * The live charts: returns and success rate at the top, and a small one for each panel that has a value. All are over time or over steps, smoothed
  * and zoomed together, and drawn at most ten times a second.
  */
-import { byId, element, mean, percent } from './format.js'
+import { byId, element } from '../../charts/elements.js'
+import { ownStyle } from '../../charts/lines.js'
+import { card, Plot } from '../../charts/plot.js'
+import { EVALUATION, infoPanels, LARGE, SPEED, SUCCESS_RATE, TRAINING } from '../../charts/titles.js'
 import { peerLabel, peerLook } from './names.js'
-import { EVALUATION, infoPanels, SUCCESS_RATE, SWARM, TRAINING } from './panels.js'
-import { Plot } from './plot.js'
 import { Returns } from './returns.js'
 
 /** @typedef {import('../history.ts').Point} Point */
 /** @typedef {import('../history.ts').ReturnPoint} ReturnPoint */
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
-/** @typedef {import('./panels.js').Of} Of */
-/** @typedef {import('./panels.js').Panel} Panel */
-/** @typedef {Pick<Panel, 'title' | 'about' | 'key'>} Caption */
-/** @typedef {import('./plot.js').Axis} Axis */
-/** @typedef {import('./plot.js').Question} Question */
-/** @typedef {import('./plot.js').Range} Range */
-/** @typedef {import('./plot.js').Table} Table */
-/** `place`: the id of the element that it goes into. `panel`: its caption, where that place has none. @typedef {{ place: string, question: Question, table: (axis: Axis, smoothed: typeof smooth) => Table, panel?: Caption }} Chart */
+/** @typedef {import('../../charts/titles.js').Of} Of */
+/** @typedef {import('../../charts/titles.js').Panel} Panel */
+/** @typedef {import('../../charts/chart.ts').Caption} Caption */
+/** @typedef {import('../../charts/chart.ts').Axis} Axis */
+/** @typedef {import('../../charts/plot.js').Question} Question */
+/** @typedef {import('../../charts/plot.js').Range} Range */
+/** @typedef {import('../../charts/plot.js').Table} Table */
+/** `place`: the id of the element that it goes into. `caption`: only where that place has none. @typedef {{ place: string, question: Question, table: (axis: Axis, smoothed: typeof smooth) => Table, caption?: Caption }} Chart */
 
 const PLACES = ['returns', 'evaluation', 'success', 'training', 'info', 'speed']
-/** Of a small chart, which is about this peer: no other peer's colour. */
-const FIRST_LINE = { colour: '--peer-0' }
-const SECOND_LINE = /** @type {const} */ ({ colour: '--muted', dash: 'dotted' })
 const DRAW_MS = 100
 /** Beyond, every second of the older points goes; a reload shows the daemon's. */
 const MOST_POINTS = 4_000
@@ -37,7 +35,7 @@ export class Curves {
   /** @type {Point[]} */
   #points = []
   #returns = new Returns()
-  /** @type {import('./absences.js').Mark[]} */
+  /** @type {import('../../charts/absences.js').Mark[]} */
   #marks = []
   #self = ''
   #inEvalEnv = false
@@ -94,7 +92,7 @@ export class Curves {
   mark(events) {
     for (const { event, seconds } of events)
       if (event.event === 'peer' && event.state !== 'connecting' && !event.notJoined)
-        this.#marks.push({ seconds, colour: peerLook(event.id).colour, hasCome: event.state === 'alive' })
+        this.#marks.push({ seconds, stroke: peerLook(event.id).stroke, hasCome: event.state === 'alive' })
     this.#marks = this.#marks.slice(-MOST_MARKS)
   }
 
@@ -155,25 +153,22 @@ export class Curves {
     /** @type {Chart} */
     const returns = {
       place: 'returns',
-      question: { title: 'Mean return of each peer', scale: 'linear', lines: peers, show: mean, marks: () => this.#marks },
+      question: { ...LARGE.returns, lines: peers, marks: () => this.#marks },
       table: (axis, smoothed) => this.#returns.table(axis, smoothed),
     }
-    const own = [{ name: peerLabel(this.#self), ...peerLook(this.#self) }]
+    const own = [{ label: peerLabel(this.#self), ...peerLook(this.#self) }]
     /** @type {Chart} */
     const success = {
       place: 'success',
-      question: { title: 'Success rate of this peer', scale: 'share', lines: own, show: percent },
-      table: () => this.#table([(point) => point.statistics[SUCCESS_RATE]], false),
+      question: { ...LARGE.success, lines: own },
+      table: () => this.#table([(point) => point.statistics?.[SUCCESS_RATE]]),
     }
-    const both = [
-      { name: 'evaluation', ...FIRST_LINE },
-      { name: 'training', ...SECOND_LINE },
-    ]
+    const both = ['evaluation', 'training'].map((label, i) => ({ label, ...ownStyle(i) }))
     /** @type {Chart} */
     const evaluation = {
       place: 'evaluation',
-      question: { title: 'Evaluation and training return', scale: 'linear', lines: both, show: mean },
-      table: () => this.#table([(point) => point.statistics[EVALUATION], (point) => point.returnMean], false),
+      question: { ...LARGE.evaluation, lines: both },
+      table: () => this.#table([(point) => point.statistics?.[EVALUATION], (point) => point.returnMean]),
     }
     return [
       ...this.#search,
@@ -181,19 +176,18 @@ export class Curves {
       ...(SUCCESS_RATE in statistics ? [success] : []),
       ...(this.#inEvalEnv && EVALUATION in statistics ? [evaluation] : []),
       ...this.#small('training', this.#inEvalEnv ? TRAINING.filter(({ key }) => key !== EVALUATION) : TRAINING),
-      ...this.#small('info', infoPanels(statistics)),
-      ...this.#small('speed', SWARM, (value) => value > 0),
+      ...this.#small('info', infoPanels(Object.keys(statistics))),
+      ...this.#small('speed', SPEED, (value) => value > 0),
     ]
   }
 
   /** @param {string} place @param {readonly Panel[]} panels @param {(value: number) => boolean} [isNews] @returns {Chart[]} */
   #small(place, panels, isNews = Number.isFinite) {
     return panels.flatMap((panel) => {
-      const { title, scale } = panel
       const sources = panel.lines.map(({ of }) => of)
       if (!this.#points.some((point, i) => sources.some((of) => isNews(of(point, this.#points[i - 1]) ?? Number.NaN)))) return []
-      const lines = panel.lines.map(({ name }, i) => ({ name, ...(i === 0 ? FIRST_LINE : SECOND_LINE) }))
-      return [{ place, panel, question: { title, scale, lines }, table: () => this.#table(sources, scale === 'log') }]
+      const lines = panel.lines.map(({ label }, i) => ({ label, ...ownStyle(i) }))
+      return [{ place, caption: panel, question: { ...panel, lines }, table: () => this.#table(sources) }]
     })
   }
 
@@ -203,33 +197,25 @@ export class Curves {
     const built = this.#built.get(place)
     if (built?.asked === asked) return built.plots
     for (const plot of built?.plots ?? []) plot.destroy()
-    const cards = charts.map(({ panel }) => (panel === undefined ? element('div') : card(panel)))
+    const cards = charts.map(({ caption }) => (caption === undefined ? element('div') : card(caption)))
     byId(place).replaceChildren(...cards)
     const plots = charts.map(({ question }, i) => new Plot(cards[i] ?? byId(place), question, this.#axis, (range) => this.#zoom(range)))
     this.#built.set(place, { asked, plots })
     return plots
   }
 
-  /** @param {readonly Of[]} sources @param {boolean} log @returns {Table} */
-  #table(sources, log) {
+  /** @param {readonly Of[]} sources @returns {Table} */
+  #table(sources) {
     const time = this.#axis === 'time'
     const points = time ? this.#points : this.#points.filter(({ steps }, i) => steps !== this.#points[i - 1]?.steps)
-    const series = sources.map((of) => points.map((point, i) => drawn(of(point, points[i - 1]), log)))
+    const series = sources.map((of) => points.map((point, i) => finite(of(point, points[i - 1]))))
     return [points.map((point) => (time ? point.seconds : point.steps)), ...series.map(smooth)]
   }
 }
 
-/** @param {Caption} caption */
-function card({ title, about, key }) {
-  const made = element('div', 'curve')
-  made.append(element('h3', '', title), element('p', 'muted', about))
-  if (key !== undefined) made.append(element('code', 'muted', key))
-  return made
-}
-
-/** Null where an axis has no place for it. @param {number | null | undefined} value @param {boolean} log */
-function drawn(value, log) {
-  return typeof value === 'number' && Number.isFinite(value) && (!log || value > 0) ? value : null
+/** @param {number | null | undefined} value */
+function finite(value) {
+  return typeof value === 'number' && Number.isFinite(value) ? value : null
 }
 
 /** An exponential mean over what came before, with as much weight at the start as later; 0 leaves the values as they are. @param {readonly (number | null)[]} values */

@@ -1,5 +1,5 @@
 /** Questions to the person at the page. */
-import { byId } from './format.js'
+import { byId } from '../../charts/elements.js'
 
 /** @param {string} question */
 export async function sure(question) {

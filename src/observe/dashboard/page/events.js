@@ -1,5 +1,6 @@
 /** The log of events, latest first, with a filter. Written at most twice a second, and only what is shown. */
-import { byId, clock, count, element, mean, percent, short } from './format.js'
+import { byId, element } from '../../charts/elements.js'
+import { clock, count, mean, percent, short } from '../../charts/numbers.js'
 import { peerLabel } from './names.js'
 
 /** @typedef {import('../history.ts').TimedEvent} TimedEvent */
@@ -83,7 +84,7 @@ function describe(event) {
       return `${peerLabel(event.id)} ${event.notJoined ? 'did not join' : event.state}`
     case 'mix':
       if (event.strategy === 'gradients') return `gradients with ${peerLabel(event.with)}: ${event.bytes} bytes in the last iteration`
-      return `with ${peerLabel(event.with)} (${event.strategy}): weights ${percent(event.distance)} apart, staleness ${short(event.staleness)} updates, ${event.stalenessMs ?? '–'} ms, ${event.bytes} bytes`
+      return `with ${peerLabel(event.with)} (${event.strategy}): weights ${percent(event.distance)} apart, staleness ${short(event.staleness)} updates, ${event.stalenessMs ?? '-'} ms, ${event.bytes} bytes`
     case 'refused':
       return `${peerLabel(event.peer)}: ${event.code}`
     case 'awake':

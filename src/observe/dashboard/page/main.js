@@ -1,12 +1,14 @@
 /** The dashboard's entry point. It fetches the run's history once, and then updates the page from the daemon's stream of events. */
+
+import { byId, element, write } from '../../charts/elements.js'
+import { compact, count, mean, percent } from '../../charts/numbers.js'
+import { EVALUATION, SUCCESS_RATE } from '../../charts/titles.js'
 import { command, follow, read } from './connection.js'
 import { showCooperation } from './cooperation.js'
 import { Curves } from './curves.js'
 import { sure } from './dialogs.js'
 import { Events } from './events.js'
-import { byId, compact, count, element, mean, percent, write } from './format.js'
 import { learnPeers, peerLabel } from './names.js'
-import { EVALUATION, SUCCESS_RATE } from './panels.js'
 import { PeerTable, showFailed } from './peers.js'
 import { Policy } from './policy.js'
 import { Swarm } from './swarm.js'
@@ -216,7 +218,7 @@ function flat(value, path) {
     return [[path, typeof value === 'string' ? value : JSON.stringify(value)]]
   }
   const parts = Object.entries(value)
-  if (parts.length === 0) return [[path, '–']]
+  if (parts.length === 0) return [[path, '-']]
   return parts.flatMap(([name, part]) => flat(part, path === '' ? name : `${path}.${name}`))
 }
 

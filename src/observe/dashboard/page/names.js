@@ -2,16 +2,13 @@
  * How the page tells peers apart: by name, and by a colour and a kind of line that each keeps in this tab, also after a reload. Names come from other
  * machines, and are only ever used as text.
  */
-import { shortId } from './format.js'
+import { LINE_STYLES, lineStyle } from '../../charts/lines.js'
+import { shortId } from '../../charts/numbers.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
-/** `colour`: a variable of the style sheet. @typedef {{ colour: string, dash: 'solid' | 'dashed' | 'dotted' }} Look */
 
-/** `--peer-0` and so on: more cannot be told apart with colour blindness, so further peers get them again with another kind of line. */
-const COLOURS = 6
-const DASHES = /** @type {const} */ (['solid', 'dashed', 'dotted'])
 /** The first look is this peer's alone. */
-const OTHERS_LOOKS = Array.from({ length: COLOURS * DASHES.length - 1 }, (_, i) => i + 1)
+const OTHERS_LOOKS = Array.from({ length: LINE_STYLES - 1 }, (_, i) => i + 1)
 
 let self = ''
 /** Also of peers that the daemon has forgotten since. @type {Map<string, string | undefined>} */
@@ -48,11 +45,11 @@ export function peerLabel(id) {
   return name ?? shortId(id)
 }
 
-/** @param {string} id @returns {Look} */
+/** @param {string} id */
 export function peerLook(id) {
   const look = looks.get(id) ?? leastUsedLook()
   looks.set(id, look)
-  return { colour: `--peer-${look % COLOURS}`, dash: DASHES[Math.floor(look / COLOURS)] ?? 'solid' }
+  return lineStyle(look)
 }
 
 /** This peer first, then the others as they appeared. @param {Iterable<string>} ids */

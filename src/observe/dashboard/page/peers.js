@@ -1,7 +1,8 @@
 /** The table of all peers, present or gone, and what they gain over one. Rows stay where they are, so that a button keeps the focus. */
-import { ago, byId, compact, element, mean, percent, write } from './format.js'
+import { byId, element, write } from '../../charts/elements.js'
+import { ago, compact, mean, percent } from '../../charts/numbers.js'
+import { lineMark } from '../../charts/plot.js'
 import { inOrder, peerLabel, peerLook } from './names.js'
-import { lineMark } from './plot.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
 /** @typedef {LinkedStatus['peers'][number]} Heard */
@@ -58,9 +59,9 @@ export class PeerTable {
 
   /** @param {string} id @param {number | undefined} bytes */
   #trafficOf(id, bytes) {
-    if (bytes === undefined) return '–'
+    if (bytes === undefined) return '-'
     const seconds = performance.now() / 1_000
-    let last = this.#traffic.get(id) ?? { seconds, bytes, text: '–' }
+    let last = this.#traffic.get(id) ?? { seconds, bytes, text: '-' }
     if (seconds - last.seconds >= TRAFFIC_SECONDS)
       last = { seconds, bytes, text: `${compact(Math.max(0, bytes - last.bytes) / (seconds - last.seconds)).replace(/[kMG]?$/, ' $&')}B/s` }
     this.#traffic.set(id, last)

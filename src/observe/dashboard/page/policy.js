@@ -2,8 +2,10 @@
  * The environment as the current policy plays it, with the probabilities of its actions and its value estimate. It plays only while it can be seen,
  * because the daemon computes each step for the page; but the first step at once, which shows whether the environment draws.
  */
+
+import { byId, colour, element, write } from '../../charts/elements.js'
+import { mean, short } from '../../charts/numbers.js'
 import { follow } from './connection.js'
-import { byId, colour, element, mean, short, write } from './format.js'
 
 /** @typedef {import('../../../ports/play.ts').PlayFrame} PlayFrame */
 /** @typedef {import('../../../envs/picture.ts').Picture} Picture */

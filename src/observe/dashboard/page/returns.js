@@ -1,12 +1,10 @@
 /** The returns of all peers, which are the picture of a swarm that learns: a line for each, this peer's the boldest. */
+
+import { tableOf } from '../../charts/plot.js'
 import { inOrder, peerLabel, peerLook } from './names.js'
-import uPlot from './uplot.js'
 
 /** @typedef {import('../history.ts').ReturnPoint} ReturnPoint */
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
-/** @typedef {import('./plot.js').Axis} Axis */
-/** @typedef {import('./plot.js').Line} Line */
-/** @typedef {import('./plot.js').Table} Table */
 
 /** Beyond, every second of a peer's points goes; a reload shows the daemon's. */
 const MOST_POINTS = 1_000
@@ -38,20 +36,13 @@ export class Returns {
     }
   }
 
-  /** @returns {Line[]} */
   lines() {
-    return inOrder(this.#points.keys()).map((id) => ({ name: peerLabel(id), ...peerLook(id), width: id === this.#self ? 2.6 : 1.8 }))
+    return inOrder(this.#points.keys()).map((id) => ({ label: peerLabel(id), ...peerLook(id), width: id === this.#self ? 2.6 : 1.8 }))
   }
 
-  /** @param {Axis} axis @param {(values: readonly (number | null)[]) => readonly (number | null)[]} smooth @returns {Table} */
+  /** @type {import('./curves.js').Chart['table']} */
   table(axis, smooth) {
-    const x = axis === 'time' ? 0 : 1
-    const tables = inOrder(this.#points.keys()).map((id) => {
-      const points = [...(this.#points.get(id) ?? [])].sort((a, b) => a[x] - b[x])
-      return /** @type {uPlot.AlignedData} */ (
-        /** @type {unknown} */ ([points.map((point) => point[x]), smooth(points.map((point) => point[2]))])
-      )
-    })
-    return /** @type {Table} */ (/** @type {unknown} */ (tables.length === 0 ? [[]] : uPlot.join(tables)))
+    const lines = inOrder(this.#points.keys()).map((id) => this.#points.get(id) ?? [])
+    return tableOf(lines, axis, smooth)
   }
 }

@@ -2,7 +2,7 @@
  * The swarm as a picture: peers on a ring in the colours of their curves, hollow unless alive, a line between peers that exchange, and a spark for each mix from its author to the
  * peer that mixed it. It draws only while something moves or has changed.
  */
-import { byId, colour } from './format.js'
+import { byId, colour } from '../../charts/elements.js'
 import { inOrder, peerLabel, peerLook } from './names.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
@@ -109,7 +109,7 @@ export class Swarm {
     for (const { x, y, state, id } of this.#nodes.values()) {
       pen.beginPath()
       pen.arc(x, y, radius, 0, 7)
-      pen.strokeStyle = colour(peerLook(id).colour)
+      pen.strokeStyle = colour(peerLook(id).stroke)
       pen.fillStyle = state === 'alive' ? pen.strokeStyle : palette.card
       pen.fill()
       pen.stroke()

@@ -1,5 +1,7 @@
 /** The run as a whole: its summary, state, time and standing warnings, from the status's `wholeRun`. */
-import { byId, clock, element, write } from './format.js'
+import { byId, element, write } from '../../charts/elements.js'
+import { clock } from '../../charts/numbers.js'
+import { HEADINGS } from '../../charts/titles.js'
 import { peerLabel } from './names.js'
 
 /** @typedef {import('../recorder.ts').LinkedStatus} LinkedStatus */
@@ -34,9 +36,8 @@ export function showWholeRun(standing) {
   byId('summary').hidden = summary === undefined
   showLines('summary-lines', summary?.lines ?? [])
   byId('evaluation-card').hidden = !summary?.inEvalEnv
-  if (summary?.inEvalEnv) write(byId('returns-title'), 'Training return')
   if (stopped && peersOfRun(standing).length > 0 && !peers.find(({ id }) => id === peer)?.steps)
-    write(byId('training-title'), 'Training of one peer on a host')
+    write(byId('training-title'), `${HEADINGS.training} of one peer on a host`)
 }
 
 /** Unchanged text is not replaced, so that a selection stays. @param {string} id @param {readonly string[]} lines */

@@ -1,83 +1,91 @@
-/* Draws the charts that a report carries (charts.ts), over time or over steps. */
-;(() => {
-  const data = JSON.parse(document.getElementById('data').textContent)
-  const [results, details] = ['results', 'details'].map((id) => document.getElementById(id))
-  if (data === null) return
-  let { axis } = data
+/** Lays out the charts that a report carries (../charts.ts), over time or over steps, and zooms them together. */
+import { byId, element } from '../../charts/elements.js'
+import { moment, short } from '../../charts/numbers.js'
+import { card, Plot, tableOf } from '../../charts/plot.js'
 
-  /** 2.5 -> "2.5 s", 3725 -> "1:02:05" */
-  function clock(seconds) {
-    const whole = Math.max(0, Math.round(seconds))
-    if (seconds < 60) return `${Number(seconds.toFixed(1))} s`
-    const two = (part) => String(part).padStart(2, '0')
-    const [h, m, s] = [Math.floor(whole / 3600), Math.floor((whole % 3600) / 60), whole % 60]
-    return h > 0 ? `${h}:${two(m)}:${two(s)}` : `${m}:${two(s)}`
+/** @typedef {import('../../charts/chart.ts').Axis} Axis */
+/** @typedef {import('../../charts/chart.ts').Chart} Chart */
+/** @typedef {import('../charts.ts').ReportData} ReportData */
+
+/** @type {{ plot: Plot, table: import('../../charts/plot.js').Table }[]} */
+const shown = []
+const darkMode = matchMedia('(prefers-color-scheme: dark)')
+
+/** Builds all charts again. @param {ReportData} data */
+function build(data) {
+  for (const { plot } of shown.splice(0)) plot.destroy()
+  byId('results').replaceChildren(
+    ...(data.hasOneAxis ? [] : [chooser(data)]),
+    ...timeline(data.faults, short, 'timeline'),
+    grid(data.results, data, true),
+  )
+  const groups = data.groups.filter(({ charts }) => charts.length > 0)
+  byId('details').replaceChildren(
+    ...groups.flatMap(({ title, charts }) => [element('h2', 'group', title), grid(charts, data, false)]),
+    ...timeline(data.present, moment, 'timeline good'),
+  )
+  zoom(null)
+  darkMode.onchange = () => build(data)
+}
+
+/** @param {import('../../charts/plot.js').Range | null} range */
+function zoom(range) {
+  for (const { plot, table } of shown) plot.draw(table, range)
+}
+
+/** @param {readonly Chart[]} charts @param {ReportData} data @param {boolean} isLarge */
+function grid(charts, { axis, stepsLabel = 'steps', namesLines, faults, restarts = [] }, isLarge) {
+  const made = element('div', isLarge ? 'curves large' : 'curves')
+  const spans = faults?.bars ?? restarts.map(([seconds, steps]) => (axis === 'time' ? seconds : steps)).map((x) => ({ from: x, to: x }))
+  for (const chart of charts) {
+    const drawn = chart.lines.filter((line) => (line.axis ?? axis) === axis)
+    const lines = drawn.length > 1 || namesLines ? drawn : drawn.map((line) => ({ ...line, label: '' }))
+    const question = { ...chart, lines, spans, xLabel: axis === 'time' ? 'time' : stepsLabel }
+    const plot = new Plot(made.appendChild(card(chart, isLarge ? 'h2' : 'h3')), question, axis, zoom)
+    const points = lines.map((line) => line.points)
+    shown.push({ plot, table: tableOf(points, axis) })
   }
-  const TIME_MARKS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400, 604_800]
+  return made
+}
 
-  /** [x, y] of a line, x rising. Steps go back where a peer resumed from its last checkpoint: the later points then replace the earlier ones. */
-  function columns(points) {
-    const [xs, ys] = [[], []]
-    for (const [seconds, steps, value] of points.toReversed()) {
-      const x = axis === 'time' ? seconds : steps
-      if (x >= xs.at(-1)) continue
-      xs.push(x)
-      ys.push(value)
-    }
-    return [xs.reverse(), ys.reverse()]
-  }
-
-  function draw(chart, parent, height) {
-    const lines = chart.lines.filter((line) => (line.axis ?? axis) === axis)
-    const [values, ...joined] = uPlot.join(lines.map(({ points }) => columns(points)))
-    const restarts = (data.restarts ?? []).map(([seconds, steps]) => (axis === 'time' ? seconds : steps))
-    plots.draw({
-      ...chart,
-      parent,
-      height,
-      legend: lines.length > 1 || data.namesLines,
-      spans: data.faults?.bars ?? restarts.map((x) => ({ from: x, to: x })),
-      x: axis === 'time' ? { label: 'time', values, show: clock, marks: TIME_MARKS } : { label: data.stepsLabel ?? 'steps', values },
-      series: lines.map(({ points, dots, ...line }, i) => ({ ...line, dots: dots || points.length === 1, values: joined[i] })),
+/** @param {ReportData} data */
+function chooser(data) {
+  const group = Object.assign(element('div', 'chooser'), { role: 'group', ariaLabel: 'Axis of the curves' })
+  for (const axis of /** @type {Axis[]} */ (['time', 'steps'])) {
+    const button = group.appendChild(element('button', '', `over ${axis}`))
+    button.id = `over-${axis}`
+    button.ariaPressed = String(axis === data.axis)
+    button.addEventListener('click', () => {
+      build({ ...data, axis })
+      byId(button.id).focus()
     })
   }
+  return group
+}
 
-  /** The cards are laid out before the first is drawn, which takes its width from there. */
-  function grid(charts, parent, className, height) {
-    const all = plots.element('div', null, parent, className)
-    const places = charts.map(() => plots.element('div', null, all))
-    for (const [i, chart] of charts.entries()) draw(chart, places[i], height)
-  }
-
-  function chooser(parent) {
-    const group = plots.element('div', null, parent, 'chooser')
-    group.setAttribute('role', 'group')
-    group.setAttribute('aria-label', 'Axis of the curves')
-    for (const [name, text] of [
-      ['time', 'over time'],
-      ['steps', 'over steps'],
-    ]) {
-      const button = plots.element('button', text, group)
-      button.type = 'button'
-      button.setAttribute('aria-pressed', String(axis === name))
-      button.addEventListener('click', () => {
-        axis = name
-        again()
-        results.querySelector('[aria-pressed="true"]').focus()
-      })
+/**
+ * A card with a row for each label, or no card if there are no bars. `show` formats a position.
+ * @param {import('../charts.ts').Timeline | undefined} intervals @param {(x: number) => string} show @param {string} className
+ */
+function timeline(intervals, show, className) {
+  if (!intervals?.bars.length) return []
+  const { title, about, bars, first, last } = intervals
+  const [section, rows] = [element('section'), element('div', className)]
+  section.append(element('h2', '', title), element('p', '', about), rows)
+  const place = (/** @type {number} */ x) => Math.min(100, Math.max(0, ((x - first) / Math.max(last - first, 1e-9)) * 100))
+  for (const [label, own] of Map.groupBy(bars, (bar) => bar.label)) {
+    const track = element('div', 'track')
+    rows.append(element('span', '', label), track)
+    for (const { from, to } of own) {
+      const bar = track.appendChild(element('i'))
+      bar.style.left = `${place(from)}%`
+      bar.style.width = `${place(to) - place(from)}%`
+      bar.title = `${label}, from ${show(from)} to ${show(to)}`
     }
   }
+  return [section]
+}
 
-  const again = plots.page(results, () => {
-    details.replaceChildren()
-    if (!data.hasOneAxis) chooser(results)
-    if (data.faults) plots.timeline(data.faults, plots.short, results, false)
-    grid(data.results, results, 'pair', 280)
-    for (const { title, charts } of data.groups) {
-      if (charts.length === 0) continue
-      plots.element('h2', title, details, 'group')
-      grid(charts, details, 'grid', 170)
-    }
-    if (data.present) plots.timeline(data.present, clock, details, true)
-  })
-})()
+/** @type {ReportData | null} */
+const carried = JSON.parse(byId('data').textContent)
+if (carried !== null) build(carried)

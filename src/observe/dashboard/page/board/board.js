@@ -2,8 +2,10 @@
  * Connect Four against the current policy, loaded only in such a run. The page keeps the moves; the daemon judges them and answers with the policy's. Each
  * column is a button: the arrow keys go between them, and the digits play one.
  */
+
+import { byId, element, write } from '../../../charts/elements.js'
+import { count } from '../../../charts/numbers.js'
 import { read } from '../connection.js'
-import { byId, count, element, write } from '../format.js'
 
 /** @typedef {import('../../../../ports/play.ts').BoardGame} BoardGame */
 

@@ -2,15 +2,15 @@
  * What the page shows of a search, loaded only in one: the members' scores and values, and who copied whom. The daemon makes charts and cards, the
  * same as for a report, and is asked again whenever a status holds news.
  */
+
+import { byId, element, write } from '../../../charts/elements.js'
+import { tableOf } from '../../../charts/plot.js'
+import { HEADINGS } from '../../../charts/titles.js'
 import { read } from '../connection.js'
-import { byId, element, mean, write } from '../format.js'
-import uPlot from '../uplot.js'
 
 /** @typedef {import('../../../search/view.ts').SearchView} SearchView */
 /** @typedef {import('../../../../ports/search.ts').SearchStatus} SearchStatus */
 /** @typedef {import('../curves.js').Chart} Chart */
-/** @typedef {import('../plot.js').Line} Line */
-/** @typedef {import('../plot.js').Table} Table */
 
 export class SearchPanel {
   #curves
@@ -27,12 +27,12 @@ export class SearchPanel {
     const style = Object.assign(document.createElement('link'), { rel: 'stylesheet', href: '/search/panel.css' })
     document.head.append(style)
     const values = element('section', 'charts')
-    values.append(element('h2', '', 'Values of the candidates'), place('values', 'curves'))
+    values.append(element('h2', '', HEADINGS.values), place('values', 'curves'))
     const scores = element('section', 'charts')
     scores.append(element('h2', 'unseen', 'Search'), place('scores'))
     byId('notice').after(scores, /** @type {Element} */ (document.querySelector('.axes')), this.#cards, values)
     write(byId('speed-title'), 'Speed')
-    write(byId('training-title'), 'Training of the candidate whose turn it is on this peer')
+    write(byId('training-title'), `${HEADINGS.training} of the candidate whose turn it is on this peer`)
     document.querySelector('#events-kind [value="mix"]')?.remove()
     write(/** @type {Element} */ (byId('events-kind').firstElementChild), 'all')
     write(
@@ -74,31 +74,12 @@ function place(id, className) {
 }
 
 /** @param {string} where @param {SearchView['scores'][number]} chart @returns {Chart} */
-function chart(where, { title, about, lines, log, isSetting }) {
-  const looks = lines.map(({ label, stroke, dash }) => /** @type {Line} */ ({ name: label, colour: stroke, dash, stepped: isSetting }))
+function chart(where, { lines, ...caption }) {
+  const points = lines.map((line) => line.points)
   return {
     place: where,
-    panel: { title, about },
-    question: { title, scale: log ? 'log' : 'linear', lines: looks, show: isSetting ? (value) => String(value ?? '–') : mean },
-    table(axis, smooth) {
-      const tables = lines.map(({ points }) => columns(points, axis)).map(([x, y]) => [x, isSetting ? y : smooth(y)])
-      return /** @type {Table} */ (/** @type {unknown} */ (uPlot.join(/** @type {uPlot.AlignedData[]} */ (tables))))
-    },
+    caption,
+    question: { ...caption, lines: lines.map(({ points: _, ...look }) => look) },
+    table: (axis, smooth) => tableOf(points, axis, caption.isSetting ? undefined : smooth),
   }
-}
-
-/**
- * x rising. Where steps went back at a copy, what came later stands for both.
- * @param {SearchView['scores'][number]['lines'][number]['points']} points @param {import('../plot.js').Axis} axis @returns {[number[], number[]]}
- */
-function columns(points, axis) {
-  /** @type {[number[], number[]]} */
-  const [xs, ys] = [[], []]
-  for (const [seconds, steps, value] of points.toReversed()) {
-    const x = axis === 'time' ? seconds : steps
-    if (x >= (xs.at(-1) ?? Infinity)) continue
-    xs.push(x)
-    ys.push(value)
-  }
-  return [xs.reverse(), ys.reverse()]
 }

@@ -1,34 +1,38 @@
-/** Numbers and times as a person reads them, and the page's elements. Unknown (null) is a dash. */
+/** Numbers and times as a person reads them, in the dashboard, in reports and (through ../format.ts) in a terminal. */
+
+export const UNKNOWN = '-'
 
 const UNITS = /** @type {const} */ ([
+  ['T', 1e12],
   ['G', 1e9],
   ['M', 1e6],
   ['k', 1e3],
 ])
 
-/** 35214 -> "35.2k" @param {number | null | undefined} value */
+/** Three digits and a suffix: 35214 -> "35.2k". Values below 10 get one decimal: 0.52 -> "0.5". @param {number | null | undefined} value */
 export function compact(value) {
-  if (value === null || value === undefined) return '–'
+  if (value === null || value === undefined) return UNKNOWN
   for (const [unit, size] of UNITS) {
+    // From 0.9995 of a unit on, rounding to three digits gives a whole unit.
     if (Math.abs(value) >= 0.9995 * size) return `${(value / size).toPrecision(3)}${unit}`
   }
-  return String(Math.round(value))
+  return String(Math.abs(value) < 9.95 ? Number(value.toFixed(1)) : Math.round(value))
 }
 
-/** @param {number | null | undefined} value */
+/** 143000 -> "143,000" @param {number | null | undefined} value */
 export function count(value) {
-  return value === null || value === undefined ? '–' : Math.round(value).toLocaleString('en-US')
+  return value === null || value === undefined ? UNKNOWN : Math.round(value).toLocaleString('en-US')
 }
 
 /** A return, with at least three significant digits: 216.6, 8.25, 0.500. @param {number | null | undefined} value */
 export function mean(value) {
-  if (value === null || value === undefined) return '–'
+  if (value === null || value === undefined) return UNKNOWN
   return value === 0 || Math.abs(value) >= 9.995 ? value.toFixed(1) : value.toPrecision(3)
 }
 
 /** 0.9312 -> "93.1%" @param {number | null | undefined} share */
 export function percent(share) {
-  return share === null || share === undefined ? '–' : `${Number((100 * share).toPrecision(3))}%`
+  return share === null || share === undefined ? UNKNOWN : `${Number((100 * share).toPrecision(3))}%`
 }
 
 /** A mark of an axis, with all its digits, so that no two read alike: 499.25, "12.5k", "2.5e-4". @param {number} value */
@@ -42,7 +46,7 @@ export function mark(value) {
 
 /** Three significant digits, whatever the size. @param {number | null | undefined} value */
 export function short(value) {
-  if (value === null || value === undefined) return '–'
+  if (value === null || value === undefined) return UNKNOWN
   if (value === 0) return '0'
   const size = Math.abs(value)
   return size >= 1e4 ? compact(value) : size >= 0.001 ? String(Number(value.toPrecision(3))) : Number(value.toPrecision(3)).toExponential()
@@ -50,7 +54,7 @@ export function short(value) {
 
 /** "42 s", "3 min", "2 h" @param {number | null} seconds */
 export function ago(seconds) {
-  if (seconds === null) return '–'
+  if (seconds === null) return UNKNOWN
   if (seconds < 90) return `${Math.round(seconds)} s ago`
   if (seconds < 5_400) return `${Math.round(seconds / 60)} min ago`
   return `${Math.round(seconds / 3_600)} h ago`
@@ -64,32 +68,12 @@ export function clock(seconds) {
   return h > 0 ? `${h}:${two(m)}:${two(s)}` : `${m}:${two(s)}`
 }
 
-/** The end of a peer id, as terminals show it: all begin with the same letters. @param {string} id */
+/** Like `clock`, but exact enough for a run of a few seconds: 2.5 -> "2.5 s". @param {number} seconds */
+export function moment(seconds) {
+  return seconds < 60 ? `${Number(seconds.toFixed(1))} s` : clock(seconds)
+}
+
+/** The end of a peer id. The start is left out because it is the same for all ids. @param {string} id */
 export function shortId(id) {
   return `..${id.slice(-8)}`
-}
-
-/** @param {string} id */
-export function byId(id) {
-  const found = document.getElementById(id)
-  if (found === null) throw new Error(`The page has no #${id}.`)
-  return found
-}
-
-/** A colour of the style sheet, as canvases need it. @param {string} name */
-export function colour(name) {
-  return getComputedStyle(document.documentElement).getPropertyValue(name).trim()
-}
-
-/** @param {string} tag @param {string} [className] @param {string} [text] */
-export function element(tag, className = '', text = '') {
-  const made = document.createElement(tag)
-  made.className = className
-  made.textContent = text
-  return made
-}
-
-/** Text that is the same stays selected, and is not read out again. @param {Element} place @param {string} text */
-export function write(place, text) {
-  if (place.textContent !== text) place.textContent = text
 }

@@ -1,8 +1,9 @@
-/** Shows on a time axis when peers were away: a gap in a line without values, and a mark where a peer came or left. */
-import { colour } from './format.js'
+/** Shows when peers were away: a gap in a line without values, a mark where a peer came or left, and a shade over a restart or a fault. */
+import { colour } from './elements.js'
 
-/** @typedef {import('./uplot.js').default} uPlot */
-/** `colour` is a variable of the style sheet. @typedef {{ seconds: number, colour: string, hasCome: boolean }} Mark */
+/** @typedef {import('../uplot.js').default} uPlot */
+/** `stroke` is a variable of the style sheet. @typedef {{ seconds: number, stroke: string, hasCome: boolean }} Mark */
+/** An interval of the x axis. @typedef {{ from: number, to: number }} Span */
 
 /** A line breaks where two values are at least `seconds` apart, and `times` as far as those on either side. */
 const GAP = { seconds: 8, times: 4 }
@@ -29,12 +30,26 @@ export function drawMarks(plot, marks) {
     const x = plot.valToPos(mark.seconds, 'x', true)
     if (x < bbox.left || x > bbox.left + bbox.width) continue
     const tip = mark.hasCome ? -size : size
-    pen.fillStyle = colour(mark.colour)
+    pen.fillStyle = colour(mark.stroke)
     pen.beginPath()
     pen.moveTo(x, middle + tip)
     pen.lineTo(x - size, middle - tip)
     pen.lineTo(x + size, middle - tip)
     pen.fill()
+  }
+  pen.restore()
+}
+
+/** Shades each span, at least two pixels wide. @param {uPlot} plot @param {readonly Span[]} spans */
+export function drawSpans(plot, spans) {
+  const { ctx: pen, bbox } = plot
+  pen.save()
+  for (const span of spans) {
+    const from = plot.valToPos(span.from, 'x', true)
+    const left = Math.max(bbox.left, from)
+    const right = Math.min(bbox.left + bbox.width, Math.max(plot.valToPos(span.to, 'x', true), from + 2))
+    pen.fillStyle = colour('--fault-soft')
+    if (right > left) pen.fillRect(left, bbox.top, right - left, bbox.height)
   }
   pen.restore()
 }
