@@ -11,8 +11,7 @@
  * A task runs on a LAN. With `-30ms`, a round trip takes that long. With `-unequal`, every second peer is about three times slower. The side
  * `default` lets the peers choose, and `group` keeps them in a group whatever it costs.
  */
-import { mostHeld } from '../../src/sim/compare/sustained.ts'
-import { LISTEN, measureRace, type RaceRun, secondsTo } from './cooperation/measure.ts'
+import { LISTEN, measureRace, type RaceRun, secondsTo, sustainedAfter } from './cooperation/measure.ts'
 import { inCheckout } from './measures/command.ts'
 import { median } from './runner/statistics.ts'
 import type { Result, Row, Study } from './runner/study.ts'
@@ -76,9 +75,7 @@ export const study: Study<RaceRun> = {
 function lineOf({ task, side, results }: Row, rows: readonly Row[]): string[] {
   const alone = rows.find((row) => row.side === 'one' && row.task === task.split('-')[0])?.results
   if (alone === undefined) return []
-  const halfway = ({ curve, figures }: Result): number =>
-    mostHeld(curve!.flatMap(([at, value]) => (2 * at <= figures.allSeconds! ? [[at, value] as const] : [])))
-  const threshold = median(alone.map(halfway))
+  const threshold = sustainedAfter(0.5, alone)
   const times = (of: readonly Result[]): number[] => of.map((result) => secondsTo(threshold, result))
   const figure = (name: string, of = results): number => median(of.map(({ figures }) => figures[name] ?? Number.NaN))
   const shown = (value: number): string => (Number.isFinite(value) ? String(Number(value.toPrecision(3))) : value > 0 ? 'never' : '')

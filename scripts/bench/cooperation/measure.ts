@@ -4,14 +4,14 @@ import { setPriority } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { planHere } from '../../../src/cli/compare/task.ts'
 import { evaluatorFor } from '../../../src/sim/compare/cell.ts'
-import { Sustained } from '../../../src/sim/compare/sustained.ts'
+import { mostHeld, Sustained } from '../../../src/sim/compare/sustained.ts'
 import { inCheckout } from '../measures/command.ts'
 import { descendants } from '../measures/cpu.ts'
 import { type Daemon, type DaemonRun, withDaemons } from '../measures/daemons.ts'
 import { withBridge } from '../measures/namespaces.ts'
 import { recordedReplicas } from '../measures/recorder.ts'
 import { cellOf } from '../measures/simulated.ts'
-import { mean } from '../runner/statistics.ts'
+import { mean, median } from '../runner/statistics.ts'
 import type { Result, Run } from '../runner/study.ts'
 
 export const LISTEN = '/ip4/10.77.0.1/tcp/4001'
@@ -80,6 +80,13 @@ export async function measureRace(run: RaceRun): Promise<Result> {
 export function secondsTo(threshold: number, { curve = [] }: Result): number {
   const returns = new Sustained(threshold)
   return curve.find(([at, value]) => returns.add(at, value))?.[0] ?? Infinity
+}
+
+/** The highest return that the median run has sustained after a `share` of its time. */
+export function sustainedAfter(share: number, runs: readonly Result[]): number {
+  const early = ({ curve = [], figures }: Result) =>
+    curve.flatMap(([at, value]) => (at <= share * figures.allSeconds! ? [[at, value] as const] : []))
+  return median(runs.map((run) => mostHeld(early(run))))
 }
 
 /** Linux has a priority for each thread. */
