@@ -6,17 +6,11 @@
 import { createTfjsEngine } from '../../src/engines/tfjs/tfjs.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'
 import { modelLike, ownModel } from '../../test/support/own-model.ts'
-import { prepare, stretch } from './engine/ours.ts'
+import { microsecondsOf, prepare, STRETCH_MS, STRETCHES } from './engine/ours.ts'
 import { networks, type Task, tasks } from './engine/tasks.ts'
 import { ask, requirePython } from './python/program.ts'
 import { median } from './runner/statistics.ts'
 import type { Result, Run, Study } from './runner/study.ts'
-
-/** A run's time is the median of this many stretches of about STRETCH_MS. */
-const STRETCHES = 7
-const STRETCH_MS = 60
-/** Enough for V8's optimising compiler to finish. */
-const WARM_UP_MS = 400
 
 interface EngineRun extends Run<'python'>, Task {
   readonly library: 'torch' | 'wasm' | 'tfjs'
@@ -49,11 +43,7 @@ async function measureEngine({ library, options, custom, ...task }: EngineRun): 
   const layers = networks[task.network]
   const spec = custom ? (await ownModel(layers, (tf) => modelLike(tf, layers))).spec : layers
   const engine = await (library === 'tfjs' ? createTfjsEngine : createWasmEngine)({ deterministic: false, ...options })
-  const { run } = prepare(engine, task, spec)
-  run()
-  for (let spent = 0; spent < WARM_UP_MS * 1e3; ) spent += stretch(run, 1)
-  const count = Math.ceil((STRETCH_MS * 1e3) / stretch(run, 3))
-  const microseconds = median(Array.from({ length: STRETCHES }, () => stretch(run, count)))
+  const microseconds = microsecondsOf(prepare(engine, task, spec).run)
   return { figures: { microseconds, peakMiB: process.resourceUsage().maxRSS / 1024 } }
 }
 

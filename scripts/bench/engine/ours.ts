@@ -5,12 +5,19 @@ import { ActorCriticLoss } from '../../../src/learn/algorithms/actor-critic-loss
 import { initialParameters } from '../../../src/learn/networks/initialise.ts'
 import { createPolicyHead } from '../../../src/learn/networks/policy-head.ts'
 import { seededRandom } from '../../../src/util/random.ts'
+import { median } from '../runner/statistics.ts'
 import { networks, type Task } from './tasks.ts'
 
 const LEARNING_RATE = 3e-4
 const MAX_NORM = 0.5
 const ENTROPY = 0.01
 const VALUE = 0.5
+
+/** A run's time is the median of this many stretches of about STRETCH_MS. */
+export const STRETCHES = 7
+export const STRETCH_MS = 60
+/** Enough for V8's optimising compiler to finish. */
+const WARM_UP_MS = 400
 
 /** One run of `task`, to be called again and again. */
 export function prepare(
@@ -58,6 +65,14 @@ export function prepare(
       network.step(optimiser, parameters, gradient, LEARNING_RATE, MAX_NORM)
     }
   }
+}
+
+/** The CPU time of one `run`, after a warm-up. */
+export function microsecondsOf(run: () => void): number {
+  run()
+  for (let spent = 0; spent < WARM_UP_MS * 1e3; ) spent += stretch(run, 1)
+  const count = Math.ceil((STRETCH_MS * 1e3) / stretch(run, 3))
+  return median(Array.from({ length: STRETCHES }, () => stretch(run, count)))
 }
 
 /** Microseconds of one run, in CPU time: what others do on the machine then only disturbs caches. */
