@@ -30,7 +30,7 @@ export const ADVICE = {
   rare: 'if a higher success rate is possible, help the policy with demonstrations, a curriculum, or a reward that pays for progress',
   unrewarded: 'check that the reward is ever paid; if it is rare, give demonstrations, a curriculum, or a reward that pays for progress',
   stuck: "if that bound is not the best action, narrow the action's range to what is useful, and check the reward",
-  constant: 'unless one action is always best, check that the observation shows when to choose another, and that the reward pays for that',
+  constant: 'check that the observation shows when to choose another action, and that the reward pays for that, unless one is always best',
   generalising: 'if the training return is good, the policy does not generalise, so train on more varied data',
   observation: 'check that the observation shows what the policy needs',
   reward: 'check that the reward depends on the actions, and that the observation shows what the policy needs',
