@@ -41,6 +41,7 @@ export const study: Study<CoresRun> = {
     module: { env: 'tasks/stock.ts', steps: 400_000, episodes: 32 },
     breakout: { env: 'tasks/breakout.ts', steps: 60_000, episodes: 32 },
     hopper: { env: 'cores/environments.py:hopper', steps: 60_000 },
+    swimmer: { env: 'cores/environments.py:swimmer', steps: 1_000_000 },
     ant: { env: 'cores/environments.py:ant', steps: 40_000 },
     computing: { env: 'machines/computing.py:Computing', copy: 'machines/computing.ts', steps: 12_000 },
   },

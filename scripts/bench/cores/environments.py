@@ -16,6 +16,10 @@ def hopper() -> Env:
     return gymnasium.make("Hopper-v5")
 
 
+def swimmer() -> Env:
+    return gymnasium.make("Swimmer-v5")
+
+
 def ant() -> Env:
     return gymnasium.make("Ant-v5")
 
