@@ -67,7 +67,8 @@ function linesOf({ task, side, results, alone }: Race): string[][] {
   return SHARES.map((share) => {
     const threshold = sustainedAfter(share, alone)
     const [ofOne, ofSide] = [alone.map((run) => secondsTo(threshold, run)), results.map((run) => secondsTo(threshold, run))]
-    return [task, side, short(threshold), spreadOf(ofOne), spreadOf(ofSide), short(median(ofOne) / median(ofSide))]
+    const timesSooner = Number.isFinite(median(ofSide)) ? short(median(ofOne) / median(ofSide)) : ''
+    return [task, side, short(threshold), spreadOf(ofOne), spreadOf(ofSide), timesSooner]
   })
 }
 
