@@ -31,15 +31,15 @@ test('a run that grows past what broadcast is for says so once, with the command
   const command = 'grapevine start --env CartPole-v1 --algo a2c --set env.length=1 --expect 56 --init-from /data/run --data-dir /data/run-2'
   const way = `To continue from these weights in a run for more peers: ${command}`
   assert.deepEqual(told(all, [3, 26, 27, 40]), [
-    `outgrown: 28 peers take part in this run, and with broadcast each takes in the snapshots of all others, which is for 27 at most. ${way}`,
+    `outgrown: This run has 28 peers. With the strategy broadcast, each peer processes the weights of all others, which leaves no time to learn above 27 peers. ${way}`,
   ])
   assert.deepEqual(told({ ...all, stretch: 8 }, [27]), [
-    `outgrown: 28 peers take part in this run, and with broadcast rounds take 3.5 times as long as with 8. ${way}`,
+    `outgrown: This run has 28 peers. With the strategy broadcast, averaging rounds now take 3.5 times as long as with 8 peers. ${way}`,
   ])
-  assert.match(told(all, [27], { program: {} })[0]!, /A run that your training loop creates with --expect 56 is for as many\.$/)
+  assert.match(told(all, [27], { program: {} })[0]!, /have your training loop create a new run with --expect 56\.$/)
   assert.deepEqual(told({ strategy: 'pairwise', partner: 'groups' }, [400]), [])
   assert.deepEqual(told({ strategy: 'pairwise', partner: 'random' }, [199, 200, 300]), [
-    `outgrown: 201 peers take part in this run, and its partners are for 200 at most: a peer that is gone is counted on for 30 s more. ${way.replace('56', '402')}`,
+    `outgrown: This run has 201 peers. The run's rule for choosing partners suits at most 200 peers: a lost peer is now noticed only after 30 s. ${way.replace('56', '402')}`,
   ])
 })
 

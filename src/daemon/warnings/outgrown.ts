@@ -23,36 +23,45 @@ export function watchSize(options: SizeOptions): () => void {
   const release = on(({ event }) => {
     if (event !== 'peer') return
     const peers = alive() + 1
-    const cost = costOf(manifest.averaging, peers)
-    if (cost === null) return
+    const problem = sizeProblem(manifest.averaging, peers)
+    if (problem === null) return
     release()
-    const message = `${peers} peers take part in this run, and ${cost}. ${successor(options, 2 * peers)}`
+    // A run that has grown tends to keep growing, so the advice is for twice as many peers.
+    const message = `This run has ${peers} peers. ${problem} ${adviceOnLargerRun(options, 2 * peers)}`
     emit({ event: 'warning', code: 'outgrown', message })
   })
   return release
 }
 
-/** Describes the cost of having this many peers, or returns null if the run's strategy can handle them. */
-function costOf({ strategy, partner, stretch }: RunManifest['averaging'], peers: number): string | null {
-  if (strategy === 'broadcast' && partner === 'all') {
-    if (peers <= MOST_BROADCAST_PEERS) return null
-    return stretch === undefined
-      ? `with broadcast each takes in the snapshots of all others, which is for ${MOST_BROADCAST_PEERS} at most`
-      : `with broadcast rounds take ${(peers / stretch).toFixed(1)} times as long as with ${stretch}`
-  }
-  if (strategy === 'none' || partner === 'groups' || peers <= MOST_PEERS_WITHOUT_GROUPS) return null
+/** A sentence on what goes wrong with this many peers, or null if the run's averaging can handle them. */
+function sizeProblem(averaging: RunManifest['averaging'], peers: number): string | null {
+  const { strategy, partner: partnerRule, stretch: roundsGrowAbovePeers } = averaging
+  if (strategy === 'none') return null
+  const everyPeerSendsToAll = strategy === 'broadcast' && partnerRule === 'all'
+  if (everyPeerSendsToAll) return peers > MOST_BROADCAST_PEERS ? broadcastProblem(peers, roundsGrowAbovePeers) : null
+  // The rule `groups` notices a lost peer by itself. All other rules wait for missing heartbeats, which get rarer as the run grows.
+  const reliesOnHeartbeats = partnerRule !== 'groups'
+  if (!reliesOnHeartbeats || peers <= MOST_PEERS_WITHOUT_GROUPS) return null
   const seconds = Math.round((SILENT_AFTER_PERIODS * HEARTBEAT_PERIOD_PER_PEER_MS * peers) / 1_000)
-  return `its partners are for ${MOST_PEERS_WITHOUT_GROUPS} at most: a peer that is gone is counted on for ${seconds} s more`
+  return `The run's rule for choosing partners suits at most ${MOST_PEERS_WITHOUT_GROUPS} peers: a lost peer is now noticed only after ${seconds} s.`
 }
 
-/**
- * Advice on creating a run for `expect` peers. The caller passes twice the current number, because a run that has grown tends to keep
- * growing.
- */
-function successor({ manifest, dataDir, settings }: SizeOptions, expect: number): string {
+/** A run either lengthens its averaging rounds in proportion to its peers, or gives each peer ever more weights to process per round. */
+function broadcastProblem(peers: number, roundsGrowAbovePeers: number | undefined): string {
+  if (roundsGrowAbovePeers === undefined)
+    return `With the strategy broadcast, each peer processes the weights of all others, which leaves no time to learn above ${MOST_BROADCAST_PEERS} peers.`
+  const slowdown = (peers / roundsGrowAbovePeers).toFixed(1)
+  return `With the strategy broadcast, averaging rounds now take ${slowdown} times as long as with ${roundsGrowAbovePeers} peers.`
+}
+
+function adviceOnLargerRun({ manifest, dataDir, settings }: SizeOptions, expectedPeers: number): string {
   // With `--cooperation gossip`, `--expect` alone would keep the strategy `broadcast`, so the advice names a strategy too.
-  const strategy = settings.typed?.cooperation === 'gossip' ? { strategy: 'pairwise' } : null
-  if (manifest.program)
-    return `A run that your training loop creates with ${flag('expect', expect)}${strategy ? ` and ${flag('strategy', 'pairwise')}` : ''} is for as many.`
-  return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, { expect: `${expect}`, ...strategy })}`
+  const needsStrategy = settings.typed?.cooperation === 'gossip'
+  // `program` marks the run of a custom training loop, which no command line can continue.
+  if (manifest.program) {
+    const flags = `${flag('expect', expectedPeers)}${needsStrategy ? ` and ${flag('strategy', 'pairwise')}` : ''}`
+    return `To make room for more peers, have your training loop create a new run with ${flags}.`
+  }
+  const changed = { expect: `${expectedPeers}`, ...(needsStrategy && { strategy: 'pairwise' }) }
+  return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, changed)}`
 }
