@@ -102,7 +102,7 @@ export class Peer {
           isInGroup: () => Boolean(this.way(GradientAveraging)?.otherMembers().length),
           heartbeatMs: () => this.membership.heartbeats.longestMs,
           whileHeld: (work) => this.training.whileHeld(work),
-          onReplaced: () => this.averaging.restart(),
+          onReplaced: () => this.averaging.onReplicaReplaced(),
         })
     if (options.adopted) catchUp?.copied(options.adopted.source.from, options.adopted.source)
     this.membership = new Membership({
@@ -186,7 +186,7 @@ export class Peer {
     if (!isLockStep && this.#observer !== null) this.#loops.push(this.#observer.run())
     if (!isLockStep) this.#loops.push(this.ledger.run())
     for (const loop of this.#loops) loop.catch(this.#context.onFailure)
-    await this.averaging.begin()
+    await this.averaging.recordStartingPoint()
     this.#arrive()
     const { manifest } = this.run
     if (this.#options.endsAtTotal || manifest.algorithm?.horizonCounts !== undefined)
