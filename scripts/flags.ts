@@ -10,7 +10,7 @@ import { addSimulate } from '../src/cli/commands/simulate.ts'
 import { addPeerOptions } from '../src/cli/peer-options.ts'
 import { COMMAND_FLAGS, FLAGS, type Flag, LOCAL_FLAGS, REPEATABLE, RUN_FLAGS } from '../src/settings/flag-table.ts'
 import { settingsSchema } from '../src/settings/flags.ts'
-import { simulationSchema } from '../src/sim/options.ts'
+import { simulationSchema } from '../src/sim/flags.ts'
 import { camelCase, NOT_IN_TRAIN } from '../src/util/advice.ts'
 import { trainHyperparameters } from './train-types.ts'
 
