@@ -13,6 +13,7 @@ import type { Scaling } from '../../../envs/wrappers/layer.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { meanOf } from '../../../util/numbers.ts'
 import { Episodes } from '../../collect/episodes.ts'
+import type { TrainingVector } from '../../collect/lanes.ts'
 import { ladder, lowestThird, scheduledEpsilon } from '../../maths/epsilon.ts'
 import { forbid, maskSize } from '../../maths/masks.ts'
 import { doubleQTargets, duelingGradient, duelingValues, qLearningLoss } from '../../maths/q-losses.ts'
@@ -32,13 +33,12 @@ import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 export class ApeX extends OffPolicy<Hyperparameters> {
   /** Normalises the replay buffer's raw observations when a batch is drawn. Null if they are learned from unchanged. */
   readonly #scaling: Scaling | null
-  readonly #units: RewardUnits
-  /**
-   * The current epsilon of each environment. `#ladder` computes Ape-X's fixed epsilons from the hyperparameters; DQN's schedule, if it is
-   * set, overwrites them.
-   */
+  /** Converts the replay buffer's rewards and discounts to the scale and the gamma of the Q targets. */
+  readonly #rewardUnits: RewardUnits
+  /** The current epsilon of each environment. DQN's schedule, if it is set, overwrites Ape-X's fixed epsilons. */
   readonly #epsilons: Float64Array
-  readonly #ladder: () => Float64Array
+  /** Computes Ape-X's fixed epsilons from the current hyperparameters. */
+  readonly #fixedEpsilons: () => Float64Array
   readonly #horizonSteps: number
   readonly #isPretrained: boolean
   readonly #batch: ReplayBatch
@@ -52,55 +52,41 @@ export class ApeX extends OffPolicy<Hyperparameters> {
 
   constructor(context: AlgorithmContext) {
     const { settings, threads, makeEnvironments } = context
-    const own = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
-    const environment = makeEnvironments(own.environments)
-    const { actionSpace, observationSpace, count } = environment
-    const actions = requireDiscrete(actionSpace)
-    const observationSize = observationSpace.low.length
-    const rows = own.batchSize
-    const all = (threads?.count ?? 1) * count
-    const fixedEpsilons = () => ladder(all, settings.actorSeed, own, environment.team?.agents)
-    const { horizonSteps } = settings.algorithm
-    // Actor threads read their epsilons from here.
-    const exploration = threads === null ? undefined : new SharedArrayBuffer(all * Float64Array.BYTES_PER_ELEMENT)
-    const epsilons = exploration === undefined ? new Float64Array(all) : new Float64Array(exploration)
-    epsilons.set(fixedEpsilons())
-    const gamma = storedGamma(own.gamma, settings, own.nStep)
-    const scaling = own.normaliseBatches ? deferScaling(environment, settings) : null
-    const units = new RewardUnits(own.normaliseBatches ? environment : { ...environment, scaleRewards: null }, gamma, own.nStep)
-    units.gamma = own.gamma
-    const storesRaw = isStoredRaw(own, settings.wrappers)
-    const acting = { environment, rows, exploration, storesRaw }
+    const hyperparameters = withDefaults(HYPERPARAMETERS, settings.algorithm.hyperparameters)
+    const { batchSize, nStep, greedyReturns, priorityExponent } = hyperparameters
+    const environment = makeEnvironments(hyperparameters.environments)
+    const format = transitionFormat(environment, hyperparameters)
+    const { epsilons, fixedEpsilons, sharedEpsilons } = createEpsilons(context, hyperparameters, environment)
+    const { scaling, rewardUnits, gammaInBuffer } = createBatchScaling(settings, hyperparameters, environment)
+    const storesRaw = storesUnnormalised(hyperparameters, settings.wrappers)
+
+    const acting = { environment, rows: batchSize, exploration: sharedEpsilons, storesRaw }
     const { network, source } = createActors(context, plan(settings, epsilons, threads !== null), acting)
     requireOutput(network, 'value', 1)
-    requireOutput(network, 'advantage', actions)
-    const episodes = new Episodes(all, settings.threshold, scheduledEpsilon(own, 0, horizonSteps) === null ? lowestThird(epsilons) : null)
-    const batch = replayBatch(rows, observationSize, maskSize(environment))
-    const { byteObservations: bytes, priorityExponent: alpha, nStep, greedyReturns } = own
-    const format = {
-      kind: 'transitions',
-      observationSize,
-      bytes,
-      actions,
-      ...(environment.actionMasks && { masked: true as const }),
-    } as const
-    const returns = { nStep, gamma, greedyReturns, units }
-    super(context, own, { environment, network, source, episodes, format, batch, biases: ['value/bias'], alpha, rows: all, ...returns })
+    requireOutput(network, 'advantage', format.actions)
+
+    const hasFixedEpsilons = scheduledEpsilon(hyperparameters, 0, settings.algorithm.horizonSteps) === null
+    const episodes = new Episodes(epsilons.length, settings.threshold, hasFixedEpsilons ? lowestThird(epsilons) : null)
+    const batch = replayBatch(batchSize, format.observationSize, maskSize(environment))
+    const replay = { format, batch, alpha: priorityExponent, rows: epsilons.length }
+    const nStepReturns = { nStep, gamma: gammaInBuffer, greedyReturns, units: rewardUnits }
+    super(context, hyperparameters, { environment, network, source, episodes, biases: ['value/bias'], ...replay, ...nStepReturns })
     if (settings.experienceShare && !storesRaw) requireSharedScale(environment.moments)
+
     this.#scaling = scaling
-    this.#units = units
-    this.#ladder = fixedEpsilons
+    this.#rewardUnits = rewardUnits
+    this.#fixedEpsilons = fixedEpsilons
     this.#isPretrained = settings.algorithm.pretrained === true
-    this.#horizonSteps = horizonSteps
+    this.#horizonSteps = settings.algorithm.horizonSteps
     this.#epsilons = epsilons
     this.#followSchedule(0)
     this.#batch = batch
-    this.#q = new Float32Array(rows * actions)
-    this.#nextQ = new Float32Array(rows * actions)
-    this.#targetQ = new Float32Array(rows * actions)
-    this.#dQ = new Float32Array(rows * actions)
-    this.#targets = new Float32Array(rows)
-    this.#tdErrors = new Float32Array(rows)
+    this.#q = new Float32Array(batchSize * format.actions)
+    this.#nextQ = new Float32Array(batchSize * format.actions)
+    this.#targetQ = new Float32Array(batchSize * format.actions)
+    this.#dQ = new Float32Array(batchSize * format.actions)
+    this.#targets = new Float32Array(batchSize)
+    this.#tdErrors = new Float32Array(batchSize)
   }
 
   /**
@@ -119,8 +105,8 @@ export class ApeX extends OffPolicy<Hyperparameters> {
   }
 
   tune(hyperparameters: object): void {
-    this.#units.gamma = Object.assign(this.settings, hyperparameters).gamma
-    this.#epsilons.set(this.#ladder())
+    this.#rewardUnits.gamma = Object.assign(this.settings, hyperparameters).gamma
+    this.#epsilons.set(this.#fixedEpsilons())
   }
 
   override statistics(): Record<string, number> {
@@ -146,7 +132,7 @@ export class ApeX extends OffPolicy<Hyperparameters> {
     const { observations, actions, rewards, discounts, nextObservations, nextMasks = null, weights } = this.#batch
 
     this.sample(importanceExponent)
-    this.#units.apply(rewards, discounts)
+    this.#rewardUnits.apply(rewards, discounts)
     this.#scaling?.apply(observations)
     this.#scaling?.apply(nextObservations)
     network.forward(this.target, nextObservations, rows)
@@ -182,10 +168,36 @@ export class ApeX extends OffPolicy<Hyperparameters> {
   }
 }
 
+/** The layout of a transition in the replay buffer. Throws unless the actions are discrete. */
+function transitionFormat({ actionSpace, observationSpace, actionMasks }: TrainingVector, { byteObservations: bytes }: Hyperparameters) {
+  const actions = requireDiscrete(actionSpace)
+  const observationSize = observationSpace.low.length
+  return { kind: 'transitions', observationSize, bytes, actions, ...(actionMasks && { masked: true as const }) } as const
+}
+
+/** Gives each environment of every actor its own epsilon. Actor threads, if there are any, read their epsilons from `sharedEpsilons`. */
+function createEpsilons({ settings, threads }: AlgorithmContext, hyperparameters: Hyperparameters, environment: TrainingVector) {
+  const totalEnvironments = (threads?.count ?? 1) * environment.count
+  const fixedEpsilons = () => ladder(totalEnvironments, settings.actorSeed, hyperparameters, environment.team?.agents)
+  const sharedEpsilons = threads === null ? undefined : new SharedArrayBuffer(totalEnvironments * Float64Array.BYTES_PER_ELEMENT)
+  const epsilons = sharedEpsilons === undefined ? new Float64Array(totalEnvironments) : new Float64Array(sharedEpsilons)
+  epsilons.set(fixedEpsilons())
+  return { epsilons, fixedEpsilons, sharedEpsilons }
+}
+
+/** With `normaliseBatches`, the replay buffer holds raw observations and rewards, which are normalised when a batch is drawn. */
+function createBatchScaling(settings: LearnerSettings, { gamma, nStep, normaliseBatches }: Hyperparameters, environment: TrainingVector) {
+  const gammaInBuffer = storedGamma(gamma, settings, nStep)
+  const scaling = normaliseBatches ? deferScaling(environment, settings) : null
+  const rewardUnits = new RewardUnits(normaliseBatches ? environment : { ...environment, scaleRewards: null }, gammaInBuffer, nStep)
+  rewardUnits.gamma = gamma
+  return { scaling, rewardUnits, gammaInBuffer }
+}
+
 /**
  * Whether no wrapper scales stored values by running statistics, so that transitions mean the same whichever thread or peer collected them.
  */
-function isStoredRaw({ normaliseBatches }: Hyperparameters, wrappers: LearnerSettings['wrappers']): boolean {
+function storesUnnormalised({ normaliseBatches }: Hyperparameters, wrappers: LearnerSettings['wrappers']): boolean {
   return wrappers.every(({ id, options }) =>
     id === 'normaliseRewards' ? normaliseBatches && options.deferred === true : id !== 'normaliseObservations' || normaliseBatches,
   )
