@@ -18,6 +18,7 @@ import type { BaselinesStore } from '../store/baselines.ts'
 import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
+import { dropStaleBaselines } from './evaluating/baseline-episodes.ts'
 import { type Constants, carriedOver, clearWin, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
 import { BestPolicy, type BestStore, fallWarning } from './evaluating/best.ts'
 import type { EvaluationBudget } from './evaluating/budget.ts'
@@ -33,7 +34,8 @@ import {
   MOST_FAILURES,
   SAVED_EXCESS,
 } from './evaluating/limits.ts'
-import { ASKED, hasCut, type Played, type Policy, type PolicyContest, Referee } from './evaluating/referee.ts'
+import { contestAfter, type PolicyContest } from './evaluating/policy-contest.ts'
+import { ASKED, hasCut, type Played, type Policy, Referee } from './evaluating/referee.ts'
 import type { Measured } from './evaluating/trend.ts'
 import { sampleOf } from './evaluating/verdict.ts'
 import type { PeerContext } from './membership/context.ts'
@@ -155,7 +157,7 @@ export class Evaluations {
 
   /** From now on, the baselines' results are kept in `store`, and those that it has are used. Call this before `watch`. */
   keepBaselinesIn(store: BaselinesStore): Promise<void> {
-    return this.#referee.saved.keepIn(store)
+    return this.#referee.savedBaselines.keepIn(store)
   }
 
   /**
@@ -319,7 +321,7 @@ export class Evaluations {
     await this.#report(policy, played)
     const hasTime = plan === ASKED ? () => true : budget!.patience(budget!.leftMs)
     const mayGoOn: Patience = (standing) => standing.state === 'leads' && standing.rounds < CHALLENGE_ROUNDS && hasTime(standing)
-    await this.#best?.challenge(policy, this.#referee.contestAfter(policy, played), mayGoOn)
+    await this.#best?.challenge(policy, contestAfter(this.#referee, policy, played), mayGoOn)
     this.#warnOfFall()
   }
 
@@ -330,7 +332,7 @@ export class Evaluations {
     if (plan === null) return
     const policy = await this.#currentPolicy()
     const saved = await this.#savedRound(policy, { ...plan, episodes: Math.max(plan.episodes, budget.final()?.plan.episodes ?? 0) })
-    const contest = this.#referee.contestAfter(policy, await this.#referee.evaluate(policy, saved?.plan ?? plan, 0, saved?.seed))
+    const contest = contestAfter(this.#referee, policy, await this.#referee.evaluate(policy, saved?.plan ?? plan, 0, saved?.seed))
     const verdictOn = await this.#judgeIn(contest, wantedMs, wantedMs)
     this.#compared = this.latest = await verdictOn(policy)
   }
@@ -356,11 +358,11 @@ export class Evaluations {
     const size = saved?.plan.episodes ?? budget.roundUpToWorkers(EPISODES.first)
     const isLarge = played.plan.episodes > size && this.#referee.seeding !== 'ordered'
     const first = isLarge ? await this.#referee.evaluate(last, { ...played.plan, episodes: size }, 0, saved?.seed) : played
-    const contest = this.#referee.contestAfter(last, first, budget.finalMs)
+    const contest = contestAfter(this.#referee, last, first, budget.finalMs)
     const fewest = { ...first.plan, episodes: budget.roundUpToWorkers(GLANCE.episodes) }
     const isFew = fewest.episodes < first.episodes && Math.max(first.episodes, episodes) < GLANCE.below
     const triesQuickContest = isFew && this.#referee.seeding !== 'ordered' && !contest.knows('random')
-    const quickContest = triesQuickContest ? this.#referee.contestAfter(last, { ...first, plan: fewest }) : undefined
+    const quickContest = triesQuickContest ? contestAfter(this.#referee, last, { ...first, plan: fewest }) : undefined
     const verdictOn = await this.#judgeIn(contest, budget.finalMs, mostMs, quickContest, episodes)
     this.latest = await verdictOn(last)
     const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
@@ -376,10 +378,11 @@ export class Evaluations {
    */
   async #savedRound(policy: Policy, plan: EvaluationPlan): Promise<{ readonly seed: number; readonly plan: EvaluationPlan } | null> {
     const { budget, playsBaselines } = this.#options
-    const { first } = this.#referee.saved
+    const { first } = this.#referee.savedBaselines
     if (!playsBaselines || first === null || this.#referee.seeding === 'ordered') return null
+    const fewEpisodes = { ...plan, episodes: budget!.roundUpToWorkers(GLANCE.episodes) }
     // An error is left to the comparison, so that the policy is evaluated even in an environment that fails on random actions.
-    const facts = await this.#referee.probe(policy, { ...plan, episodes: budget!.roundUpToWorkers(GLANCE.episodes) }).catch(() => null)
+    const facts = await dropStaleBaselines(this.#referee, policy, fewEpisodes).catch(() => null)
     if (facts === null || facts.seeding === 'ordered') return null
     return { seed: first.seed, plan: first.episodes > SAVED_EXCESS * plan.episodes ? plan : { ...plan, episodes: first.episodes } }
   }
@@ -420,9 +423,9 @@ export class Evaluations {
     return { replica, steps }
   }
 
-  async #play(policy: Policy, plan: EvaluationPlan, retryMs: number, seed?: number): Promise<Played> {
+  async #play(policy: Policy, plan: EvaluationPlan, maxRetryMs: number, seed?: number): Promise<Played> {
     const { budget } = this.#options
-    const played = await this.#referee.evaluate(policy, plan, retryMs, seed)
+    const played = await this.#referee.evaluate(policy, plan, maxRetryMs, seed)
     const obstacle = this.#options.obstacle?.()
     if (obstacle) throw new Error(obstacle)
     // Episodes that the outage cut short say nothing about the policy.

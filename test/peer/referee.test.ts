@@ -5,6 +5,7 @@ import { layout } from '../../src/engines/layout/layout.ts'
 import { makeEnv } from '../../src/envs/registry.ts'
 import { InlineEvaluator } from '../../src/learn/evaluate/replica-evaluation.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
+import { contestAfter } from '../../src/peer/evaluating/policy-contest.ts'
 import { Referee } from '../../src/peer/evaluating/referee.ts'
 import type { Clock } from '../../src/ports/clock.ts'
 import type { ReplicaEvaluator } from '../../src/ports/evaluator.ts'
@@ -26,7 +27,7 @@ test('a set in fixed order is noticed, and each player gets its problems once, f
     const settings = { engine: 'wasm', network, wrappers: [], algorithm: { hyperparameters: { environments: 4 } } }
     const evaluator = new InlineEvaluator({ ...settings, environment: { id: PROBLEMS, options } } as never, clock)
     const referee = new Referee({ evaluator, clock, seed: 1 })
-    const contest = referee.contestAfter(policy, await referee.evaluate(policy, PLAN))
+    const contest = contestAfter(referee, policy, await referee.evaluate(policy, PLAN))
     assert.equal(referee.seeding, seeding)
     for (const player of seeding === 'ordered' ? [policy, 'random' as const] : []) {
       const { outcomes } = await contest.played(player, 3)
@@ -51,7 +52,7 @@ test('a policy that lasts 5,000 steps beats one that lasts 1,200, although both 
     }
     const referee = new Referee({ evaluator, clock, seed: 1 })
     const [earlier, last] = [playerOf(Float32Array.of(5_000)), playerOf(Float32Array.of(1_200))]
-    const contest = referee.contestAfter(last, await referee.evaluate(last, PLAN, 1_000), 1_000)
+    const contest = contestAfter(referee, last, await referee.evaluate(last, PLAN, 1_000), 1_000)
     assert.ok(await contest.wins(earlier, last, () => true))
   }
 })

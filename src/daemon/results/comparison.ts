@@ -17,6 +17,7 @@ import { normalisersOf } from '../../learn/state.ts'
 import { plural } from '../../observe/format.ts'
 import { type Score, scoreOf } from '../../peer/evaluating/baselines.ts'
 import { CUT, FOLLOW_UP_SHARE } from '../../peer/evaluating/limits.ts'
+import { contestAfter } from '../../peer/evaluating/policy-contest.ts'
 import { Referee } from '../../peer/evaluating/referee.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
@@ -108,7 +109,7 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
   try {
     const first = await referee.evaluate(holder, { episodes: copies * Math.ceil(FIRST_EPISODES / copies), mostLength }, FURTHER_ROUNDS_MS)
     for (const { message } of seedingWarnings(referee.seeding, first.episodes, facts.inEvalEnv)) how.warn(message)
-    const contest = referee.contestAfter(holder, first, FURTHER_ROUNDS_MS)
+    const contest = contestAfter(referee, holder, first, FURTHER_ROUNDS_MS)
     const endMs = systemClock.now() + (players.length - 1) * first.ms + FURTHER_ROUNDS_MS
     for (const challenger of players.slice(1)) {
       steps = 0

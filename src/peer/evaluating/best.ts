@@ -9,7 +9,8 @@ import { count, mean } from '../../observe/format.ts'
 import type { Evaluated } from '../../store/checkpoint-file.ts'
 import type { Patience } from './contest.ts'
 import { FALL } from './limits.ts'
-import type { Policy, PolicyContest } from './referee.ts'
+import type { PolicyContest } from './policy-contest.ts'
+import type { Policy } from './referee.ts'
 
 /** Persistent storage for the best policy. Neither method rejects. */
 export interface BestStore {

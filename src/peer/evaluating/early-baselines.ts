@@ -1,5 +1,7 @@
 /** Plays a run's baselines (random and constant actions) during training, so that the end of the run waits only for the policy. */
 import type { Baseline, EvaluationPlan, EvaluatorFacts } from '../../ports/evaluator.ts'
+import { seededRandom } from '../../util/random.ts'
+import { dropStaleBaselines, playAndSaveBaseline } from './baseline-episodes.ts'
 import { constantsOf, isGridCheap } from './baselines.ts'
 import type { EvaluationBudget } from './budget.ts'
 import { EPISODES, GLANCE, UNNEEDED_SHARE } from './limits.ts'
@@ -17,12 +19,16 @@ export async function* earlyBaselines(
   plan: EvaluationPlan,
 ): AsyncGenerator<number, void> {
   const few = budget.roundUpToWorkers(GLANCE.episodes)
-  referee.beginBaselines(Math.min(plan.episodes, budget.roundUpToWorkers(EPISODES.first)))
-  const facts = await referee.probe(player, { ...plan, episodes: few })
+  const { savedBaselines: saved, options } = referee
+  saved.begin(seededRandom(options.seed, 'baselines').uint32(), Math.min(plan.episodes, budget.roundUpToWorkers(EPISODES.first)))
+  const facts = await dropStaleBaselines(referee, player, { ...plan, episodes: few })
   // An environment with a fixed sequence of episodes gets the number of its episodes from the first evaluation of a policy.
   if (facts.seeding === 'ordered') return
-  const { episodes } = referee.saved.first!
-  const play = (baseline: Baseline, count: number) => referee.playBaseline(player, baseline, { ...plan, episodes: count })
+  const { seed, episodes } = saved.first!
+  const play = async (baseline: Baseline, count: number) => {
+    const round = { ...plan, episodes: count }
+    return saved.find(baseline, seed, round) ?? playAndSaveBaseline(referee, player, baseline, seed, round)
+  }
   if (few < episodes && episodes < GLANCE.below) {
     const glanceMs = yield* firstRounds(facts, budget, (baseline) => play(baseline, few))
     // A clear win needs no more than these few episodes, so a short run does not pay for the others.
