@@ -76,7 +76,7 @@ export function microsecondsOf(run: () => void): number {
 }
 
 /** Microseconds of one run, in CPU time: what others do on the machine then only disturbs caches. */
-export function stretch(run: () => void, count: number): number {
+function stretch(run: () => void, count: number): number {
   const start = process.cpuUsage()
   for (let i = 0; i < count; i++) run()
   const { user, system } = process.cpuUsage(start)
