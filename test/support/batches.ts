@@ -13,6 +13,7 @@ import { ROOT } from './tiers.ts'
 /** Files that change their process for good, or inspect all of it: its heap, handles, listeners or registered environments. */
 const ALONE = [
   'test/cli/signals.test.ts',
+  'test/engines/kernel-choice.test.ts',
   'test/engines/tfjs-installation.test.ts',
   'test/envs/registry.test.ts',
   'test/platform/browser/platform.test.ts',
