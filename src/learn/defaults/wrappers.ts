@@ -32,15 +32,20 @@ interface Basis {
   readonly source: Architecture | undefined
 }
 
-/** The wrappers, innermost first. `withGamma` completes them once the run's gamma is known. */
+/**
+ * The wrappers, innermost first. The user's own list comes first in precedence, then the wrappers of the policy that the run starts from,
+ * then those of a tuned preset, and last the defaults for the spaces. `withGamma` completes them once the run's gamma is known.
+ */
 export function planWrappers(task: Task, { preset, isTuned, source }: Basis, inner: VectorEnvironment): readonly WrapperUse[] {
   const { algorithm, innerWrappers = [] } = task
   const normalisation = normalisationOf(algorithm, task.hyperparameters)
+  // `tables` mark parts of the observation as rows, and `views` append flat or transposed copies of those parts.
   const { tables, views } = tableWrappers(task, inner, isTuned)
   const tabled = tables.length + views.length === 0 ? inner : wrapVector(inner, [...tables, ...views])
+  // Only the presets that normalise values are meant for any units, so only they look for tiny bounds.
   const misscaled = isFar(task.survey?.outside) || (preset.normalisesValues === true && hasNarrowBounds(inner.observationSpace))
-  const isShaped = preset.adapts || task.observationLayout === 'grid'
-  const forSpaces = (isShaped && shapedWrappers(task, tabled, misscaled)) || taskWrappers(normalisation, tabled, misscaled)
+  const readsLayout = preset.adapts || task.observationLayout === 'grid'
+  const forSpaces = (readsLayout && layoutWrappers(task, tabled, misscaled)) || plainWrappers(normalisation, tabled, misscaled)
   const usual = [...tables, ...(isTuned ? tunedWrappers(task, preset, inner) : withRewardWrappers([...views, ...forSpaces], task, preset))]
 
   const inherited = source && withActionRanges(inheritedWrappers(source, usual, inner), usual, source, inner.actionSpace)
@@ -58,7 +63,9 @@ function tunedWrappers(task: Task, { wrappers = [] }: Preset, { observationSpace
 function withRewardWrappers(wrappers: readonly WrapperUse[], task: Task, preset: Preset): readonly WrapperUse[] {
   const screened = task.hyperparameters.hindsight === true && task.preset !== CLASSIC_PRESET ? [SCREEN_OUTLIERS, ...wrappers] : wrappers
   const isBuiltIn = !task.hasOwnModel && task.network?.own === undefined
-  const normalised = preset.normalisesValues ? withValueNormaliser(wrappers, preset.adapts === true && isBuiltIn) : screened
+  const usesPopArt = preset.adapts === true && isBuiltIn
+  // The value normaliser brings its own screen for outliers.
+  const normalised = preset.normalisesValues ? withValueNormaliser(wrappers, usesPopArt) : screened
   return isAtari(task.environment, task.environmentOptions) ? withClippedRewards(normalised) : normalised
 }
 
@@ -78,7 +85,7 @@ const WRAPPERS: readonly WrapperUse[] = [
  * The default wrappers that suit these spaces. `misscaled` is true if observations need a normaliser although their declared bounds lie
  * within 0 and 1, because the real values exceed those bounds or are tiny.
  */
-function taskWrappers(
+function plainWrappers(
   normalisation: AlgorithmDefinition['normalisation'],
   spaces: VectorEnvironment,
   misscaled: boolean,
@@ -91,13 +98,13 @@ function taskWrappers(
  * The default wrappers, plus `grid` wrappers for the parts of an observation that are boards or maps, and without frame stacking where it
  * would not help. Null if the user's own network or model may expect other inputs.
  */
-function shapedWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean): readonly WrapperUse[] | null {
+function layoutWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean): readonly WrapperUse[] | null {
   const { algorithm, network, survey } = task
   if (task.hasOwnModel) return null
   const seen = survey?.contents ?? []
   const grids = gridsIn(inner.observationSpace, seen, task.observationLayout)
   const scaled = wrapVector(inner, grids.scaled)
-  const usual = taskWrappers(normalisationOf(algorithm, task.hyperparameters), scaled, misscaled)
+  const usual = plainWrappers(normalisationOf(algorithm, task.hyperparameters), scaled, misscaled)
   const needed = usual.filter(({ id }) => id !== 'frameStack' || needsFrames(scaled.observationSpace, seen))
   // A given `logStdInit`, and a cloned policy, refer to the whole action range, so that range is not narrowed for them.
   const reach = task.logStdInit === undefined && !task.isCloned && survey?.reach
