@@ -2,7 +2,7 @@
 
 import envpool
 import gymnasium as gym
-from test_drivers import stepped, pool_loop
+from test_drivers import pool_loop, stepped
 from test_train import InHome, train
 from test_vectors import VectorTask, copied, opened, transitions
 
