@@ -156,7 +156,7 @@ export class Changes implements Rule {
       inbox.takeOwn(due, sent, company.members)
       this.#handOver()
     } else inbox.replica.set(parameters)
-    this.counts.clipped += inbox.endRound(rounded, change && sent, others)
+    this.counts.clipped += inbox.endRound(rounded, change && sent, others, company.members)
     this.#warnings.published(inbox.guard, change !== null)
     const bytes = outbox.encode(rounded, ++this.counts.published, plan, round)
     if ((await network.publish(changeTopic(run.id), bytes)) === 0) this.counts.undelivered++

@@ -118,8 +118,10 @@ export class Guard {
   readonly #senders = new Map<PeerId, Sender>()
   /** The senders over which medians are taken. */
   #compared = new Set<Sender>()
+  /** `own`, once for each other member of this peer's group. Without them, two guests would outvote a whole group in every median. */
+  #members: readonly Sender[] = []
   /** Room for the values of a median, of which every message needs several. */
-  readonly #sorted = new Float64Array(CROWD)
+  readonly #sorted = new Float64Array(2 * CROWD)
   /** The scale of each block in the median sender's changes. */
   readonly #usual: Float32Array
 
@@ -145,8 +147,8 @@ export class Guard {
     return (this.#senders.get(id)?.leftOut ?? 0) >= LEFT_OUT.lasting
   }
 
-  /** Ends a round in which this peer sent `change` [n], if it sent one. `present` are the peers that it averages with. */
-  next(change: Float32Array | null, present: readonly PeerId[]): void {
+  /** Ends a round in which this peer sent `change` [n], if any. It averages with the peers `present`, and its group has `groupSize` peers. */
+  next(change: Float32Array | null, present: readonly PeerId[], groupSize = 1): void {
     const sample = change && this.#sample(change)
     if (sample) this.own.record(sample)
     if (sample) this.#progress.add(sample, 0)
@@ -154,13 +156,14 @@ export class Guard {
     this.#swarm.add(this.#taken)
     this.#taken.fill(0)
     this.#compared = new Set(present.flatMap((id) => this.#senders.get(id) ?? []).slice(0, CROWD))
+    this.#members = Array(Math.min(groupSize - 1, CROWD)).fill(this.own)
     this.own.messages *= LEFT_OUT.countFading
     for (const sender of this.#senders.values()) {
       sender.silentRounds++
       sender.messages *= LEFT_OUT.countFading
       if (!this.#compared.has(sender)) sender.sizes = null
     }
-    const all = [this.own, ...this.#compared].flatMap(({ sizes }) => (sizes ? [sizes] : []))
+    const all = [this.own, ...this.#others()].flatMap(({ sizes }) => (sizes ? [sizes] : []))
     const codes = all.map(() => 0)
     for (const { from, to } of this.#blocks.tensors) {
       // A rare input may produce a large block for just one honest sender, so no usual scale is below half of its tensor's largest.
@@ -236,10 +239,11 @@ export class Guard {
   /** A guest's share falls to 0 as it pushes or opposes more than the median sender. That median takes at least two other senders. */
   judge(sender: Sender): Pick<Sender, 'share' | 'evidence'> {
     if (sender.rewards.differs) return { share: 0, evidence: 'rewards' }
-    if (this.#compared.size < 2) return { share: 1, evidence: null }
+    const others = this.#others()
+    if (others.length < 2) return { share: 1, evidence: null }
     // The median of few senders is uncertain, so the share then falls later and more steeply. `pushes` and `opposes` are 1 at their limits.
-    const doubt = 2 / this.#compared.size
-    const ratios = [this.own, ...this.#compared].map(({ drift }) => drift.ratio).sort((a, b) => a - b)
+    const doubt = 2 / others.length
+    const ratios = [this.own, ...others].map(({ drift }) => drift.ratio).sort((a, b) => a - b)
     const pushes = (sender.drift.ratio / Math.max(1, ratios[ratios.length >> 1]!) - 1) / Math.max(LEFT_OUT.driftTimes - 1, doubt)
     const opposes = (sender.opposition - this.#median(({ opposition }) => opposition)) / LEFT_OUT.opposition
     const room = Math.min((1 - pushes) / LEFT_OUT.pushSpan, 1 - opposes)
@@ -266,12 +270,15 @@ export class Guard {
     return SIZE_TIMES[isGuest ? 'guest' : 'trusted'] * this.#usual[block]!
   }
 
-  /** The lower median of a statistic over the compared senders, without this peer. It is 0 if there are none. */
+  #others(): Sender[] {
+    return [...this.#members, ...this.#compared]
+  }
+
+  /** The lower median of a statistic over the other peers. It is 0 if there are none. */
   #median(of: (sender: Sender) => number): number {
-    const values = this.#sorted.subarray(0, this.#compared.size)
     let count = 0
-    for (const sender of this.#compared) values[count++] = of(sender)
-    return values.sort()[(count - 1) >> 1] ?? 0
+    for (const sender of this.#others()) this.#sorted[count++] = of(sender)
+    return this.#sorted.subarray(0, count).sort()[(count - 1) >> 1] ?? 0
   }
 
   #sample(values: Float32Array): Float32Array {

@@ -108,10 +108,10 @@ export class Inbox {
    * Records this peer's published change in the guard. `present` are the peers that it averages with. Returns the number of received
    * changes that were clipped in this round.
    */
-  endRound(rounded: Rounded, sent: Float32Array | null, present: readonly PeerId[]): number {
+  endRound(rounded: Rounded, sent: Float32Array | null, present: readonly PeerId[], groupSize = 1): number {
     const clipped = this.#clipped
     this.guard.bound(this.guard.own, rounded)
-    this.guard.next(sent, present)
+    this.guard.next(sent, present, groupSize)
     this.#clipped = 0
     return clipped
   }
