@@ -6,7 +6,9 @@ import { createConnection } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { openInProcess } from '../../src/envs/life/threads.ts'
 import { createPeer } from '../../src/index.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { scratchFolder } from '../support/scratch.ts'
@@ -54,6 +56,20 @@ test('an agent learns from a loop that runs by itself, whose policy can be had, 
     message: /This environment is stepped by the program itself, so no episodes can be played in it here\./,
   })
   await peer.stop()
+})
+
+test('a learner that waits for the steps of its program ends with its peer', async (context) => {
+  const peer = createPeer({ dataDir: scratchFolder() })
+  context.after(() => peer.stop())
+  const agent = peer.agent(SPACES)
+  await peer.start()
+  agent.act([1])
+  agent.reward(1)
+  agent.end()
+  await peer.stop()
+  // A thread that does not exit by itself is terminated only after 14 s.
+  for (let waitedMs = 0; openInProcess() > 0 && waitedMs < 5_000; waitedMs += 100) await sleep(100)
+  assert.equal(openInProcess(), 0)
 })
 
 test('an agent says what is wrong: what it sees, what it earns, and when it is made', () => {

@@ -8,6 +8,9 @@ import type { EpisodeInfo } from '../../ports/info.ts'
 import { assignedName } from '../../util/advice.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { beforeCall } from '../life/instances.ts'
+import { isLeaving } from '../life/threads.ts'
+import { LEAVE_WATCH_MS } from '../python/limits.ts'
 import { choicesOf, sampleAction } from '../spaces.ts'
 import type { ActionMasks, BoxSpace, Space, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { Channel, type Line, stepsOf, TAKEN, TOLD, type Told } from './channel.ts'
@@ -108,18 +111,19 @@ class Inbox {
     this.#channel = new Channel(stepsOf(line), (told) => this.#waiting.push(...told))
   }
 
-  /** Blocks until a step is available. */
+  /** Blocks until a step is available. Exits the thread if the peer stops meanwhile. */
   next(): Told {
     for (;;) {
       const told = Atomics.load(this.#words, TOLD)
       this.#channel.look()
       const next = this.#waiting.shift()
-      if (next === undefined) Atomics.wait(this.#words, TOLD, told)
-      else {
+      if (next !== undefined) {
         Atomics.add(this.#words, TAKEN, 1)
         Atomics.notify(this.#words, TAKEN)
         return next
       }
+      if (isLeaving()) beforeCall()
+      Atomics.wait(this.#words, TOLD, told, LEAVE_WATCH_MS)
     }
   }
 
