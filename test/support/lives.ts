@@ -127,7 +127,8 @@ async function live({ seed, way, nodes: count, steps, seconds, isTrained, flags:
   const over = new AbortController()
   /** The best greedy return among all replicas, every five seconds. */
   const best: number[] = []
-  let end!: ReturnType<typeof stateOf>
+  /** The state that is judged, with the best returns until then. A later return is nothing that this state could have lost. */
+  let end!: ReturnType<typeof stateOf> & { best: number[] }
   const look = (nodes: readonly SimulatedNode[]) => {
     const now = nodes[0]!.clock.now() / 1_000
     if (now >= 5 * best.length && nodes.every(({ peer }) => peer))
@@ -135,7 +136,7 @@ async function live({ seed, way, nodes: count, steps, seconds, isTrained, flags:
     const left = seconds + calmSeconds(way, more) - now
     if (left > (way === 'pairwise' ? PAIRWISE_SECONDS : 0) || over.signal.aborted) return
     const state = stateOf(nodes)
-    if (end === undefined || state.apart < end.apart) end = state
+    if (end === undefined || state.apart < end.apart) end = { ...state, best: [...best] }
     if (left <= 0) over.abort()
   }
   const hooks = {
@@ -146,9 +147,7 @@ async function live({ seed, way, nodes: count, steps, seconds, isTrained, flags:
   await runSimulation({ ...plan.settings, ...(initial && { initial }) }, hooks)
   return {
     ...end,
-
     events,
-    best,
     initial,
     returns: end.replicas.map((replica) => evaluate(replica, 0)),
   }
