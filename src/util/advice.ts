@@ -41,13 +41,17 @@ const KEYWORDS: ReadonlyMap<string, string> = new Map([
 /** Matches placeholders that the user is meant to replace. They are not quoted. */
 const PLACEHOLDER = /^(?:N|VALUE|FILE|KEY-FILE|PATH|MyEnv|\.\.\.)$/
 
+function callerVariable(): string {
+  return globalThis.process?.env?.[CALLER_VARIABLE] ?? ''
+}
+
 export function caller(): Caller {
-  const named = globalThis.process?.env?.[CALLER_VARIABLE]?.replace(/\.ts$/, '')
+  const named = callerVariable().replace(/\.ts$/, '')
   return named === 'train' || named === 'policy' || named === 'loop' ? named : 'shell'
 }
 
 export function inTypeScript(): boolean {
-  return globalThis.process?.env?.[CALLER_VARIABLE]?.endsWith('.ts') === true
+  return callerVariable().endsWith('.ts')
 }
 
 export function namedCaller(): NamedCaller {

@@ -40,10 +40,7 @@ export function sinSmall(x: number): number {
 
 /** cos(x) for |x| <= pi/4. The range of x is not checked. */
 export function cosSmall(x: number): number {
-  const z = x * x
-  const half = 0.5 * z
-  const w = 1 - half
-  return w + (1 - w - half + z * z * (C1 + z * (C2 + z * (C3 + z * (C4 + z * (C5 + z * C6))))))
+  return cosTail(x, 0)
 }
 
 /** sin(x + tail) for |x| <= pi/4 and a tail below half an ulp of x. */
@@ -87,7 +84,7 @@ export function sin(x: number): number {
 
 /** Cosine of `x` radians. */
 export function cos(x: number): number {
-  return x <= QUARTER_PI && x >= -QUARTER_PI ? cosSmall(x) : shiftedSin(x, 1)
+  return x <= QUARTER_PI && x >= -QUARTER_PI ? cosTail(x, 0) : shiftedSin(x, 1)
 }
 
 const LN2_HIGH = 0.6931471803691238
@@ -232,7 +229,7 @@ export function pow(x: number, y: number): number {
   if (y === 0) return 1
   if (Number.isNaN(x) || Number.isNaN(y)) return Number.NaN
   const size = x < 0 ? -x : x
-  if (y === Number.POSITIVE_INFINITY || y === Number.NEGATIVE_INFINITY) {
+  if (!Number.isFinite(y)) {
     if (size === 1) return Number.NaN
     return size > 1 === y > 0 ? Number.POSITIVE_INFINITY : 0
   }
