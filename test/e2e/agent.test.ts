@@ -96,7 +96,8 @@ test('a program in Python drives an agent of a daemon as the documentation says'
   writeFileSync(join(folder, 'agent.py'), program)
   const args = ['start', '--env', join(folder, 'agent.json'), '--set', 'rolloutLength=32']
   const daemon = TestDaemon.spawn(context, args, { dataDir: join(folder, 'agent') })
-  await daemon.event('listening', DEADLINE_MS)
+  // Steps before the learner's first policy are not recorded, and the program makes only 60.
+  await daemon.event('stats', DEADLINE_MS)
   await promisify(execFile)('python3', ['agent.py'], { cwd: folder })
   // The first rollout is learned from.
   await daemon.status(DEADLINE_MS, ({ steps, updates }) => steps >= 32 && updates > 0)
