@@ -11,7 +11,7 @@ import { scratchFolder } from '../support/scratch.ts'
 
 const DEADLINE_MS = 60_000
 
-test('without the key, with another one, or not on the list: one sentence, exit 3, and the swarm sees nobody', async (context) => {
+test('without the key, with another one, or not on the list: one sentence, exit 3, and nobody takes part', async (context) => {
   const home = scratchFolder()
   const once = await said(['start', '--until', 'steps=1', '--no-http', '--json', '--data-dir', home])
   const { peer: memberId } = JSON.parse(once.out.split('\n').find((line) => line.includes('"listening"'))!)
@@ -38,7 +38,12 @@ test('without the key, with another one, or not on the list: one sentence, exit 
   await refused([], /belongs to a private swarm/)
   await refused(['--swarm-key', file('other.key')], /another key/)
   await refused(['--swarm-key', file('swarm.key')], /not on its allow-list/)
-  assert.deepEqual(founder.all('peer'), [])
+  // Only the stranger with the right key gets far enough to be named, as a peer that could not join.
+  await founder.event('peer', DEADLINE_MS)
+  assert.deepEqual(
+    founder.all('peer').map(({ state, notJoined }) => [state, notJoined]),
+    [['left', true]],
+  )
 
   const word = (await said(['invite', '--with-key', '--data-dir', founder.dataDir])).out.trim()
   const plan = await said(['join', word, '--dry-run'])
