@@ -27,11 +27,11 @@ class Stock {
 
 test('two attackers do not outvote a group of six', async () => {
   const { curves } = await simulate({ env: Stock, nodes: 8, hostile: '2:sign-flip', rounds: 16, seed: 1 })
-  const late = curves.returnMean.slice(8)
+  const late = curves.returnMean.slice(8).map(Number)
   assert.ok(Math.min(...late) > 100, `${late}`)
 })
 
 test('a group learns as well beside two honest guests', async () => {
   const { curves } = await simulate({ env: Stock, nodes: 4, guests: 2, rounds: 12, seed: 1 })
-  assert.ok(curves.returnMean.at(-1) > 105, `${curves.returnMean}`)
+  assert.ok(Number(curves.returnMean.at(-1)) > 105, `${curves.returnMean}`)
 })
