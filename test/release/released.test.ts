@@ -102,6 +102,7 @@ for (const [release, more] of [
   ['4d3a1b9', ['--outer', 'none', '--set', 'layers=128,128']],
   ['16cfa6a', ['--cooperation', 'gossip']],
   ['5783ea86', ['--cooperation', 'gossip']],
+  ['90f0eff2', ['--cooperation', 'gossip']],
 ] as const)
   test(`a peer of ${release} averages with one that gossips changes: ${more.join(' ')}`, async (context) => {
     const flags = ['--no-http', '--set', 'maxStepsPerSecond=500']

@@ -8,7 +8,18 @@ import { join } from 'node:path'
 import { scratchFolder } from '../support/scratch.ts'
 import { ROOT } from '../support/tiers.ts'
 
-export const RELEASES = ['3afa0c7', '6a90513', '95b1df5', '19b934f', 'c3625b9', '2ef14ae', '4d3a1b9', '16cfa6a', '5783ea86'] as const
+export const RELEASES = [
+  '3afa0c7',
+  '6a90513',
+  '95b1df5',
+  '19b934f',
+  'c3625b9',
+  '2ef14ae',
+  '4d3a1b9',
+  '16cfa6a',
+  '5783ea86',
+  '90f0eff2',
+] as const
 export type Release = (typeof RELEASES)[number]
 
 /** A folder with what the archive holds, which goes with its test. */

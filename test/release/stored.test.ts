@@ -63,6 +63,9 @@ const STORED: readonly Stored[] = [
   { release: '5783ea86', name: 'ppo', version: 376, mean: 18.99, until: 6_600, env: './tasks/cart.py' },
   { release: '5783ea86', name: 'sac', version: 1_001, mean: 19.09, until: 2_600, env: './tasks/cart.py' },
   { release: '5783ea86', name: 'dqn', version: 2_501, mean: 167.15, until: 6_600 },
+  { release: '90f0eff2', name: 'longer', version: 504, mean: 19.16, until: 8_700, env: './tasks/cart.py' },
+  { release: '90f0eff2', name: 'sac', version: 1_001, mean: 18.9, until: 2_600, env: './tasks/cart.py' },
+  { release: '90f0eff2', name: 'dqn', version: 1_251, mean: 182.55, until: 6_600 },
 ]
 
 /** 6a90513 took no notice of `players`. Each of ten moves earns 1 where it is the number of the next player; an option would change that. */
@@ -142,6 +145,7 @@ describe('of the releases', () => {
     ['2ef14ae', 'program.mjs'],
     ['4d3a1b9', 'program.mjs'],
     ['5783ea86', 'program.mjs'],
+    ['90f0eff2', 'program.mjs'],
   ] as const) {
     test(`a program that uses the library of ${release} runs`, async () => {
       const cwd = unpacked(release, 'stored')
