@@ -58,7 +58,8 @@ test('without the key, with another one, or not on the list: one sentence, exit 
   const list = await said(['peers', '--data-dir', founder.dataDir])
   assert.match(list.out, /is banned for another [^:]+: noise\n$/)
   const rows = JSON.parse((await said(['peers', '--json', '--data-dir', founder.dataDir])).out).peers
-  assert.deepEqual([rows[0].id, rows[0].state, rows[0].ban.why], [memberId, 'banned', 'noise'])
+  const row = rows.find(({ id }: { id: string }) => id === memberId)
+  assert.deepEqual([row.state, row.ban.why], ['banned', 'noise'])
   const freed = await said(['peers', '--unban', memberId.slice(-8), '--data-dir', founder.dataDir])
   assert.equal(freed.code, 0, freed.err)
   const since = founder.events.length
