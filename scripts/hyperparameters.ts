@@ -61,7 +61,7 @@ export function hyperparameterReference(): string {
     '',
     'Made by `node scripts/hyperparameters.ts > docs/hyperparameters.md` from the definitions of the algorithms; a test compares.',
     '',
-    "Set a hyperparameter with `--set NAME=VALUE`, or under `set` in a settings file or in the library. Stable-Baselines3's and CleanRL's names, and ours in snake_case, are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`.",
+    "Set a hyperparameter with `--set NAME=VALUE`, under `set` in a settings file or `createPeer`, or as an option of `train`. Stable-Baselines3's and CleanRL's names, and ours in snake_case, are accepted wherever ours are, so `--set learning_rate=3e-4` is `--set learningRate=3e-4`.",
     '',
     '- The base values below apply where nothing else sets one. A preset overrides them, and so do the general defaults of [PPO](algorithms.md#ppo-without-a-preset), [SAC](algorithms.md#sac) and [Ape-X](algorithms.md#ape-x). `grapevine start --env ID --algo NAME --dry-run` prints the values that a run would use.',
     '- `learningRate` and `clipRange` move linearly to their final values over `horizonSteps` steps ([whose steps count](algorithms.md#schedules-and-the-end-of-a-run)). If you set only the first value, the final one keeps its ratio to it. For a constant learning rate, set both.',
