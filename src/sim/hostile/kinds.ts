@@ -6,7 +6,7 @@ import type { Network } from '../../ports/network.ts'
 import { type Change, decodeChange, encodeChange } from '../../wire/change.ts'
 import { alie } from './alie.ts'
 import { type Attack, honestMoments, type Knowledge } from './attack.ts'
-import { creep } from './creep.ts'
+import { creep, creepInPieces, creepOnPolicy } from './creep.ts'
 import { dissensus } from './dissensus.ts'
 import { equivocation } from './equivocation.ts'
 import { huge } from './huge.ts'
@@ -33,6 +33,8 @@ const KINDS: Readonly<Record<string, () => Attack>> = {
   sybil,
   creep,
   ...Object.fromEntries([3, 5, 10, 20].map((period) => [`creep-${period}`, () => creep(period)])),
+  'creep-policy': creepOnPolicy,
+  'creep-pieces': creepInPieces,
   statistics,
 }
 
