@@ -22,6 +22,7 @@ import { middleOf } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
 import { BURST_MESSAGES, CROWD, LEAST_BLOCK_SHARE, LEFT_OUT, REWARDS, SAMPLED_VALUES, SIZE_TIMES, SIZE_WEIGHT } from './limits.ts'
 import { RewardEvidence } from './rewards.ts'
+import { type Sample, TensorScales } from './tensor-scales.ts'
 
 /**
  * An exponentially decaying sum of vectors. Its `ratio` is about 1 for independent noise of any magnitude, and grows the more the vectors
@@ -96,16 +97,17 @@ export class Sender {
     this.credit = { messages: Math.min(BURST_MESSAGES, Math.max(0, messages - 1) + (nowMs - atMs) / leastMs), atMs: nowMs }
   }
 
-  record(sample: Float32Array): void {
+  record({ direction, length }: Sample): void {
     this.messages++
-    this.drift.add(sample, Math.max(1, this.silentRounds / LEFT_OUT.roundsApart))
+    this.drift.add(direction, Math.max(1, this.silentRounds / LEFT_OUT.roundsApart))
     this.silentRounds = 0
-    this.length += (this.length === 0 ? 1 : SIZE_WEIGHT) * (Math.sqrt(arrayMaths().sumOfSquares(sample)) - this.length)
+    this.length += (this.length === 0 ? 1 : SIZE_WEIGHT) * (length - this.length)
   }
 }
 
 export class Guard {
   readonly own = new Sender()
+  readonly scales: TensorScales
   /** The decaying sum of the steps accepted from all other senders. */
   readonly #swarm = new Drift()
   /** The sum of all steps that this peer has made or accepted. Honest senders undo recent steps, but hardly this progress. */
@@ -113,8 +115,6 @@ export class Guard {
   /** The sum of the steps accepted in this round, at the sampled parameters. */
   readonly #taken = new Float32Array(SAMPLED_VALUES)
   readonly #blocks: Blocks
-  /** The indices of the sampled parameters, which no other peer knows. */
-  readonly #sampled: Uint32Array
   readonly #senders = new Map<PeerId, Sender>()
   /** The senders over which medians are taken. */
   #compared = new Set<Sender>()
@@ -128,7 +128,7 @@ export class Guard {
   /** `firstSize` is the assumed root mean square of this peer's changes until it has made one. */
   constructor(blocks: Blocks, parameterCount: number, firstSize: number, random: Random) {
     this.#blocks = blocks
-    this.#sampled = new Uint32Array(SAMPLED_VALUES).map(() => random.uniform() * parameterCount)
+    this.scales = new TensorScales(blocks.tensors, parameterCount, random)
     this.#usual = new Float32Array(blocks.count).fill(firstSize)
     this.own.sizes = new Uint8Array(blocks.count).fill(codeOf(firstSize))
   }
@@ -149,9 +149,10 @@ export class Guard {
 
   /** Ends a round in which this peer sent `change` [n], if any. It averages with the peers `present`, and its group has `groupSize` peers. */
   next(change: Float32Array | null, present: readonly PeerId[], groupSize = 1): void {
-    const sample = change && this.#sample(change)
+    const sample = change && this.scales.sample(change)
     if (sample) this.own.record(sample)
-    if (sample) this.#progress.add(sample, 0)
+    // This peer's first change alone is no progress, and an honest sender's first change often opposes it.
+    if (sample && this.own.messages > 1) this.#progress.add(sample.direction, 0)
     this.#progress.add(this.#taken, 0)
     this.#swarm.add(this.#taken)
     this.#taken.fill(0)
@@ -165,14 +166,16 @@ export class Guard {
     }
     const all = [this.own, ...this.#others()].flatMap(({ sizes }) => (sizes ? [sizes] : []))
     const codes = all.map(() => 0)
-    for (const { from, to } of this.#blocks.tensors) {
-      // A rare input may produce a large block for just one honest sender, so no usual scale is below half of its tensor's largest.
-      const largest = scaleOf(middleOf(all.map((sizes) => sizes.subarray(from, to).reduce((a, b) => Math.max(a, b), 0))))
+    const largest = this.#blocks.tensors.map(({ from, to }) =>
+      scaleOf(middleOf(all.map((sizes) => sizes.subarray(from, to).reduce((a, b) => Math.max(a, b), 0)))),
+    )
+    this.scales.update(largest)
+    for (const [tensor, { from, to }] of this.#blocks.tensors.entries())
       for (let i = from; i < to; i++) {
         for (let j = 0; j < codes.length; j++) codes[j] = all[j]![i]!
-        this.#usual[i] = Math.max(largest / 2, scaleOf(middleOf(codes)))
+        // A rare input may produce a large block for just one honest sender, so no usual scale is below half of its tensor's largest.
+        this.#usual[i] = Math.max(largest[tensor]! / 2, scaleOf(middleOf(codes)))
       }
-    }
   }
 
   /** Records the block scales of a change and, unless the sender is this peer, clips them in place. Returns whether any was clipped. */
@@ -220,7 +223,7 @@ export class Guard {
    * change, as a paused peer sends, is not judged.
    */
   admits(sender: Sender, step: Float32Array, hasChange: boolean): boolean {
-    const sample = this.#sample(step)
+    const sample = this.scales.sample(step)
     // A trusted sender is never judged, so its record matters only if the medians include it.
     if (hasChange && (sender.isGuest || this.#compared.has(sender))) {
       sender.record(sample)
@@ -232,7 +235,7 @@ export class Guard {
     if (sender.isJudged && sender.evidence !== null) return false
     const factor = sender.isJudged ? sender.share * Math.min(1, sender.credit.messages) * this.#shortening(sender) : 1
     if (factor < 1) arrayMaths().scale(step, factor)
-    arrayMaths().axpy(this.#taken, factor, sample)
+    arrayMaths().axpy(this.#taken, factor, sample.direction)
     return true
   }
 
@@ -279,11 +282,5 @@ export class Guard {
     let count = 0
     for (const sender of this.#others()) this.#sorted[count++] = of(sender)
     return this.#sorted.subarray(0, count).sort()[(count - 1) >> 1] ?? 0
-  }
-
-  #sample(values: Float32Array): Float32Array {
-    const sample = new Float32Array(SAMPLED_VALUES)
-    for (let i = 0; i < sample.length; i++) sample[i] = values[this.#sampled[i]!]!
-    return sample
   }
 }

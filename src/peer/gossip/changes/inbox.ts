@@ -132,7 +132,10 @@ export class Inbox {
     }
     // `sender.piece` estimates how far the sender's parameters are from this replica.
     sender.piece = Math.max(PULL.fading * sender.piece, rootMeanSquare(gap))
-    addRepair(step, start, gap, this.#mostPull('piece', sender.isGuest ? 1 : PULL.ofDistanceIfTrusted))
+    const most = this.#mostPull('piece', sender.isGuest ? 1 : PULL.ofDistanceIfTrusted)
+    // The repair is half of the gap. A judged guest's repair gets a lower limit in the tensors that change slowly.
+    if (sender.isJudged) guard.scales.clip(gap, start, 2 * most)
+    addRepair(step, start, gap, most)
     return this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round, change.count > 0)
   }
 

@@ -128,6 +128,12 @@ export const BURST_MESSAGES = 10
  */
 export const SAMPLED_VALUES = 512
 
+/**
+ * The least scale of a tensor's changes, relative to the whole model's (tensor-scales.ts). A tensor that does not learn at all can then
+ * still be repaired by guests' pieces.
+ */
+export const LEAST_TENSOR_SCALE = 0.02
+
 /** The most senders over which a median is taken. Each sender costs one byte of memory per block. */
 export const CROWD = 64
 
