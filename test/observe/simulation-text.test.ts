@@ -26,7 +26,7 @@ test('the table of a simulation leaves out what there was not', () => {
 test('attackers have a line of what the others made of them', () => {
   const attackers = { kind: 'nan', count: 2, refused: 48, mutedBy: 7 }
   const [, line] = simulationTable({ ...SUMMARY, nodes: 10 }, LEARNT, 4_000, attackers)
-  assert.equal(line, 'attackers    2 (nan): 48 snapshots refused, muted by 7 of 8 honest peers')
+  assert.equal(line, 'attackers    2 (nan): 48 messages refused, muted by 7 of 8 honest peers')
 })
 
 test('a swarm that begins equal and does not learn is told what it lacks', () => {

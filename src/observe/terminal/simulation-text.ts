@@ -51,7 +51,7 @@ export interface SimulationOutcome {
 export interface AttackersNoticed {
   readonly kind: string
   readonly count: number
-  /** Snapshots that honest peers refused. */
+  /** The snapshots or changes that honest peers refused. */
   readonly refused: number
   /** The number of the attackers' parameter deltas that honest peers left out of their averages. */
   readonly leftOut?: number
@@ -91,7 +91,7 @@ export function simulationTable(
 }
 
 function attackersOf({ kind, count: attackers, refused, leftOut, mutedBy }: AttackersNoticed, nodes: number): string {
-  const dropped = leftOut ? `${plural(leftOut, 'change')} left out and ${count(refused)}` : plural(refused, 'snapshot')
+  const dropped = leftOut ? `${plural(leftOut, 'change')} left out and ${count(refused)}` : plural(refused, 'message')
   return `${count(attackers)} (${kind}): ${dropped} refused, muted by ${count(mutedBy)} of ${plural(nodes - attackers, 'honest peer')}`
 }
 
