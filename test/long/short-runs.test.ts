@@ -1,7 +1,7 @@
 /** In a short run, gossip peers learn about what one learner does with all their steps. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { median } from '../../scripts/bench/runner/statistics.ts'
+import { mean, median } from '../../scripts/bench/runner/statistics.ts'
 import { measureWorth } from '../../scripts/bench/worth/measure.ts'
 
 async function ofThreeSeeds(env: string, steps: number, figure: string, flags = {}) {
@@ -15,6 +15,24 @@ test('eight peers set the dials nearly as well as one learner, which scores abou
   const score = await ofThreeSeeds('Dials', 20_000, 'score')
   // They score about 0.77, and about 0.6 if they do not catch up or do not divide the rollout.
   assert.ok(score > 0.7, String(score))
+})
+
+test('two peers on levels with mirrored actions do not undo what the other has learned', async () => {
+  const run = {
+    algo: 'ppo',
+    env: 'Dials',
+    peers: 2,
+    times: 8,
+    pace: 4,
+    steps: 20_000,
+    episodes: 32,
+    flags: {},
+    lastPeer: 'other level',
+  } as const
+  const scores: number[] = []
+  for (const seed of [1, 2, 3, 4, 5, 6]) scores.push((await measureWorth({ ...run, seed })).figures.score!)
+  // They score about 0.65, and about 0.4 if they clip against the caught-up policy.
+  assert.ok(mean(scores) > 0.52, String(scores))
 })
 
 // One of these peers alone returns about -1,050.

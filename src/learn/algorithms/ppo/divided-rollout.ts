@@ -10,7 +10,9 @@
  * peer's parameter change.
  */
 import type { Arena } from '../../../engines/engine.ts'
+import type { RunningMoments } from '../../../envs/wrappers/moments.ts'
 import type { ValueNormaliser } from '../../../envs/wrappers/values/normaliser.ts'
+import type { Episodes } from '../../collect/episodes.ts'
 import type { IterationSizes } from '../../sizes/sizes.ts'
 import { ARRIVALS, type Reducing } from '../reducing.ts'
 import type { UpdateStep } from '../update.ts'
@@ -18,6 +20,7 @@ import type { Adaptation } from './adaptation.ts'
 import type { CriticReplay } from './critic-replay.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 import { RARE } from './novelty.ts'
+import { playsOtherLevel } from './other-level.ts'
 import type { PopArt } from './pop-art.ts'
 import { type PpoSamples, weighSamples } from './samples.ts'
 
@@ -36,6 +39,9 @@ export interface Parts {
   readonly adaptation: Adaptation
   readonly parameters: Arena
   readonly update: UpdateStep
+  readonly episodes: Episodes
+  /** The statistics of the observations, or null if they are not normalised. */
+  readonly observed: RunningMoments | null
   /** `critic` and `values` are null if value targets are not normalised. */
   readonly critic: PopArt | null
   readonly values: ValueNormaliser | null
@@ -83,14 +89,18 @@ export class DividedRollout {
    * Applies the other peers' changes that arrived while the rollout was collected, and recomputes its values and log-probabilities.
    * Otherwise every peer would correct the same error, and the sum of their corrections would overshoot. PPO then clips against this
    * caught-up policy. Clipping against the collecting policy would pull the others' move back, and the swarm would oscillate.
+   *
+   * Peers on other levels know nothing about this peer's states, so their move there is only a side effect, which should be pulled back.
+   * PPO then clips against the collecting policy.
    */
   *catchUp({ rollout, samples: { logProbs } }: PpoSamples, hasShards: boolean): Reducing<void> {
-    const { critic, parameters } = this.#parts
+    const { critic, parameters, observed, episodes } = this.#parts
     const taking = this.#takeArrivals(hasShards)
     yield* critic?.follow(taking) ?? taking
     // Without a policy lag, `logProbs` are still the actor's.
     this.#ofActor = rollout.currentLogProbs ? rollout.logProbs : logProbs.slice()
     rollout.revalue(parameters, logProbs)
+    if (observed && playsOtherLevel(observed.own(), observed.others(), episodes.finished)) logProbs.set(this.#ofActor!)
     if (this.#isReplaying) this.#replay!.keep(rollout, critic!.units.centre, this.fraction)
   }
 
