@@ -64,6 +64,7 @@ export const ABLATIONS: Readonly<Record<string, Ablation>> = {
     tasks: ['Machine/eight', 'Fishery/eight'],
     patch: [DIVIDED, 'revalue(parameters, logProbs)', 'revalue(parameters, logProbs.slice())'],
   },
+  'no-level-anchor': { tasks: ['Dials/levels'], patch: [DIVIDED, 'if (observed && ', 'if (false && '] },
   'no-replay': { tasks: ['Advertising/eight', 'Dials/eight'], patch: [DIVIDED, 'FRACTION = 0.6', 'FRACTION = 0'] },
   'no-recent-mean': { tasks: ['Pendulum/eight', 'Dials/eight'], patch: [`${PPO}/advantages.ts`, 'divided?.aroundRecentMean(sums) ??', ''] },
   'no-lost-goal': { tasks: ['Cliff/eight'], patch: [DIVIDED, 'return reward < 0 &&', 'return false &&'] },
