@@ -38,7 +38,7 @@ import { baselinesStore } from '../store/baselines.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
-import { loadLedger } from '../store/ledger.ts'
+import { openLedger } from '../store/ledger.ts'
 import { loadRunAccess } from '../store/run-access.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { configureNative } from '../util/tensorflow-installation.ts'
@@ -268,7 +268,7 @@ class Daemon implements PeerDaemon {
     // These rows are never updated, and a frozen (unresponsive) peer may recover. So frozen peers are left out here, and their state comes
     // from their heartbeats alone.
     this.#launched = (await launchedRows(storage, run.id)).filter(({ state }) => state !== 'frozen')
-    const { ledger } = await loadLedger(storage, run.id)
+    const { ledger } = await openLedger(storage, run.id, this.#warn)
     const chosen = await evaluationOf(
       run,
       settings,

@@ -3,6 +3,7 @@
 import { MetricFiles } from '../observe/metrics/metric-files.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { serveControl } from '../platform/node/control.ts'
+import { digitsOf } from '../store/numbered-files.ts'
 import { ledgerText } from '../wire/ledger/encoding.ts'
 import { agentCommands } from './control/agents.ts'
 import { invitation } from './control/inviting.ts'
@@ -49,6 +50,7 @@ export function writeMetrics({ peer, ports, settings, closers, on, warn }: Runni
   if (settings.metrics.length === 0) return
   const files = new MetricFiles({
     kinds: settings.metrics,
+    run: digitsOf(peer.run.id),
     storage: ports.storage,
     unixSeconds: () => systemClock.unixSeconds(),
     statistics: () => peer.statistics(),

@@ -153,7 +153,7 @@ export class Keeper implements BestStore {
     await this.#loop
     if (save) await Promise.all([this.#inTurn(() => this.#save(true)), this.#saveAddresses()])
     this.#owesLast = false
-    await this.#ledger?.saveLast()
+    await this.#ledger?.save()
   }
 
   /** Call when the caller stops waiting for `end`. Warns if the final checkpoint has not been written yet. */

@@ -2,10 +2,9 @@
  * Exports the parameters of a user's training loop as a safetensors file, with one float32 tensor per parameter under its name and shape.
  */
 
-import { basename, dirname, resolve } from 'node:path'
 import { programSlices } from '../engines/layout/slices.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
-import { folderStorage } from '../platform/node/storage.ts'
+import { writeOutputs } from '../platform/node/output-file.ts'
 import { sealTensors } from '../store/formats/sealed-tensors.ts'
 import { decodeManifest, type ProgramManifest } from '../wire/manifest.ts'
 import type { RunCheckpoint } from './run-checkpoints.ts'
@@ -37,10 +36,6 @@ export async function exportParameters(source: RunCheckpoint | string, out: stri
     ]),
   )
   const about = JSON.stringify({ task: program.task, run, version, steps, returnMean })
-  const file = resolve(out)
-  await folderStorage(dirname(file), dirname(file)).write(
-    basename(file),
-    sealTensors({ tensors, metadata: { format: FORMAT, parameters: about } }),
-  )
+  await writeOutputs({ [out]: sealTensors({ tensors, metadata: { format: FORMAT, parameters: about } }) })
   return { task: program.task, from, version, returnMean }
 }

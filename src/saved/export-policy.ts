@@ -1,10 +1,10 @@
 /** Writes a policy as safetensors, ONNX or a TensorFlow.js model. Each file is replaced atomically. */
 
-import { basename, dirname, resolve } from 'node:path'
+import { join } from 'node:path'
 import { createEngine } from '../engines/create.ts'
 import { layout } from '../engines/layout/layout.ts'
 import { findOwnModel } from '../engines/own-models.ts'
-import { folderStorage } from '../platform/node/storage.ts'
+import { writeOutputs } from '../platform/node/output-file.ts'
 import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { EngineName } from '../ports/learner-settings.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
@@ -57,12 +57,8 @@ export async function exportPolicy(
     const { encodeLayersModel } = await import('../policies/exports/layers-model.ts')
     const { tf } = await loadBackend('cpu')
     const files = await encodeLayersModel(evaluated, tf)
-    const folder = folderStorage(resolve(out), resolve(out))
-    for (const [name, bytes] of Object.entries(files)) await folder.write(name, bytes as Uint8Array)
-  } else {
-    const path = resolve(out)
-    await folderStorage(dirname(path), dirname(path)).write(basename(path), await encoded(evaluated, format))
-  }
+    await writeOutputs(Object.fromEntries(Object.entries(files).map(([name, bytes]) => [join(out, name), bytes as Uint8Array])))
+  } else await writeOutputs({ [out]: await encoded(evaluated, format) })
   return { evaluation, lacking: lacking ?? (format === 'onnx' ? changedOutput(facts) : null) }
 }
 

@@ -58,7 +58,7 @@ test('an environment in Python trains until a success rate, which CSV and eval t
     run.out,
     /success rate [\d.]+%, profit [\d.]+, 0 other peers\nThe policy has learned.*\n.*reached the success rate.*\nNext: .*\nthis peer stopped after [\d,]+ steps \(success\)\n$/,
   )
-  const [csv] = readdirSync(join(folder, 'metrics'))
+  const csv = readdirSync(join(folder, 'metrics'), { recursive: true, encoding: 'utf8' }).find((name) => name.endsWith('.csv'))
   const [header, ...rows] = readFileSync(join(folder, 'metrics', csv!), 'utf8')
     .trim()
     .split('\n')

@@ -26,6 +26,7 @@ function recorded(statistics: Record<string, number>) {
   const failures: string[] = []
   const writer = new MetricFiles({
     kinds: ['tensorboard', 'csv'],
+    run: 'ab12',
     storage: {
       read: async (name) => files.get(name) ?? null,
       write: async (name, bytes) => void files.set(name, Buffer.from(bytes)),
@@ -62,7 +63,7 @@ test('CSV: a statistic that appears late gets a column, and its name stays one c
   writer.take(stats)
   await writer.written()
   assert.equal(
-    files.get('metrics/metrics-1700000000.csv')?.toString('utf8'),
+    files.get('metrics/ab12/metrics-1700000000.csv')?.toString('utf8'),
     [
       'unix_seconds,time/steps,time/updates,time/episodes,time/steps_per_second,rollout/return_mean,swarm/peers,swarm/consensus_distance,swarm/staleness_updates,swarm/staleness_ms,network/bytes_in,network/bytes_out,train/loss,"info/=a,""b"""',
       '1700000000,5000000000,10,3,,42.5,1,0.25,4,20,7,8,0.5,',
@@ -99,7 +100,7 @@ test('TensorBoard’s own reader reads the file', { skip }, async () => {
   writer.take({ ...stats, steps: 100 })
   writer.take(stats)
   await writer.written()
-  for (const [name, content] of files) writeFileSync(join(folder, name.replace('metrics/', '')), content)
+  for (const [name, content] of files) writeFileSync(join(folder, name.replace('metrics/ab12/', '')), content)
   const program = `
 import json, sys
 from tensorboard.backend.event_processing.event_accumulator import EventAccumulator

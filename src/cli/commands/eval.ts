@@ -1,6 +1,5 @@
 /** `grapevine eval PATH`: plays whole episodes with a trained policy. */
 
-import { basename, dirname, resolve } from 'node:path'
 import type { Engine } from '../../engines/engine.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
@@ -149,12 +148,12 @@ function ranking(parts: readonly Importance[]): string {
 }
 
 async function writeGif(policy: PolicyFile, engine: Engine, how: PolicyPlay, file: string): Promise<void> {
-  const [{ playPictures }, { encodeGif }, { folderStorage }] = await Promise.all([
+  const [{ playPictures }, { encodeGif }, { writeOutputs }] = await Promise.all([
     import('../../policies/play.ts'),
     import('../../observe/reports/gif.ts'),
-    import('../../platform/node/storage.ts'),
+    import('../../platform/node/output-file.ts'),
   ])
   const pictures = playPictures(policy, engine, { ...how, width: GIF_PIXELS, height: GIF_PIXELS, maxFrames: MAX_GIF_FRAMES })
   const bytes = interruptible(() => encodeGif(pictures, GIF_PIXELS, GIF_PIXELS, GIF_FRAME_MS))
-  await folderStorage(dirname(resolve(file)), dirname(resolve(file))).write(basename(file), bytes)
+  await writeOutputs({ [file]: bytes })
 }

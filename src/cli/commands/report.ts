@@ -1,5 +1,7 @@
 /** `grapevine report PATH...`: writes a self-contained HTML page about one or several runs, which can be mailed. */
+
 import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { plural, terminalSafe } from '../../observe/format.ts'
@@ -10,7 +12,7 @@ import { warningsTo } from '../../session/results/hints.ts'
 import { usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { MAX_REPORTED_RUNS } from '../limits.ts'
-import { cannotWrite, writePage } from '../pages/page-file.ts'
+import { OutputFlag } from '../output-flag.ts'
 import { pageParts } from '../pages/page-parts.ts'
 import { collected } from '../peer-options.ts'
 import { addEnvironmentOptions, environmentChoice, namedRuns, RUN_MEANS } from '../policies/saved.ts'
@@ -62,7 +64,7 @@ export const addReport: AddCommand = (program, { io, version }) => {
         ? await singleRunPage(first, flags, version, hostNotes, io.err)
         : await comparisonOfRuns([first, ...others], version, hostNotes)
     const page = Buffer.from(made.html)
-    await writePage(out, '--out', page)
+    await reportFile(out).write(page)
     const lines = [`wrote ${out}: ${made.about}, ${Math.ceil(page.length / 1_000)} kB`, ...made.notes, ...hostNotes]
     io.out.write(
       `${json ? JSON.stringify({ out, bytes: page.length, ...made.facts, ...missingHosts.json }) : lines.map(terminalSafe).join('\n')}\n`,
@@ -121,6 +123,10 @@ function factsOf({ replica: { run, steps }, record, missing }: RunReport) {
   return { run, steps, points: Math.max(record?.curves.points.length ?? 0, record?.returns.points.length ?? 0), missing }
 }
 
+function reportFile(out: string): OutputFlag {
+  return new OutputFlag('the report', '--out', out)
+}
+
 /** Throws unless `out` is missing, empty or an earlier report. Other files are never overwritten. */
 async function requireReplaceable(out: string, mark: string): Promise<void> {
   const before = await beginningOf(out)
@@ -128,12 +134,14 @@ async function requireReplaceable(out: string, mark: string): Promise<void> {
   throw usageError(`${resolve(out)} is there already and is no report; name another file with --out.`)
 }
 
-/** The first MARK_BYTES bytes of a file, or null if it does not exist. */
+/** The first MARK_BYTES bytes of a file, or null if it does not exist or is a pipe or a device, which must not be read. */
 async function beginningOf(path: string): Promise<string | null> {
   try {
+    const found = await stat(path)
+    if (!found.isFile() && !found.isDirectory()) return null
     return String(await buffer(createReadStream(path, { start: 0, end: MARK_BYTES - 1 })))
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null
-    throw cannotWrite(path, '--out', error)
+    throw reportFile(path).failure(error)
   }
 }

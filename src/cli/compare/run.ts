@@ -3,7 +3,7 @@
  * before starting any, simulates those that have no stored result, and stores each result as it arrives. A signal kills the runs in
  * progress, and repeating the command starts them again.
  */
-import { appendFile, writeFile } from 'node:fs/promises'
+
 import { availableParallelism } from 'node:os'
 import { requireFits } from '../../learn/footprint.ts'
 import { compact, duration, mean, plural, terminalSafe } from '../../observe/format.ts'
@@ -29,6 +29,7 @@ import { requireSwarmFits } from '../../sim/memory.ts'
 import type { SimulateSettings } from '../../sim/options.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { OutputFlag } from '../output-flag.ts'
 import { Kept } from './kept.ts'
 import { runInProcesses } from './processes.ts'
 import { baselinesHere } from './task.ts'
@@ -49,7 +50,7 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   })
   const { cells, leftOut, threshold } = check(grid, own?.id ?? env)
   const file = String(given.results ?? DEFAULT_FILE)
-  for (const flag of ['csv', 'svg']) if (given[flag] !== undefined) await requireWritable(String(given[flag]), `--${flag}`)
+  for (const flag of ['csv', 'svg'] as const) if (given[flag] !== undefined) await outputOf(flag, given[flag]).check()
   const kept = new Kept<CellResult>(file, (value) => 'cell' in value && 'curve' in value)
   const done = new Map(kept.all.map((result) => [nameOf(result.cell), result]))
   const missing = cells.filter((cell) => !done.has(nameOf(cell)))
@@ -103,10 +104,9 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   // If no run beat the baselines (random and constant actions), use an unreachable threshold, so that no run counts as reaching the goal.
   say(comparisonTable(results.map((result) => heldAt(result, goal.kind === 'none' ? Number.POSITIVE_INFINITY : held))))
   say(`\n${conclusions(results).join('\n')}\n\n${command}`)
-  if (given.csv !== undefined) await writeFile(String(given.csv), comparisonCsv(results))
+  if (given.csv !== undefined) await outputOf('csv', given.csv).write(comparisonCsv(results))
   if (given.svg !== undefined)
-    await writeFile(
-      String(given.svg),
+    await outputOf('svg', given.svg).write(
       drawPicture({
         title,
         panels: panelsOf(results),
@@ -172,9 +172,6 @@ async function withFiles(given: Given, note: GraphNote): Promise<Given> {
   return { ...given, partner: partner?.join(), scenario }
 }
 
-/** Checks now that the file is writable, not after hours of work. */
-async function requireWritable(path: string, flag: string): Promise<void> {
-  await appendFile(path, '').catch((error: unknown) => {
-    throw usageError(`Cannot write ${path} (${flag}): ${messageOf(error)}.`)
-  })
+function outputOf(format: 'csv' | 'svg', path: unknown): OutputFlag {
+  return new OutputFlag(format === 'csv' ? 'the table' : 'the picture', `--${format}`, String(path))
 }

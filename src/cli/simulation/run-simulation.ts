@@ -24,7 +24,7 @@ import { resolveSimulation, type SimulateFlags, type SimulateSettings } from '..
 import { followingSearch } from '../../sim/searched.ts'
 import { type NodeEvent, runSimulation, type SimulationHooks, type SimulationResult } from '../../sim/simulate.ts'
 import { messageOf } from '../../util/errors.ts'
-import { writePage } from '../pages/page-file.ts'
+import { OutputFlag } from '../output-flag.ts'
 import { pageParts } from '../pages/page-parts.ts'
 import type { watchSimulation } from './watched-simulation.ts'
 
@@ -62,9 +62,9 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   const startedAtMs = systemClock.now()
   const noticed = attackersNoticed(settings)
   const shown: SimulationHooks = json ? jsonLineHooks(io, options.verbose) : { onRound: progressShown(settings, io, startedAtMs) }
+  const reportFile = report === null ? null : new OutputFlag('the report', '--report', report)
   try {
-    // Write an empty report now, so that an unwritable path fails before the simulation, which may take an hour.
-    if (report !== null) await writePage(report, '--report', '')
+    await reportFile?.check()
     const search = new SearchHistory()
     const following = report !== null && searches(settings) ? followingSearch(search) : {}
     const result = await runSimulation(settings, page?.hooks ?? {}, { ...shown, signal: leaving.signal }, noticed.hooks, following)
@@ -79,8 +79,7 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
       io.out.write(`${table.join('\n')}\n`)
       for (const { message } of warnings) io.err.write(`warning: ${terminalSafe(message)}\n`)
     }
-    if (report !== null)
-      await writePage(report, '--report', simulationPage(simulationReport(settings, result, version), search.all, await pageParts()))
+    if (report !== null) await reportFile?.write(simulationPage(simulationReport(settings, result, version), search.all, await pageParts()))
     if (page !== null && !json && io.out.isTerminal && !leaving.signal.aborted) {
       io.out.write('The page stays until Ctrl-C.\n')
       await once(leaving.signal, 'abort')

@@ -8,7 +8,7 @@
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync } from 'node:fs'
-import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rm } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { delimiter, dirname, join, resolve } from 'node:path'
 import type { Point } from '../../observe/dashboard/history.ts'
@@ -17,6 +17,7 @@ import { availableCores } from '../../platform/node/cores.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
 import { FORWARDED_VARIABLE } from '../../platform/node/modules/variables.ts'
 import { NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
+import { replaceWhole } from '../../platform/node/system/whole-file.ts'
 import { CALLER_VARIABLE, type NamedCaller } from '../../util/advice.ts'
 import { CHUNK_BYTES } from '../limits.ts'
 import { firstReachable } from '../reach.ts'
@@ -183,8 +184,7 @@ export class HostAgent {
       if (text === null) await rm(path, { force: true })
       else {
         await mkdir(folder, { recursive: true, mode: 0o700 })
-        await writeFile(`${path}.draft`, text)
-        await rename(`${path}.draft`, path)
+        await replaceWhole({ path, content: text })
       }
     }
   }

@@ -7,7 +7,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, createReadStream, existsSync, fstatSync, mkdirSync, openSync } from 'node:fs'
-import { readFile, stat, writeFile } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -20,6 +20,7 @@ import { NOTES_VARIABLE, notesIn } from '../../platform/node/notes.ts'
 import { isRunning, nameOf, type ProcessName } from '../../platform/node/processes.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { remove } from '../../platform/node/system/busy-files.ts'
+import { replaceWhole } from '../../platform/node/system/whole-file.ts'
 import { type Deadline, saveDeadline } from '../../store/deadline.ts'
 import { saveRunSecret } from '../../store/run-secret.ts'
 import { withoutTimes } from '../../util/log-time.ts'
@@ -120,7 +121,7 @@ export async function ensurePeer(
   const exit = once(child, 'exit')
   child.unref()
   const launched = { ...(await nameOf(child.pid)), logFrom, isScript: script !== undefined }
-  await writeFile(join(folder, PROCESS_FILE), JSON.stringify(launched))
+  await replaceWhole({ path: join(folder, PROCESS_FILE), content: JSON.stringify(launched) })
   return { adopted: false, ended: exit.then(([code, signalName]) => causeOfEnd(folder, launched, code ?? signalName)) }
 }
 

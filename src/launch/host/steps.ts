@@ -7,7 +7,7 @@ import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type CheckpointFacts, checkpointHeader } from '../../store/checkpoint-file.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
-import { loadLedger, saveLedger } from '../../store/ledger.ts'
+import { openLedger, saveLedger } from '../../store/ledger.ts'
 import { readLedger } from '../../wire/ledger/encoding.ts'
 import { merged } from '../../wire/ledger/merge.ts'
 
@@ -39,6 +39,6 @@ export async function withOwnLimit(folder: string, flags: { readonly until?: unk
 /** Merges the launcher's ledger into that of `folder`. Otherwise a new peer would begin without the steps of departed peers. */
 export async function keepLedger(folder: string, run: string, { ledger }: RunSteps): Promise<void> {
   const storage = folderStorage(folder)
-  const [own, given] = [await loadLedger(storage, run), readLedger(ledger)]
+  const [own, given] = [await openLedger(storage, run), readLedger(ledger)]
   if (given !== null) await saveLedger(storage, run, merged(own.ledger, given.ledger))
 }

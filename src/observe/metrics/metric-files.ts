@@ -14,6 +14,8 @@ export type MetricFile = (typeof METRIC_FILES)[number]
 
 export interface MetricFilesOptions {
   readonly kinds: readonly MetricFile[]
+  /** The name of the run's folder in `metrics`. TensorBoard draws all event files of a folder as one curve. */
+  readonly run: string
   /** The data folder. */
   readonly storage: Pick<Storage, 'read' | 'write' | 'append'>
   readonly unixSeconds: () => number
@@ -85,7 +87,7 @@ export class MetricFiles {
 
   #writeScalars(line: Line, statistics: Readonly<Record<string, number>>): void {
     const nowSeconds = this.#options.unixSeconds()
-    const name = `metrics/events.out.tfevents.${this.#startedAt}.grapevine`
+    const name = `metrics/${this.#options.run}/events.out.tfevents.${this.#startedAt}.grapevine`
     if (!this.#begun) this.#append(name, fileHeader(nowSeconds))
     this.#begun = true
     const known = Object.entries(line).filter((entry): entry is [string, number] => entry[1] !== null)
@@ -94,7 +96,7 @@ export class MetricFiles {
 
   #writeRow(line: Line, statistics: Readonly<Record<string, number>>): void {
     const { storage, unixSeconds } = this.#options
-    const name = `metrics/metrics-${this.#startedAt}.csv`
+    const name = `metrics/${this.#options.run}/metrics-${this.#startedAt}.csv`
     const values: Readonly<Record<string, number | null>> = { unix_seconds: unixSeconds(), ...line, ...statistics }
     this.#inTurn(async () => {
       const added = Object.keys(values).filter((column) => !this.#header.includes(column))

@@ -1,6 +1,6 @@
 /** Saves a peer's ledger in its data folder. A failed save is not reported, because the checkpoint that fails with it is. */
 import type { Storage } from '../../ports/storage.ts'
-import { ledgerName, saveLedger } from '../../store/ledger.ts'
+import { saveLedger } from '../../store/ledger.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { RunLedger } from './ledger.ts'
 
@@ -17,24 +17,7 @@ export class LedgerSaver {
 
   /** Never rejects. */
   async save(): Promise<void> {
-    await this.#write().catch(() => undefined)
-  }
-
-  /** On a full disk, the older copy makes room, so that the folder still says why its last checkpoint is old. Never rejects. */
-  async saveLast(): Promise<void> {
-    try {
-      await this.#write()
-    } catch (error) {
-      if (isDiskFull(error))
-        await this.#storage.remove(ledgerName(this.#run)).then(
-          () => this.save(),
-          () => undefined,
-        )
-    }
-  }
-
-  #write(): Promise<void> {
-    return saveLedger(this.#storage, this.#run, this.#ledger.held().ledger)
+    await saveLedger(this.#storage, this.#run, this.#ledger.held().ledger).catch(() => undefined)
   }
 }
 

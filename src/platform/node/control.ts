@@ -8,7 +8,7 @@
  */
 
 import { once } from 'node:events'
-import { chmod, readFile, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises'
+import { chmod, readFile, rename, rm, rmdir, stat } from 'node:fs/promises'
 import { createConnection, createServer, type Server, type Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -27,6 +27,7 @@ import {
 } from './limits.ts'
 import { holderElsewhere, lockHolder } from './lock.ts'
 import { isRunning } from './processes.ts'
+import { replaceWhole } from './system/whole-file.ts'
 import { pipeName } from './system/windows.ts'
 
 export type ControlCommand =
@@ -266,7 +267,7 @@ async function newSocketPath(dataDir: string, within: boolean): Promise<{ readon
       `The path ${dataDir} is too long for a socket, and so is ${privateFolder}; choose a shorter ${flag('data-dir')}.`,
     )
   }
-  await writeFile(pointer, elsewhere, { mode: 0o600 })
+  await replaceWhole({ path: pointer, content: elsewhere, secret: true })
   return { path: elsewhere, privateFolder }
 }
 

@@ -3,15 +3,12 @@
  * name run in order. Names are relative, use forward slashes, and cannot leave the folder (`storage_name`). A system error such as a full
  * disk or missing permissions fails with `storage`, which names the file and the reason.
  */
-import { appendFile, mkdir, open, readdir, readFile } from 'node:fs/promises'
+import { appendFile, mkdir, readdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Storage } from '../../ports/storage.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { mayBeOpen, move, remove } from './system/busy-files.ts'
-import { sync, writeNewFile } from './system/new-file.ts'
-
-/** Each file has one fixed temporary name, so the next write replaces whatever a crash left behind. */
-const TEMPORARY_SUFFIX = '.new'
+import { mayBeOpen, remove } from './system/busy-files.ts'
+import { DRAFT_SUFFIX, replaceWhole } from './system/whole-file.ts'
 
 /** `called` names the folder in error messages. `verify` runs before each change, and rejects to forbid it. */
 export function folderStorage(folder: string, called = 'the data folder', verify = async (): Promise<void> => undefined): Storage {
@@ -41,7 +38,13 @@ export function folderStorage(folder: string, called = 'the data folder', verify
       }),
 
     write: (name, bytes, options) =>
-      inTurn(name, () => attempt(called, 'write', name, () => replaceFile(join(folder, checked(name)), bytes, options?.secret === true))),
+      inTurn(name, () =>
+        attempt(called, 'write', name, async () => {
+          const path = join(folder, checked(name))
+          await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+          await replaceWhole({ path, content: bytes, secret: options?.secret === true })
+        }),
+      ),
 
     append: (name, bytes) =>
       inTurn(name, () =>
@@ -59,7 +62,7 @@ export function folderStorage(folder: string, called = 'the data folder', verify
         try {
           const entries = await readdir(name === '' ? folder : join(folder, checked(name)), { withFileTypes: true })
           const names = entries.filter((entry) => entry.isFile()).map((entry) => entry.name)
-          return names.filter((entry) => !entry.endsWith(TEMPORARY_SUFFIX)).sort()
+          return names.filter((entry) => !entry.endsWith(DRAFT_SUFFIX)).sort()
         } catch (error) {
           if (codeOf(error) === 'ENOENT') return []
           throw error
@@ -68,37 +71,9 @@ export function folderStorage(folder: string, called = 'the data folder', verify
   }
 }
 
-async function replaceFile(path: string, bytes: Uint8Array, secret: boolean): Promise<void> {
-  const temporary = path + TEMPORARY_SUFFIX
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-  await remove(temporary)
-  try {
-    await writeNewFile(temporary, bytes, secret)
-    await move(temporary, path)
-  } catch (error) {
-    // Free the space, because the disk may be full.
-    await remove(temporary).catch(() => undefined)
-    throw error
-  }
-  await syncFolder(dirname(path))
-}
-
-/** Makes the rename itself durable. Windows cannot open folders and needs no such call. */
-async function syncFolder(path: string): Promise<void> {
-  if (process.platform === 'win32') return
-  const folder = await open(path, 'r')
-  try {
-    await sync(folder)
-  } finally {
-    await folder.close()
-  }
-}
-
 function checked(name: string): string {
   const parts = name.split('/')
-  const fine = parts.every(
-    (part) => part !== '' && part !== '.' && part !== '..' && !/[\\:\0]/.test(part) && !part.endsWith(TEMPORARY_SUFFIX),
-  )
+  const fine = parts.every((part) => part !== '' && part !== '.' && part !== '..' && !/[\\:\0]/.test(part) && !part.endsWith(DRAFT_SUFFIX))
   if (!fine) {
     throw new GrapevineError('storage_name', 'local', `"${name}" is no name inside a data folder: use plain names with forward slashes.`, {
       name,

@@ -153,7 +153,7 @@ test('bad input gets one sentence and its exit code', async () => {
   const cases: readonly [readonly string[], number, RegExp][] = [
     [['export', data], 2, /^grapevine: export needs --out/],
     [['export', data, '--out', at('x'), '--format', 'h5'], 2, /^grapevine: --format must be safetensors, onnx, tfjs, not "h5"\.$/],
-    [['export', data, '--out', folder], 1, /^grapevine: Cannot write gv-\S+ in \S+: .*directory.*\.$/],
+    [['export', data, '--out', folder], 1, /^grapevine: Cannot write \S+gv-\S+: .*directory.*\.$/],
     [['eval', data, '--of', 'first'], 2, /^grapevine: --of must be best, self, mean, swarm, not "first"\.$/],
     [['eval', data, '--episodes', '0'], 2, /^grapevine: --episodes must be a whole number from 1 to 1000000, not "0"\.$/],
     [['eval', at('nowhere')], 1, /^grapevine: There is nothing at .*nowhere; name a data folder/],
@@ -163,7 +163,7 @@ test('bad input gets one sentence and its exit code', async () => {
       /^grapevine: \S+notes\.txt is no checkpoint or export that can be used \(it has no checksum\); name a data folder, a checkpoint or an export\.$/,
     ],
     [['eval', folder], 1, /^grapevine: There is no checkpoint in/],
-    [['export', data, '--out', at('notes.txt/below')], 1, /^grapevine: Cannot write below in .*notes\.txt: E/],
+    [['export', data, '--out', at('notes.txt/below')], 1, /^grapevine: Cannot write .*notes\.txt\/below: E/],
   ]
   for (const [argv, code, message] of cases) {
     const outcome = await grapevine(...argv)

@@ -67,7 +67,7 @@ test('a run that ends before the first figures are due leaves them all the same'
   const peer = createPeer({ env: 'CartPole-v1', until: 'steps=400', metrics: 'csv', 'data-dir': dataDir, http: false })
   await peer.start()
   await peer.finished
-  const metrics = join(dataDir, 'metrics')
+  const metrics = join(dataDir, 'metrics', readdirSync(join(dataDir, 'metrics'))[0]!)
   const [header, ...rows] = readFileSync(join(metrics, readdirSync(metrics)[0]!), 'utf8')
     .trim()
     .split('\n')

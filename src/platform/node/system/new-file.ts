@@ -3,7 +3,7 @@
  * secret must be inside the user's profile or gets its own access control list. System errors, including EEXIST, are thrown as they are.
  */
 import { execFile } from 'node:child_process'
-import { type FileHandle, open } from 'node:fs/promises'
+import { type FileHandle, open, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve, sep } from 'node:path'
 import { promisify } from 'node:util'
@@ -18,18 +18,26 @@ const NO_SYNC = ['EINVAL', 'ENOTSUP', 'ENOSYS']
 
 /**
  * Writes the file, which must not exist yet. For a secret, `isPrivate` is false if the drive has no access control lists or they could not
- * be set.
+ * be set. A failed write removes the file, so that half a key is never taken for a key.
  */
-export async function writeNewFile(path: string, content: Uint8Array | string, secret: boolean): Promise<{ readonly isPrivate: boolean }> {
-  const file = await open(path, 'wx', secret ? 0o600 : 0o644)
+export async function writeNewFile(
+  path: string,
+  content: Uint8Array | string,
+  secret: boolean,
+  mode = 0o644,
+): Promise<{ readonly isPrivate: boolean }> {
+  const file = await open(path, 'wx', secret ? 0o600 : mode & 0o777)
   try {
     // Restrict access while the file is still empty.
     const isPrivate = secret && (process.platform !== 'win32' || isInProfile(path) || (await restrict(path)))
     await file.writeFile(content)
     await sync(file)
-    return { isPrivate }
-  } finally {
     await file.close()
+    return { isPrivate }
+  } catch (error) {
+    await file.close().catch(() => undefined)
+    await rm(path, { force: true }).catch(() => undefined)
+    throw error
   }
 }
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
+import io
 import os
 from collections.abc import Mapping
 from pathlib import Path
@@ -11,6 +12,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from .files import write_whole
 from .values import bridge
 
 
@@ -29,8 +31,9 @@ class Demonstrations:
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Writes an .npz file for `demonstrations=` and `--demonstrations`."""
-        with Path(path).expanduser().open("wb") as file:
-            np.savez_compressed(file, **self.arrays)
+        packed = io.BytesIO()
+        np.savez_compressed(packed, **self.arrays)
+        write_whole(Path(path).expanduser(), packed.getvalue())
 
     def __len__(self) -> int:
         return len(self.returns)
