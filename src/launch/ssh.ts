@@ -127,6 +127,8 @@ function spawnSsh(command: string, host: string, mayPrompt: boolean): ChildProce
     ...[`ConnectTimeout=${CONNECT_SECONDS}`, `ServerAliveInterval=${ALIVE_SECONDS}`, `ServerAliveCountMax=${ALIVE_QUESTIONS}`],
     // Override options that the user's config may set for interactive logins.
     ...['RequestTTY=no', 'RemoteCommand=none', 'ClearAllForwardings=yes', 'Compression=yes'],
+    // As the master, this process would carry the user's own sessions to the host, and end them when it ends. An existing master is used.
+    'ControlMaster=no',
   ]
   const words = [...options.flatMap((option) => ['-o', option]), host, REMOTE_COMMAND]
   if (process.platform === 'win32') {
@@ -165,7 +167,7 @@ class Session implements Link {
     createInterface({ input: child.stdout }).on('line', (line) => this.#take(line))
     const exit = new Promise((resolve) => child.on('exit', resolve).on('error', (error) => resolve(keep(error.message))))
     const closed = new Promise((resolve) => child.on('close', resolve))
-    // Wait only briefly for the pipes to close, because ssh's ControlMaster process keeps them open.
+    // Wait only briefly for the pipes to close, because a master connection that ssh used keeps them open.
     this.ended = exit.then(() => within(systemClock, HANG_UP_MS / 10, closed)).then(() => this.#end())
   }
 

@@ -54,6 +54,8 @@ test('a host that cannot be used gives its cause and the fix', async (context) =
   for (const [name, message] of Object.entries(causes)) await assert.rejects(connect(name), { code: 'host_failed', message })
   assert.equal(hosts.calls.length, 5)
   assert.ok(hosts.calls.every((call) => call.startsWith('-o BatchMode=yes ') && call.endsWith(' /bin/sh')))
+  // A master connection would take the user's own sessions with it when the run ends. ControlPath stays, so an existing one is used.
+  assert.ok(hosts.calls.every((call) => call.includes(' -o ControlMaster=no ') && !call.includes('ControlPath')))
   await assert.rejects(connect('a', new Ssh({ command: 'no-such-ssh -q' })), { message: /was not found .*; install OpenSSH/ })
   assert.match(loginCause({ stages: [], stderr: '', code: null }, 'a'), /^unreachable \(no answer within 13 s\)/)
 
