@@ -65,7 +65,7 @@ const SECTIONS: Readonly<Record<string, readonly FlagName[]>> = {
     'peer-name',
     'observe',
   ],
-  Access: ['swarm-key', 'allow', 'trust', 'allow-python', 'strict-quotas'],
+  Access: ['swarm-key', 'allow', 'open-swarm', 'trust', 'allow-python', 'strict-quotas'],
   Averaging: [
     'cooperation',
     'strategy',

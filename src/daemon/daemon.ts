@@ -15,6 +15,7 @@ import { takesAttributes } from '../envs/python/tasks/attributes.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
+import { trustsAll } from '../peer/joining/own-trust.ts'
 import { storeOnceConfirmed } from '../peer/joining/secret.ts'
 import { Keeper, keepsReplay } from '../peer/keeper.ts'
 import { SETTLE_MS } from '../peer/limits.ts'
@@ -45,6 +46,7 @@ import { configureNative } from '../util/tensorflow-installation.ts'
 import type { DaemonOverrides, PeerDaemon } from './contract.ts'
 import { swarmKeyOf } from './control/access-files.ts'
 import { Bans } from './control/bans.ts'
+import { keepClosed, withRememberedAccess } from './control/closed-run.ts'
 import { invitation } from './control/inviting.ts'
 import { keepPolicies } from './control/policies.ts'
 import { CurriculumWatch } from './curriculum.ts'
@@ -234,8 +236,10 @@ class Daemon implements PeerDaemon {
     this.#life.closers.push(() => indices.claim.release())
     await indices.beforeRun()
     const bans = await Bans.load(storage, systemClock)
+    settings = await withRememberedAccess(settings, folder, signal)
+    this.#settings = settings
     const swarmKey = await swarmKeyOf(settings.swarmKey)
-    const { ports, tabs, link } = await openPorts(opener, storage, bans, swarmKey)
+    const { ports, tabs, link, allowOnly } = await openPorts({ ...opener, settings }, storage, bans, swarmKey)
     this.#ports = ports
     const { network } = ports
     const demonstrations = new Demonstrations({ settings, ports, signal, warn: this.#warn })
@@ -246,7 +250,7 @@ class Daemon implements PeerDaemon {
       this.#settings = settings
       return loaded
     }
-    const { run, joined, secret, trust, isNew } = await obtainRun({
+    const { run, joined, secret, isNew } = await obtainRun({
       settings,
       ports: { ...ports, workers: evalEnv.checking(ports.workers), withDemonstrations: demonstrations.forLearner, withEnvironment },
       folder,
@@ -255,6 +259,9 @@ class Daemon implements PeerDaemon {
       signal,
       warn: this.#warn,
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
+    settings = await keepClosed(settings, storage, folder, run.id)
+    this.#settings = settings
+    await allowOnly(settings.allow)
     if (!run.manifest.program) await indices.settle(run.id, run.manifest)
     const cloned = await demonstrations.clone(run)
     signal.throwIfAborted()
@@ -293,7 +300,7 @@ class Daemon implements PeerDaemon {
       threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
       successRate: settings.until.kind === 'success' ? settings.until.rate : null,
       waitForPeers: settings.waitForPeers,
-      trust,
+      trust: trustsAll(settings),
       credential: { secret, name },
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,
@@ -329,7 +336,7 @@ class Daemon implements PeerDaemon {
       this.#life.closers.push(() => this.#curriculum!.close())
     }
     if (link !== null) link.save = () => keeper.checkpoint()
-    const policies = await keepPolicies({ peer, ports, secret, keeper }, name, settings.swarmKey)
+    const policies = await keepPolicies({ peer, ports, secret, keeper }, name)
     this.#life.closers.push(() => keeper.giveUp())
     this.#life.closers.push(async () => {
       // The state of a learner that diverged or crashed is not saved. Saving and leaving the swarm run in parallel, because time is short.

@@ -18,6 +18,7 @@ import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
 import { decodeManifest } from '../wire/manifest.ts'
 import { swarmKeyOf } from './control/access-files.ts'
+import { withRememberedAccess } from './control/closed-run.ts'
 import { withInitialPolicy } from './initial-policy.ts'
 import { listenError, tcpOf } from './process/free-port.ts'
 
@@ -27,7 +28,7 @@ import { listenError, tcpOf } from './process/free-port.ts'
  */
 export async function requireStartable(settings: PeerSettings, folder: string): Promise<void> {
   const { run, continues, initFrom } = await withInitialPolicy(settings)
-  await swarmKeyOf(settings.swarmKey)
+  await swarmKeyOf((await withRememberedAccess(settings, folder)).swarmKey)
   await requirePorts(settings, folder)
   const { manifestBytes, facts } = await loadCheckpoint(folderStorage(folder), folder, 'resume' in run ? run.runDigits : undefined)
   if (continues || 'resume' in run)

@@ -15,6 +15,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
+import { withRememberedAccess } from '../daemon/control/closed-run.ts'
 import { createPeer } from '../daemon/daemon.ts'
 import { whileChecking } from '../daemon/peer-indices.ts'
 import { DaemonProxy } from '../daemon/proxy.ts'
@@ -268,7 +269,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
 
   async #startDaemon(folder: string): Promise<Joining> {
     const { signal } = this.#leaving
-    this.#settings = await withSwarmKey(this.#settings, folder)
+    this.#settings = await withSwarmKey(await withRememberedAccess(this.#settings, folder, signal), folder)
     const swarmKey = await swarmKeyText(this.#settings)
     signal.throwIfAborted()
     const end = (reason: string, withPeers: boolean) => {

@@ -102,6 +102,8 @@ export interface PeerFlags {
   readonly swarmKey?: string
   /** Allow only these peers: their ids, one per line. */
   readonly allow?: string
+  /** Drop the key and allow-list that the run remembers. */
+  readonly openSwarm?: boolean
   /** Let peers behind NAT meet through this one, which relays control messages but no parameters. */
   readonly relay?: boolean
   /** Ask the router to open the port. */

@@ -6,7 +6,6 @@ import type { Allowance } from './evaluating/limits.ts'
 import type { Adopted } from './joining/adopt.ts'
 import type { LedgerOptions } from './ledger/ledger.ts'
 import type { OwnCredential } from './membership/credentials.ts'
-import type { Granted } from './membership/trusted.ts'
 
 export interface EvaluationChoice {
   /** The environment steps of this peer between two evaluations. If null, they run as often as `allowance` allows. */
@@ -52,8 +51,8 @@ export interface PeerOptions {
   readonly successRate?: number | null
   /** Training does not start until this many other peers are alive. */
   readonly waitForPeers: number
-  /** Who is trusted without proof. If false, only peers that prove the secret in `credential` are trusted. */
-  readonly trust?: Granted
+  /** Whether all peers are trusted without proof. If false, only peers that prove the secret in `credential` are trusted. */
+  readonly trust?: boolean
   /** What this peer presents to others, including its proof of the run's secret if it has that secret. */
   readonly credential?: OwnCredential
   /** Applies the quota of senders per IP address to private and loopback addresses too. */

@@ -25,7 +25,7 @@ export function contextOf(run: Run, ports: PeerPorts, options: PeerOptions, sign
   const remotes = new RemotePeers((remote) => emit(muted(remote)))
   // Whom this peer can trust: all peers, those that prove the run's secret, or none.
   const scope = trustScope(run.manifest, trust !== false, credential?.secret != null)
-  const trusted = new TrustedPeers(remotes, scope, trust === 'loopback' ? ports.network : null)
+  const trusted = new TrustedPeers(remotes, scope)
   const snapshots = new Snapshots(learner, ports.clock)
   // A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait.
   const refusalEvents = new Gcra(REPORTED_REFUSALS)

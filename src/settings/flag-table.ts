@@ -186,6 +186,7 @@ export const LOCAL_FLAGS = {
     combined: true,
   },
   allow: { value: '<file>', type: 'file', help: 'allow only these peers: their ids, one per line' },
+  'open-swarm': { type: 'switch', help: 'drop the key and allow-list that the run remembers', inherited: 'adapted', combined: true },
   relay: { type: 'switch', help: 'let peers behind NAT meet through this one (control only)' },
   upnp: { type: 'switch', help: 'ask the router to open the port' },
   trust: { type: 'switch', help: 'trust all peers, also those without the invite token', inherited: true },

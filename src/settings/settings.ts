@@ -79,6 +79,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly actors: number
   /** The key of a private swarm: its file, or the key itself in hex from an invite token. Null if the swarm has no key. */
   readonly swarmKey: { readonly file: string } | { readonly hex: string } | null
+  /** Set by `--open-swarm`: the key and the allow-list that the data folder remembers for the run no longer apply. */
+  readonly opensSwarm?: true
   /** Set if the user gave `--trust`. The field `trust` is also true with a swarm key, an allow-list, or only loopback addresses. */
   readonly trustGiven?: true
   readonly until: Until
@@ -277,6 +279,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),
       // `--swarm-key` takes precedence over the key in an invite token.
       swarmKey: given['swarm-key'] === undefined ? target.swarmKey : { file: given['swarm-key'] },
+      ...(given['open-swarm'] === true && { opensSwarm: true as const }),
       trust,
       ...(given.trust === true ? { trustGiven: true as const } : {}),
       http: given['no-http'] === true ? null : (given.http ?? DEFAULT_HTTP),

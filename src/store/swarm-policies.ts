@@ -28,8 +28,8 @@ const peerSchema = z.object({
 const rosterSchema = z.object({
   /** The name of the peer that owns this data folder. */
   name: z.nullable(z.string()),
-  /** The absolute path of the swarm key's file. Null if the swarm has no key, or it was not given as a file. */
-  swarmKeyFile: z.nullable(z.string()),
+  /** The absolute path of the swarm key's file, which only releases up to 0.9.0 wrote. closure.ts reads it. */
+  swarmKeyFile: z.optional(z.nullable(z.string())),
   peers: z.array(peerSchema),
 })
 
@@ -47,7 +47,7 @@ export interface PolicyShape {
 /** Loads the list of trusted peers from `peers.json`. `run` is the run's id in hex. */
 export async function loadRoster(storage: Storage, run: string): Promise<Roster> {
   const bytes = await storage.read(rosterName(run))
-  return rosterSchema.safeParse(parsedJson(bytes)).data ?? { name: null, swarmKeyFile: null, peers: [] }
+  return rosterSchema.safeParse(parsedJson(bytes)).data ?? { name: null, peers: [] }
 }
 
 export function saveRoster(storage: Storage, run: string, roster: Roster): Promise<void> {

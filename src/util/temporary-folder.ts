@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { GrapevineError } from './errors.ts'
 
 /** A container with a read-only root usually still has /dev/shm. */
-const OTHER_PLACES = ['/tmp', '/var/tmp', '/dev/shm']
+export const SHARED_TEMPORARY_PLACES = ['/tmp', '/var/tmp', '/dev/shm']
 
 /** Creates a private folder, which the caller removes. Throws `temporary_folder`. `places` is for tests. */
-export function temporaryFolder(places = [tmpdir(), ...OTHER_PLACES]): string {
+export function temporaryFolder(places = [tmpdir(), ...SHARED_TEMPORARY_PLACES]): string {
   let cause: string | undefined
   for (const place of places) {
     try {

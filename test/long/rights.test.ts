@@ -123,7 +123,7 @@ function machine(swarm: VirtualSwarm, own: Uint8Array | null): (options: Virtual
   const storage = new MemoryStorage()
   return async (options) => {
     const added = await swarm.add({ updateMs: 200, sliceUpdates: 1, storage, credential: { secret: own, name: 'lab' }, ...options })
-    const policies = new SwarmPolicies({ ...added, secret: own, roster: { name: null, swarmKeyFile: null, peers: [] } })
+    const policies = new SwarmPolicies({ ...added, secret: own, roster: { name: null, peers: [] } })
     policies.start()
     return { ...added, policies, leave: () => swarm.during(policies.stop()).then(added.leave) }
   }

@@ -12,7 +12,7 @@ import { examplePeerId } from '../support/peer-ids.ts'
 import { type VirtualPeer, VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const secret = new Uint8Array(16).fill(7)
-const roster = { name: null, swarmKeyFile: null, peers: [] }
+const roster = { name: null, peers: [] }
 const SLOW = { updateMs: 2_000, sliceUpdates: 1, set: { minPeriodMs: 2_000 } }
 
 /** Three peers of a run with normalisers; the last has no secret. `change` is applied to what a peer serves. */

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.ts'
+import { rememberAccess, staysOnMachine, trustsAll } from '../../src/peer/joining/own-trust.ts'
 import { knownSecret, storeInvitedSecret, storeOnceConfirmed } from '../../src/peer/joining/secret.ts'
 import { MAX_REMOTE_PEERS } from '../../src/peer/membership/limits.ts'
 import { RemotePeers } from '../../src/peer/membership/remote-peers.ts'
@@ -112,45 +112,27 @@ test("a token's secret replaces the stored one only once a peer has proved it; a
   await assert.rejects(knownSecret({ resume: true }, run, storage), { code: 'bad_secret' })
 })
 
-test('loopback grants trust only in a run that has never reached beyond this machine', async () => {
+test('loopback grants no trust, and a run stays on this machine only if it has never reached beyond it', async () => {
   const settingsOf = (flags = {}, addresses: string[] = []) =>
     resolveSettings({ command: addresses.length > 0 ? 'join' : 'start', addresses, flags, file: null, randomSeed: 1 })
   const resumed = settingsOf({ resume: true })
-  for (const [first, before, after] of [
-    [settingsOf(), 'loopback', 'loopback'],
-    [settingsOf({}, ['127.0.0.1:1']), 'loopback', 'loopback'],
+  for (const [first, stays, all] of [
+    [settingsOf(), true, false],
+    [settingsOf({}, ['127.0.0.1:1']), true, false],
     [settingsOf({}, ['192.0.2.1:1']), false, false],
     [settingsOf({ lan: true }), false, false],
     [settingsOf({ listen: ['127.0.0.1:1'], announce: ['192.0.2.1:1'] }), false, false],
-    [settingsOf({ lan: true, allow: 'peers.txt' }), true, false],
+    [settingsOf({ lan: true, allow: 'peers.txt' }), false, true],
+    [settingsOf({ trust: true }), true, true],
   ] as const) {
     const storage = new MemoryStorage()
-    assert.equal(await grantedTrust(first, 'run', storage), before)
+    assert.deepEqual([await staysOnMachine(first, 'run', storage), trustsAll(first)], [stays, all])
     for (const settings of [first, resumed]) await rememberAccess(settings, 'run', storage, undefined)
-    assert.equal(await grantedTrust(resumed, 'run', storage), after)
-    assert.equal(await grantedTrust(settingsOf({ resume: true, trust: true }), 'run', storage), true)
+    assert.equal(await staysOnMachine(resumed, 'run', storage), stays)
   }
   // Earlier versions stored only addresses.
   const storage = new MemoryStorage()
   await saveAddresses(storage, 'old', ['/ip4/192.0.2.1/tcp/1'])
   await storage.write('access/damaged.json', Uint8Array.of(1))
-  for (const run of ['old', 'damaged']) assert.equal(await grantedTrust(resumed, run, storage), false)
-})
-
-test('a peer elsewhere gains no trust by announcing loopback, or through a relay on this machine', () => {
-  const addresses = ['/dns4/localhost/tcp/1', '/ip4/127.0.0.1/tcp/1']
-  const reached = ['/dns4/localhost/tcp/1', '/ip4/192.0.2.1/tcp/1', '/dns4/localhost/tcp/1/p2p/relay/p2p-circuit']
-  const trusted = new TrustedPeers(new RemotePeers(), 'all', { peers: () => reached.map((id) => ({ id, addresses, observed: id })) })
-  assert.deepEqual(
-    reached.filter((id) => trusted.has(id)),
-    [reached[0]],
-  )
-})
-
-test('a peer on loopback that comes to dial another machine trusts it only with a proof', () => {
-  const peers = () => ['127.0.0.1', '192.0.2.1'].map((id) => ({ id, addresses: [], observed: `/ip4/${id}/tcp/1` }))
-  const trusted = new TrustedPeers(new RemotePeers(), 'all', { peers })
-  assert.deepEqual([trusted.has('127.0.0.1'), trusted.has('192.0.2.1')], [true, false])
-  trusted.note('192.0.2.1', PROVED)
-  assert.ok(trusted.has('192.0.2.1'))
+  for (const run of ['old', 'damaged']) assert.equal(await staysOnMachine(resumed, run, storage), false)
 })

@@ -8,7 +8,7 @@ import { StepPace } from '../../src/learn/step-pace.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { createRun } from '../../src/peer/joining/create.ts'
 import { joinRun } from '../../src/peer/joining/join.ts'
-import { grantedTrust, rememberAccess } from '../../src/peer/joining/own-trust.ts'
+import { rememberAccess, trustsAll } from '../../src/peer/joining/own-trust.ts'
 import { resumeRun } from '../../src/peer/joining/resume.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
 import { Keeper } from '../../src/peer/keeper.ts'
@@ -129,7 +129,7 @@ export class VirtualSwarm {
       threshold: learnerSettings(run.manifest, settings, network.id, run.joined).threshold,
       ...(settings.until.kind === 'success' && { successRate: settings.until.rate }),
       waitForPeers: settings.waitForPeers,
-      trust: await grantedTrust(settings, run.id, ports.storage),
+      trust: trustsAll(settings),
       ...(options.credential === undefined ? {} : { credential: options.credential }),
       strictQuotas: settings.strictQuotas,
       observing: settings.observe,

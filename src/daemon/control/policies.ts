@@ -2,11 +2,9 @@
  * The daemon's side of `--of swarm`, with which `eval` and `export` compare the policies of all trusted peers. The daemon keeps its trusted
  * peers' best policies, and fetches them when the command line asks.
  */
-import { resolve } from 'node:path'
 import type { Fetched } from '../../peer/policies/kept.ts'
 import { SwarmPolicies, type SwarmPoliciesOptions } from '../../peer/policies/policies.ts'
 import { CONTROL_TIMEOUT_MS } from '../../platform/node/limits.ts'
-import type { PeerSettings } from '../../settings/settings.ts'
 import { loadRoster } from '../../store/swarm-policies.ts'
 import { within } from '../../util/deadline.ts'
 
@@ -23,15 +21,10 @@ export interface PolicyKeeping {
  * Starts serving this peer's best policy to trusted peers, and storing theirs. Neither happens if a custom training loop trains the run,
  * because Grapevine cannot play such a policy.
  */
-export async function keepPolicies(
-  options: Omit<SwarmPoliciesOptions, 'roster'>,
-  name: string,
-  swarmKey: PeerSettings['swarmKey'],
-): Promise<PolicyKeeping> {
+export async function keepPolicies(options: Omit<SwarmPoliciesOptions, 'roster'>, name: string): Promise<PolicyKeeping> {
   const { peer, ports } = options
   if (peer.run.manifest.program) return { command: async () => ({ fetched: {} }), stop: async () => undefined }
-  const swarmKeyFile = swarmKey !== null && 'file' in swarmKey ? resolve(swarmKey.file) : null
-  const policies = new SwarmPolicies({ ...options, roster: { ...(await loadRoster(ports.storage, peer.run.id)), name, swarmKeyFile } })
+  const policies = new SwarmPolicies({ ...options, roster: { ...(await loadRoster(ports.storage, peer.run.id)), name } })
   policies.start()
   let fetching: Promise<Fetched> | null = null
   return {

@@ -15,6 +15,7 @@ import { type PatientClock, patientClock } from '../../platform/node/patient-clo
 import { ProgramLearner } from '../../platform/node/program/learner.ts'
 import { ProgramLink } from '../../platform/node/program/link.ts'
 import { systemRandom } from '../../platform/node/random.ts'
+import { SameUserFolder } from '../../platform/node/same-user.ts'
 import { threadCpuMs } from '../../platform/node/threads/thread-cpu.ts'
 import { threadWorkers } from '../../platform/node/workers.ts'
 import type { Log } from '../../ports/log.ts'
@@ -49,6 +50,8 @@ export interface Opened {
   readonly tabs: Tabs | null
   /** The connection to the user's training loop, or null if there is none. */
   readonly link: ProgramLink | null
+  /** Enforces the allow-list in `file` from now on, also on open connections. Does nothing if a list applies already, or for null. */
+  allowOnly(file: string | null): Promise<void>
 }
 
 /** Opens and locks the data folder, or uses `held` if the caller has done so. */
@@ -74,7 +77,7 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   const random = systemRandom
   const identitySeed = await loadIdentity(storage, random)
   const listen = await withPort(settings.listen, await loadPort(storage))
-  const allowed = allow === null ? null : await readAllowList(allow)
+  let allowed = allow === null ? null : await readAllowList(allow)
   const clock = patientClock({ ...systemClock, cpuMs: threadCpuMs })
   life.closers.push(() => clock.stop())
   // When memory runs short, write a checkpoint and exit. If the system killed the process instead, all training since the last checkpoint
@@ -103,7 +106,14 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   await network.start(signal)
   signal.throwIfAborted()
   if (announce.length === 0) await savePort(storage, network.addresses())
-  return { ports: { network, clock, random, log, storage, workers }, tabs, link }
+  const sameUser = new SameUserFolder(network.id, systemClock)
+  life.closers.push(() => sameUser.close())
+  const allowOnly = async (file: string | null) => {
+    if (file === null || allowed !== null) return
+    allowed = await readAllowList(file)
+    await Promise.all(network.peers().flatMap(({ id }) => (admits(id) ? [] : network.hangUp(id))))
+  }
+  return { ports: { network, clock, random, log, storage, workers, sameUser }, tabs, link, allowOnly }
 }
 
 /** Connects to the user's training loop, if there is one. The loop gets this peer's events, and the peer stops when the loop ends. */

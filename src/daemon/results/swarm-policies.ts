@@ -21,6 +21,7 @@ import { loadRoster, shapeOf } from '../../store/swarm-policies.ts'
 import { messageOf } from '../../util/errors.ts'
 import { encodeCredential } from '../../wire/credential.ts'
 import { swarmKeyOf } from '../control/access-files.ts'
+import { rememberedAccess } from '../control/closed-run.ts'
 
 export interface SwarmFetch {
   readonly fetched: Fetched
@@ -54,7 +55,7 @@ async function visit(path: string, digits: string, current: readonly string[]): 
   const roster = await loadRoster(folderStorage(resolve(path)), run)
   const wanted = roster.peers.map(({ id }) => id).filter((id) => !current.includes(id))
   if (wanted.length === 0) return {}
-  const swarmKey = await swarmKeyOf(roster.swarmKeyFile === null ? null : { file: roster.swarmKeyFile })
+  const swarmKey = await swarmKeyOf((await rememberedAccess(resolve(path), run))?.swarmKey ?? null)
   const folder = await openDataFolder(path)
   try {
     const storage = folderStorage(folder.path, undefined, folder.verify)

@@ -94,7 +94,8 @@ export async function ensurePeer(
     await folderStorage(folder).write(name, Buffer.from(content), { secret: true })
     return join(folder, name)
   }
-  const key = job.swarmKey === null ? {} : { 'swarm-key': await privateFile('swarm.key', job.swarmKey) }
+  // The launcher decides how the run is closed, whatever this folder remembers.
+  const key = job.swarmKey === null ? { 'open-swarm': true } : { 'swarm-key': await privateFile('swarm.key', job.swarmKey) }
   const settings = await privateFile(
     'settings.json',
     JSON.stringify({ ...(await withOwnLimit(folder, flags, job.steps)), ...key }, null, 2),

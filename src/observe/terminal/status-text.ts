@@ -13,7 +13,7 @@ export const RELAYED_ONLY = 'reachable only through a relay; learning alone unti
 
 const TRUSTS: Readonly<Record<TrustScope, string>> = {
   all: 'all peers of the run',
-  invited: 'peers that join with the invite token; one that joins by an address is untrusted, and only averages',
+  invited: 'peers that join with the invite token, and your own in a run on loopback; any other is untrusted, and only averages',
   none: "no other peer, because it does not have the run's secret; it only averages",
 }
 

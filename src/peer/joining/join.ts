@@ -43,10 +43,10 @@ import {
   NO_RUN_MS,
   NO_RUN_RETRY_MS,
 } from './limits.ts'
-import { replicaRule } from './own-trust.ts'
+import { replicaRule, trustsAll } from './own-trust.ts'
 import { cannotJoin, programRun } from './program-run.ts'
 import { isAnswer, retryJoin } from './retry.ts'
-import { invitedSecret } from './secret.ts'
+import { invitedSecret, localSecret } from './secret.ts'
 import { FAR_SOURCE, farSource, SourceCheck } from './source-check.ts'
 
 export interface ObtainedRun {
@@ -65,8 +65,10 @@ export async function joinRun(
 ): Promise<ObtainedRun & { readonly joined: Adopted }> {
   const wanted = 'join' in settings.run ? (settings.run.runId ?? null) : null
   const { peer: first, manifestBytes } = await findRun(addresses, wanted, ports, signal)
-  const run = await buildRun(manifestBytes, settings, ports)
-  const mayGive = replicaRule(run, ports, settings.trust, invitedSecret(settings.run)?.secret ?? null)
+  const secret = invitedSecret(settings.run)?.secret ?? (await localSecret(settings, runId(manifestBytes), first, ports))
+  // A run that needs trust admits only a peer that has the means to trust.
+  const run = await buildRun(manifestBytes, { ...settings, trust: trustsAll(settings) || secret !== null }, ports)
+  const mayGive = replicaRule(run, ports, settings, secret)
   const joined = await adoptFrom(first, addresses, run, ports, signal, warn, mayGive)
   return { run: { ...run, source: joined.from, learned: { steps: joined.steps, lostSteps: 0, together: {} } }, joined }
 }

@@ -26,7 +26,6 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, requireOwn, runId, taskOf } from '../../wire/manifest.ts'
 import { standingBeside, storedLearned } from '../membership/learned.ts'
 import { standingOf } from '../membership/standings.ts'
-import type { Granted } from '../membership/trusted.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import type { Adopted } from './adopt.ts'
@@ -34,7 +33,7 @@ import { checkCompatible } from './compatible.ts'
 import { createRun, initialiseFrom } from './create.ts'
 import { awaitManifest, joinRun, type ObtainedRun } from './join.ts'
 import { memoryWarning } from './memory-need.ts'
-import { grantedTrust, rememberAccess } from './own-trust.ts'
+import { rememberAccess, staysOnMachine, trustsAll } from './own-trust.ts'
 import { createProgramRun } from './program-run.ts'
 import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
@@ -59,15 +58,35 @@ interface Obtained extends ObtainedRun {
 }
 
 /** In the result, `secret` is the run's secret, or null if this peer does not have it. */
-export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { readonly secret: Uint8Array | null; readonly trust: Granted }> {
+export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { readonly secret: Uint8Array | null }> {
   const { settings, ports } = obtaining
   await storeInvitedSecret(settings.run, ports.storage)
   const obtained = await obtain(obtaining)
   const { id } = obtained.run
-  const secret = await knownSecret(settings.run, id, ports.storage)
+  const known = await knownSecret(settings.run, id, ports.storage)
   await rememberAccess(settings, id, ports.storage, obtained.joined?.from)
-  const trust = await grantedTrust(settings, id, ports.storage)
-  return { ...obtained, trust, secret: secret ?? (obtained.isNew ? await createSecret(id, ports) : null) }
+  const isLocal = await staysOnMachine(settings, id, ports.storage)
+  // The creator of a run that predates secrets makes one now, for its user's other peers.
+  const secret = known ?? (obtained.isNew || (isLocal && !obtained.run.joined) ? await createSecret(id, ports) : null)
+  if (isLocal && secret !== null) await ports.sameUser?.offer(id, secret)
+  return { ...obtained, secret }
+}
+
+/**
+ * The id of the stored run that `obtainRun` will take up, or null if it will create one. `isResumed` is false for a peer that will join,
+ * which cannot be sure what it finds. Its run is the token's, or else the folder's last.
+ */
+export async function expectedRun(
+  settings: PeerSettings,
+  storage: Storage,
+  folder: string,
+): Promise<{ readonly id: string; readonly isResumed: boolean } | null> {
+  const { run, continues, rendezvous, program } = settings
+  if (!('resume' in run || 'join' in run || continues || rendezvous !== undefined)) return null
+  const stored = await storedCheckpoint(storage, folder, settings, 'resume' in run ? run.runDigits : program?.run)
+  if (stored !== null && ('resume' in run || isContinued(stored, settings))) return { id: stored.facts.run, isResumed: true }
+  const id = 'join' in run ? (run.runId ?? stored?.facts.run ?? (await storedRun(storage))?.run) : undefined
+  return id === undefined ? null : { id, isResumed: false }
 }
 
 async function obtain({ settings, ports, folder, readWeights, timeTask, signal, warn }: Obtaining): Promise<Obtained> {
@@ -125,7 +144,7 @@ async function isNewer({ facts }: Checkpoint, joined: Adopted, { id, manifest }:
   // Both counts are exact, unlike those in heartbeats, so the tolerance uses a period of one update instead of the run's averaging period.
   if (standingOf([{ version: facts.version, learnedSteps: facts.learned?.steps }, joined.source], null, 1) !== 'behind') return false
   if (manifest.averaging.strategy === 'none') return false
-  return (await grantedTrust(settings, id, ports.storage)) !== false || (await knownSecret(settings.run, id, ports.storage)) !== null
+  return trustsAll(settings) || (await knownSecret(settings.run, id, ports.storage)) !== null
 }
 
 type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'warn'>
@@ -191,8 +210,7 @@ async function joinOrResume(
     if (!isMeant || !choice.join.some((address) => known.addresses.includes(address))) throw leadsNowhere(error, choice.join)
     warn('joins_elsewhere', `${messageOf(error)} Joining its run through others that were there before.`)
     // The user did not name these other peers, so an untrusted one must not replace the stored replica.
-    const trustsAll = await grantedTrust(settings, known.run, ports.storage)
-    const kept = trustsAll ? null : await storedCheckpoint(ports.storage, folder, settings, known.run)
+    const kept = trustsAll(settings) ? null : await storedCheckpoint(ports.storage, folder, settings, known.run)
     if (kept !== null) return resume(kept)
     const again = { ...settings, run: { ...choice, join: known.addresses, runId: known.run } }
     return joinRun(known.addresses, again, ports, signal, warn)
@@ -238,7 +256,9 @@ async function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, 
   // A damaged record of the evaluation environment is ignored here. It is reported if the user resumes that run.
   const record = await loadEvalEnvRecord(storage, facts.run).catch(() => null)
   const evaluated = { evalEnv: record?.module?.file ?? record?.id ?? undefined, evalEnvOptions: record?.options }
-  const command = resumeCommand({ ...settings, ...evaluated }, folder, manifest, digitsOf(facts.run))
+  // That run remembers its own key and allow-list, which this run's must not replace.
+  const ownAccess = { swarmKey: null, allow: null, trust: false }
+  const command = resumeCommand({ ...settings, ...evaluated, ...ownAccess }, folder, manifest, digitsOf(facts.run))
   return `The data folder also holds run ${digitsOf(facts.run)}, which trained ${task} for ${steps} steps here and is left as it is; to resume that one instead: ${command}`
 }
 

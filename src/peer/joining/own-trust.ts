@@ -1,7 +1,6 @@
 /**
- * Decides whom a peer trusts without proof of the run's secret, based on its settings and data folder, and whose replica it may copy before
- * it takes part. Listening on loopback grants trust only in a run that has never been reachable from other machines. Resuming without the
- * earlier flags therefore never extends trust.
+ * Decides whom a peer trusts without proof of the run's secret, whether its run has stayed on this machine, and whose replica it may copy
+ * before it takes part. An address grants no trust, since every user of a machine can reach loopback.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
@@ -12,16 +11,22 @@ import { isLoopback } from '../../util/addresses/address.ts'
 import { decodeCredential } from '../../wire/credential.ts'
 import { requestCredential } from '../membership/credentials.ts'
 import { RemotePeers } from '../membership/remote-peers.ts'
-import { type Granted, TrustedPeers, trustScope } from '../membership/trusted.ts'
+import { TrustedPeers, trustScope } from '../membership/trusted.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 
-/** Who is trusted without proof: all peers (true), none (false), or only those on this machine (`loopback`). */
-export async function grantedTrust(settings: PeerSettings, run: string, storage: Storage): Promise<Granted> {
-  // `trustGiven` is the flag `--trust`. `trust` is also true with a swarm key, an allow-list, or only loopback addresses.
-  if (!settings.trust) return false
-  if (settings.trustGiven === true || settings.swarmKey !== null || settings.allow !== null) return true
+/** Whether the peer trusts all peers without proof: on request, or because a swarm key or an allow-list keeps all others out. */
+export function trustsAll({ trustGiven, swarmKey, allow }: PeerSettings): boolean {
+  return trustGiven === true || swarmKey !== null || allow !== null
+}
+
+/** Whether every address that this peer listens on, announces, joins or has stored is on loopback, and always was in this run. */
+export async function staysOnMachine(settings: PeerSettings, run: string, storage: Storage): Promise<boolean> {
   const [{ open }, addresses] = await Promise.all([loadRunAccess(storage, run), loadAddresses(storage, run)])
-  return !open && addresses.every(isLoopback) && 'loopback'
+  return !open && [...addressesOf(settings), ...addresses].every(isLoopback)
+}
+
+function addressesOf({ listen, announce, run }: PeerSettings): readonly string[] {
+  return [...listen, ...announce, ...('join' in run ? run.join : [])]
 }
 
 /**
@@ -31,7 +36,7 @@ export async function grantedTrust(settings: PeerSettings, run: string, storage:
 export async function rememberAccess(settings: PeerSettings, run: string, storage: Storage, from: PeerId | undefined): Promise<void> {
   const before = await loadRunAccess(storage, run)
   const given = 'join' in settings.run ? settings.run.join : []
-  const open = before.open || ![...settings.listen, ...settings.announce, ...given].every(isLoopback)
+  const open = before.open || !addressesOf(settings).every(isLoopback)
   const source = (given.length > 0 ? from : null) ?? before.source
   const name = settings.peerName ?? before.name
   if (open !== before.open || source !== before.source || name !== before.name) await saveRunAccess(storage, run, { open, source, name })
@@ -44,9 +49,9 @@ export async function rememberAccess(settings: PeerSettings, run: string, storag
 export type MayGiveReplica = (peer: PeerId, isNamed: boolean, signal: AbortSignal) => Promise<boolean>
 
 /** Creates the `MayGiveReplica` check. No credentials have arrived by gossip at this point, so it asks each peer directly. */
-export function replicaRule(run: Run, { network }: PeerPorts, granted: Granted, secret: Uint8Array | null): MayGiveReplica {
-  const scope = trustScope(run.manifest, granted !== false, secret !== null)
-  const trusted = new TrustedPeers(new RemotePeers(), scope, granted === 'loopback' ? network : null)
+export function replicaRule(run: Run, { network }: PeerPorts, settings: PeerSettings, secret: Uint8Array | null): MayGiveReplica {
+  const scope = trustScope(run.manifest, trustsAll(settings), secret !== null)
+  const trusted = new TrustedPeers(new RemotePeers(), scope)
   return async (peer, isNamed, signal) => {
     if (secret !== null && !trusted.has(peer)) {
       const bytes = await requestCredential(network, peer, Uint8Array.of(0), signal)

@@ -18,8 +18,8 @@ import { loadRunAccess } from '../../store/run-access.ts'
 import { storedLearned } from '../membership/learned.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { adoptNewer, buildRun, type ObtainedRun } from './join.ts'
-import { grantedTrust, replicaRule } from './own-trust.ts'
-import { knownSecret } from './secret.ts'
+import { replicaRule } from './own-trust.ts'
+import { knownSecret, localSecret } from './secret.ts'
 
 /**
  * `folder` is the data folder's path, for messages. `warn` reports each damaged checkpoint that was skipped. `link` holds the addresses
@@ -52,9 +52,11 @@ export async function resumeRun(
   // The peers of `--hosts` may have trained further and finished, so that no peer responds. Use the newest checkpoint fetched from them.
   const fetched = await leadingFetched(storage, facts)
   if (fetched !== undefined) await run.learner.adopt(savedSnapshot(fetched.state, {}))
-  const rule = replicaRule(run, ports, await grantedTrust(settings, run.id, storage), await knownSecret(settings.run, run.id, storage))
   // `source` is the peer that this one once joined through. It counts as chosen by the user, as the `given` addresses do.
   const { source } = await loadRunAccess(storage, run.id)
+  const secret =
+    (await knownSecret(settings.run, run.id, storage)) ?? (source === null ? null : await localSecret(settings, run.id, source, ports))
+  const rule = replicaRule(run, ports, settings, secret)
   const mayGive = (peer: PeerId, address: string, inTime: AbortSignal) => rule(peer, peer === source || given.includes(address), inTime)
   const addresses = [...new Set([...given, ...(await loadAddresses(storage, run.id))])]
   const resumedAtMs = Math.max(savedRunMs(state), savedRunMs(fetched?.state ?? {}))

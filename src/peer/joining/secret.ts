@@ -1,17 +1,20 @@
 /**
  * Obtains a peer's copy of the run's secret, with which invited peers prove to each other that they may be trusted. The creator generates
- * it, a joiner takes it from the invite token, and both store it in the data folder. A peer has no secret if it joined by a plain address,
- * or if the run predates secrets.
+ * it, a joiner takes it from the invite token, and both store it in the data folder. In a run that stays on one machine, a joiner without a
+ * token takes it from its source peer, if the same user started that one. Any other peer that joined by a plain address has no secret.
  */
 import { fromString } from 'uint8arrays/from-string'
+import type { PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { RunChoice } from '../../settings/run-choice.ts'
+import type { PeerSettings } from '../../settings/settings.ts'
 import { loadRunSecret, saveRunSecret } from '../../store/run-secret.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { RUN_SECRET_BYTES } from '../../wire/limits.ts'
 import type { TrustedPeers } from '../membership/trusted.ts'
 import type { PeerPorts } from '../run/run.ts'
+import { staysOnMachine } from './own-trust.ts'
 
 type Warn = (code: string, message: string) => void
 
@@ -25,6 +28,19 @@ export async function storeInvitedSecret(choice: RunChoice, storage: Storage): P
 export async function knownSecret(choice: RunChoice, run: string, storage: Storage): Promise<Uint8Array | null> {
   const invited = invitedSecret(choice)
   return invited?.run === run ? invited.secret : loadRunSecret(storage, run)
+}
+
+/**
+ * The secret of a peer without a token in a run that stays on this machine: the stored one, or else the one that `source` offers to its own
+ * user's peers, which is then stored. Null for any other peer.
+ */
+export async function localSecret(settings: PeerSettings, run: string, source: PeerId, ports: PeerPorts): Promise<Uint8Array | null> {
+  const { storage, sameUser } = ports
+  if (sameUser === undefined || invitedSecret(settings.run) !== null || !(await staysOnMachine(settings, run, storage))) return null
+  const kept = await stored(storage, run)
+  const offered = kept === null ? await sameUser.secretOf(run, source) : null
+  if (offered !== null) await saveRunSecret(storage, run, offered)
+  return kept ?? offered
 }
 
 /** Generates and stores the secret of a new run. */

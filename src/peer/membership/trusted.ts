@@ -6,15 +6,11 @@
 
 import { needsTrust } from '../../cooperation/manifest.ts'
 import type { TrustScope } from '../../observe/events.ts'
-import type { Network, PeerId } from '../../ports/network.ts'
-import { isLoopback, isRelayed } from '../../util/addresses/address.ts'
+import type { PeerId } from '../../ports/network.ts'
 import type { Credential } from '../../wire/credential.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
 import { MAX_REMOTE_PEERS } from './limits.ts'
 import type { RemotePeers } from './remote-peers.ts'
-
-/** Who is trusted without proof: all peers (true), none (false), or all except those connected from another machine (`loopback`). */
-export type Granted = boolean | 'loopback'
 
 /**
  * Whom this peer can trust: all peers, those that prove the run's secret (`invited`), or none. A run that shares all experience needs
@@ -73,15 +69,12 @@ type KnownCredential = Credential & { readonly proved: boolean }
 export class TrustedPeers {
   readonly scope: TrustScope
   readonly #remotes: RemotePeers
-  readonly #loopbackOf: Pick<Network, 'peers'> | null
   /** Proved and unproved credentials are bounded separately, so that fake peers cannot evict trusted ones. */
   readonly #proved = new Map<PeerId, KnownCredential>()
   readonly #unproved = new Map<PeerId, KnownCredential>()
   readonly #listeners = new Set<() => void>()
 
-  /** If `loopbackOf` is given, the scope `all` excludes the peers that this network reaches on other machines. */
-  constructor(remotes: RemotePeers, scope: TrustScope, loopbackOf: Pick<Network, 'peers'> | null = null) {
-    this.#loopbackOf = loopbackOf
+  constructor(remotes: RemotePeers, scope: TrustScope) {
     this.#remotes = remotes
     this.scope = scope
   }
@@ -100,7 +93,7 @@ export class TrustedPeers {
   }
 
   has(peer: PeerId): boolean {
-    return this.#proved.has(peer) || (this.all && !this.#isElsewhere(peer) && !this.#hasNeverJoined(peer))
+    return this.#proved.has(peer) || (this.all && !this.#hasNeverJoined(peer))
   }
 
   /**
@@ -168,12 +161,6 @@ export class TrustedPeers {
   #hasNeverJoined(peer: PeerId): boolean {
     const remote = this.#remotes.get(peer)
     return remote !== undefined && remote.joinFailure !== null && !remote.tookPart
-  }
-
-  #isElsewhere(peer: PeerId): boolean {
-    const { observed, relayed } = this.#loopbackOf?.peers().find(({ id }) => id === peer) ?? {}
-    // A relay on this machine may forward for a peer anywhere.
-    return relayed === true || (observed !== undefined && (isRelayed(observed) || !isLoopback(observed)))
   }
 
   #trustOf(peer: PeerId): KnownCredential | undefined {

@@ -17,6 +17,7 @@ import type { Log } from '../../ports/log.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import type { Snapshot } from '../../ports/replica.ts'
+import type { SameUser } from '../../ports/same-user.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { Workers } from '../../ports/workers.ts'
 import type { ChoiceText } from '../../settings/choice-text.ts'
@@ -37,6 +38,8 @@ export interface PeerPorts {
   readonly log: Log
   readonly storage: Storage
   readonly workers: Workers
+  /** Absent where peers have no operating system's user, as in a browser or a simulation. */
+  readonly sameUser?: SameUser
   /**
    * Adds the demonstrations to a learner's settings. `run` is the id of a run that this peer created earlier, or null while it is creating
    * one. Absent if this peer cannot use demonstrations.

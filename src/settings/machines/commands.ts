@@ -41,13 +41,12 @@ export function joinFlags(settings: CommandSettings, environment: string): strin
 
 /** The flags that a joiner must repeat, apart from those for the environment. */
 export function admissionFlags(settings: CommandSettings): Flags {
-  const { swarmKey, typed } = settings
-  return {
-    ...accessFlags(settings),
-    // A key that came from an invite token is passed on in the token, not as a flag.
-    ...(swarmKey !== null && 'hex' in swarmKey ? { 'swarm-key': undefined } : {}),
-    'max-memory': typed?.['max-memory'],
-  }
+  return { ...accessFlags(settings), ...withoutTokenKey(settings), 'max-memory': settings.typed?.['max-memory'] }
+}
+
+/** A key that came from an invite token needs no flag: the token passes it on, and the data folder remembers it. */
+function withoutTokenKey({ swarmKey }: CommandSettings): Flags {
+  return swarmKey !== null && 'hex' in swarmKey ? { 'swarm-key': undefined } : {}
 }
 
 /** The command that resumes the last run of `folder`, or the run whose id begins with `digits`. */
@@ -59,7 +58,13 @@ export function resumeCommand(settings: CommandSettings, folder: string, manifes
   const isCustom = environment !== null && sourceOf(environment.id).joinFlag === '--env'
   const files = isGiven || isCustom ? { env: 'FILE', ...environmentFlags(settings, environment!.id) } : {}
   const named = withEvalEnvFlags(files, settings)
-  return commandLine(['start'], { resume: digits ?? true, 'data-dir': folder, ...named, ...ownAccessFlags(settings) })
+  return commandLine(['start'], {
+    resume: digits ?? true,
+    'data-dir': folder,
+    ...named,
+    ...ownAccessFlags(settings),
+    ...withoutTokenKey(settings),
+  })
 }
 
 /** The command that exports the best policy of the hyperparameter search in `folder`, to a file name that is unique to the run. */
@@ -187,7 +192,7 @@ export function choosingFlags(settings: CommandSettings, id: string): Flags {
   return { ...flags, env: evalEnv, set: setsOfOptions(evalEnvOptions, false) }
 }
 
-/** The flags that decide who can reach a peer, and whom the peer admits and trusts. Without these flags, a private run would be open. */
+/** The flags that decide who can reach a peer, and whom the peer admits and trusts. */
 function accessFlags({ listen, mdns, swarmKey, allow, trust, trustGiven }: CommandSettings): Flags {
   const lan = !listen.every(isLoopback)
   return {
