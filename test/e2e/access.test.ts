@@ -60,6 +60,28 @@ test('a swarm key is remembered, from a file or a token, until the run is opened
   await up(context, ['join', open.address, '--open-swarm'], { dataDir: friend.dataDir })
 })
 
+test('a launcher and its hosts keep the key when they continue, and drop it together', async (context) => {
+  const [dataDir, key] = [scratchFolder(), join(scratchFolder(), 'swarm.key')]
+  await said(['keygen', key])
+  /** Whether the run refuses a peer without the key. A host's peer runs only if it agrees with its launcher on the key. */
+  const isClosed = async (...flags: string[]) => {
+    const { daemon, address } = await up(context, ['start', '--hosts', 'localhost', ...flags], { dataDir })
+    try {
+      await daemon.event('host', DEADLINE_MS, ({ state }) => state === 'running')
+      const keyless = spawned(context, ['join', address, '--until', 'steps=1'])
+      await keyless.ended
+      return keyless.all('joined').length === 0
+    } finally {
+      await said(['stop', '--all', '--data-dir', dataDir])
+      await daemon.ended
+    }
+  }
+  assert.deepEqual(
+    [await isClosed('--swarm-key', key), await isClosed('--continue'), await isClosed('--continue', '--open-swarm')],
+    [true, true, false],
+  )
+})
+
 test('an allow-list is remembered by a creator that continues, and by a peer that joins again', async (context) => {
   const list = join(scratchFolder(), 'peers.txt')
   const creator = await up(context, ['start'])

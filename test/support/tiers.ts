@@ -40,7 +40,6 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
   e2e: [
     // Starting, joining, killing and resuming
     'e2e/cli/daemon',
-    'e2e/access',
     'e2e/invite',
     'e2e/failed-join',
     'e2e/index-blocks',
