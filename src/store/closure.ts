@@ -8,6 +8,9 @@ import { parsedJson } from '../util/json.ts'
 import { SWARM_KEY_BYTES } from '../wire/limits.ts'
 import { loadRoster } from './swarm-policies.ts'
 
+const FOLDER = 'secrets'
+const ENDING = '.closed.json'
+
 const hexKey = z.string().check(z.regex(/^[0-9a-f]*$/), z.length(2 * SWARM_KEY_BYTES))
 
 /** A path is absolute, or relative to the data folder. */
@@ -33,6 +36,11 @@ export function saveClosure(storage: Storage, run: string, closure: Closure): Pr
   return storage.write(closureName(run), new TextEncoder().encode(`${JSON.stringify(closure)}\n`), { secret: true })
 }
 
+/** The ids of the runs that are or were closed. */
+export async function listClosedRuns(storage: Storage): Promise<readonly string[]> {
+  return (await storage.list(FOLDER)).flatMap((name) => (name.endsWith(ENDING) ? name.slice(0, -ENDING.length) : []))
+}
+
 export function closureName(run: string): string {
-  return `secrets/${run}.closed.json`
+  return `${FOLDER}/${run}${ENDING}`
 }

@@ -45,6 +45,8 @@ test('a swarm key is remembered, from a file or a token, until the run is opened
   const { dataDir } = first
   const friend = await up(context, ['join', await tokenOf(dataDir, '--with-key')])
   await Promise.all([first.daemon.terminate(), friend.daemon.terminate()])
+  // As if the friend had been stopped before its first checkpoint.
+  rmSync(join(friend.dataDir, 'checkpoints'), { recursive: true, force: true })
 
   const resumed = await up(context, ['start', '--resume'], { dataDir })
   assert.match(await refusal(context, ['join', resumed.address]), /swarm.key/)
@@ -90,6 +92,7 @@ test('an allow-list is remembered by a creator that continues, and by a peer tha
   await friend.daemon.terminate()
   const again = await up(context, ['join', creator.address], { dataDir: friend.dataDir })
   assert.match(await refusal(context, ['join', again.address]), /allow/)
+  await again.daemon.event('mix', DEADLINE_MS)
   await Promise.all([creator.daemon.terminate(), again.daemon.terminate()])
 
   writeFileSync(list, `${examplePeerId(1)}\n`)

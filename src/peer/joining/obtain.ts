@@ -18,6 +18,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { storedRun } from '../../store/addresses.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
+import { listClosedRuns } from '../../store/closure.ts'
 import { loadEvalEnvRecord } from '../../store/eval-env.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
@@ -85,7 +86,8 @@ export async function expectedRun(
   if (!('resume' in run || 'join' in run || continues || rendezvous !== undefined)) return null
   const stored = await storedCheckpoint(storage, folder, settings, 'resume' in run ? run.runDigits : program?.run)
   if (stored !== null && ('resume' in run || isContinued(stored, settings))) return { id: stored.facts.run, isResumed: true }
-  const id = 'join' in run ? (run.runId ?? stored?.facts.run ?? (await storedRun(storage))?.run) : undefined
+  // A peer that was stopped just after it joined has no checkpoint yet.
+  const id = 'join' in run ? (run.runId ?? stored?.facts.run ?? (await listClosedRuns(storage))[0]) : undefined
   return id === undefined ? null : { id, isResumed: false }
 }
 
