@@ -26,7 +26,7 @@ export function glossary(): string {
     '',
     '## `--metrics tensorboard,csv`',
     '',
-    'A line every two seconds, and one at the end, in the folder `metrics` of the data folder: event files for TensorBoard (`tensorboard --logdir FOLDER`; the step is',
+    'A line every two seconds, and one at the end, in `metrics/RUN` of the data folder, where `RUN` is the first 16 digits of the id of the run: event files for TensorBoard (`tensorboard --logdir FOLDER`; the step is',
     '`time/steps`) and a table as CSV, which has `unix_seconds` besides. Each start begins new files. An unknown value is left out, or empty. `wandb sync FOLDER` brings the event files into Weights & Biases.',
     '',
     row('name', 'meaning'),

@@ -32,6 +32,10 @@ export interface PeerDaemon {
    * is a run.
    */
   readonly attributesName?: string | undefined
+  /** True while the peer has trained, and its last checkpoint has neither been written nor failed. */
+  readonly owesCheckpoint?: boolean | undefined
+  /** The folder that holds the last checkpoint, if the data folder could not take it. */
+  readonly rescuedIn?: string | null | undefined
   /** The number of `set_attr` and `env_method` calls seen so far. The status's returns leave out episodes from before the last change. */
   readonly attributeCalls?: number | undefined
   /**

@@ -2,8 +2,8 @@
  * The daemon: a peer with sockets, threads and a data folder. This file and process/opening.ts connect the peer's core to libp2p and Node.
  *
  * `start` either leaves a running daemon or nothing at all: after a failure, it closes what it opened, in reverse order. `stop` notifies
- * the other peers, stops the threads, closes the sockets and releases the folder, within SETTLE_MS + STOP_TIMEOUT_MS + STOP_GRACE_MS. It is
- * idempotent, and aborts a start that is in progress. A daemon can be started and stopped only once.
+ * the other peers, stops the threads, closes the sockets and releases the folder, within SETTLE_MS + LAST_SAVE_MS + STOP_TIMEOUT_MS +
+ * STOP_GRACE_MS. It is idempotent, and aborts a start that is in progress. A daemon can be started and stopped only once.
  */
 
 import { hostname } from 'node:os'
@@ -25,6 +25,7 @@ import { attributesName, learnerSettings, type PeerPorts } from '../peer/run/run
 import { peerStatus } from '../peer/status.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { systemLog } from '../platform/node/log.ts'
+import { bringBack, rescue } from '../platform/node/rescue.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { Awake } from '../platform/node/system/awake.ts'
 import { tryNetwork } from '../platform/node/threads/preflight.ts'
@@ -32,15 +33,19 @@ import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
 import type { Storage } from '../ports/storage.ts'
+import { requireClearRun } from '../saved/meant-run.ts'
 import { resumeCommand, takingAdvice, verdictAdvice } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadAddresses } from '../store/addresses.ts'
 import { baselinesStore } from '../store/baselines.ts'
+import { listCheckpoints } from '../store/checkpoints.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
 import { openLedger } from '../store/ledger.ts'
+import { digitsOf } from '../store/numbered-files.ts'
 import { loadRunAccess } from '../store/run-access.ts'
+import { flagsText } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { configureNative } from '../util/tensorflow-installation.ts'
 import type { DaemonOverrides, PeerDaemon } from './contract.ts'
@@ -57,6 +62,7 @@ import { evaluationOf } from './evaluation-choice.ts'
 import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
 import { openControl, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
+import { unsavedError } from './last-save.ts'
 import { Listeners } from './listeners.ts'
 import { shownSettings } from './observed.ts'
 import { PeerIndices, whileChecking } from './peer-indices.ts'
@@ -100,10 +106,13 @@ class Daemon implements PeerDaemon {
   readonly #listeners: Listeners
   readonly #startedAtMs = systemClock.now()
   dataDir: string | null = null
+  rescuedIn: string | null = null
   dashboard: Dashboard | null = null
   tabLink: string | null = null
   #invite: (() => string) | null = null
   #peer: Peer | null = null
+  /** Writes the last checkpoint. Null until the peer trains, and once that has succeeded or failed. */
+  #saveLast: (() => Promise<void>) | null = null
   #kernels: Pick<PeerStatus, 'kernels'> = {}
   /** The peers launched with `--hosts`, as the data folder listed them at the start. */
   #launched: readonly HostRow[] = []
@@ -151,6 +160,10 @@ class Daemon implements PeerDaemon {
     return this.#curriculum?.calls ?? 0
   }
 
+  get owesCheckpoint(): boolean {
+    return this.#saveLast !== null
+  }
+
   get invitation(): string | null {
     return this.#invite === null || this.#ports?.network.addresses().length === 0 ? null : this.#invite()
   }
@@ -178,7 +191,7 @@ class Daemon implements PeerDaemon {
   }
 
   /**
-   * Emits the final statistics and the summary. Training is ended first, so that both report the same step count as the last checkpoint.
+   * Emits the final statistics, saves, and emits the summary. Training is ended first, so that all three have the same step count.
    */
   async #conclude({ run, stats }: Peer, reason: string): Promise<void> {
     const beganAtMs = systemClock.now()
@@ -188,7 +201,9 @@ class Daemon implements PeerDaemon {
     const replayMs = keepsReplay(run, this.#settings) ? SETTLE_MS.withReplay - (systemClock.now() - beganAtMs) : 0
     await run.learner.settle?.(Math.max(SETTLE_MS.usual, replayMs))
     stats.tell()
-    const summary = this.#summariser?.of(this.status(), this.#life.failure === null ? reason : 'failed')
+    await this.#saveLast?.()
+    this.#saveLast = null
+    const summary = this.#summariser?.of(this.status(), this.#life.failure === null || this.rescuedIn !== null ? reason : 'failed')
     if (summary?.reason) this.#emit({ event: 'summary', ...summary })
   }
 
@@ -229,6 +244,9 @@ class Daemon implements PeerDaemon {
     const { path: folder, verify } = owned
     this.dataDir = folder
     signal.throwIfAborted()
+    await bringBack(folder)
+    if ('resume' in settings.run && !settings.run.runDigits)
+      await requireClearRun(folder, (digits) => flagsText({ resume: digits, 'data-dir': settings.dataDir ?? folder }))
     const storage = folderStorage(folder, undefined, verify)
     void watchFolder(owned, storage, this.#warn, () => resumeCommand(settings, folder, this.#peer?.run.manifest ?? null))
     this.#life.closers.push(() => this.#record.flush())
@@ -311,8 +329,12 @@ class Daemon implements PeerDaemon {
       emit: this.#emit,
     })
     this.#peer = peer
-    const exportAdvice = takingAdvice(settings, settings.dataDir ?? folder, run.environment?.id ?? '')
-    const evaluationAdvice = evaluation?.playsBaselines ? verdictAdvice(settings, settings.dataDir ?? folder, run.manifest) : undefined
+    const isOneOfSeveral = (await listCheckpoints(storage)).some((saved) => !run.id.startsWith(saved.run))
+    const digits = isOneOfSeveral ? digitsOf(run.id) : undefined
+    const exportAdvice = takingAdvice(settings, settings.dataDir ?? folder, run.environment?.id ?? '', digits)
+    const evaluationAdvice = evaluation?.playsBaselines
+      ? verdictAdvice(settings, settings.dataDir ?? folder, run.manifest, digits)
+      : undefined
     this.#summariser = new Summariser(peer, unevaluated, exportAdvice, evaluationAdvice, this.#warn)
     const { machine, kernels } = run.learner.describe()
     if (kernels !== undefined) this.#kernels = { kernels: kernelsInUse(kernels as KernelBuild, nativeObstacle(), settings.deterministic) }
@@ -328,6 +350,7 @@ class Daemon implements PeerDaemon {
       learned: () => peer.learned(),
       runClock: peer.runClock,
       pathOf: (name) => join(folder, name),
+      rescue: (save) => rescue(folder, run.id, save),
       emit: this.#emit,
     })
     if (run.environment !== null && takesAttributes(run.environment.id, settings.modules.length > 0)) {
@@ -337,11 +360,10 @@ class Daemon implements PeerDaemon {
     }
     if (link !== null) link.save = () => keeper.checkpoint()
     const policies = await keepPolicies({ peer, ports, secret, keeper }, name)
-    this.#life.closers.push(() => keeper.giveUp())
+    // The state of a learner that diverged or crashed is not saved.
+    const isWell = () => this.#life.failure === null || learnerIsWell(this.#life.failure.error)
     this.#life.closers.push(async () => {
-      // The state of a learner that diverged or crashed is not saved. Saving and leaving the swarm run in parallel, because time is short.
-      const isWell = this.#life.failure === null || learnerIsWell(this.#life.failure.error)
-      await Promise.all([keeper.end(isWell), policies.stop(), peer.stop()])
+      await Promise.all([keeper.end(isWell()), policies.stop(), peer.stop()])
     })
     await this.#beginRecord(peer, storage, incarnation)
     const end: Running['end'] = (reason, all) => void concludeBriefly(peer, keeper, systemClock).then(() => this.#end(reason, all))
@@ -392,6 +414,12 @@ class Daemon implements PeerDaemon {
     this.#sample?.start()
     await peer.start()
     keeper.start()
+    this.#saveLast = async () => {
+      const unsaved = isWell() ? await keeper.saveLast() : null
+      if (unsaved !== null && 'folder' in unsaved) this.rescuedIn = unsaved.folder
+      const error = unsaved && unsavedError(unsaved, settings, run.manifest, this.#warn)
+      if (error !== null) this.#fail(error, 'failed')
+    }
     this.#judgeInterrupted = () => concludeBriefly(peer, keeper, systemClock, VERDICT_TIME.signal)
     watchSwarm(running, knownAddresses.length)
     const settled = () => this.#summariser!.examiner.examine().then(() => this.#sample?.settled())

@@ -26,7 +26,11 @@ export async function bestInitialWeights(settings: PeerSettings, request: RunReq
   ])
   const { python } = settings.environmentOptions
   const choice = { options: python === undefined ? {} : { python } }
-  return readInitialWeights(request.path, () => chosenCheckpoint('best', { ...request, choice, network: settings.networkModule?.file }))
+  return readInitialWeights(
+    request.path,
+    (path) => chosenCheckpoint('best', { ...request, path, choice, network: settings.networkModule?.file }),
+    request.warn,
+  )
 }
 
 export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSettings> {

@@ -121,6 +121,14 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     return this.daemon?.attributeCalls
   }
 
+  get owesCheckpoint(): boolean | undefined {
+    return this.daemon?.owesCheckpoint
+  }
+
+  get rescuedIn(): string | null | undefined {
+    return this.daemon?.rescuedIn
+  }
+
   get tabLink(): string | null {
     return this.daemon?.tabLink ?? null
   }

@@ -116,7 +116,7 @@ export interface PeerFlags {
   readonly continue?: boolean
   /** Follow the run without learning or averaging. */
   readonly observe?: boolean
-  /** Include the replay buffer in checkpoints (if steps are slow). */
+  /** Include the replay buffer in checkpoints (in the last one, or if steps are slow). */
   readonly checkpointReplay?: boolean
   /** Exit if this peer uses more memory: 512MiB, 2GiB. */
   readonly maxMemory?: string

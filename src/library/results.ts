@@ -16,6 +16,7 @@ import type { PolicyFile } from '../ports/policy.ts'
 import { chosenOpponent } from '../saved/chosen-opponent.ts'
 import { engineFor, evaluatePolicy } from '../saved/evaluate-policy.ts'
 import { type ExportFormat, exportPolicy, formatOf } from '../saved/export-policy.ts'
+import { BY_CHECKPOINT, meantRun } from '../saved/meant-run.ts'
 import { type EnvironmentChoice, playedHere } from '../saved/played-environment.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions, typedOptions } from '../settings/assignments.ts'
 import { evalEnvSet } from '../settings/eval-env.ts'
@@ -23,7 +24,7 @@ import { readAssignments } from '../settings/readers.ts'
 import { wholeNumber } from '../settings/values.ts'
 import { usageError } from '../util/errors.ts'
 import type { EnvironmentLike } from './environments.ts'
-import { type ReplicaChoice, savedPolicy } from './saved.ts'
+import { type ReplicaChoice, savedPolicy, warnOfChoice } from './saved.ts'
 
 export interface EvaluationChoice extends ReplicaChoice {
   /** The number of episodes to play (default 100). */
@@ -131,7 +132,8 @@ async function evaluated(
   const environment = { id: env, options: optionsOf(set ?? {}) }
   const { played: policy, differences } = playedHere(await saved(), environment, true)
   const engine = await engineFor(policy.facts, network, backend)
-  const load = (path: string, id: string): Promise<PolicyFile> => savedPolicy({ path, choice: { ...environment, id } })
+  const load = async (path: string, id: string): Promise<PolicyFile> =>
+    savedPolicy({ ...(await meantRun({ path, run: '' }, BY_CHECKPOINT, warnOfChoice)), choice: { ...environment, id } })
   const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, load, deterministic)
   const play = { episodes, deterministic, seed, opponent, nEnvs }
   const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, play)

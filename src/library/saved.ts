@@ -9,6 +9,7 @@ import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
 import { usersPolicy } from '../policies/forms/own-policy.ts'
 import { type FormsChoice, loadPolicy as loadExport, type PolicyOf } from '../policy.ts'
+import { meantRun } from '../saved/meant-run.ts'
 import type { WhichReplica } from '../saved/saved-policy.ts'
 import { keptExport } from '../session/train/kept-exports.ts'
 import { isCheckpoint } from '../store/checkpoint-file.ts'
@@ -19,23 +20,29 @@ export interface ReplicaChoice {
   readonly of?: WhichReplica
 }
 
+interface RunOfFolder {
+  /** The first digits of the id of a run in the data folder. By default it is the newest, unless only an earlier one has trained. */
+  readonly run?: string
+}
+
 /**
  * Like `loadPolicy` of `grapevine-rl/policy`, but `source` may also be a checkpoint or a data folder. For these two sources, it can throw
- * `no_checkpoint` or `bad_checkpoint`.
+ * `no_checkpoint` or `bad_checkpoint`, and `usage` if it is unclear which run of a folder is meant.
  */
 export async function loadPolicy<Env = unknown>(
   source: string | URL | Uint8Array | ArrayBuffer,
-  { of, forms }: ReplicaChoice & FormsChoice = {},
+  { of, forms, run = '' }: ReplicaChoice & RunOfFolder & FormsChoice = {},
 ): Promise<PolicyOf<Env>> {
-  const path = pathOf(source)
-  if (path === null || !(await isSaved(path))) return loadExport<Env>(source, { forms })
+  const given = pathOf(source)
+  if (given === null || !(await isSaved(given))) return loadExport<Env>(source, { forms })
+  const { path } = await meantRun({ path: given, run }, (digits) => `{ run: '${digits}' }`, warnOfChoice)
   try {
-    return usersPolicy<Env>(await savedPolicy({ path }, of), { forms })
+    return usersPolicy<Env>(await savedPolicy({ path, run }, of), { forms })
   } catch (error) {
     // A checkpoint does not store its environment's spaces, and this program may not have loaded that environment. In that case, use the
     // export that `train` left in the data folder.
     const isUnknown = error instanceof GrapevineError && (error.code === 'unknown_environment' || error.code === 'unnamed')
-    const kept = isUnknown && of !== 'mean' && (await stat(path)).isDirectory() ? await keptExport(resolve(path), of === 'self') : null
+    const kept = isUnknown && of !== 'mean' && (await stat(path)).isDirectory() ? await keptExport(resolve(path), of === 'self', run) : null
     if (kept !== null) return loadExport<Env>(kept, { forms })
     if (!isUnknown) throw error
     const { id = 'the environment' } = error.data

@@ -1,6 +1,7 @@
 /**
  * Saves what a peer needs to resume after any kind of exit: its learner's checkpoints, its ledger, and other peers' addresses. A failed write, as on a
- * full disk, is reported as a warning and retried at the next interval; it does not end the run.
+ * full disk, is reported as a warning and retried at the next interval; it does not end the run. The last checkpoint has
+ * no next interval, so it is tried without its replay buffer and in another place, and `saveLast` says what became of it.
  *
  * A checkpoint's `facts` are its metadata, in which `version` is the update count. `sealTensors` encodes a file with a checksum.
  */
@@ -12,12 +13,13 @@ import { meanAndError } from '../learn/search/rule.ts'
 import { normalisersOf, RUN_TIME_FIELD, replicaState, savedCounters } from '../learn/state.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { LearnerState, Replica } from '../ports/replica.ts'
+import type { Storage } from '../ports/storage.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { saveAddresses } from '../store/addresses.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
-import { CheckpointWriter, loadBest } from '../store/checkpoints.ts'
+import { CheckpointWriter, loadBest, loadCheckpoint } from '../store/checkpoints.ts'
 import { MAX_CHECKPOINT_BYTES } from '../store/limits.ts'
-import { resuming } from '../util/advice.ts'
+import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import { turns } from '../util/turns.ts'
 import type { RunManifest } from '../wire/manifest.ts'
@@ -25,11 +27,30 @@ import type { BestStore } from './evaluating/best.ts'
 import type { Policy } from './evaluating/referee.ts'
 import type { RunLedger } from './ledger/ledger.ts'
 import { isDiskFull, LedgerSaver } from './ledger/saver.ts'
-import { ADDRESSES_PERIOD_MS, LEDGER_PERIOD_MS, SETTLE_MS } from './limits.ts'
+import { ADDRESSES_PERIOD_MS, LAST_SAVE_MS, LEDGER_PERIOD_MS, SETTLE_MS } from './limits.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 
 /** The largest total size of a checkpoint's arrays. It leaves 16 MiB for the header. */
 const MAX_STATE_BYTES = MAX_CHECKPOINT_BYTES - 16 * 1_048_576
+
+/**
+ * A last checkpoint whose arrays have more bytes than this is first written without its replay buffer. Writing it may take seconds, in
+ * which a scheduler or a launcher may kill the peer.
+ */
+const QUICK_STATE_BYTES = 64 * 1_048_576
+
+/** What became of a last checkpoint that is not in the data folder: it is in another `folder`, or nowhere. `reason` has whole sentences. */
+export type Unsaved =
+  | { readonly reason: string; readonly folder: string }
+  | { readonly reason: string; readonly isLate: boolean; readonly savedSteps: number }
+
+/** An encoded checkpoint. `slack` is the margin within which two mean returns count as equal when the best checkpoint is chosen. */
+interface Sealed {
+  readonly bytes: Uint8Array
+  readonly facts: CheckpointFacts
+  readonly slack: number
+  readonly hasReplay: boolean
+}
 
 export interface KeeperOptions {
   readonly run: Run
@@ -48,19 +69,20 @@ export interface KeeperOptions {
   readonly runClock?: { readonly elapsedMs: number } | null
   /** The path of a stored file, for messages. */
   readonly pathOf: (name: string) => string
+  /** Lets `save` write into a new data folder in another place, and resolves with its path. */
+  readonly rescue?: (save: (storage: Storage) => Promise<void>) => Promise<string>
   readonly emit: (event: PeerEvent) => void
 }
 
 /**
- * If an environment step takes at least this many milliseconds, checkpoints include the replay buffer by default, because refilling the
+ * If an environment step takes at least this many milliseconds, all checkpoints include the replay buffer by default, because refilling the
  * buffer would take far longer than saving it.
  */
 const SLOW_STEP_MS = 2
 
-/** Whether the run has a replay buffer that its checkpoints should hold. */
+/** Whether the run has a replay buffer that its last checkpoint should hold. */
 export function keepsReplay({ learner }: Run, { checkpointReplay }: KeeperOptions['settings']): boolean {
-  const isWanted = checkpointReplay === null ? (learner.describe().machine?.step?.stepMs ?? 0) >= SLOW_STEP_MS : checkpointReplay
-  return isWanted && 'replay/size' in learner.progress().statistics
+  return checkpointReplay !== false && 'replay/size' in learner.progress().statistics
 }
 
 export class Keeper implements BestStore {
@@ -72,12 +94,15 @@ export class Keeper implements BestStore {
   /** The addresses that were saved last. */
   #known = ''
   /** The update and step counts of the last checkpoint. */
-  #saved = { version: -1, steps: -1, learnedSteps: 0 }
+  #saved = { version: -1, steps: -1, updates: -1, learnedSteps: 0 }
   readonly #inTurn = turns()
-  /** True while a final checkpoint is due, and has been neither written nor reported as missing. */
-  #owesLast = false
-  /** True once the run has ended, and a checkpoint holds all its steps. */
+  #last: Promise<Unsaved | null> | null = null
+  /** True while a checkpoint waits for the learner, and not for the disk. */
+  #awaitsLearner = false
+  /** True once the run has reached its goal or limit, and trains no more. */
   #isFinished = false
+  /** A best policy that could not be written. It is tried again with the last checkpoint. */
+  #unsavedBest: Pick<Sealed, 'bytes' | 'facts'> | null = null
   #learnerFailed = false
   #replayFits = true
   /** Whether the last checkpoint has a replay buffer that holds steps. */
@@ -100,17 +125,24 @@ export class Keeper implements BestStore {
 
   /** Saves a checkpoint after any save in progress. It never rejects; a failure is reported as a warning. */
   checkpoint(): Promise<void> {
-    return this.#inTurn(() => this.#save(false))
+    return this.#inTurn(() => this.#save(this.#replayIsRegular(), this.#ending.signal)).catch((error: unknown) => {
+      // A failed learner is reported by its owner, which ends the run. A save that fails during shutdown is followed by the last one.
+      if (this.#ending.signal.aborted || this.#learnerFailed) return
+      this.#warn(
+        'checkpoint_failed',
+        `No checkpoint could be written; training continues, and the next one is tried when it is due. ${messageOf(error)}`,
+      )
+    })
   }
 
-  /** Saves the checkpoint of a finished run. Call this before the shutdown, whose deadline a save on a busy machine could miss. */
+  /** Saves the checkpoint of a finished run. It has no deadline, and after a failure `saveLast` tries again. */
   async saveFinished(): Promise<void> {
     if (this.#ending.signal.aborted) return
     const { run, settings } = this.#options
     // `settle` ends training for good. It waits this long for the current iteration, and otherwise discards that iteration's steps.
     await run.learner.settle?.(keepsReplay(run, settings) ? SETTLE_MS.finishedWithReplay : SETTLE_MS.usual)
-    await this.checkpoint()
-    this.#isFinished = this.#saved.steps === run.learner.progress().steps
+    await this.#inTurn(() => this.#save(keepsReplay(run, settings), this.#ending.signal)).catch(() => undefined)
+    this.#isFinished = true
   }
 
   /** The stored best policy, or null if there is none that can be read. */
@@ -126,9 +158,13 @@ export class Keeper implements BestStore {
   async saveBest({ replica, steps }: Policy, evaluation: Evaluated): Promise<void> {
     try {
       const checkpoint = this.ofReplica(replica, steps, evaluation)
-      await this.#writer.keepBest(await this.#options.ports.workers.compute.sealTensors(checkpointFile(checkpoint)), checkpoint.facts)
+      this.#unsavedBest = {
+        bytes: await this.#options.ports.workers.compute.sealTensors(checkpointFile(checkpoint)),
+        facts: checkpoint.facts,
+      }
+      await this.#saveUnsavedBest()
     } catch (error) {
-      this.#warn('checkpoint_failed', `The best replica could not be kept: ${messageOf(error)}`)
+      this.#warn('checkpoint_failed', `The best replica could not be kept, and is tried again at the end: ${messageOf(error)}`)
     }
   }
 
@@ -145,25 +181,23 @@ export class Keeper implements BestStore {
     return { facts, manifestBytes, state: replicaState(replica) }
   }
 
-  /** Stops periodic saving, and writes a final checkpoint if `save` is true. Nothing is written afterwards. */
+  /**
+   * Stops periodic saving and writes the last checkpoint, within LAST_SAVE_MS. Resolves with null if the data folder then holds all that
+   * was learned. It is idempotent, and never rejects.
+   */
+  saveLast(): Promise<Unsaved | null> {
+    if (this.#loop === null) return Promise.resolve(null)
+    this.#ending.abort()
+    this.#last ??= this.#saveLastInTime()
+    return this.#last
+  }
+
+  /** Stops periodic saving, and writes the last checkpoint if `save` is true. Nothing is written afterwards. */
   async end(save: boolean): Promise<void> {
     this.#ending.abort()
     if (this.#loop === null) return
-    this.#owesLast = save && !this.#isFinished
-    await this.#loop
-    if (save) await Promise.all([this.#inTurn(() => this.#save(true)), this.#saveAddresses()])
-    this.#owesLast = false
+    await (save ? Promise.all([this.saveLast(), this.#saveAddresses()]) : this.#loop)
     await this.#ledger?.save()
-  }
-
-  /** Call when the caller stops waiting for `end`. Warns if the final checkpoint has not been written yet. */
-  giveUp(): void {
-    if (!this.#owesLast) return
-    this.#owesLast = false
-    this.#warn(
-      'checkpoint_late',
-      `There was no time for a last checkpoint: this machine, or its disk, is too busy. ${resuming()} continues from the one before.`,
-    )
   }
 
   async #run(signal: AbortSignal): Promise<void> {
@@ -199,79 +233,152 @@ export class Keeper implements BestStore {
     }
   }
 
-  /** Writes a checkpoint unless nothing has changed. `isLast` marks the final one, at shutdown. Never rejects. */
-  async #save(isLast: boolean): Promise<void> {
-    const { run, ports, ledger, learned, runClock, pathOf, emit } = this.#options
+  async #saveLastInTime(): Promise<Unsaved | null> {
+    const { clock } = this.#options.ports
+    const hurry = new AbortController()
+    const cancel = clock.after(LAST_SAVE_MS.replay, () => hurry.abort())
+    let outcome: Unsaved | null | undefined
+    const saving = this.#loop!.then(() => this.#inTurn(() => this.#saveAnywhere(hurry.signal))).then((unsaved) => {
+      outcome = unsaved
+    })
+    await within(clock, LAST_SAVE_MS.state, saving)
+    if (!this.#awaitsLearner) await within(clock, LAST_SAVE_MS.all - LAST_SAVE_MS.state, saving)
+    cancel()
+    if (outcome !== undefined) return outcome
+    return this.#lost(this.#awaitsLearner ? 'The learner did not answer in time.' : 'This machine, or its disk, was too busy.', true)
+  }
+
+  /** Tries the data folder and then another place, each with the replay buffer and then without it. */
+  async #saveAnywhere(hurry: AbortSignal): Promise<Unsaved | null> {
+    const { run, settings, rescue } = this.#options
+    const choices = keepsReplay(run, settings) ? [true, false] : [false]
+    let reason = ''
+    for (const replay of choices) {
+      try {
+        await this.#save(replay, hurry)
+        await this.#saveUnsavedBest()
+        if (reason !== '')
+          this.#warn('replay_too_large', `The last checkpoint lacks the replay buffer, which a resumed run fills again. ${reason}`)
+        return null
+      } catch (error) {
+        reason = messageOf(error)
+      }
+    }
+    if (rescue === undefined || this.#lost(reason) === null) return this.#lost(reason)
+    let further = ''
+    for (const replay of choices) {
+      try {
+        const sealed = await this.#sealed(await this.#state(replay, hurry), replay)
+        return { reason, folder: await rescue((storage) => this.#saveInto(storage, sealed)) }
+      } catch (error) {
+        further = messageOf(error)
+      }
+    }
+    return this.#lost(further === reason ? reason : `${reason} ${further}`)
+  }
+
+  /** The outcome of a last save that failed. It is null if an earlier checkpoint already holds everything that was learned. */
+  #lost(reason: string, isLate = false): Unsaved | null {
+    const { run, learned } = this.#options
+    const [{ steps, updates }, saved] = [run.learner.progress(), this.#saved]
+    const hasAll = saved.steps >= steps && saved.updates >= updates && saved.learnedSteps >= (learned?.()?.steps ?? 0)
+    const isSaved = hasAll && this.#unsavedBest === null
+    return isSaved ? null : { reason, isLate, savedSteps: this.#saved.steps }
+  }
+
+  async #saveInto(storage: Storage, { bytes, facts, slack }: Sealed): Promise<void> {
+    const { run, evaluates, ledger } = this.#options
+    const writer = new CheckpointWriter(storage, run.id, evaluates)
+    if (this.#unsavedBest !== null) await writer.keepBest(this.#unsavedBest.bytes, this.#unsavedBest.facts)
+    await writer.write(bytes, facts, slack)
+    if (ledger !== undefined) await new LedgerSaver(ledger, storage, run.id).save()
+  }
+
+  async #saveUnsavedBest(): Promise<void> {
+    const best = this.#unsavedBest
+    if (best !== null) await this.#writer.keepBest(best.bytes, best.facts)
+    if (this.#unsavedBest === best) this.#unsavedBest = null
+  }
+
+  /** Whether the periodic checkpoints hold the replay buffer too. Once one has, they all do, because each supersedes the one before. */
+  #replayIsRegular(): boolean {
+    const { run, settings } = this.#options
+    if (settings.checkpointReplay !== null) return settings.checkpointReplay
+    return this.#hasReplay || (keepsReplay(run, settings) && (run.learner.describe().machine?.step?.stepMs ?? 0) >= SLOW_STEP_MS)
+  }
+
+  /** Writes a checkpoint into the data folder unless nothing has changed. `hurry` ends the wait for the replay buffer. */
+  async #save(replay: boolean, hurry: AbortSignal): Promise<void> {
+    const { ledger, learned, runClock, pathOf, emit } = this.#options
+    const isLast = this.#last !== null
+    const state = await this.#state(replay, hurry)
+    const { version, steps } = savedCounters(state)
+    // The last checkpoint is written even if only the elapsed time has changed, unless that would copy a replay buffer again.
+    const isLater = (isLast && Boolean(runClock) && !this.#hasReplay) || (holdsReplay(state) && !this.#hasReplay)
+    // A paused peer makes no steps, but still adds the other peers' changes.
+    const learnedSteps = learned?.()?.steps ?? 0
+    const isSame = steps === this.#saved.steps && version === this.#saved.version && learnedSteps === this.#saved.learnedSteps && !isLater
+    // The state that a failed learner left behind may be older than the last checkpoint.
+    if (steps < this.#saved.steps || isSame) return
+    if (isLast && holdsReplay(state) && !this.#hasReplay && bytesOf(state) > QUICK_STATE_BYTES) await this.#save(false, hurry)
     try {
-      const saved = await this.#state()
-      // Save the current elapsed time. The learner's own value is from when its last update began, which may be minutes ago.
-      const state = runClock ? { ...saved, [RUN_TIME_FIELD]: Float64Array.of(runClock.elapsedMs) } : saved
-      const facts = this.#facts(
-        { ...savedCounters(state), ...(learned && { learned: learned() }) },
-        savedReturnMean(state, run.environment?.threshold ?? null) ?? run.learner.progress().returnMean,
-        null,
-      )
-      const { version, steps } = facts
-      // The final checkpoint is written even if only the elapsed time has changed, unless there is a replay buffer: the final checkpoint
-      // may lack the buffer, and would supersede one that has it.
-      const isLater = isLast && Boolean(runClock) && !run.learner.progress().statistics['replay/size']
-      // A paused peer makes no steps, but still adds the other peers' changes.
-      const learnedSteps = facts.learned?.steps ?? 0
-      const isSame = steps === this.#saved.steps && version === this.#saved.version && learnedSteps === this.#saved.learnedSteps && !isLater
-      // The state that a failed learner left behind may be older than the last checkpoint.
-      if (steps < this.#saved.steps || isSame) return
-      const hasReplay = 'algorithm/replay/counters' in state && steps > 0
-      if (this.#hasReplay && this.#replayFits && !hasReplay)
-        return this.#saveFailed('The environment did not finish its step, so a new checkpoint would lack the replay buffer.', isLast)
-      // Read the returns before `sealTensors`, which transfers the state's buffers to another thread.
-      const returns = isMostlyLuck(run.manifest) ? savedReturns(state) : null
-      const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
-      // The last argument is the margin within which two mean returns count as equal when the best checkpoint is chosen.
-      const name = await this.#writer.write(bytes, facts, returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error)
-      this.#saved = { version, steps, learnedSteps }
+      const { bytes, facts, slack, hasReplay } = await this.#sealed(state, replay)
+      const name = await this.#writer.write(bytes, facts, slack)
+      this.#saved = { version, steps, updates: facts.updates, learnedSteps }
       this.#hasReplay = hasReplay
       ledger?.own.noteSaved(steps)
       emit({ event: 'checkpoint', path: pathOf(name) })
-      await this.#ledger?.save()
     } catch (error) {
       if (isDiskFull(error)) ledger?.own.warn('disk_full')
-      this.#saveFailed(messageOf(error), isLast)
+      throw error
     }
+    await this.#ledger?.save()
+  }
+
+  async #sealed(learnt: LearnerState, replay: boolean): Promise<Sealed> {
+    const { run, ports, learned, runClock } = this.#options
+    const saved = replay ? await this.#withEarlierReplay(learnt) : learnt
+    // Save the current elapsed time. The learner's own value is from when its last update began, which may be minutes ago.
+    const state = runClock ? { ...saved, [RUN_TIME_FIELD]: Float64Array.of(runClock.elapsedMs) } : saved
+    const facts = this.#facts(
+      { ...savedCounters(state), ...(learned && { learned: learned() }) },
+      savedReturnMean(state, run.environment?.threshold ?? null) ?? run.learner.progress().returnMean,
+      null,
+    )
+    // Read the state before `sealTensors`, which transfers its buffers to another thread.
+    const [returns, hasReplay] = [isMostlyLuck(run.manifest) ? savedReturns(state) : null, holdsReplay(state)]
+    const bytes = await ports.workers.compute.sealTensors(checkpointFile({ facts, manifestBytes: run.manifestBytes, state }))
+    return { bytes, facts, hasReplay, slack: returns === null ? 0 : EQUAL_WITHIN_ERRORS * meanAndError(returns).error }
+  }
+
+  /**
+   * A learner whose environment has not finished its step cannot give its replay buffer. The buffer of the previous checkpoint is then
+   * kept with the new weights. That is not done for a finished run that has trained on, whose environments' state would not fit it.
+   */
+  async #withEarlierReplay(state: LearnerState): Promise<LearnerState> {
+    const { run, ports } = this.#options
+    const misfits = this.#isFinished && savedCounters(state).steps > this.#saved.steps
+    if (holdsReplay(state) || !this.#hasReplay || !this.#replayFits || misfits) return state
+    const earlier = await loadCheckpoint(ports.storage, '', run.id).catch(() => null)
+    return { ...earlier?.state, ...state }
   }
 
   /**
    * The learner's state for a checkpoint. A replay buffer that is too large for the file is left out, so that the policy is still saved.
    */
-  async #state(): Promise<LearnerState> {
-    const { run, settings } = this.#options
-    const replay = (settings.checkpointReplay || this.#hasReplay || keepsReplay(run, settings)) && this.#replayFits
-    const state = await run.learner.saveState({ replay }, this.#ending.signal)
-    if (!replay || Object.values(state).reduce((sum, { byteLength }) => sum + byteLength, 0) <= MAX_STATE_BYTES) return state
+  async #state(wantsReplay: boolean, hurry: AbortSignal): Promise<LearnerState> {
+    const replay = wantsReplay && this.#replayFits
+    this.#awaitsLearner = true
+    const state = await this.#options.run.learner.saveState({ replay }, hurry).finally(() => {
+      this.#awaitsLearner = false
+    })
+    if (!replay || bytesOf(state) <= MAX_STATE_BYTES) return state
     this.#replayFits = false
     this.#warn(
       'replay_too_large',
       'The replay buffer no longer fits into a checkpoint (2 GiB) and is left out; a resumed run fills it again.',
     )
-    return this.#state()
-  }
-
-  /**
-   * Warns of a failed save, with two exceptions. A failed learner is reported by its owner, which ends the run. A save that fails during
-   * shutdown is followed by the final checkpoint, if one is due.
-   */
-  #saveFailed(reason: string, isLast: boolean): void {
-    if (isLast && this.#owesLast) {
-      this.#owesLast = false
-      this.#warn(
-        'checkpoint_failed',
-        `No last checkpoint could be written; ${resuming()} continues from the one before, if there is one. ${reason}`,
-      )
-    } else if (!this.#ending.signal.aborted && !this.#learnerFailed) {
-      this.#warn(
-        'checkpoint_failed',
-        `No checkpoint could be written; training continues, and the next one is tried when it is due. ${reason}`,
-      )
-    }
+    return this.#state(false, hurry)
   }
 
   #facts(counters: ReturnType<typeof savedCounters>, returnMean: number | null, evaluation: Evaluated | null): CheckpointFacts {
@@ -291,6 +398,14 @@ export class Keeper implements BestStore {
   #warn(code: string, message: string): void {
     this.#options.emit({ event: 'warning', code, message })
   }
+}
+
+function holdsReplay(state: LearnerState): boolean {
+  return 'algorithm/replay/counters' in state && savedCounters(state).steps > 0
+}
+
+function bytesOf(state: LearnerState): number {
+  return Object.values(state).reduce((sum, { byteLength }) => sum + byteLength, 0)
 }
 
 /**

@@ -44,3 +44,9 @@ export const LEDGER_PERIOD_MS = 4_000
  * is possible only between iterations, and longest if the run has finished.
  */
 export const SETTLE_MS = { usual: 100, withReplay: 3_000, finishedWithReplay: 120_000 }
+
+/**
+ * The deadlines of a stopping peer's last checkpoint, in milliseconds from its beginning. The learner has `replay` to copy its replay buffer
+ * and `state` to give any state. `all` allows for writing 2 GiB to a slow disk, within the minute that Python's `train` waits.
+ */
+export const LAST_SAVE_MS = { replay: 8_000, state: 10_000, all: 45_000 }

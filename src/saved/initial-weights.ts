@@ -22,6 +22,7 @@ import { CRITICS_PREFIX, decodePolicy, isPolicy } from '../store/policy-file.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
+import { meantRun } from './meant-run.ts'
 import { type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
 import { checkpointAt, requireWhole } from './saved-policy.ts'
 
@@ -33,9 +34,12 @@ async function lastIn(folder: string): Promise<RunCheckpoint> {
  * Reads the weights at `path`. For a data folder, `choose` picks the checkpoint. By default it picks the last, which is enough for a caller
  * that needs only the network's shape. Fails with `init_from`.
  */
-export async function readInitialWeights(path: string, choose = lastIn): Promise<InitialWeights> {
+export async function readInitialWeights(path: string, choose = lastIn, warn = (_: string): void => undefined): Promise<InitialWeights> {
   try {
-    if ((await stat(path)).isDirectory()) return ofCheckpoint((await choose(path)).checkpoint)
+    if ((await stat(path)).isDirectory()) {
+      const meant = await meantRun({ path, run: '' }, (_, checkpoint) => flag('init-from', checkpoint), warn)
+      return ofCheckpoint((await choose(meant.path)).checkpoint)
+    }
     const bytes = await readTensorFile(path)
     const file = decodeSafetensors(bytes)
     if (file.metadata.format?.startsWith('grapevine checkpoint')) return ofCheckpoint(checkpointAt(path, bytes))

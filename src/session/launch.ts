@@ -30,6 +30,7 @@ import { allowKernels, raiseAhead } from '../platform/node/learner/watched-threa
 import { ownEnvironment, untriedEnvironment } from '../platform/node/modules/own-environment.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
+import { bringBack } from '../platform/node/rescue.ts'
 import { endPreflight, loadSurveyAhead, tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
@@ -89,6 +90,7 @@ async function resolveAndRun(
   const asked: typeof typed = flags.detach && hasHosts ? { ...typed, observe: true } : typed
   const env = asked.env ?? inFile.env
   const dataDir = [asked['data-dir'], asked.resume, inFile['data-dir']].find((value) => typeof value === 'string')
+  if (dataDir !== undefined && !flags.dryRun) await bringBack(dataDir)
   const isContinued = (asked.continue ?? inFile.continue) === true && typeof env === 'string' && namedSource(env) !== null
   const stored = isContinued && dataDir !== undefined ? await storedEnvironment(dataDir) : null
   const onLine = stored === null ? asked : withAssigned(asked, continuedOptions(String(env), stored.environment, [inFile.set, asked.set]))

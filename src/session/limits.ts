@@ -30,7 +30,7 @@ export const FIRST_RETURN_POLL_MS = 1_000
 /** The width in characters of the small return curve in the progress line. The line of a CartPole run then still fits 80 columns. */
 export const SPARKLINE_WIDTH = 16
 
-/** The longest time from Ctrl-C to exit, in milliseconds, even if something hangs. */
+/** The longest time from Ctrl-C to exit, in milliseconds, even if something hangs. Only the last checkpoint may take longer. */
 export const LEAVE_MS = 5_000
 
 /**

@@ -1,6 +1,6 @@
 /**
  * Runs one daemon in the foreground from start to exit, and shows its events. A signal makes the daemon evaluate its policy briefly and
- * exit, within LEAVE_MS, and a second signal makes it exit at once. Ctrl-C first stops the peers that were launched with `--hosts`, and
+ * exit, within LEAVE_MS unless it is still saving, and a second signal makes it exit at once. Ctrl-C first stops the peers that were launched with `--hosts`, and
  * gets extra time for that; after any other signal those peers keep running. `runDaemon` returns the exit code, and throws errors that
  * occur before the daemon can report them itself.
  */
@@ -13,6 +13,7 @@ import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { terminalSafe } from '../observe/format.ts'
 import { statusOf } from '../observe/status.ts'
 import { greeting } from '../observe/terminal/terminal.ts'
+import { LAST_SAVE_MS } from '../peer/limits.ts'
 import { systemLog } from '../platform/node/log.ts'
 import type { Clock } from '../ports/clock.ts'
 import { exportCommand, joinFlags } from '../settings/machines/commands.ts'
@@ -88,14 +89,21 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
   const leaving = new AbortController()
   let firstSignalMs: number | null = null
   /** Reports the end and exits, for a daemon that hangs while stopping and cannot report that itself. */
-  const leaveBehind = () => {
+  const leaveBehind = (waitedMs = 0): void => {
+    if (daemon.owesCheckpoint && waitedMs < LAST_SAVE_MS.all) {
+      if (waitedMs === 0) presenter.log('Waiting for the last checkpoint; a second Ctrl-C exits without it.\n')
+      releases.push(clock.after(LEAVE_MS, () => leaveBehind(waitedMs + LEAVE_MS)))
+      return
+    }
     daemon.detach?.()
+    const message = 'This peer did not stop in time, so the policy that it ended with is not saved.'
+    if (daemon.owesCheckpoint) presenter.event({ event: 'error', code: 'checkpoint_late', message })
     presenter.event({ event: 'stopped', reason: 'interrupted', steps: statusOf(daemon)?.steps ?? 0 })
-    io.exit(DONE)
+    io.exit(errorShown || daemon.owesCheckpoint ? FAILURE : DONE)
   }
   /** In a hyperparameter search, the JSON `stopped` event is held back here, so that the search's result is printed before it. */
   const search: { status?: PeerStatus; stopped?: Extract<PeerEvent, { event: 'stopped' }> } = {}
-  const releases = [
+  const releases: (() => void)[] = [
     () => presenter.close(),
     daemon.on((event) => {
       if (event.event === 'error') errorShown = true

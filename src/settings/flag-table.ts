@@ -196,7 +196,7 @@ export const LOCAL_FLAGS = {
   'checkpoint-replay': {
     type: 'switch',
     help: 'include the replay buffer in checkpoints',
-    otherwise: 'if steps are slow',
+    otherwise: 'in the last one, or if steps are slow',
     inherited: true,
   },
   'max-memory': {

@@ -13,6 +13,7 @@ import { digitsOf, listNumbered, type Numbered, nextName } from './numbered-file
 
 const FOLDER = 'checkpoints'
 const ENDING = 'safetensors'
+const BEST = /^best-([0-9a-f]{16})\.safetensors$/
 
 export interface LoadedCheckpoint extends Checkpoint {
   readonly name: string
@@ -20,9 +21,15 @@ export interface LoadedCheckpoint extends Checkpoint {
   readonly damaged: readonly { readonly name: string; readonly problem: string }[]
 }
 
-/** Lists the numbered checkpoints of all runs, newest first. */
-export function listCheckpoints(storage: Storage): Promise<readonly Numbered[]> {
-  return listNumbered(storage, FOLDER, ENDING)
+/**
+ * Lists the numbered checkpoints of all runs, newest first. For a run that has none, its best checkpoint follows with the number 0, so that
+ * the run still opens.
+ */
+export async function listCheckpoints(storage: Storage): Promise<readonly Numbered[]> {
+  const numbered = await listNumbered(storage, FOLDER, ENDING)
+  const bests = (await storage.list(FOLDER)).flatMap((file) => BEST.exec(file)?.[1] ?? [])
+  const alone = bests.filter((run) => !numbered.some((file) => file.run === run))
+  return [...numbered, ...alone.map((run) => ({ name: bestName(run), number: 0, run }))]
 }
 
 /**
@@ -98,6 +105,13 @@ export class CheckpointWriter {
    * `checkpoint_size`, in which case older checkpoints are kept. `slack` is passed to `keepBest`.
    */
   async write(bytes: Uint8Array, facts: CheckpointFacts, slack = 0): Promise<string> {
+    const name = await this.add(bytes)
+    await this.keepBest(bytes, facts, slack)
+    return name
+  }
+
+  /** Like `write`, but leaves the run's best checkpoint as it is. */
+  async add(bytes: Uint8Array): Promise<string> {
     if (bytes.length > MAX_CHECKPOINT_BYTES) {
       throw new GrapevineError(
         'checkpoint_size',
@@ -105,12 +119,11 @@ export class CheckpointWriter {
         `A checkpoint of ${bytes.length} bytes is over the limit of ${MAX_CHECKPOINT_BYTES}; leave out ${flag('checkpoint-replay', true)}.`,
       )
     }
-    const before = await listCheckpoints(this.#storage)
+    const before = await listNumbered(this.#storage, FOLDER, ENDING)
     const name = nextName(before, FOLDER, this.#run, ENDING)
     await this.#storage.write(name, bytes)
     const own = before.filter(({ run }) => run === this.#run)
     for (const { name: old } of own.slice(KEPT_CHECKPOINTS - 1)) await this.#storage.remove(old)
-    await this.keepBest(bytes, facts, slack)
     return name
   }
 

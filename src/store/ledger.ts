@@ -36,7 +36,11 @@ async function withOthers(storage: Storage, run: string, own: HeldLedger | null)
  * Loads the ledger for a caller that will save it. A damaged file is kept under another name, and the peers report their entries again.
  * Fails with `storage` if the file cannot be read, or a damaged one cannot be kept.
  */
-export async function openLedger(storage: Storage, run: string, warn?: (code: string, message: string) => void): Promise<HeldLedger> {
+export async function openLedger(
+  storage: Storage,
+  run: string,
+  warn: (code: string, message: string) => void = () => undefined,
+): Promise<HeldLedger> {
   const name = ledgerName(run)
   const bytes = await storage.read(name).catch((error: unknown) => {
     const advice = "It holds the run's totals and its budget. Make it readable, or move it away to continue without them."
@@ -45,7 +49,7 @@ export async function openLedger(storage: Storage, run: string, warn?: (code: st
   if (bytes !== null && readLedger(bytes) === null) {
     const kept = `${name}.damaged-${sha256Hex(bytes).slice(0, 8)}`
     await storage.write(kept, bytes)
-    warn?.('bad_ledger', `${name} in the data folder is damaged, and is kept as ${kept}. The run's totals may lack peers that have left.`)
+    warn('bad_ledger', `${name} in the data folder is damaged, and is kept as ${kept}. The run's totals may lack peers that have left.`)
   }
   return withOthers(storage, run, readLedger(bytes))
 }

@@ -79,6 +79,7 @@ test('what cannot be written is told of once', async () => {
   const full = () => Promise.reject(new Error('disk full'))
   const writer = new MetricFiles({
     kinds: ['csv'],
+    run: 'ab12',
     storage: { read: async () => null, write: full, append: full },
     unixSeconds: () => 1,
     statistics: () => ({}),

@@ -34,11 +34,10 @@ test('killed after a checkpoint, a peer of a swarm goes on, takes over what it m
   assert.equal(from, founderId)
   assert.ok(version > 0)
   await again.event('mix', DEADLINE_MS)
+  const beforeStop = again.events.length
   assert.equal(await again.terminate(), 0)
-  // The last word is a checkpoint, or why there is none.
-  const [last, stopped] = again.events.slice(-2)
-  assert.ok(last?.event === 'checkpoint' || (last?.event === 'warning' && last.code === 'checkpoint_late'), JSON.stringify(last))
-  assert.equal(stopped?.event, 'stopped')
+  assert.ok(again.all('checkpoint', beforeStop).length > 0)
+  assert.equal(again.events.at(-1)?.event, 'stopped')
 })
 
 test('alone, a stopped run goes on where it stood; what cannot be resumed says why', async () => {

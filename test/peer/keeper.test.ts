@@ -3,17 +3,19 @@ import { test } from 'node:test'
 import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { Keeper, type KeeperOptions } from '../../src/peer/keeper.ts'
+import { LAST_SAVE_MS } from '../../src/peer/limits.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
-import { bestName } from '../../src/store/checkpoints.ts'
+import { bestName, listCheckpoints } from '../../src/store/checkpoints.ts'
 import { IDLE_LEDGER } from '../support/ledgers.ts'
 
 /** Of a learner that answers when `saved` settles, and is lost when `failed` rejects. */
 function keeperOf(saved: Promise<never>, failed = new Promise<never>(() => undefined)) {
   const events: PeerEvent[] = []
+  const clock = new VirtualClock()
   const options = {
-    run: { id: 'a'.repeat(64), learner: { saveState: () => saved, failed } },
-    ports: { clock: new VirtualClock(), storage: new MemoryStorage() },
+    run: { id: 'a'.repeat(64), learner: { saveState: () => saved, failed, progress: () => ({ steps: 9, updates: 1, statistics: {} }) } },
+    ports: { clock, storage: new MemoryStorage() },
     settings: { checkpointMs: 60_000, checkpointReplay: false },
     addresses: () => [],
     emit: (event: PeerEvent) => events.push(event),
@@ -21,7 +23,7 @@ function keeperOf(saved: Promise<never>, failed = new Promise<never>(() => undef
   const warnings = () => events.filter((event) => event.event === 'warning')
   return {
     keeper: new Keeper(options),
-    codes: () => warnings().map(({ code }) => code),
+    clock,
     sentences: () => warnings().map(({ message }) => message),
   }
 }
@@ -51,31 +53,56 @@ test('a run at its step limit waits for a replay buffer that is slow to copy', a
   assert.deepEqual(seen, ['reached 9 steps'])
 })
 
-test('a last checkpoint that nobody can wait for any longer is told', async () => {
-  const { promise, reject } = Promise.withResolvers<never>()
-  const { keeper, codes } = keeperOf(promise)
+test('a last checkpoint for which the learner gives no state is late', async () => {
+  const { keeper, clock } = keeperOf(new Promise(() => undefined))
   keeper.start()
-  keeper.giveUp()
-  assert.deepEqual(codes(), [], 'it does not end yet')
-  const ended = keeper.end(true)
-  keeper.giveUp()
-  assert.deepEqual(codes(), ['checkpoint_late'])
-  reject(new Error('gone'))
-  await ended
-  keeper.giveUp()
-  assert.deepEqual(codes(), ['checkpoint_late'], 'said once')
+  const last = keeper.saveLast()
+  await clock.run(LAST_SAVE_MS.state)
+  assert.deepEqual(await last, { reason: 'The learner did not answer in time.', isLate: true, savedSteps: -1 })
 })
 
-test('a checkpoint that fails while the peer leaves is not followed by "training goes on"', async () => {
+test('a checkpoint that fails while the peer leaves is its outcome, and is not followed by "training continues"', async () => {
   const { promise, reject } = Promise.withResolvers<never>()
   const { keeper, sentences } = keeperOf(promise)
   keeper.start()
-  const ended = keeper.end(true)
+  const last = keeper.saveLast()
   reject(new Error('The disk is full.'))
-  await ended
-  assert.deepEqual(sentences(), [
-    'No last checkpoint could be written; start --resume continues from the one before, if there is one. The disk is full.',
-  ])
+  assert.deepEqual([await last, sentences()], [{ reason: 'The disk is full.', isLate: false, savedSteps: -1 }, []])
+})
+
+test('a stop saves the replay buffer, and the policy without it where the buffer has no room', async () => {
+  const savedAtStop = async (hasRoom: boolean) => {
+    const [storage, codes] = [new MemoryStorage(), [] as unknown[]]
+    let steps = 0
+    const saveState = async ({ replay }: { replay: boolean }) => ({
+      'episodes/counters': Float64Array.of(steps, 0),
+      ...(replay && { 'algorithm/replay/counters': Float64Array.of(steps) }),
+    })
+    const learner = { saveState, progress: () => ({ steps, statistics: { 'replay/size': steps } }), describe: () => ({}) }
+    const sealTensors = async ({ tensors }: { tensors: object }) => {
+      const hasReplay = 'algorithm/replay/counters' in tensors
+      if (hasReplay && !hasRoom) throw new Error('The disk is full.')
+      return Uint8Array.of(steps, Number(hasReplay))
+    }
+    const keeper = new Keeper({
+      run: {
+        id: 'a'.repeat(64),
+        manifest: {},
+        manifestBytes: new Uint8Array(0),
+        learner: { ...learner, failed: new Promise(() => undefined) },
+      },
+      ports: { clock: new VirtualClock(), storage, network: {}, workers: { compute: { sealTensors } } },
+      settings: { checkpointMs: 60_000, checkpointReplay: null },
+      ...{ addresses: () => [], pathOf: String, emit: (event: PeerEvent) => event.event === 'warning' && codes.push(event.code) },
+    } as unknown as KeeperOptions)
+    keeper.start()
+    await new Promise(setImmediate)
+    steps = 9
+    assert.equal(await keeper.saveLast(), null)
+    return [...(await storage.read((await listCheckpoints(storage))[0]!.name))!, ...codes]
+  }
+  assert.deepEqual(await savedAtStop(true), [9, 1])
+  assert.deepEqual(await savedAtStop(false), [9, 0, 'replay_too_large'])
 })
 
 test('a learner that is lost takes its checkpoint with it, without a word of the next one', async () => {
@@ -85,14 +112,6 @@ test('a learner that is lost takes its checkpoint with it, without a word of the
   lost.reject(new Error('The environment is given up.'))
   await keeper.checkpoint()
   assert.deepEqual(sentences(), [])
-})
-
-test('where none is due, nothing is told', async () => {
-  const { keeper, codes } = keeperOf(new Promise(() => undefined))
-  keeper.start()
-  void keeper.end(false)
-  keeper.giveUp()
-  assert.deepEqual(codes(), [])
 })
 
 test('in a game a later checkpoint is the best unless it is clearly below the highest return so far', async () => {

@@ -67,7 +67,7 @@ test('a learner that goes on without its replay memory says when it learns again
       event: 'warning',
       code: 'replay_empty',
       message:
-        'The replay buffer starts empty, so this peer learns again after 5,000 steps, and never if it is resumed before; start with --checkpoint-replay to keep the buffer.',
+        'The replay buffer starts empty, so this peer learns again after 5,000 steps, and never if it is resumed before; a stop saves the buffer, and --checkpoint-replay also keeps it through a crash.',
     },
   ])
   for (const [steps, statistics] of [

@@ -11,6 +11,7 @@ import { interruptible } from '../../platform/node/interrupts.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { PolicyPlay } from '../../saved/evaluate-policy.ts'
+import { BY_CHECKPOINT, meantRun } from '../../saved/meant-run.ts'
 import type { Output } from '../../session/io.ts'
 import { hinted, reportedPlay, warningsTo } from '../../session/results/hints.ts'
 import { withProgress } from '../../session/results/progress.ts'
@@ -74,7 +75,9 @@ export const addEval: AddCommand = (program, { io }) => {
       const { chosenOpponent } = await import('../../saved/chosen-opponent.ts')
       const { usualPolicy } = await import('../../daemon/results/usual-policy.ts')
       const load = (given: string, id: string): Promise<PolicyFile> =>
-        usualPolicy({ ...request, path: given, run: '', choice: { ...choice, id } })
+        meantRun({ path: given, run: '' }, BY_CHECKPOINT, request.warn).then((meant) =>
+          usualPolicy({ ...request, ...meant, choice: { ...choice, id } }),
+        )
       return { ...usual, opponent: await chosenOpponent(flags.opponent, facts, load, deterministic) }
     }
     const swarm =

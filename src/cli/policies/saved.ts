@@ -7,14 +7,15 @@ import type { Chosen, RunRequest } from '../../daemon/results/run-policy.ts'
 import { namedSource } from '../../envs/source.ts'
 import { terminalSafe } from '../../observe/format.ts'
 import type { RunAt } from '../../ports/hosts.ts'
+import { meantRun } from '../../saved/meant-run.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
 import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../saved/saved-policy.ts'
 import type { Output } from '../../session/io.ts'
-import { hinted } from '../../session/results/hints.ts'
+import { hinted, warningsTo } from '../../session/results/hints.ts'
 import { withProgress } from '../../session/results/progress.ts'
 import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, typedOptions } from '../../settings/assignments.ts'
 import { wholeNumber } from '../../settings/values.ts'
-import { flag } from '../../util/advice.ts'
+import { byCaller, flag } from '../../util/advice.ts'
 import { usageError } from '../../util/errors.ts'
 import { collected } from '../peer-options.ts'
 
@@ -34,7 +35,7 @@ export function addEnvironmentOptions(command: Command): Command {
     .option('--network <module>', 'the module of its network, if that is a custom model')
 }
 
-/** Resolves the paths and `--run` values of `command` to at least one run. Throws as `chosenRuns` does. */
+/** Resolves the paths and `--run` values of `command` to at least one run. Throws as `chosenRuns` and `meantRun` do. */
 export async function namedRuns(
   command: string,
   paths: string | readonly string[] | undefined,
@@ -42,7 +43,10 @@ export async function namedRuns(
   err: Pick<Output, 'write'>,
 ): Promise<readonly [RunAt, ...RunAt[]]> {
   const { chosenRuns } = await import('../runs/choice.ts')
-  const [first, ...others] = await chosenRuns([paths ?? []].flat(), [runs ?? []].flat(), err)
+  const named = await chosenRuns([paths ?? []].flat(), [runs ?? []].flat(), err)
+  const choosing = (digits: string) => byCaller({ shell: `--run ${digits}`, python: `run="${digits}"` })
+  // The logs of a run that was stopped at once are just what its user is looking for.
+  const [first, ...others] = command === 'logs' ? named : await Promise.all(named.map((at) => meantRun(at, choosing, warningsTo(err))))
   if (first !== undefined) return [first, ...others]
   throw usageError(`${command} needs <path>: ${PATH_MEANS}; or --run with a run that grapevine runs lists.`)
 }

@@ -123,7 +123,7 @@ export function warnOfReplay({ learner, manifest }: Run, emit: (event: PeerEvent
   const { steps, statistics } = learner.progress()
   if (steps === 0 || statistics['replay/size'] !== 0 || manifest.program) return
   const after = Number(manifest.algorithm.hyperparameters.learningStarts).toLocaleString('en-US')
-  const message = `The replay buffer starts empty, so this peer learns again after ${after} steps, and never if it is resumed before; start with ${flag('checkpoint-replay', true)} to keep the buffer.`
+  const message = `The replay buffer starts empty, so this peer learns again after ${after} steps, and never if it is resumed before; a stop saves the buffer, and ${flag('checkpoint-replay', true)} also keeps it through a crash.`
   emit({ event: 'warning', code: 'replay_empty', message })
 }
 

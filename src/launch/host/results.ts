@@ -2,11 +2,13 @@
  * Reads the data folders of a host's peers, whether or not they are running: their state, checkpoints, run records (the data for reports)
  * and logs.
  */
+
 import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { askDaemon } from '../../platform/node/control.ts'
 import { ledgerOfFolder } from '../../platform/node/folder-ledger.ts'
 import { readOutcome } from '../../platform/node/notes.ts'
+import { rescueOf } from '../../platform/node/rescue.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { HostPeer } from '../../ports/hosts.ts'
 import { checkpointFile } from '../../store/checkpoint-file.ts'
@@ -79,7 +81,7 @@ async function lastKnown(
  * Checkpoints are returned without their replay buffer. Throws `bad_checkpoint` if all checkpoints are damaged.
  */
 export async function packed(folder: string, what: Packed): Promise<Uint8Array> {
-  const [storage, nothing] = [folderStorage(folder), new Uint8Array()]
+  const [storage, nothing] = [folderStorage((await rescueOf(folder)) ?? folder), new Uint8Array()]
   if (what === 'record') return recordIn(folder)
   if (what === 'newest') await askDaemon(folder, 'checkpoint').catch(() => undefined)
   if ((await listCheckpoints(storage)).length === 0) return nothing

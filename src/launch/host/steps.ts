@@ -2,8 +2,10 @@
  * The counts of environment steps that the launcher (the process started with `--hosts`) gives a peer before starting it, so that both
  * count the same steps towards a limit such as `--until steps=N`.
  */
+
 import { join } from 'node:path'
 import { readTensorMetadata } from '../../platform/node/bounded-file.ts'
+import { rescueOf } from '../../platform/node/rescue.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { type CheckpointFacts, checkpointHeader } from '../../store/checkpoint-file.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
@@ -19,7 +21,8 @@ export interface RunSteps {
 }
 
 /** The header of the newest readable checkpoint in `folder`, or null if there is none. */
-export async function savedFacts(folder: string): Promise<CheckpointFacts | null> {
+export async function savedFacts(dataDir: string): Promise<CheckpointFacts | null> {
+  const folder = (await rescueOf(dataDir)) ?? dataDir
   for (const { name } of await listCheckpoints(folderStorage(folder))) {
     const header = await readTensorMetadata(join(folder, name))
       .then(checkpointHeader)

@@ -24,6 +24,8 @@ import type { Notice } from './protocol.ts'
 export interface Trained {
   readonly policy: PolicyFile
   readonly summary: RunSummary
+  /** The folder that holds the policy. */
+  readonly dataDir: string
   /** True if a step or time limit ended training before the goal of `until` was reached. */
   readonly isUnsolved: boolean
 }
@@ -38,7 +40,7 @@ const UNTRAINED: RunSummary = {
 export async function trainHere(request: TrainRequest, leaving: AbortSignal, say: (notice: Notice) => void): Promise<Trained | null> {
   const seen: { folder?: string; summary?: RunSummary; error?: GrapevineError; winner?: SavedPolicy } = {}
   const take = (event: PeerEvent | SessionEvent): void => {
-    if (event.event === 'ready') seen.folder = event.dataDir
+    if (event.event === 'ready' || event.event === 'moved') seen.folder = event.dataDir
     if (event.event === 'summary') seen.summary = withoutName(event)
     if (event.event === 'error') seen.error ??= new GrapevineError(event.code, 'local', event.message)
     say({ event })
@@ -62,7 +64,7 @@ export async function trainHere(request: TrainRequest, leaving: AbortSignal, say
   const { keep = summary.hasFallen ? 'best' : 'last' } = request
   const chosen = winner === undefined ? await chosenCheckpoint(keep === 'best' ? 'best' : 'self', asked) : null
   const policy = policyFileOf(winner ?? (await policyOfChosen(chosen, asked)))
-  return { policy, summary: summaryOfPolicy(policy.facts, chosen, summary), isUnsolved: code === UNSOLVED }
+  return { policy, summary: summaryOfPolicy(policy.facts, chosen, summary), dataDir: folder, isUnsolved: code === UNSOLVED }
 }
 
 function withoutName({ event: _, ...summary }: Extract<PeerEvent, { event: 'summary' }>): RunSummary {

@@ -56,7 +56,7 @@ interface Training {
 
 const EVALUATE_OPTIONS: readonly (keyof EvaluateOptions)[] = ['episodes', 'deterministic', 'seed', 'env', 'envKwargs', 'opponent', 'nEnvs']
 
-export function trainedPolicy({ policy, summary }: Trained, training: Training, dataDir: string): TrainedPolicy {
+export function trainedPolicy({ policy, summary, dataDir }: Trained, training: Training): TrainedPolicy {
   const { last: _, lines, ...figures } = summary
   return Object.assign(usablePolicy(policy, training), { summary: { ...figures, text: withNames(lines.join('\n')) }, dataDir })
 }

@@ -57,7 +57,7 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
       config: config === undefined ? null : configFile(config, thread.notes),
       dataDir: folder,
     }
-    return trainedPolicy(await call.run(request, misspelt), { env, envKwargs }, folder)
+    return trainedPolicy(await call.run(request, misspelt), { env, envKwargs })
   } finally {
     await call.end()
     if (dataDir === undefined && !existsSync(join(folder, 'checkpoints'))) rmSync(folder, { recursive: true, force: true })

@@ -44,7 +44,9 @@ export async function resumeRun(
     joined: facts.joined === true,
   })
   signal.throwIfAborted()
-  await run.learner.restoreState(state)
+  // A best checkpoint that an evaluation chose has no training state, so the optimiser and this peer's counters begin again.
+  if ('counters' in state || run.manifest.program) await run.learner.restoreState(state)
+  else await run.learner.adopt({ ...savedSnapshot(state, {}), version: facts.version, steps: facts.steps })
   // In a hyperparameter search, a peer keeps its own candidates, however far ahead other peers are.
   if ('search' in run.manifest) return { run, joined: null }
   const given = 'join' in settings.run ? settings.run.join : link

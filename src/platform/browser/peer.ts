@@ -136,6 +136,10 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   const startedAtMs = clock.now()
   let keeper: Keeper | null = null
   const leave = (reason: string) => {
+    void keeper?.saveLast().then((unsaved) => {
+      if (unsaved !== null)
+        emit({ event: 'warning', code: 'checkpoint_failed', message: `No last checkpoint could be written. ${unsaved.reason}` })
+    })
     void Promise.all([keeper?.end(true), peer.stop()]).then(() => network.stop())
     tell({ ended: reason })
   }

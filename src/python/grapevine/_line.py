@@ -127,18 +127,19 @@ class Line:
             return "\n".join(sentences)
         return f"it was ended by signal {-code}" if code < 0 else "\n".join(said[-5:]) or f"it exited with code {code}"
 
-    def close(self, seconds: float = LEAVING_SECONDS) -> None:
-        """Hangs up; the daemon leaves by itself and is ended where it does not within `seconds`."""
+    def close(self, seconds: float = LEAVING_SECONDS) -> str | None:
+        """Hangs up; the daemon leaves by itself and is ended where it does not within `seconds`. Returns why it failed, if it did."""
         self.abandon()
         self._remove()
-        self._log.close()
-        if self._process is None:
-            return
-        try:
-            self._process.wait(seconds)
-        except subprocess.TimeoutExpired:
-            self._process.kill()
-            self._process.wait()
+        with contextlib.closing(self._log):
+            if self._process is None:
+                return None
+            try:
+                self._process.wait(seconds)
+            except subprocess.TimeoutExpired:
+                self._process.kill()
+                self._process.wait()
+            return self.why() if self._process.returncode == 1 and not self._log.closed else None
 
     @property
     def has_left_well(self) -> bool:

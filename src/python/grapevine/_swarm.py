@@ -234,7 +234,9 @@ class Swarm:
         finally:
             self._line = None
             self._begun = self._asked = self._held = self._saving = self.alive = False
-            line.close(LEAVING_SECONDS + self._patience + self._stopping_seconds)
+            failure = line.close(LEAVING_SECONDS + self._patience + self._stopping_seconds)
+            if failure is not None:
+                log.warning("Grapevine: %s", visible(failure))
             self._has_hosts &= not (self._over == CLOSED and line.has_left_well)
             self._stop_hosts()
 

@@ -45,7 +45,7 @@ log = logging.getLogger("grapevine")
 State = tuple[np.ndarray, ...]
 
 
-def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None, *, keep: str | None = None) -> Policy:
+def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None, *, keep: str | None = None, run: str = "") -> Policy:
     """The policy of a safetensors file that `save` or `grapevine export` wrote, of a checkpoint, or of a data folder's whole run. Raises OSError and BadPolicy.
 
     env: an environment of Gymnasium, or a vector of them, in whose own types the policy then takes observations and gives actions. Without it, those are
@@ -55,10 +55,12 @@ def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None 
     seed: of the actions that are drawn
     keep: of a data folder: the run's "last" policy, or the "best". By default the last, unless it is clearly worse. If the run has not
         settled which is best, its policies play copies of `env`, which must be its `eval_env` if it has one
+    run: of a data folder: the first digits of a run's id. By default the newest run; if only an earlier one has trained, a ValueError lists them
     """
     if keep not in (None, "last", "best"):
         raise ValueError(f'keep must be "last" or "best", not {keep!r}.')
-    policy = policy_of(saved.export_at(Path(path), env, keep or saved.usual_keep(Path(path))), seed)
+    path = saved.latest_folder(Path(path), run)
+    policy = policy_of(saved.export_at(path, env, keep or saved.usual_keep(path, run), run), seed)
     policy.data_dir = os.path.abspath(path) if os.path.isdir(path) else None
     if env is not None:
         if saved.has_spaces(env):

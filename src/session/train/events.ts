@@ -3,7 +3,7 @@ import type { PeerStatus } from '../../observe/events.ts'
 import type { RunSummary } from '../../ports/summary.ts'
 
 /** Sent once, when training begins. */
-export interface Ready extends Pick<PeerStatus, 'environment' | 'algorithm' | 'steps'> {
+export interface Ready extends Pick<PeerStatus, 'run' | 'environment' | 'algorithm' | 'steps'> {
   readonly event: 'ready'
   readonly dataDir: string
   /** The file in the data folder through which a callback changes the environment. */
@@ -34,6 +34,8 @@ export type SessionEvent =
   | Progress
   /** Sent if the number of steps to train comes from the settings, such as `n_timesteps`, and not from the call's `steps`. */
   | { readonly event: 'steps'; readonly steps: number | null }
+  /** Sent if the data folder could not take the last checkpoint. The run's results are then in `dataDir`. */
+  | { readonly event: 'moved'; readonly dataDir: string }
   /** Text that a terminal would print. */
   | { readonly event: 'line'; readonly text: string }
   /** Sent when the last policy has been exported to `exports/`, with that policy's summary. */

@@ -58,8 +58,8 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
  * The path of the export of the folder's last policy if `isLast`, and otherwise of its best policy. Null if `train` left no export for the
  * newest checkpoint.
  */
-export async function keptExport(folder: string, isLast: boolean): Promise<string | null> {
-  const name = basename((await runCheckpoints(folderStorage(folder), folder)).own.name)
+export async function keptExport(folder: string, isLast: boolean, run = ''): Promise<string | null> {
+  const name = basename((await runCheckpoints(folderStorage(folder), folder, run)).own.name)
   const paths = [...(isLast ? [] : [`winner-${name}`]), name].map((one) => join(folder, EXPORTS, one))
   return paths.find((path) => existsSync(path)) ?? null
 }

@@ -5,12 +5,14 @@
  * 2. The last and the best checkpoint are exported to `exports/` under their own names, so that their policies load without starting the
  *    environment again. In a search, the best candidate replaces the last checkpoint.
  */
+
 import { nameTask } from '../../envs/python/tasks/names.ts'
 import { namedSource } from '../../envs/source.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import { namesIn } from '../../observe/search/text.ts'
 import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/terminal.ts'
 import { systemClock } from '../../platform/node/clock.ts'
+import { bringBack } from '../../platform/node/rescue.ts'
 import type { RunSummary } from '../../ports/summary.ts'
 import type { SavedPolicy } from '../../saved/saved-policy.ts'
 import { earlyAssignments, typedOptions } from '../../settings/assignments.ts'
@@ -39,6 +41,7 @@ const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'a
 /** Trains, and resolves with the exit code. `onWinner` gets the best candidate of a hyperparameter search. */
 export async function trainSession(request: TrainRequest, context: Context, onWinner?: (policy: SavedPolicy) => void): Promise<number> {
   const say: Say = (message) => context.io.out.write(`${JSON.stringify(message)}\n`)
+  await bringBack(request.dataDir)
   const continued = await continuedRun(request)
   const beside = { algo: request.keywords.algo, registeredId: request.registeredId }
   const config = request.config == null ? null : await readTrainConfig(request.config, request.env, beside)
@@ -118,6 +121,10 @@ class Reporter {
     if (this.folder === null && event.event === 'note') this.#earlyNotes.push(event)
     if (this.folder === null) return
     if (event.event === 'stopped') this.#progress()
+    if (event.event === 'warning' && event.code === 'saved_elsewhere') {
+      this.folder = this.#daemon.rescuedIn!
+      this.#say({ event: 'moved', dataDir: this.folder })
+    }
     const nameOf = (peer: string) => namesIn(this.#daemon.status())(peer)
     const shown = SHOWN.includes(event.event) ? eventLine(event, nameOf) : null
     const text = event.event === 'solved' ? solvedLine(event, this.#daemon.status().environment, '') : shown
@@ -126,7 +133,7 @@ class Reporter {
 
   #ready(): void {
     const { dataDir, attributesName, dashboard, invitation = null, tabLink = null } = this.#daemon
-    const { environment, algorithm, steps, search, choice, kernels, machine } = this.#daemon.status()
+    const { run, environment, algorithm, steps, search, choice, kernels, machine } = this.#daemon.status()
     const plain = (id: string) => id.replace(/^gym:/, '').toLowerCase()
     const named = this.#named()
     if (named !== null && plain(named) !== plain(environment)) {
@@ -140,6 +147,7 @@ class Reporter {
     const joining = invitation && flagsText({ join: invitation, ...admissionFlags(this.#daemon.settings ?? this.#settings) })
     this.#say({
       event: 'ready',
+      run,
       environment,
       algorithm,
       steps,

@@ -87,17 +87,17 @@ export function exportFlags(settings: CommandSettings, environment: string): str
  * Advice on how to get the final evaluation of a stopped run. The run is resumed with a step limit that it has already reached, or reaches
  * at once.
  */
-export function verdictAdvice(settings: CommandSettings, folder: string, manifest: RunManifest): string {
-  const resume = resumeCommand(settings, folder, manifest)
+export function verdictAdvice(settings: CommandSettings, folder: string, manifest: RunManifest, digits?: string): string {
+  const resume = resumeCommand(settings, folder, manifest, caller() === 'shell' ? digits : undefined)
   if (caller() === 'train') return `For a verdict, call train again with ${resume} and ${keyword('steps', 1)}.`
   return `For a verdict without further training: ${resume} ${flag('until', 'steps=1')}`
 }
 
-/** Advice on how to get the best policy of the run in `folder`. */
-export function takingAdvice(settings: CommandSettings, folder: string, environment: string): string {
+/** Advice on how to get the best policy of the run in `folder`. `run` has the first digits of its id, if the folder holds others too. */
+export function takingAdvice(settings: CommandSettings, folder: string, environment: string, run?: string): string {
   if (caller() === 'train') return 'save the policy.'
   const { env, set, network } = choosingFlags(settings, environment)
-  return `export the best policy: ${commandLine(['export', folder], { env, set, network, out: 'policy.safetensors' })}`
+  return `export the best policy: ${commandLine(['export', folder], { run, env, set, network, out: 'policy.safetensors' })}`
 }
 
 /**

@@ -21,6 +21,8 @@ from .statistics import Evaluation, game_results, info_metrics
 Opponent = str | os.PathLike[str] | bytes | None
 
 CHECKPOINT = b'"grapevine checkpoint 1"'
+# The digits of a run's id in the names of its files.
+RUN_DIGITS = 16
 # Part of the error for an argument that an environment does not take.
 NO_ARGUMENT = " has no argument "
 # Part of the error for an environment that lacks the masks of training.
@@ -31,12 +33,27 @@ FAILURES = {"checkpoint_failed": "no checkpoint could be written", "folder_empti
 STALE_SHARE = 0.05
 
 
-def export_at(path: Path, env: Any, keep: str) -> bytes:
+def latest_folder(path: Path, run: str) -> Path:
+    """`path`, or the folder to which the last checkpoint of its `run` was rescued: platform/node/rescue.ts."""
+    if _newest(path / "rescued", run) is None:
+        return path
+    rescued = (path / "rescued").resolve()
+    log.warning("Grapevine: The last checkpoint of %s was saved in %s, and is taken from there.", path, rescued)
+    return rescued
+
+
+def _newest(folder: Path, run: str) -> str | None:
+    """The name of the newest numbered checkpoint of a run whose id begins with `run`."""
+    names = (path.name for path in folder.glob("checkpoints/[0-9]*.safetensors"))
+    return max((name for name in names if name.partition("-")[2].startswith(run[:RUN_DIGITS])), default=None)
+
+
+def export_at(path: Path, env: Any, keep: str, run: str = "") -> bytes:
     """The policy of a file, or the one to `keep` of a data folder. `env` gives the spaces that a checkpoint does not hold."""
     if path.is_dir():
-        if not any(path.glob("checkpoints/[0-9]*.safetensors")):
+        if not any(path.glob("checkpoints/*.safetensors")):
             raise FileNotFoundError(f"There is no checkpoint in {path}; name the data folder of a run.")
-        if kept := kept_export(path, keep):
+        if kept := kept_export(path, keep, run):
             return kept
     else:
         data = path.read_bytes()
@@ -45,7 +62,7 @@ def export_at(path: Path, env: Any, keep: str) -> bytes:
         if kept := _export_of_checkpoint(path, data):
             return kept
     try:
-        return _warned(_export(path, None, keep) if env is None else _export_in(path, env, keep)).out
+        return _warned(_export(path, None, keep, run) if env is None else _export_in(path, env, keep, run)).out
     except ValueError as error:
         if env is None and "env=" in str(error):
             raise ValueError(f"Loading {path} needs its custom environment; name its file or class, or give an instance: load_policy(path, env).") from None
@@ -62,9 +79,9 @@ def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str
     return Environment("", stated["id"], env_kwargs or {}, is_stated=True)
 
 
-def usual_keep(folder: Path) -> str:
+def usual_keep(folder: Path, run: str) -> str:
     """The policy to take of a data folder: the "last", unless the run has marked its best checkpoint as clearly better."""
-    newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default="")
+    newest = _newest(folder, run) or ""
     try:
         header = json.loads(read((folder / "checkpoints" / f"best-{newest.partition('-')[2]}").read_bytes())[1]["header"])
     except (OSError, ValueError, KeyError):
@@ -75,9 +92,9 @@ def usual_keep(folder: Path) -> str:
     return "best"
 
 
-def kept_export(folder: Path, keep: str) -> bytes | None:
+def kept_export(folder: Path, keep: str, run: str = "") -> bytes | None:
     """What `train` left, unless the run was continued since: session/train/kept-exports.ts."""
-    newest = max((path.name for path in folder.glob("checkpoints/[0-9]*.safetensors")), default=None)
+    newest = _newest(folder, run)
     path = folder / "exports" / (f"winner-{newest}" if keep == "best" else str(newest))
     if not path.exists():
         return None
@@ -112,16 +129,16 @@ def _export_of_checkpoint(path: Path, checkpoint: bytes) -> bytes | None:
         return None
 
 
-def exported(path: Path, environment: Environment | None, keep: str, summary: Mapping[str, Any] | None = None) -> Answer:
+def exported(path: Path, environment: Environment | None, keep: str, run: str, summary: Mapping[str, Any] | None = None) -> Answer:
     """The "last" or "best" policy of a data folder, or that of a checkpoint. `environment` has its spaces; None: it is built in, or an id.
 
     With the run's `summary`, the answer has that of the policy.
     """
-    return _warned(_export(path, environment, keep, *([] if summary is None else [f"--summary={json.dumps(summary)}"])))
+    return _warned(_export(path, environment, keep, run, *([] if summary is None else [f"--summary={json.dumps(summary)}"])))
 
 
-def _export(path: Path, environment: Environment | None, keep: str, *more: str) -> Answer:
-    words = ["export", os.path.abspath(path), *(["--of", "self"] if keep == "last" else []), *more]
+def _export(path: Path, environment: Environment | None, keep: str, run: str, *more: str) -> Answer:
+    words = ["export", os.path.abspath(path), *(["--of", "self"] if keep == "last" else []), *([f"--run={run}"] if run else []), *more]
     return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False)
 
 
@@ -136,21 +153,21 @@ def has_spaces(env: Any) -> bool:
     return hasattr(env, "observation_space") or not (callable(env) or isinstance(env, (str, os.PathLike)))
 
 
-def _export_in(path: Path, env: Any, keep: str) -> Answer:
+def _export_in(path: Path, env: Any, keep: str, run: str) -> Answer:
     """If `env` cannot be played, a comparison fails in its stand-in, and the command says which policy it took instead."""
     if not has_spaces(env):
         try:
-            return _export(path, environment_of(env, None), keep)
+            return _export(path, environment_of(env, None), keep, run)
         except ValueError as error:
             if NO_ARGUMENT not in str(error) or not callable(env):
                 raise
         with contextlib.closing(env()) as instance:
-            return _export_in(path, instance, keep)
+            return _export_in(path, instance, keep, run)
     if keep == "best" and path.is_dir():
         # An instance takes no arguments, so a run that had some is played in the instance's class.
         for form in env, type(env):
             try:
-                result = _export(path, environment_of(form, None), keep)
+                result = _export(path, environment_of(form, None), keep, run)
             except (TypeError, ValueError) as error:
                 if NO_ARGUMENT not in str(error):
                     break
@@ -158,12 +175,12 @@ def _export_in(path: Path, env: Any, keep: str) -> Answer:
                 if not any(NO_ARGUMENT in note for note in result.said.get("notes", ())):
                     return result
     try:
-        return _export(path, _with_spaces_of(env), keep)
+        return _export(path, _with_spaces_of(env), keep, run)
     except ValueError as error:
         if NO_MASK not in str(error):
             raise
     # The caller gives masks to `predict`, so the instance need not show them.
-    return _export(path, _with_spaces_of(env, masked=True), keep)
+    return _export(path, _with_spaces_of(env, masked=True), keep, run)
 
 
 def _with_spaces_of(env: Any, masked: bool = False) -> Environment:

@@ -230,7 +230,7 @@ class _Call:
         is_own_last = keep == "last" and not (folder / "hosts.json").exists()
         data, summary = saved.kept_export(folder, keep) if is_own_last or "search" in self._keywords else None, self._kept_summary or self._summary
         if data is None:
-            said, data, _ = self._exported(folder, keep)
+            said, data, _ = self._exported(folder, keep, self._ready["run"])
             summary = said.get("summary")
         policy = policy_of(data)
         policy.data_dir, policy._env = str(folder), self._environment
@@ -241,12 +241,12 @@ class _Call:
             policy.play_in(spaces)
         return policy
 
-    def _exported(self, folder: Path, keep: str) -> Answer:
+    def _exported(self, folder: Path, keep: str, run: str) -> Answer:
         """If `eval_env` can no longer be created, the command is run without it, and says which policy it took."""
         if keep == "best" and self.chosen_in is not self._environment:
             with contextlib.suppress(TrainingError, ValueError):
-                return saved.exported(folder, self.chosen_in, keep, self._summary)
-        return saved.exported(folder, self._environment, keep, self._summary)
+                return saved.exported(folder, self.chosen_in, keep, run, self._summary)
+        return saved.exported(folder, self._environment, keep, run, self._summary)
 
     def end(self) -> None:
         """However the call ends, the daemon does, and the peers on its hosts: they would outlive one that failed."""
@@ -292,6 +292,8 @@ class _Call:
             self._curriculum = Curriculum(Path(message["dataDir"], message["attributesName"]), self._command.folder)
             if self._curriculum.values:
                 self._display.line(f"  set_attr     {', '.join(self._curriculum.values)} as set earlier, in {self._curriculum.path.name}")
+        elif event == "moved" and self._ready is not None:
+            self._ready = {**self._ready, "dataDir": message["dataDir"]}
         elif event == "steps":
             self._display.steps = message["steps"]
         elif event == "progress":
