@@ -14,7 +14,7 @@ test('a run that its environment ended is not said to go on', async (context) =>
   const told = daemon.events.slice(daemon.events.indexOf(error) + 1)
   assert.deepEqual(
     told.filter(({ event }) => event !== 'stopped' && event !== 'stats').map(({ event }) => event),
-    ['summary', 'checkpoint'],
+    ['checkpoint', 'summary'],
     'only the summary and the last checkpoint follow',
   )
   assert.doesNotMatch(daemon.log.join('\n'), /goes on|continues/)

@@ -99,7 +99,7 @@ test('until success ends with an error, and a checkpoint, where no episode has i
   const { code, message } = await daemon.event('error', DEADLINE_MS)
   assert.deepEqual([code, (await daemon.ended).code], ['no_success', 2])
   assert.match(message, /needs is_success in the last info of an episode, and none of 100 episodes had it; let the last step/)
-  assert.equal(daemon.events.at(-2)?.event, 'checkpoint')
+  assert.equal(daemon.events.at(-3)?.event, 'checkpoint')
 })
 
 test('an agent gives its info with the end of an episode', async (context) => {
