@@ -6,10 +6,12 @@
  *   --other PYTHON    plays them, for example a Python for Arm under qemu (default: the same)
  *   --tasks A,B       default: the public suite, the MuJoCo and Box2D robots, and the examples
  */
+
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { otherHashSeeds } from '../../src/envs/python/life/spawn-options.ts'
 import { coverage, differenceText } from '../../src/envs/sample/compare.ts'
+import { foundText } from '../../src/envs/sample/texts.ts'
 import { checkSample, recordSample } from '../../src/envs/sample/trials.ts'
 import { namedSource } from '../../src/envs/source.ts'
 import { loadOwnModule } from '../../src/platform/node/modules/own-module.ts'
@@ -54,7 +56,7 @@ async function measure(task: string, python: string, other: string): Promise<rea
   if (byHashSeed !== null) return ['warned', differenceText(byHashSeed, play, 'with one hash seed', 'with another')]
   if (coverage(play) === 'none') return ['not compared', 'it does not repeat itself']
   const found = await checkSample(playerWith(other), play, async () => undefined)
-  if (typeof found !== 'string') return ['warned', differenceText(found, play, 'in the other Python', 'in the first')]
+  if (typeof found !== 'string') return ['warned', foundText(found, play, 'in the other Python', 'in the first')]
   const frames = play.episodes.flatMap((episode) => episode.frames).length
   return [found, `${frames} resets and steps, of whose values ${coverage(play)} repeat`]
 }

@@ -70,7 +70,7 @@ export async function run(words: readonly string[], io: Io): Promise<number> {
       if (error.exitCode === 0) return DONE
       return report(usageError(usageMessage(error, program, argv)), argv, io)
     }
-    return report(error, argv, io)
+    return report(await withoutTypedText(error, argv), argv, io)
   }
 }
 
@@ -160,6 +160,17 @@ function usageMessage(error: CommanderError, program: Command, argv: readonly st
     default:
       return `${error.message.replace(/^error: /, '')}; ${help}.`
   }
+}
+
+/** Takes the private arguments of the command line out of an environment's error. The modules are loaded only now, to keep `--help` fast. */
+async function withoutTypedText(error: unknown, argv: readonly string[]): Promise<unknown> {
+  const sets = argv.map((word) => word.replace(/^--set=/, '')).filter((word) => word.startsWith('env.'))
+  if (sets.length === 0) return error
+  const [{ withoutQuotedOptions }, { earlyOptions }] = await Promise.all([
+    import('../envs/privacy/text.ts'),
+    import('../settings/assignments.ts'),
+  ])
+  return withoutQuotedOptions(error, earlyOptions(sets))
 }
 
 function report(error: unknown, argv: readonly string[], io: Io): number {

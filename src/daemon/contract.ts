@@ -8,10 +8,13 @@ import type { DataFolder } from '../platform/node/data-folder.ts'
 import type { ProgramLink } from '../platform/node/program/link.ts'
 import type { FetchHosts, HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
+import type { PeerSettings } from '../settings/settings.ts'
 import type { Dashboard } from './dashboard.ts'
 
 /** One peer of a run, as a program controls it. It can be started and stopped once. */
 export interface PeerDaemon {
+  /** The settings, with what the start has added to them. */
+  readonly settings?: PeerSettings
   /**
    * Resolves when the peer is training, or is paused waiting for other peers. Rejects with a GrapevineError that says why it cannot start,
    * or with the reason of `signal`.

@@ -11,6 +11,7 @@ import { join } from 'node:path'
 import { ENGINES } from '../engines/capabilities.ts'
 import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import { nativeObstacle } from '../engines/wasm/kernels/native.ts'
+import { withSeals } from '../envs/privacy/arguments.ts'
 import { takesAttributes } from '../envs/python/tasks/attributes.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
@@ -30,6 +31,7 @@ import { folderStorage } from '../platform/node/storage.ts'
 import { Awake } from '../platform/node/system/awake.ts'
 import { tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
+import type { StatedEnvironment } from '../ports/files.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
 import type { Storage } from '../ports/storage.ts'
@@ -64,8 +66,8 @@ import { openControl, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
 import { unsavedError } from './last-save.ts'
 import { Listeners } from './listeners.ts'
-import { shownSettings } from './observed.ts'
 import { PeerIndices, whileChecking } from './peer-indices.ts'
+import { givenEnvironment, privateValues, publicEvent, publicLog, shownSettings, withArgumentsFile } from './private-values.ts'
 import { Life } from './process/life.ts'
 import { type Opened, type Opener, openFolder, openPorts } from './process/opening.ts'
 import {
@@ -113,6 +115,8 @@ class Daemon implements PeerDaemon {
   #peer: Peer | null = null
   /** Writes the last checkpoint. Null until the peer trains, and once that has succeeded or failed. */
   #saveLast: (() => Promise<void>) | null = null
+  /** The run's environment, once the run is known. */
+  #environment: StatedEnvironment | undefined
   #kernels: Pick<PeerStatus, 'kernels'> = {}
   /** The peers launched with `--hosts`, as the data folder listed them at the start. */
   #launched: readonly HostRow[] = []
@@ -123,7 +127,9 @@ class Daemon implements PeerDaemon {
   /** Evaluates the policy after a signal. Null until the peer has started. */
   #judgeInterrupted: (() => Promise<void>) | null = null
 
-  readonly #emit = (event: PeerEvent) => {
+  readonly #privateValues = () => privateValues(this.#settings, this.#environment ?? givenEnvironment(this.#settings))
+  readonly #emit = (told: PeerEvent) => {
+    const event = publicEvent(told, this.#privateValues)
     // Once another daemon has taken over the data folder, every write fails. An error event has already said so, so drop the warnings.
     if (event.event === 'warning' && isFolderLost(this.#life.failure?.error)) return
     this.#peer?.ledger.own.noteEvent(event)
@@ -136,12 +142,12 @@ class Daemon implements PeerDaemon {
   constructor(settings: PeerSettings, overrides: DaemonOverrides) {
     this.#settings = settings
     this.#overrides = overrides
-    this.#log = this.#record.following(overrides.log ?? systemLog({ level: 'warn', json: true }))
+    this.#log = publicLog(this.#record.following(overrides.log ?? systemLog({ level: 'warn', json: true })), this.#privateValues)
     this.#end = overrides.end ?? ((reason) => void this.stop(reason))
     this.#listeners = new Listeners(this.#log)
     this.#life = new Life(systemClock, this.#log)
     this.on((event) => this.#record.take(event))
-    overrides.shown?.((event) => this.#record.take(event))
+    overrides.shown?.((event) => this.#record.take(publicEvent(event, this.#privateValues)))
   }
 
   get settings(): PeerSettings {
@@ -277,8 +283,9 @@ class Daemon implements PeerDaemon {
       signal,
       warn: this.#warn,
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
-    settings = await keepClosed(settings, storage, folder, run.id)
+    settings = withArgumentsFile(await keepClosed(settings, storage, folder, run.id), run, folder)
     this.#settings = settings
+    this.#environment = run.manifest.environment
     await allowOnly(settings.allow)
     if (!run.manifest.program) await indices.settle(run.id, run.manifest)
     const cloned = await demonstrations.clone(run)
@@ -438,7 +445,13 @@ class Daemon implements PeerDaemon {
     const { peer, version } = this.status()
     await this.#record.begin({
       storage,
-      run: { peer, run: run.id, version, manifest: run.manifest, settings: shownSettings(this.#settings) },
+      run: {
+        peer,
+        run: run.id,
+        version,
+        manifest: withSeals(run.manifest, run.manifest.nonce),
+        settings: shownSettings(this.#settings, run.manifest.environment),
+      },
       incarnation,
       steps: run.learner.progress().steps,
       status: () => this.status(),

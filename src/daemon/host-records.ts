@@ -4,9 +4,10 @@
  */
 
 import type { Past } from '../observe/dashboard/history.ts'
-import { RunRecord } from '../observe/reports/run-record.ts'
+import type { RunRecord } from '../observe/reports/run-record.ts'
 import type { Storage } from '../ports/storage.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
+import { decodeRecord } from './private-record.ts'
 
 export interface PeerRecord {
   readonly id: string
@@ -21,7 +22,7 @@ export interface PeerRecord {
 export async function loadHostRecords(storage: Storage, run: string): Promise<PeerRecord[]> {
   const records: PeerRecord[] = []
   for (const { id, name, state, on } of await launchedPeers(storage, run)) {
-    const record = RunRecord.decode((await storage.read(fetchedName(run, id, 'record'))) ?? new Uint8Array())
+    const record = decodeRecord((await storage.read(fetchedName(run, id, 'record'))) ?? new Uint8Array())
     if (record.lives.length > 0) records.push({ id, name, record, clockAheadSeconds: on.clockAheadSeconds, isRunning: state === 'running' })
   }
   return records

@@ -1,5 +1,7 @@
 /** Presents a peer to the dashboard: its status and its commands. Secrets are left out. */
+
 import { consensusLevels } from '../average/period.ts'
+import { withSeals } from '../envs/privacy/arguments.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
 import { exchangesOf } from '../peer/gossip/exchange-graph.ts'
@@ -10,14 +12,11 @@ import { boardOf } from '../policies/board.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { Replica } from '../ports/replica.ts'
 import { joinFlags } from '../settings/machines/commands.ts'
-import type { PeerSettings } from '../settings/settings.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
 import { banPeer } from './control/keeping-out.ts'
+import { shownSettings } from './private-values.ts'
 import type { Running } from './running.ts'
-
-/** Settings whose names match this are never shown. */
-const SECRET = /key|secret|token/i
 
 /** The reason recorded for a ban from the dashboard. */
 const DASHBOARD_BAN_REASON = 'banned from the dashboard'
@@ -31,7 +30,7 @@ export function observedPeer(running: Running): Observed {
     statistics: () => peer.statistics(),
     learnerCpuMs: () => learner.progress().cpuMs,
     facts: {
-      ...{ manifest, settings: shownSettings(settings) },
+      ...{ manifest: withSeals(manifest, manifest.nonce), settings: shownSettings(settings, manifest.environment) },
       ...(manifest.algorithm && { consensus: consensusLevels(manifest.algorithm.id) }),
     },
     invitation: () => {
@@ -40,7 +39,9 @@ export function observedPeer(running: Running): Observed {
       const word = addresses.length === 0 ? null : invitation(running, false, null)
       if (word === null) return null
       // A custom training loop joins from its own code, so show the Python keyword argument instead of a command.
-      const line = manifest.program ? `join="${word}"` : ['grapevine join', word, ...joinFlags(settings, manifest.environment.id)].join(' ')
+      // The line is for guests, who do not get the file of private arguments.
+      const ofGuest = { ...settings, privateArguments: { names: settings.privateArguments?.names ?? [] } }
+      const line = manifest.program ? `join="${word}"` : ['grapevine join', word, ...joinFlags(ofGuest, manifest.environment.id)].join(' ')
       return { line, word, beyondThisMachine: !addresses.every(isLoopback) }
     },
     links: null,
@@ -60,9 +61,4 @@ export function observedPeer(running: Running): Observed {
 function playing(learner: LearnerSettings | null, replica: () => Promise<Replica>): Pick<Observed, 'watch' | 'board'> {
   if (learner === null || sourceOf(learner.environment.id).kind === 'program') return { watch: null }
   return { watch: (show, failed) => playPolicy(learner, replica, { show, failed }), board: boardOf(learner, replica) }
-}
-
-/** This peer's own settings, without secrets. */
-export function shownSettings({ run: _, program: __, typed: ___, ...local }: PeerSettings): Readonly<Record<string, unknown>> {
-  return Object.fromEntries(Object.entries(local).filter(([name]) => !SECRET.test(name)))
 }

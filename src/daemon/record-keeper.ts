@@ -16,6 +16,7 @@ import { recordOf } from '../store/records.ts'
 import { messageOf } from '../util/errors.ts'
 import { addCurves, loadHostRecords, pastOf } from './host-records.ts'
 import { MAX_EARLY_EVENTS } from './limits.ts'
+import { decodeRecord } from './private-record.ts'
 
 export interface RecordKeeperOptions {
   readonly clock: Clock
@@ -70,7 +71,7 @@ export class RecordKeeper {
     try {
       this.#name = await recordOf(storage, source.run.run)
       const bytes = await storage.read(this.#name)
-      if (bytes !== null) this.#record = RunRecord.decode(bytes)
+      if (bytes !== null) this.#record = decodeRecord(bytes)
       const ofHosts = await loadHostRecords(storage, source.run.run)
       addCurves({ record: this.#record, clockAheadSeconds: 0 }, ofHosts)
       if (ofHosts.length > 0) this.past = pastOf(this.#record, source.run.peer)

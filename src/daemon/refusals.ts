@@ -2,7 +2,9 @@
  * Checks whether a daemon could start with given settings, without locking the data folder. `start --hosts` replaces an earlier `start
  * --hosts` that still runs in the same folder. This check comes first, so that a mistaken command does not stop a working run.
  */
+
 import { layout } from '../engines/layout/layout.ts'
+import { withSealsOpened } from '../envs/privacy/opening.ts'
 import { inheritedWeights } from '../learn/defaults/inherited.ts'
 import { requireFits } from '../learn/footprint.ts'
 import { cannotListen } from '../network/node.ts'
@@ -30,9 +32,14 @@ export async function requireStartable(settings: PeerSettings, folder: string): 
   const { run, continues, initFrom } = await withInitialPolicy(settings)
   await swarmKeyOf((await withRememberedAccess(settings, folder)).swarmKey)
   await requirePorts(settings, folder)
-  const { manifestBytes, facts } = await loadCheckpoint(folderStorage(folder), folder, 'resume' in run ? run.runDigits : undefined)
+  const { manifestBytes, privateArguments, facts } = await loadCheckpoint(
+    folderStorage(folder),
+    folder,
+    'resume' in run ? run.runDigits : undefined,
+  )
+  const manifest = withSealsOpened(decodeManifest(manifestBytes), privateArguments, settings.environmentOptions)
   if (continues || 'resume' in run)
-    return checkGoal(settings, checkCompatible(decodeManifest(manifestBytes), { ...settings, dataDir: settings.dataDir ?? folder }, true))
+    return checkGoal(settings, checkCompatible(manifest, { ...settings, dataDir: settings.dataDir ?? folder }, true))
   if (initFrom === null || !('newRun' in run)) return
   const weights = await readInitialWeights(initFrom)
   const plan = planRun(run.newRun, systemRandom, facts.peer, settings)

@@ -6,7 +6,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { sameButOffsets } from '../envs/indexed.ts'
 import type { Options } from '../envs/options.ts'
-import { comparableOptions, isDigest, optionsHere, untypedOptions } from '../envs/python/tasks/arguments.ts'
+import { isDigest, isSeal, sealedNames } from '../envs/privacy/arguments.ts'
+import { withSealsOpened } from '../envs/privacy/opening.ts'
+import { comparableOptions, optionsHere, untypedOptions } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { wordsOfVersion } from '../envs/python/tasks/names.ts'
 import { rangesOf } from '../envs/singles/varying.ts'
@@ -34,10 +36,11 @@ export async function withRunEnvironment(settings: PeerSettings, run: StatedEnvi
   return own === null ? settings : { ...settings, modules: [own.module] }
 }
 
-/** Null if the user's arguments for a Python environment are not the run's. The check of compatibility then says which ones to give. */
+/** Null if the user's arguments are not the run's. The check of compatibility then says which ones to give. */
 function optionsToTry(module: OwnModule, run: StatedEnvironment, typed: Options, stored: boolean): Options | null {
   const inPython = namedSource(module.file)?.inPython === true
   if (inPython !== sourceOf(run.id).inPython) return typed
+  if (sealedNames(run.options).length > 0) return null
   if (!inPython) return optionsHere(run, typed)
   const given = comparableOptions(run.options, run.id, typed)
   const differs = (name: string) => name in run.options && !(name in rangesOf(typed)) && !sameButOffsets(given[name], run.options[name])
@@ -50,7 +53,7 @@ function optionsToTry(module: OwnModule, run: StatedEnvironment, typed: Options,
 export async function storedEnvironment(folder: string, digits?: string): Promise<{ id: string; environment: StatedEnvironment } | null> {
   // A missing or damaged checkpoint is reported when the run is resumed.
   const stored = await loadCheckpoint(folderStorage(folder), folder, digits).catch(() => null)
-  const manifest = stored && decodeManifest(stored.manifestBytes)
+  const manifest = stored && withSealsOpened(decodeManifest(stored.manifestBytes), stored.privateArguments)
   return stored === null || manifest === null || manifest.program ? null : { id: stored.facts.run, environment: manifest.environment }
 }
 
@@ -67,7 +70,7 @@ export function continuedOptions(env: string, run: StatedEnvironment, sets: read
   const assignments = Object.entries(run.options).flatMap(([name, value]) => {
     const assigned = earlyAssignments([environmentSet({ [name]: value }, source.inPython)])
     const isReadBack = isDeepStrictEqual(environmentOptions(assigned, source.inPython), { [name]: value })
-    return isReadBack && !holdsDigest(value) ? Object.entries(assigned) : []
+    return isReadBack && !holdsDigest(value) && !isSeal(value) ? Object.entries(assigned) : []
   })
   return Object.fromEntries(assignments.filter(([name]) => !(name in given)))
 }

@@ -75,8 +75,12 @@ export function withIndex(options: Options, index: number): Options {
  * Whether two values differ only in their offsets N. Each peer may choose its own, because two peers on one machine need different ports.
  */
 export function sameButOffsets(a: unknown, b: unknown): boolean {
-  const plain = (value: unknown) => sortedJson(mapText(value, (text) => text.replace(ANYWHERE, '{index}')))
-  return plain(a) === plain(b)
+  return withoutOffsets(a) === withoutOffsets(b)
+}
+
+/** `value` as JSON with sorted keys, and with `{index}` in place of each `{index+N}`. */
+export function withoutOffsets(value: unknown): string | undefined {
+  return sortedJson(mapText(value, (text) => text.replace(ANYWHERE, '{index}')))
 }
 
 /**

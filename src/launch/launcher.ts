@@ -98,7 +98,8 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
 
   /** The settings, including the swarm key once the key has been created. */
   get settings(): PeerSettings {
-    return this.#settings
+    const privateArguments = this.daemon?.settings?.privateArguments
+    return privateArguments === undefined ? this.#settings : { ...this.#settings, privateArguments }
   }
 
   get rows(): readonly HostRow[] {

@@ -9,6 +9,8 @@ import { type Environment, evalEnvBeside, loadEvalEnv } from '../daemon/eval-env
 import { withRememberedEvalEnv } from '../daemon/eval-env/remembered.ts'
 import { indexGroupOf } from '../daemon/index-claim.ts'
 import { indexedOptions } from '../envs/indexed.ts'
+import { privateOptions } from '../envs/privacy/arguments.ts'
+import { withSealsOpened } from '../envs/privacy/opening.ts'
 import { defaultPython } from '../envs/python/command.ts'
 import { optionsHere } from '../envs/python/tasks/arguments.ts'
 import { isOwnTask } from '../envs/python/tasks/names.ts'
@@ -108,6 +110,9 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
     ...(settings.include.length === 0 ? {} : { include: listing!.included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
   }
   const given = both.map((one) => one.inPython && one.options.python).find((python) => typeof python === 'string') ?? null
+  // A peer takes the options of an environment that is not in Python from the run's manifest. That lacks the private options, and the
+  // offsets of `{index}`, which the launcher may have changed.
+  const notInManifest = { ...(module && privateOptions({ id, version: module.version, options: passed })), ...indexedOptions(passed) }
   const imported = hasRemote(settings.hosts) ? both.map((one) => one.packages()).filter((names) => names !== undefined) : []
   const modules = imported.length === 0 ? undefined : [...new Set(imported.flat())]
   return {
@@ -122,9 +127,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
     packages: modules === undefined ? null : { modules, versions: versionsIn(given ?? defaultPython(), modules) },
     requirements: settings.requirements === undefined ? null : await readRequirements(settings.requirements),
     flags(python, isCopy) {
-      // For an environment that is not in Python, only the offsets of `{index}` are passed, which the launcher may have changed. The peer
-      // takes the other options from the run's manifest when it joins.
-      const own = inPython ? { ...passed, ...(python === undefined ? {} : { python }) } : indexedOptions(passed)
+      const own = inPython ? { ...passed, ...(python === undefined ? {} : { python }) } : notInManifest
       const env = trained.name(isCopy)
       const { set, ...evalEnv } = evaluated === null ? { set: {} } : evalEnvFlags(settings, evaluated, python, isCopy)
       return { ...shared, ...(env && { env }), ...evalEnv, set: { ...local.set, ...kept, ...environmentSet(own, inPython), ...set } }
@@ -172,7 +175,7 @@ async function environmentOf({ run, continues, environmentOptions }: PeerSetting
     throw error
   })
   if (stored === null) return { id: 'newRun' in run ? run.newRun.environment : '', options: environmentOptions, excluded: [], isOwn: false }
-  const { environment } = requireOwn(decodeManifest(stored.manifestBytes))
+  const { environment } = requireOwn(withSealsOpened(decodeManifest(stored.manifestBytes), stored.privateArguments, environmentOptions))
   const { id, version, files } = environment
   return {
     id,

@@ -155,6 +155,7 @@ export class Peer {
     this.#observer = observing ? new Observer(context) : null
     this.#stateServer = new StateServer({
       ...context,
+      secret: options.credential?.secret,
       // `true` says that the other peer copied this one's replica, and not the reverse.
       onServed: (id, mark) => catchUp?.copied(id, mark, true),
     })

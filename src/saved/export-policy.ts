@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { createEngine } from '../engines/create.ts'
 import { layout } from '../engines/layout/layout.ts'
 import { findOwnModel } from '../engines/own-models.ts'
+import { withSeals } from '../envs/privacy/arguments.ts'
 import { writeOutputs } from '../platform/node/output-file.ts'
 import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { EngineName } from '../ports/learner-settings.ts'
@@ -48,7 +49,7 @@ export async function exportPolicy(
   out: string,
   { engine, played, episodes = MEAN_EPISODES, progress }: ExportOptions,
 ): Promise<ExportOutcome> {
-  const { facts, lacking } = await describedFacts(policy.facts, format, engine)
+  const { facts, lacking } = await describedFacts(withSeals(policy.facts, policy.facts.run), format, engine)
   const play = { episodes, progress, deterministic: true, seed: MEAN_SEED }
   const evaluation = played && engine && evaluatePolicy(played, await createEngine(engine, { deterministic: true }), play)
   const evaluated = { ...policy, facts: evaluation === null ? facts : { ...facts, returnMean: evaluation.mean } }

@@ -4,8 +4,9 @@
  */
 
 import { stat } from 'node:fs/promises'
-import { resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { layout } from '../engines/layout/layout.ts'
+import { withSealsOpened } from '../envs/privacy/opening.ts'
 import { trainedInstances } from '../learn/collect/instances.ts'
 import { networkFor } from '../learn/evaluate/more-rows.ts'
 import { savedCriticStatistics } from '../learn/networks/critic-statistics.ts'
@@ -20,7 +21,7 @@ import type { PolicyFile } from '../ports/policy.ts'
 import type { Storage } from '../ports/storage.ts'
 import { type CandidatePolicy, candidatesIn } from '../store/candidate-policies.ts'
 import { type Checkpoint, decodeCheckpoint } from '../store/checkpoint-file.ts'
-import { listCheckpoints, loadCheckpoint, readCheckpoint } from '../store/checkpoints.ts'
+import { listCheckpoints, loadCheckpoint, readCheckpoint, withPrivateArguments } from '../store/checkpoints.ts'
 import { decodeSafetensors } from '../store/formats/safetensors.ts'
 import { sealIn } from '../store/formats/seal.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
@@ -65,7 +66,9 @@ export async function loadSavedPolicy(path: string, choice: EnvironmentChoice = 
     const policy = decodePolicy(bytes, (network) => layout(network).slices)
     return { ...policy, from: path, checkpoint: null }
   }
-  return fromCheckpoint(checkpointAt(path, bytes), path, choice)
+  // A checkpoint that still lies in its data folder has the run's private arguments one level above it.
+  const folder = folderStorage(dirname(dirname(resolve(path))))
+  return fromCheckpoint(await withPrivateArguments(checkpointAt(path, bytes), folder), path, choice)
 }
 
 /**
@@ -101,7 +104,8 @@ export async function loadSwarmPolicies(
   const storage = folderStorage(resolve(path))
   const found = await runCheckpoints(storage, path, run)
   const { own } = found
-  const manifest = requireOwn(decodeManifest(own.manifestBytes))
+  const manifest = manifestOf(own)
+  const withArguments = (checkpoint: Checkpoint): Checkpoint => ({ ...checkpoint, privateArguments: own.privateArguments })
   const { search: space = {} } = manifest
   const ofCandidates = (checkpoint: Checkpoint, from: string, members: readonly CandidatePolicy[]) =>
     members.map(({ member, steps, values, ...acting }) => {
@@ -117,7 +121,7 @@ export async function loadSwarmPolicies(
     if (manifest.search !== undefined) return ofCandidates(checkpoint, file, candidatesIn(checkpoint.state, { ...shapeOf(own), space }))
     const rival = rivalName(own.facts.run, id)
     const bytes = checkpoint.facts.hasRival ? await storage.read(rival) : null
-    const best = bytes && { checkpoint: checkedPolicy(bytes, shapeOf(own)), from: rival, file: rival }
+    const best = bytes && { checkpoint: withArguments(checkedPolicy(bytes, shapeOf(own))), from: rival, file: rival }
     const onHost = found.hosts.find((host) => host.best?.file === file)
     return [await chosen(contendersOfPeer(onHost ?? { last: { checkpoint, from: file, file }, best }))]
   }
@@ -127,7 +131,7 @@ export async function loadSwarmPolicies(
   for (const { file: name, ...peer } of await withLaunched(roster.peers, storage, own.facts.run)) {
     const bytes = peer.fetchedAtUnixSeconds === null ? null : await storage.read(name)
     try {
-      const policies = bytes === null ? [] : await ofPeer(peer.id, checkedPolicy(bytes, shapeOf(own)), name)
+      const policies = bytes === null ? [] : await ofPeer(peer.id, withArguments(checkedPolicy(bytes, shapeOf(own))), name)
       peers.push({ ...peer, policies, problem: null })
     } catch (error) {
       if (!(error instanceof GrapevineError && error.code === 'bad_checkpoint')) throw error
@@ -190,20 +194,20 @@ export async function meanOf(storage: Storage, newest: Checkpoint): Promise<Chec
   return { ...newest, facts: { ...newest.facts, returnMean: null, evaluation: null }, state }
 }
 
-export function fromCheckpoint({ facts, manifestBytes, state }: Checkpoint, from: string, choice: EnvironmentChoice): SavedPolicy {
+/** The manifest of a checkpoint's run, with the private arguments that its data folder keeps. Throws `program_learns`. */
+function manifestOf({ manifestBytes, privateArguments }: Checkpoint): Manifest {
+  return withSealsOpened(requireOwn(decodeManifest(manifestBytes)), privateArguments)
+}
+
+export function fromCheckpoint(checkpoint: Checkpoint, from: string, choice: EnvironmentChoice): SavedPolicy {
+  const { facts, state } = checkpoint
   const returnMean = facts.evaluation?.mean ?? facts.returnMean
-  return { ...policyOfState(manifestBytes, state, { ...facts, returnMean }, choice), from, checkpoint: facts }
+  return { ...policyOfState(manifestOf(checkpoint), state, { ...facts, returnMean }, choice), from, checkpoint: facts }
 }
 
 type Origin = Pick<Checkpoint['facts'], 'run' | 'version' | 'steps' | 'returnMean'>
 
-export function policyOfState(
-  manifestBytes: Uint8Array,
-  state: Checkpoint['state'],
-  origin: Origin,
-  choice: EnvironmentChoice,
-): PolicyFile {
-  const manifest = requireOwn(decodeManifest(manifestBytes))
+export function policyOfState(manifest: Manifest, state: Checkpoint['state'], origin: Origin, choice: EnvironmentChoice): PolicyFile {
   const { environment, algorithm, network } = manifest
   const normalisers = normalisersOf(state)
   const parameters = state.parameters as Float32Array

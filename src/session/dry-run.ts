@@ -6,6 +6,8 @@
 import { stringify } from 'yaml'
 import { chooseCooperation } from '../cooperation/choose.ts'
 import { cooperationText } from '../cooperation/texts.ts'
+import { givenEnvironment, withoutPrivateOptions } from '../daemon/private-values.ts'
+import { withSeals } from '../envs/privacy/arguments.ts'
 import { requireFits } from '../learn/footprint.ts'
 import { explainRun } from '../peer/joining/create.ts'
 import { explainProgramRun } from '../peer/joining/program-run.ts'
@@ -40,7 +42,12 @@ export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, 
   // defaults when it is used as a settings file.
   const asked = cooperation?.reason === 'gossip' && { cooperation: 'gossip' }
   const printed = { ...which, settings: { ...local, ...asked }, derived: derivedOf(settings, sources, manifest) }
-  if (json) return `${JSON.stringify({ choice, rule, cooperation, machine, ...printed })}\n`
+  // The YAML is the user's own settings file, and has every value. JSON is read by programs, which log it, so it has no private values.
+  const shown = {
+    ...(manifest && { manifest: withSeals(manifest, 'dry run') }),
+    settings: withoutPrivateOptions(printed.settings, givenEnvironment(settings)),
+  }
+  if (json) return `${JSON.stringify({ choice, rule, cooperation, machine, ...printed, ...shown })}\n`
   // Printed as a YAML comment, because editing it would have no effect.
   const comment = cooperation
     ? `# cooperation: ${cooperation.way === GROUP_IN_JSON ? 'group' : cooperation.way} (${cooperation.reason})\n# ${cooperation.text}\n`

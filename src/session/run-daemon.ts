@@ -46,7 +46,7 @@ export interface RunOptions extends Pick<PeerFlags, 'json' | 'quiet' | 'verbose'
 export type CreateDaemon = (
   settings: PeerSettings,
   overrides: DaemonOverrides,
-) => PeerDaemon & Partial<Pick<Launcher, 'settings' | 'rows' | 'detach' | 'handOver'>>
+) => PeerDaemon & Partial<Pick<Launcher, 'rows' | 'detach' | 'handOver'>>
 
 /** Matches the stop reasons that come from `--until`. */
 const AT_GOAL = /^(solved|success|reached )/

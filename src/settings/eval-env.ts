@@ -2,6 +2,7 @@
  * The settings of the evaluation environment: `--eval-env` and `--set evalEnv.NAME`. They are local to a peer, and are never part of the
  * manifest (the settings that all peers share).
  */
+import { gymnasiumId, namedSource } from '../envs/source.ts'
 import { assignment, flag } from '../util/advice.ts'
 import type { Flags } from '../util/shell/command.ts'
 import type { Assigned } from './assignments.ts'
@@ -19,6 +20,11 @@ export interface EvalEnvSettings {
 
 export function hasEvalEnv({ evalEnv, evalEnvOptions }: EvalEnvSettings): boolean {
   return evalEnv !== undefined || evalEnvOptions !== undefined
+}
+
+/** Whether `--eval-env` names the user's own code. */
+export function hasCustomEvalEnv({ evalEnv }: EvalEnvSettings): boolean {
+  return evalEnv !== undefined && namedSource(evalEnv) !== null && gymnasiumId(evalEnv) === null
 }
 
 /** The values of `evalEnv.NAME`, renamed to `env.NAME`, as they apply to the evaluation environment. */

@@ -5,6 +5,7 @@ import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
 import { readGraph } from '../average/partners/graph-text.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
+import { isSeal } from '../envs/privacy/arguments.ts'
 import { readKeywords } from '../envs/python/tasks/literals.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { ALGORITHMS, algorithmNamed } from '../learn/algorithms/registry.ts'
@@ -214,6 +215,7 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
       return {
         fault: `${key} has more digits than a number holds; write '${rounded}' with its quotes for the text, or ${Number(rounded).toExponential()} for the rounded number`,
       }
+    if (isSeal(written)) return { fault: `has only the digest of a private text for ${key}; write the text in its place` }
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
     // Python's True, False and None are translated here, except in environment options, which have their own rules.
     const word = /^(env|evalEnv)\./.test(key) ? undefined : (PYTHON_WORDS.get(written) ?? withoutSuffix(written))

@@ -51,6 +51,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
    * that every peer must give again.
    */
   readonly environmentOptions: Readonly<Record<string, unknown>>
+  /** For printed commands, once the run is known: the `--set` names of its private arguments, and the settings file that holds them. */
+  readonly privateArguments?: { readonly names?: readonly string[]; readonly file?: string }
   /** The module that builds a custom model. */
   readonly networkModule: OwnModule | null
   /** The user's training loop, or null if a built-in learner trains. */

@@ -2,7 +2,9 @@
  * Presents a simulated swarm to the dashboard. The peer that created the run is shown as "this peer". Details about other peers that it
  * could not know in a real swarm are read from them directly. Watching only reads state, so it does not change the simulation's results.
  */
+
 import { consensusLevels } from '../average/period.ts'
+import { withSeals } from '../envs/privacy/arguments.ts'
 import type { Link, Observed } from '../observe/dashboard/source.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { learnerSettings } from '../peer/run/run.ts'
@@ -63,7 +65,11 @@ export class WatchedSwarm implements Observed {
     this.#startedAtMs = onlooker.now()
     const creator = nodes[0]!
     const { manifest } = creator.run!
-    this.facts = { manifest, settings: onlooker.settings, consensus: consensusLevels(algorithmOf(manifest)) }
+    this.facts = {
+      manifest: withSeals(manifest, manifest.nonce),
+      settings: onlooker.settings,
+      consensus: consensusLevels(algorithmOf(manifest)),
+    }
     this.commands = {
       pause: () => {
         this.#pause ??= Promise.withResolvers()

@@ -3,6 +3,7 @@
  * holds the run and the training progress as JSON. Decoding throws `bad_checkpoint`, with the problem in `data`, if the bytes are not a
  * valid checkpoint.
  */
+
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { toString as encodeText } from 'uint8arrays/to-string'
 import * as z from 'zod/mini'
@@ -12,6 +13,7 @@ import { GrapevineError } from '../util/errors.ts'
 import { parsedJson } from '../util/json.ts'
 import { decodeSafetensors } from './formats/safetensors.ts'
 import { openSealed, vectors } from './formats/sealed-tensors.ts'
+import type { StoredArguments } from './private-arguments.ts'
 
 /** The version number in FORMAT changes whenever older programs could not read the new files. */
 const KIND = 'grapevine checkpoint'
@@ -41,6 +43,8 @@ export interface CheckpointHeader {
 
 export interface Checkpoint extends CheckpointHeader {
   readonly state: LearnerState
+  /** What the checkpoint's data folder keeps of the arguments that the manifest has sealed. The file never holds them. */
+  readonly privateArguments?: StoredArguments | undefined
 }
 
 const count = z.int().check(z.nonnegative())

@@ -10,6 +10,7 @@ import { GrapevineError } from '../util/errors.ts'
 import { type Checkpoint, type CheckpointFacts, decodeCheckpoint } from './checkpoint-file.ts'
 import { KEPT_CHECKPOINTS, MAX_CHECKPOINT_BYTES, SCORED_EPISODES } from './limits.ts'
 import { digitsOf, listNumbered, type Numbered, nextName } from './numbered-files.ts'
+import { loadPrivateArguments } from './private-arguments.ts'
 
 const FOLDER = 'checkpoints'
 const ENDING = 'safetensors'
@@ -191,11 +192,17 @@ export async function readCheckpoint(storage: Storage, name: string, run: string
     const bytes = await storage.read(name)
     if (bytes === null) return { checkpoint: null, problem: 'it is gone', missing: true, size }
     size = bytes.length
-    const checkpoint = decodeCheckpoint(bytes)
+    const checkpoint = await withPrivateArguments(decodeCheckpoint(bytes), storage)
     if (checkpoint.facts.run.startsWith(run)) return { checkpoint, problem: null, missing: false, size }
     return { checkpoint: null, problem: 'it is of another run than its name says', missing: false, size }
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
     return { checkpoint: null, problem: String(error.data.problem ?? error.data.reason ?? error.message), missing: false, size }
   }
+}
+
+/** Adds the private arguments that `storage` keeps for the checkpoint's run, if it has any. */
+export async function withPrivateArguments(checkpoint: Checkpoint, storage: Storage): Promise<Checkpoint> {
+  const privateArguments = await loadPrivateArguments(storage, checkpoint.facts.run)
+  return Object.keys(privateArguments).length === 0 ? checkpoint : { ...checkpoint, privateArguments }
 }

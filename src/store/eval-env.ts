@@ -1,6 +1,6 @@
 /**
  * Records in `eval-env/<run id>.json` the environment in which this peer evaluates a run. The record identifies custom code, but never
- * causes that code to be loaded.
+ * causes that code to be loaded. Only the owner may read it, because text options are private.
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
@@ -35,7 +35,7 @@ export async function loadEvalEnvRecord(storage: Storage, run: string): Promise<
 }
 
 export function saveEvalEnvRecord(storage: Storage, run: string, record: EvalEnvRecord): Promise<void> {
-  return storage.write(fileOf(run), new TextEncoder().encode(`${JSON.stringify(record)}\n`))
+  return storage.write(fileOf(run), new TextEncoder().encode(`${JSON.stringify(record)}\n`), { secret: true })
 }
 
 function fileOf(run: string): string {

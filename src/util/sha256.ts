@@ -1,6 +1,7 @@
 /** SHA-256 of bytes and of float32 vectors. The functions are synchronous, so callers hash anything over 1 MiB off the main thread. */
-import { createHash } from 'node:crypto'
+import { createHash, scryptSync } from 'node:crypto'
 import { LITTLE_ENDIAN } from './bytes.ts'
+import { SLOW_DIGEST } from './slow-digest.ts'
 
 /** Length of a digest in bytes. */
 export const SHA256_BYTES = 32
@@ -12,6 +13,11 @@ export function sha256(bytes: Uint8Array): Uint8Array {
 
 export function sha256Hex(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
+}
+
+/** The scrypt digest of `text`, in hex. It is slow on purpose, so that trying many texts against a digest is expensive. */
+export function slowDigestHex(text: string, salt: string): string {
+  return scryptSync(text, salt, SLOW_DIGEST.dkLen, SLOW_DIGEST).toString('hex')
 }
 
 /**

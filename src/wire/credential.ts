@@ -44,6 +44,9 @@ const HAS_PROOF = 1
 const TRUSTS_ALL = 2
 const HEAD_BYTES = 1 + 8
 
+/** The length of an encoded credential. */
+export const CREDENTIAL_BYTES = HEAD_BYTES + SHA256_BYTES + PEER_NAME_BYTES
+
 export function encodeCredential({ incarnation, trustsAll, name }: Credential, scope: CredentialScope): Uint8Array {
   const { secret } = scope
   const head = new Writer(HEAD_BYTES)

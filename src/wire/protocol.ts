@@ -62,6 +62,11 @@ export function overviewProtocol(run: string): string {
   return `/grapevine/overview/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
+/** Tells a trusted neighbour the value in which this peer differs from the run's sample: see daemon/sample/reports.ts. */
+export function sampleReportProtocol(run: string): string {
+  return `/grapevine/sample-report/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
 /** Asks a peer for the run's sample of its environment's behaviour: see daemon/sample/exchange.ts. */
 export function sampleProtocol(run: string): string {
   return `/grapevine/sample/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`

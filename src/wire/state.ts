@@ -8,19 +8,24 @@
  * 3. `range` is repeated until the body is complete. Each chunk is checked against its digest as soon as it has arrived.
  * 4. `done` lets the source peer discard the copy.
  *
+ * A stored manifest may hold private text. Its request is answered by `private`, which names the run, unless the joiner is trusted or has
+ * added a credential (credential.ts) that proves the run's secret.
+ *
  * Any request may be answered by `error`. A body is identified by a digest of its length and its chunk digests. An inconsistent offer can
  * therefore be rejected, and ranges can come from any peer that holds the same body.
  *
  * Layout: one byte for the kind, then the fields, little-endian.
  */
+
 import { equalBytes, joined } from '../util/bytes.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { SHA256_BYTES, sha256 } from '../util/sha256.ts'
 import { decodeWhole, type Reader, Writer } from './binary.ts'
+import { CREDENTIAL_BYTES } from './credential.ts'
 import { MAX_CHUNKS, MAX_PROGRAM_MANIFEST_BYTES, MAX_REQUEST_BYTES, MAX_RESPONSE_BYTES, RANGE_BYTES } from './limits.ts'
 
 export type StateRequest =
-  | { readonly kind: 'manifest'; readonly offset: number; readonly length: number }
+  | { readonly kind: 'manifest'; readonly offset: number; readonly length: number; readonly credential?: Uint8Array }
   | { readonly kind: 'snapshot' }
   | { readonly kind: 'range'; readonly body: Uint8Array; readonly offset: number; readonly length: number }
   | { readonly kind: 'done'; readonly body: Uint8Array }
@@ -55,12 +60,14 @@ export type StateResponse =
   | { readonly kind: 'offer'; readonly offer: Offer }
   | { readonly kind: 'range'; readonly bytes: Uint8Array }
   | { readonly kind: 'done' }
+  | { readonly kind: 'private'; readonly run: Uint8Array }
   | { readonly kind: 'error'; readonly code: StateRefusal }
 
 const MANIFEST = 1
 const SNAPSHOT = 2
 const RANGE = 3
 const DONE = 4
+const PRIVATE = 5
 const ERROR = 255
 
 const REFUSALS: readonly StateRefusal[] = ['busy', 'gone', 'refused', 'unknown_request']
@@ -91,7 +98,7 @@ export function encodeStateRequest(request: StateRequest): Uint8Array {
     writer.u53(request.offset)
   }
   writer.u32(request.length)
-  return writer.bytes
+  return request.kind === 'manifest' && request.credential ? joined([writer.bytes, request.credential]) : writer.bytes
 }
 
 /**
@@ -107,7 +114,10 @@ export function decodeStateRequest(bytes: Uint8Array): StateRequest {
 }
 
 function readRequest(kind: number, reader: Reader): StateRequest | null {
-  if (kind === MANIFEST) return { kind: 'manifest', offset: reader.u32(), length: reader.u32() }
+  if (kind === MANIFEST) {
+    const range = { kind: 'manifest', offset: reader.u32(), length: reader.u32() } as const
+    return reader.remaining === CREDENTIAL_BYTES ? { ...range, credential: reader.bytes(CREDENTIAL_BYTES).slice() } : range
+  }
   if (kind === SNAPSHOT) return { kind: 'snapshot' }
   if (kind === RANGE) return { kind: 'range', body: reader.bytes(SHA256_BYTES).slice(), offset: reader.u53(), length: reader.u32() }
   if (kind === DONE) return { kind: 'done', body: reader.bytes(SHA256_BYTES).slice() }
@@ -118,6 +128,7 @@ export function encodeStateResponse(response: StateResponse): Uint8Array {
   if (response.kind === 'offer') return encodeOffer(response.offer)
   if (response.kind === 'range') return joined([Uint8Array.of(RANGE), response.bytes])
   if (response.kind === 'done') return Uint8Array.of(DONE)
+  if (response.kind === 'private') return joined([Uint8Array.of(PRIVATE), response.run])
   if (response.kind === 'error') return Uint8Array.of(ERROR, REFUSALS.indexOf(response.code))
   const writer = new Writer(5 + response.bytes.length)
   writer.u8(MANIFEST)
@@ -141,6 +152,7 @@ function readResponse(kind: number, reader: Reader): StateResponse | null {
   if (kind === SNAPSHOT) return { kind: 'offer', offer: readOffer(reader) }
   if (kind === RANGE) return { kind: 'range', bytes: reader.bytes(reader.remaining).slice() }
   if (kind === DONE) return { kind: 'done' }
+  if (kind === PRIVATE) return { kind: 'private', run: reader.bytes(SHA256_BYTES).slice() }
   if (kind !== ERROR) return null
   const code = REFUSALS[reader.u8()]
   // An unknown error code, from a later version, is treated as `refused`.

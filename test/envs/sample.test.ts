@@ -1,4 +1,5 @@
 /** The sample of an environment's behaviour: what counts as a difference, who is not accused, and what a sample from a peer may hold. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { registerEnv } from '../../src/envs/registry.ts'
@@ -7,6 +8,7 @@ import { decodeSample, encodeSample } from '../../src/envs/sample/format.ts'
 import { SAMPLE_BYTES_MAX } from '../../src/envs/sample/limits.ts'
 import type { Play } from '../../src/envs/sample/play.ts'
 import { playOnce } from '../../src/envs/sample/play-once.ts'
+import { summed } from '../../src/envs/sample/sums.ts'
 import { checkSample, type PlayApart, recordSample } from '../../src/envs/sample/trials.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
@@ -55,7 +57,13 @@ const check = (rules: Rules, sample: Play) => checkSample(player(rules), sample,
 async function found(here: Rules, there: Rules): Promise<string> {
   const { play } = await recordSample(player(here), [])
   const result = await check(there, play)
-  return typeof result === 'string' ? result : differenceText(result, play, 'there', 'here')
+  return typeof result === 'string' ? result : 'sum' in result ? result.sum : differenceText(result, play, 'there', 'here')
+}
+
+/** Like `found`, for a guest. */
+async function foundByGuest(here: Rules, there: Rules): Promise<unknown> {
+  const { play } = await recordSample(player(here), [])
+  return check(there, decodeSample(encodeSample({ ...summed(play), listed: [] }))!)
 }
 
 /** The logistic map, which doubles an error in every step. */
@@ -206,4 +214,27 @@ test('a sample survives its encoding, and anything else is refused', async () =>
   for (const changes of [...episodes, { format: 2 }, { listed: [[1, 2]] }, { pooled: [{}] }, { padding: ' '.repeat(SAMPLE_BYTES_MAX) }])
     assert.equal(decoded(changes), null, JSON.stringify(changes).slice(0, 80))
   assert.equal(decodeSample(bytes.subarray(0, 1_000)), null)
+})
+
+test("a guest's sample holds no observation or reward, and no sum of only a few", async () => {
+  const { play } = await recordSample(player({ at: ({ x, t }) => [[61_001 + Math.floor(200 * x) * 97], t === 1 ? 7_000 + x : 0] }), [])
+  const { episodes, sums } = summed(play)
+  assert.deepEqual(new Set(episodes.flatMap(({ frames }) => frames.flatMap((frame) => Object.values(frame).flat()))), new Set([0]))
+  assert.ok(Object.values(sums).every((sum) => typeof sum === 'number'))
+  assert.deepEqual(Object.values(summed({ ...play, episodes: play.episodes.slice(0, 1) }).sums), [null, null, null, null])
+})
+
+test('a guest finds another fee, data or order of columns by the sums, but no rounding, chaos or noise', async () => {
+  const market = (fee: number, income = 70_000): Rules => ({ at: ({ x, t }) => [[income * x, t], 1 - fee] })
+  assert.equal(await foundByGuest(market(0.25), market(0.25)), 'same')
+  assert.deepEqual(await foundByGuest(market(0.25), market(0.2)), { sum: 'first rewards' })
+  assert.deepEqual(await foundByGuest(market(0), market(0, 60_000)), { sum: 'first observations' })
+  assert.deepEqual(await foundByGuest(market(0), { at: ({ x, t }) => [[t, 70_000 * x], 1] }), { sum: 'first observations' })
+  const paying = (last: number): Rules => ({ at: ({ x, t }) => [[x], t === 3 ? last : 1] })
+  assert.deepEqual(await foundByGuest(paying(1), paying(-1)), { sum: 'rewards' })
+  const chaotic = (error: number): Rules => ({ length: 200, at: ({ x, t }) => [[chaos(x + error, t)], chaos(x + error, t)] })
+  assert.equal(await foundByGuest(chaotic(0), chaotic(1e-7)), 'same')
+  const noise = seededRandom(1, 'noise')
+  const noisy: Rules = { at: ({ x }) => [[x, noise.uniform()], noise.uniform()] }
+  assert.equal(await foundByGuest(noisy, noisy), 'same')
 })

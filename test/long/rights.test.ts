@@ -80,8 +80,11 @@ const membersOf = (owner: Member, of: Member) =>
     .status()
     .search.members.filter(({ peer }) => peer === of.network.id)
 
-/** What the other peer does, in which run. Guests can do only what is `open`. Replicas are given at a start: see the tests. */
-const TABLE: Record<Exclude<MessageKind, `${string}replica`> | 'open', readonly [string, keyof typeof RUNS, Probe][]> = {
+/** What the other peer does, in which run. Guests can do only what is `open`. Replicas and manifests are given at a start: see the tests, and peer/private-manifest. Only daemons have a sample: see e2e/private. */
+const TABLE: Record<
+  Exclude<MessageKind, `${string}replica` | 'private manifest' | 'sample'> | 'open',
+  readonly [string, keyof typeof RUNS, Probe][]
+> = {
   open: [
     ['gives heartbeats', 'sampled', (owner) => owner.peer.alive === 1],
     ['claims a name', 'sampled', (owner, other) => owner.peer.membership.names().has(other.network.id)],

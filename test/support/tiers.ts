@@ -57,6 +57,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     // Hosts
     'e2e/hosts',
     'e2e/sample',
+    'e2e/private',
     // Both libraries, and training loops
     'e2e/library/train',
     'e2e/custom-algorithm',

@@ -2,7 +2,6 @@
 
 import { Option } from 'commander'
 import { FINAL_EPISODES } from '../../sim/compare/limits.ts'
-import { commandAsTyped, type Flags } from '../../util/shell/command.ts'
 import { type AddCommand, examples, givenFlags } from '../command.ts'
 import { addHelpAll, collected } from '../peer-options.ts'
 
@@ -81,6 +80,6 @@ export const addCompare: AddCommand = (program, { io }, finish) => {
       return
     }
     const { compare } = await import('../compare/run.ts')
-    finish(await compare(given, commandAsTyped(['compare'], given as Flags), { io }))
+    finish(await compare(given, { io }))
   })
 }

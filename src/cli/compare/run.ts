@@ -17,6 +17,7 @@ import type { Context } from '../../session/io.ts'
 import { type GraphNote, graphNote, readPartnerGraph } from '../../session/partner-graph.ts'
 import { roomHere } from '../../session/simulation.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
+import { privateNames, withPlaceholders } from '../../settings/machines/private-flags.ts'
 import { wholeNumber } from '../../settings/values.ts'
 import { type Cell, type CellResult, measureOf, nameOf, planCell } from '../../sim/compare/cell.ts'
 import { panelsOf } from '../../sim/compare/curves.ts'
@@ -29,21 +30,25 @@ import { requireSwarmFits } from '../../sim/memory.ts'
 import type { SimulateSettings } from '../../sim/options.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { commandAsTyped, type Flags } from '../../util/shell/command.ts'
 import { OutputFlag } from '../output-flag.ts'
 import { Kept } from './kept.ts'
 import { runInProcesses } from './processes.ts'
+import { sealedCell } from './sealed-cell.ts'
 import { baselinesHere } from './task.ts'
 
 const DEFAULT_FILE = 'compare.jsonl'
 const DEFAULT_ENVIRONMENT = 'CartPole-v1'
 const MAX_JOBS = 1_024
 
-/** Runs the comparison and returns the exit code. `command` is the command line as the user typed it. */
-export async function compare(given: Given, command: string, { io }: Pick<Context, 'io'>): Promise<number> {
+/** Runs the comparison and returns the exit code. */
+export async function compare(given: Given, { io }: Pick<Context, 'io'>): Promise<number> {
   const jobs = wholeNumber(given.jobs ?? availableParallelism(), 1, MAX_JOBS)
   if ('fault' in jobs) throw usageError(`--jobs ${jobs.fault}.`)
   const env = String(given.env ?? DEFAULT_ENVIRONMENT)
   const own = await ownEnvironment(env, earlyOptions([given.set], env))
+  const hidden = own === null ? [] : privateNames({ ...own.module, id: own.id, options: {} }, earlyOptions([given.set], env))
+  const command = commandAsTyped(['compare'], withPlaceholders(given as Flags, hidden))
   const grid = gridOf(await withFiles(given, graphNote(io, { json: given.json === true })), {
     env,
     ...(own === null ? {} : { digest: own.module.version }),
@@ -52,8 +57,9 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   const file = String(given.results ?? DEFAULT_FILE)
   for (const flag of ['csv', 'svg'] as const) if (given[flag] !== undefined) await outputOf(flag, given[flag]).check()
   const kept = new Kept<CellResult>(file, (value) => 'cell' in value && 'curve' in value)
-  const done = new Map(kept.all.map((result) => [nameOf(result.cell), result]))
-  const missing = cells.filter((cell) => !done.has(nameOf(cell)))
+  const sealed = (cell: Cell): Cell => sealedCell(cell, hidden)
+  const done = new Map(kept.all.map((result) => [nameOf(sealed(result.cell)), { ...result, cell: sealed(result.cell) }]))
+  const missing = cells.filter((cell) => !done.has(nameOf(sealed(cell))))
   const say = (line: string) => given.json !== true && io.out.write(`${line}\n`)
   for (const line of leftOut) say(line)
   say(`${plural(cells.length, 'run')}, ${cells.length - missing.length} of them in ${file} already`)
@@ -62,7 +68,8 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   const startedAtMs = systemClock.now()
   let made = 0
   let failures = 0
-  const take = (result: CellResult) => {
+  const take = (plain: CellResult) => {
+    const result = { ...plain, cell: sealed(plain.cell) }
     kept.add(result)
     done.set(nameOf(result.cell), result)
     made++
@@ -79,7 +86,7 @@ export async function compare(given: Given, command: string, { io }: Pick<Contex
   } finally {
     release()
   }
-  const results = cells.flatMap((cell) => done.get(nameOf(cell)) ?? [])
+  const results = cells.flatMap((cell) => done.get(nameOf(sealed(cell))) ?? [])
   if (results.length < cells.length) say(`${plural(cells.length - results.length, 'run')} to go; the same command resumes them.`)
   const code = failures === 0 ? DONE : FAILURE
   if (results.length === 0) return code

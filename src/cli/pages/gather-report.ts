@@ -3,11 +3,16 @@
  * a single checkpoint, or an exported policy. Parts that are unavailable are listed in `missing`.
  */
 
+import { randomUUID } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { loadHostRecords } from '../../daemon/host-records.ts'
+import { decodeRecord } from '../../daemon/private-record.ts'
+import { withSeals } from '../../envs/privacy/arguments.ts'
+import { withSealsOpened } from '../../envs/privacy/opening.ts'
+import { withoutSampleValues } from '../../envs/privacy/text.ts'
 import { STATISTICS } from '../../learn/statistics.ts'
-import { RunRecord } from '../../observe/reports/run-record.ts'
+import type { RunRecord } from '../../observe/reports/run-record.ts'
 import type { ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/reports/run-report.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { systemClock } from '../../platform/node/clock.ts'
@@ -24,9 +29,12 @@ import { fetchedName, launchedPeers } from '../../store/hosts.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { listRecords } from '../../store/records.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { decodeManifest } from '../../wire/manifest.ts'
+import { decodeManifest, type Manifest } from '../../wire/manifest.ts'
 import { describeFolder } from '../runs/description.ts'
 import { statusOfRun, withHostCurves } from './recorded-run.ts'
+
+/** All runs of one page are sealed with the same salt, so that equal private arguments show as equal. */
+const OCCASION = randomUUID()
 
 /** Reads everything that the report of one run shows. Fails with `path`, `no_run`, `bad_checkpoint` or `bad_policy`. */
 export async function gatherReport({ path, run }: RunAt, version: string): Promise<RunReport> {
@@ -35,7 +43,8 @@ export async function gatherReport({ path, run }: RunAt, version: string): Promi
     throw new GrapevineError('path', 'local', `There is nothing at ${resolve(path)}; name a data folder, a checkpoint or an export.`)
   }
   const made = { path: withTilde(resolve(path)), version, unixSeconds: systemClock.unixSeconds(), meanings: meanings() }
-  return { ...(found.isDirectory() ? await ofFolder(resolve(path), run) : await ofFile(path)), ...made }
+  const gathered = found.isDirectory() ? await ofFolder(resolve(path), run) : await ofFile(path)
+  return { ...gathered, manifest: withSeals(gathered.manifest as Partial<Manifest>, OCCASION), ...made }
 }
 
 type Gathered = Omit<RunReport, 'path' | 'version' | 'unixSeconds' | 'meanings'>
@@ -55,14 +64,14 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   }
   const { record: own, problem } = await readRecord(storage, records.find((one) => one.run === run)?.name)
   const { record, host } = withHostCurves(own, await loadHostRecords(storage, run))
-  if (host !== null) host.record.trouble.splice(0, Infinity, ...(own?.trouble ?? []), ...withoutHome(host.record.trouble))
+  if (host !== null) host.record.trouble.splice(0, Infinity, ...(own?.trouble ?? []), ...shareable(host.record.trouble))
   const status = await statusOfRun({ folder, storage, run, record: own }, withTilde(folder))
   const files = [...saved.filter((one) => one.run === run).map(({ name }) => name), bestName(run)]
   const read = await Promise.all(files.map(async (name) => ({ name, ...(await readCheckpoint(storage, name, run)) })))
   const there = read.filter(({ missing }) => !missing)
   const checkpoints = there.map((one) => reportedCheckpoint(one.name, one))
   const newest = there.find(({ checkpoint }) => checkpoint !== null)?.checkpoint ?? null
-  const manifest = newest === null ? record?.run?.manifest : decodeManifest(newest.manifestBytes)
+  const manifest = newest === null ? record?.run?.manifest : withSealsOpened(decodeManifest(newest.manifestBytes), newest.privateArguments)
   if (manifest === undefined) {
     throw new GrapevineError(
       'no_run',
@@ -84,13 +93,13 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   return {
     ...naming(manifest),
     running,
-    ...withoutHome({ summary: status?.summary }),
+    ...shareable({ summary: status?.summary }),
     wholeRun: status?.wholeRun ?? (await describeFolder({ folder, storage, run, record: own })),
     replica: replicaOf(run, ofHost ?? newest, record),
     record,
     checkpoints,
     manifest,
-    settings: withoutHome(own?.run?.settings ?? null),
+    settings: shareable(own?.run?.settings ?? null),
     missing,
   }
 }
@@ -100,8 +109,8 @@ async function readRecord(storage: Storage, name: string | undefined): Promise<{
   try {
     const bytes = await storage.read(name)
     if (bytes === null) return { record: null, problem: null }
-    const record = RunRecord.decode(bytes)
-    record.trouble.splice(0, record.trouble.length, ...withoutHome(record.trouble))
+    const record = decodeRecord(bytes)
+    record.trouble.splice(0, record.trouble.length, ...shareable(record.trouble))
     return record.lives.length === 0 ? { record: null, problem: `${name} is damaged` } : { record, problem: null }
   } catch (error) {
     return { record: null, problem: messageOf(error) }
@@ -168,9 +177,9 @@ function naming(manifest: unknown): { title: string; name: string | null } {
   return { title: `${task ?? 'a run'} with ${learner}`, name: name === task ? null : (name ?? null) }
 }
 
-/** Replaces the user's home folder with `~` in all strings, so that a mailed page does not reveal it. */
-function withoutHome<T>(value: T): T {
-  return JSON.parse(JSON.stringify(value), (_, inner) => (typeof inner === 'string' ? withTilde(inner) : inner))
+/** Takes out of all strings what a mailed page must not reveal: the user's home folder, and values from the run's sample. */
+function shareable<T>(value: T): T {
+  return JSON.parse(JSON.stringify(value), (_, inner) => (typeof inner === 'string' ? withoutSampleValues(withTilde(inner)) : inner))
 }
 
 function meanings(): Readonly<Record<string, string>> {

@@ -3,9 +3,11 @@
  * writes to the folder. "Hosts" are the machines on which `start --hosts` launched peers over ssh, and the "launcher" is the process that
  * did so.
  */
+
 import { addCurves, type PeerRecord } from '../../daemon/host-records.ts'
+import { decodeRecord } from '../../daemon/private-record.ts'
 import type { PeerStatus } from '../../observe/events.ts'
-import { RunRecord } from '../../observe/reports/run-record.ts'
+import type { RunRecord } from '../../observe/reports/run-record.ts'
 import { hasRunFailed, isFarAhead, runFields, summaryOfHosts } from '../../observe/whole-run.ts'
 import { hasEnded } from '../../ports/hosts.ts'
 import type { HostAnswers } from '../../ports/ledger.ts'
@@ -24,7 +26,7 @@ export async function recordedRun(storage: Storage, id?: string): Promise<{ read
   const [records, [saved]] = [await listRecords(storage), await listCheckpoints(storage)]
   const found = records.find(({ run }) => (id ?? saved?.run ?? run).startsWith(run))
   const bytes = found && (await storage.read(found.name))
-  return bytes ? { run: found.run, record: RunRecord.decode(bytes) } : null
+  return bytes ? { run: found.run, record: decodeRecord(bytes) } : null
 }
 
 /**

@@ -1,8 +1,10 @@
 /** Keeps a run's evaluation environment across restarts, so that the best policy is never chosen in another environment by accident. */
+
 import { isDeepStrictEqual } from 'node:util'
-import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
+import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { hasEvalEnv, withEvalEnvFlags } from '../../settings/eval-env.ts'
+import { privateEvalNames, withPlaceholders } from '../../settings/machines/private-flags.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { type EvalEnvRecord, loadEvalEnvRecord, saveEvalEnvRecord } from '../../store/eval-env.ts'
 import { byCaller, flag, flagsText } from '../../util/advice.ts'
@@ -21,7 +23,9 @@ export async function withRememberedEvalEnv(settings: PeerSettings, storage: Sto
   if (record === null) return settings
   const { id, module, options: evalEnvOptions } = record
   if (!isRegistered(record)) {
-    const flags = flagsText(withEvalEnvFlags({}, { evalEnv: module?.file ?? id!, evalEnvOptions }))
+    const recorded = { evalEnv: module?.file ?? id!, evalEnvOptions }
+    const hidden = privateEvalNames(recorded, { id: id!, version: module?.version ?? '', options: {} })
+    const flags = flagsText(withPlaceholders(withEvalEnvFlags({}, recorded), hidden))
     const remedy = byCaller({ shell: `add \`${flags}\``, python: `give ${flag('eval-env')} again` })
     throw new GrapevineError(
       'usage',

@@ -6,7 +6,7 @@
 
 import { join } from 'node:path'
 import { hasIndex, useOf } from '../../envs/indexed.ts'
-import { LOCAL_OPTIONS } from '../../envs/python/tasks/arguments.ts'
+import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
 import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'

@@ -1,9 +1,11 @@
 /**
  * The result of a hyperparameter search: how its candidates are compared, and the winner's settings file. No existing file is overwritten.
  */
+
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { Document, isCollection } from 'yaml'
+import { privateOptions } from '../../envs/privacy/arguments.ts'
 import type { EvaluationOptions } from '../../learn/evaluate/evaluate.ts'
 import { count, mean } from '../../observe/format.ts'
 import { writeNewFile } from '../../platform/node/system/new-file.ts'
@@ -38,7 +40,7 @@ export function choosingPlay({ members, peers }: SwarmPolicies): EvaluationOptio
 
 /**
  * Writes the settings of the candidate `winner` beside its exported `policy`, as policy.settings.yaml. If that file has other contents, the
- * next free number is added to the name. Returns the path. Fails with `storage`.
+ * next free number is added to the name. A file with private arguments is readable only by its owner. Returns the path. Fails with `storage`.
  */
 export async function writeSettings(policy: string, manifest: Manifest, winner: SavedPolicy, here: NamedHere): Promise<string> {
   const text = settingsText(manifest, winner, here)
@@ -47,7 +49,7 @@ export async function writeSettings(policy: string, manifest: Manifest, winner: 
   for (let number = 1; ; number++) {
     const path = `${stem}.settings${number === 1 ? '' : `-${number}`}.yaml`
     try {
-      await writeNewFile(path, text, false)
+      await writeNewFile(path, text, Object.keys(privateOptions(manifest.environment)).length > 0)
       return path
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST')

@@ -1,9 +1,10 @@
 /**
- * Passes a run's sample between peers. A request is one byte, which is ignored. The answer is the sample, one byte while the run's creator
- * is still recording, or empty if the peer has none. Peers up to version 0.8.0 do not answer.
+ * Passes a run's sample between peers. A trusted peer gets it whole, and a guest gets its sums (envs/sample/sums.ts). A request is one
+ * byte, which is ignored. The answer is the sample, one byte while the run's creator is still recording, or empty if the peer has none.
  */
-import { decodeSample, type RunSample } from '../../envs/sample/format.ts'
+import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
 import { SAMPLE_BYTES_MAX } from '../../envs/sample/limits.ts'
+import { summed } from '../../envs/sample/sums.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { within } from '../../util/deadline.ts'
 import { sampleProtocol } from '../../wire/protocol.ts'
@@ -14,12 +15,13 @@ type Context = Pick<Running, 'peer' | 'ports'>
 
 const LATER = new Uint8Array(1)
 
-/** `encoded` is called for each request. It resolves with this peer's sample, or with null if the peer has none and is recording none. */
-export function serveSample({ peer, ports: { network, clock } }: Context, encoded: () => Promise<Uint8Array | null>): void {
-  network.serve(sampleProtocol(peer.run.id), 1, async () => {
+/** `sample` is called for each request. It resolves with this peer's sample, or with null if the peer has none and is recording none. */
+export function serveSample({ peer, ports: { network, clock } }: Context, sample: () => Promise<RunSample | null>): void {
+  network.serve(sampleProtocol(peer.run.id), 1, async (asker) => {
     let answer: Uint8Array = LATER
-    const known = encoded().then((bytes) => {
-      answer = bytes ?? new Uint8Array()
+    const known = sample().then((own) => {
+      const isWhole = own?.sums !== undefined || peer.trusted.may(asker, 'get', 'sample')
+      answer = (own && encodeSample(isWhole ? own : { ...summed(own), listed: [] })) ?? new Uint8Array()
     })
     await within(clock, HOLD_MS, known)
     return answer
@@ -39,6 +41,8 @@ export async function fetchSample(
   const believed = network.peers().flatMap(({ id }) => (id === source || peer.trusted.may(id, 'give', 'requested replica') ? id : []))
   const options = { maxResponseBytes: SAMPLE_BYTES_MAX, timeoutMs: HOLD_MS + TRANSFER_MS, workMs: HOLD_MS, signal }
   for (const from of believed.filter((id) => !refused.has(id)).sort((a, b) => Number(b === source) - Number(a === source))) {
+    // The neighbour must know by now whether it trusts this peer.
+    await peer.membership.exchangeCredentials(from)
     let answer: Uint8Array
     // A neighbour that does not answer has no sample, as far as this peer can tell.
     do answer = await network.request(from, sampleProtocol(run), LATER, options).catch(() => new Uint8Array())

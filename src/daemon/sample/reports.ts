@@ -2,28 +2,34 @@
  * Gossips what each peer found when it played the run's sample, so that a difference is also named where the run was started. A report
  * is its publisher's claim. It causes at most one warning there, and changes nothing else.
  */
-import { type Difference, differenceText } from '../../envs/sample/compare.ts'
+
+import { differenceText } from '../../envs/sample/compare.ts'
 import type { RunSample } from '../../envs/sample/format.ts'
+import { SUMS } from '../../envs/sample/sums.ts'
+import { foundText } from '../../envs/sample/texts.ts'
+import type { Found } from '../../envs/sample/trials.ts'
 import { plural } from '../../observe/format.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
 import { Gcra } from '../../util/gcra.ts'
-import { sampleTopic } from '../../wire/protocol.ts'
+import { sampleReportProtocol, sampleTopic } from '../../wire/protocol.ts'
 import { decodeSampleReport, encodeSampleReport, MAX_SAMPLE_REPORT_BYTES, type SampleReport } from '../../wire/sample-report.ts'
 import type { Running } from '../running.ts'
-import { PAUSES_MS, PLAIN_REPORTS, REPORT_RATE, REPORTERS_MAX } from './limits.ts'
+import { PAUSES_MS, PLAIN_REPORTS, REPORT_RATE, REPORTERS_MAX, TRANSFER_MS } from './limits.ts'
 
 type Context = Pick<Running, 'peer' | 'ports'>
 
-export function reportOf(sample: RunSample, found: Difference | 'same' | 'unplayable', files: number): SampleReport {
+export function reportOf(sample: RunSample, found: Found | 'same' | 'unplayable', files: number): SampleReport {
   if (typeof found === 'string') return { played: found === 'same', files }
+  if ('sum' in found) return { played: true, sum: SUMS.indexOf(found.sum), files }
   const { episode, step, element, actual } = found
   const field = Object.keys(sample.episodes[episode]!.frames[step]!).indexOf(found.field)
   return { played: true, difference: { episode, step, field, element, actual }, files }
 }
 
 /** The clauses that say how the publisher of `report` differs. A place that `sample` does not have is left out. */
-export function reportedClauses(sample: RunSample, { difference, files }: SampleReport): string[] {
+export function reportedClauses(sample: RunSample, { difference, sum = -1, files }: SampleReport): string[] {
   const ofFiles = files === 0 ? [] : [`the folders that it lists differ in ${plural(files, 'file')}`]
+  if (SUMS[sum] !== undefined) return [foundText({ sum: SUMS[sum] }, sample, 'there', 'where the run was created'), ...ofFiles]
   if (difference === undefined) return ofFiles
   const [field, values] = Object.entries(sample.episodes[difference.episode]?.frames[difference.step] ?? {})[difference.field] ?? []
   const expected = difference.element === null ? values?.length : values?.[difference.element]
@@ -32,8 +38,8 @@ export function reportedClauses(sample: RunSample, { difference, files }: Sample
   return [`with the same seed and actions, ${clause}`, ...ofFiles]
 }
 
-function differs({ difference, files }: SampleReport): boolean {
-  return difference !== undefined || files > 0
+function differs({ difference, sum, files }: SampleReport): boolean {
+  return difference !== undefined || sum !== undefined || files > 0
 }
 
 /** Says that a report with a difference may follow, so that a launcher waits for it. Never rejects. */
@@ -50,8 +56,16 @@ export async function publishReport(
   signal: AbortSignal,
   onSent: () => void,
 ): Promise<void> {
+  const { network } = ports
+  // Gossip reaches guests too, so the value that differs goes only to trusted neighbours, and reaches them first.
+  const told = report.difference === undefined ? [] : network.peers().filter(({ id }) => peer.trusted.may(id, 'get', 'sample'))
+  const options = { maxResponseBytes: 0, timeoutMs: TRANSFER_MS, signal }
+  await Promise.allSettled(
+    told.map(({ id }) => network.request(id, sampleReportProtocol(peer.run.id), encodeSampleReport(report), options)),
+  )
+  const gossiped = report.difference === undefined ? report : { ...report, difference: { ...report.difference, actual: undefined } }
   for (let sent = 0; differs(report) || sent < PLAIN_REPORTS; sent++) {
-    await ports.network.publish(sampleTopic(peer.run.id), encodeSampleReport(report))
+    await network.publish(sampleTopic(peer.run.id), encodeSampleReport(gossiped))
     onSent()
     await ports.clock.sleep(Math.min(PAUSES_MS.last, PAUSES_MS.first * 2 ** sent), signal)
   }
@@ -65,7 +79,7 @@ export function hearReports(
   const reports = new Map<PeerId, SampleReport>()
   const accused = new Set<PeerId>()
   const rate = new Gcra(REPORT_RATE)
-  network.subscribe(sampleTopic(peer.run.id), MAX_SAMPLE_REPORT_BYTES, (publisher, bytes): Verdict => {
+  const hear = (publisher: PeerId, bytes: Uint8Array): Verdict => {
     const report = decodeSampleReport(bytes)
     if (report === null) return 'reject'
     // Guests cannot crowd out the reports of trusted peers.
@@ -77,6 +91,11 @@ export function hearReports(
       onDiffers(publisher, report)
     }
     return 'accept'
+  }
+  network.subscribe(sampleTopic(peer.run.id), MAX_SAMPLE_REPORT_BYTES, hear)
+  network.serve(sampleReportProtocol(peer.run.id), MAX_SAMPLE_REPORT_BYTES, async (sender, bytes) => {
+    if (peer.trusted.may(sender, 'give', 'sample')) hear(sender, bytes)
+    return new Uint8Array()
   })
   return reports
 }

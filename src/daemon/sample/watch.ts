@@ -5,9 +5,8 @@
  */
 import { fileClauses, fileDifference } from '../../envs/files/difference.ts'
 import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
-import { differenceText } from '../../envs/sample/compare.ts'
 import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
-import { coverageText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
+import { coverageText, foundText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
 import { checkSample, recordSample } from '../../envs/sample/trials.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { learnerSettings } from '../../peer/run/run.ts'
@@ -73,11 +72,10 @@ export class SampleWatch {
     const records = !mayBeReal && !joined
     const isSparing = areInstancesScarce(learner) || settings.evalEvery === 0
     this.#sample = stored.then((sample) => sample ?? (records ? this.#record(isSparing) : null))
-    serveSample(this.#running, async () => {
+    serveSample(this.#running, () => {
       this.#isAlone = false
       this.#wanted.resolve()
-      const sample = await this.#sample
-      return sample && encodeSample(sample)
+      return this.#sample
     })
     this.#reports = hearReports(this.#running, (publisher, report) => void (joined || this.#warnOfPeer(publisher, report)))
     const plays = !mayBeReal && !(joined && settings.observe)
@@ -160,7 +158,8 @@ export class SampleWatch {
       const { sample, from } = known === null ? ((await fetchSample(this.#running, refused, signal)) ?? {}) : { sample: known, from: null }
       const report = sample && (await this.#compare(sample))
       if (sample && report) {
-        if (from) await this.#save(sample)
+        // A guest keeps no sums, so that it asks for the whole sample once it is trusted.
+        if (from && sample.sums === undefined) await this.#save(sample)
         this.#sample = Promise.resolve(sample)
         return peer.run.joined ? publishReport(this.#running, report, signal, this.#done.resolve) : undefined
       }
@@ -187,7 +186,7 @@ export class SampleWatch {
     if (found === null) return null
     const files = fileDifference(sample.listed, sample.listed.length === 0 ? [] : await this.#environment.listed())
     const [other, advice] = peer.run.joined ? ['where the run was created', TRAINS_ON] : ['when the run was created', resumedAdvice()]
-    const ofPlay = typeof found === 'string' ? [] : [`with the same seed and actions, ${differenceText(found, sample, 'here', other)}`]
+    const ofPlay = typeof found === 'string' ? [] : [foundText(found, sample, 'here', other)]
     const ofFiles = fileClauses(files).map((clause) => `in a folder that it lists, ${clause}`)
     const self = peer.membership.names().get(ports.network.id) ?? ports.network.id
     const [clauses, forwarded] = [[...ofPlay, ...ofFiles], process.env[FORWARDED_VARIABLE]?.split(',')]

@@ -8,8 +8,8 @@ import type { SpacePart, StatedEnvironment, StatedSpaces } from '../../ports/fil
 import { byCaller, spelled } from '../../util/advice.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
 import { codeClauses } from '../files/difference.ts'
-import { sameButOffsets } from '../indexed.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../max-rows.ts'
+import { isSameArgument, isSeal, privateOptions } from '../privacy/arguments.ts'
 
 export interface Difference {
   /**
@@ -27,8 +27,8 @@ export interface Difference {
  */
 export function differencesOf(trained: StatedEnvironment, here: StatedEnvironment): Difference[] {
   const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
-    .filter((name) => !sameButOffsets(trained.options[name], here.options[name]))
-    .map((name) => ofOption(name, trained.options[name], here.options[name]))
+    .filter((name) => !isSameArgument(name, trained.options[name], here.options[name]))
+    .map((name) => ofOption(name, trained, here))
   const stated = [...options, ...codeClauses(trained, here).map((text): Difference => ({ kind: 'code', text }))]
   if (trained.spaces === undefined || here.spaces === undefined) return stated
   const isLimitAnOption = trained.options.maxEpisodeSteps !== here.options.maxEpisodeSteps
@@ -51,8 +51,20 @@ function changed(kind: Difference['kind'], subject: string, trained: unknown, he
   return [{ kind, text: `${subject} ${here ?? 'missing'} here and was ${trained ?? 'missing'} in training` }]
 }
 
-function ofOption(name: string, trained: unknown, here: unknown): Difference {
-  const [is, was] = [`is ${sortedJson(here) ?? 'not set'} here`, `was ${sortedJson(trained) ?? 'not set'} in training`]
+/** What a message says in place of a private value. */
+const HIDDEN = 'private text'
+
+/** The value of an option as a message may show it. */
+function shownOption(name: string, environment: StatedEnvironment, hidden: string): string {
+  const value = environment.options[name]
+  return isSeal(value) || name in privateOptions(environment) ? hidden : (sortedJson(value) ?? 'not set')
+}
+
+function ofOption(name: string, ofTraining: StatedEnvironment, ofHere: StatedEnvironment): Difference {
+  const [trained, here] = [ofTraining.options[name], ofHere.options[name]]
+  const shown = shownOption(name, ofHere, HIDDEN)
+  const before = shownOption(name, ofTraining, shown === HIDDEN ? 'another text' : HIDDEN)
+  const [is, was] = [`is ${shown} here`, `was ${before} in training`]
   if (name === MAX_ROWS_OPTION) return { kind: 'padding', text: `${spelled(MAX_ROWS)} ${is} and ${was}` }
   // A user of the Python package may have set an argument inside the pickled environment, where the options do not show it. So the message
   // for that user omits the side that lacks the argument, instead of saying "not set".

@@ -127,12 +127,18 @@ function scalesOf({ episodes, pooled = [] }: Played): Scales {
 
 /**
  * A clause such as "observation[2] in step 3 of episode 1 is 0.5 here and 0.25 there". `actualPlace` and `expectedPlace` follow the two
- * values, and `play` is either of the plays that were compared.
+ * values, and `play` is either of the plays that were compared. Without the `actual` value, the clause states neither.
  */
-export function differenceText(difference: Difference, play: Played, actualPlace: string, expectedPlace: string): string {
+export function differenceText(
+  difference: Omit<Difference, 'actual'> & { readonly actual?: number | undefined },
+  play: Played,
+  actualPlace: string,
+  expectedPlace: string,
+): string {
   const { episode, step, field, element, expected, actual } = difference
   const when = step === 0 ? `in episode ${episode + 1}` : `in step ${step} of episode ${episode + 1}`
   const name = step === 0 ? `first ${field}` : field
+  if (actual === undefined) return `${name} ${when} is not the same ${actualPlace} as ${expectedPlace}`
   if (element === null) return `${name} ${when} has ${actual} values ${actualPlace} and ${expected} ${expectedPlace}`
   const block = play.pooled?.find((pooling) => pooling.field === field)?.block ?? 1
   const isAlone = play.episodes[episode]?.frames[step]?.[field]?.length === 1 && !field.startsWith('observation')

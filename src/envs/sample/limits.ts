@@ -64,3 +64,13 @@ export const CONFIRMING_PLAYS = 2
 
 /** The longest name of a field that is accepted from another peer, in characters. */
 export const FIELD_NAME_MAX = 200
+
+/** The frames of each episode that the first two sums of a guest's sample cover: the reset and one step, in which rounding cannot grow. */
+export const EARLY_FRAMES = 2
+
+/** The fewest values other than 0 in a sum that a guest gets, and that sum's significant digits. Both keep single values from showing. */
+export const LEAST_SUMMED = 8
+export const SUM_DIGITS = 6
+
+/** The largest gap between two sums that rounding explains, as a share of the sum or of its terms' Euclidean norm. */
+export const SUM_TOLERANCE = 1e-4

@@ -1,12 +1,23 @@
 /** The sentences about a run's sample, for the start of a run and for `envs --check`. */
+
 import { flag } from '../../util/advice.ts'
 import { listed } from '../../util/listed.ts'
 import { SHOWN_NAMES_MAX } from '../files/limits.ts'
 import { coverage, type Difference, differenceText, type Played } from './compare.ts'
+import type { Found } from './trials.ts'
 
 export function hashOrderText(id: string, difference: Difference, play: Played): string {
   const clause = differenceText(difference, play, 'in one process', 'in another')
   return `${id} depends on Python's hash seed, as through the order of a set of strings: with the same seed and actions, ${clause}. Training fixes PYTHONHASHSEED at 0 and your own programs do not, so the policy may fail in them. Use sorted() on the set, and avoid hash() of a string.`
+}
+
+/** The clause that says what was `found`. `actualPlace` and `expectedPlace` name the two sides, as for `differenceText`. */
+export function foundText(found: Found, play: Played, actualPlace: string, expectedPlace: string): string {
+  const clause =
+    'sum' in found
+      ? `the ${found.sum} are not the same ${actualPlace} as ${expectedPlace}`
+      : differenceText(found, play, actualPlace, expectedPlace)
+  return `with the same seed and actions, ${clause}`
 }
 
 /** What could explain a difference. `variables` are those that the environment's source seems to read. */

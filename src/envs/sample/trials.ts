@@ -2,9 +2,11 @@
  * Decides which plays are needed to record a run's sample, and to check an environment against that sample. Each play has a new instance
  * in a new process or thread, so that nothing carries over from one play to the next.
  */
+
 import { coverage, type Difference, firstDifference, repeated } from './compare.ts'
 import { CONFIRMING_PLAYS } from './limits.ts'
 import type { Play } from './play.ts'
+import { differingSum, type Sums } from './sums.ts'
 
 /**
  * Plays `sample` again, or new random episodes if `sample` is null. A `hashSeed` replaces the usual PYTHONHASHSEED of Python's workers.
@@ -38,6 +40,9 @@ export async function recordSample(playApart: PlayApart, hashSeeds: readonly num
   return { play, byHashSeed: null }
 }
 
+/** Where a play differs from the run's sample: in one value, or for a guest in one of the sample's sums. */
+export type Found = Difference | { readonly sum: keyof Sums }
+
 /**
  * Plays `sample`, and resolves with the first difference that repeats here, with 'same', or with 'unplayable' if the plays have nothing to
  * compare. `onSuspicion` is called if the first play differs. The last play waits for the promise that it returns, so that an environment
@@ -45,17 +50,22 @@ export async function recordSample(playApart: PlayApart, hashSeeds: readonly num
  */
 export async function checkSample(
   playApart: PlayApart,
-  sample: Play,
+  sample: Play & { readonly sums?: Sums | undefined },
   onSuspicion: () => Promise<void>,
-): Promise<Difference | 'same' | 'unplayable'> {
+): Promise<Found | 'same' | 'unplayable'> {
+  const compared = (play: Play): Found | 'same' | 'unplayable' => {
+    if (sample.sums === undefined) return firstDifference(sample, play) ?? 'same'
+    const sum = differingSum(sample, sample.sums, play)
+    return sum === 'same' || sum === 'unplayable' ? sum : { sum }
+  }
   if (coverage(sample) === 'none') return 'unplayable'
   let here = await playApart(sample)
   if (coverage(here) === 'none') return 'unplayable'
-  if (firstDifference(sample, here) === null) return 'same'
+  if (typeof compared(here) === 'string') return compared(here)
   const later = onSuspicion()
-  for (let left = CONFIRMING_PLAYS; left > 0 && firstDifference(sample, here) !== null; left--) {
+  for (let left = CONFIRMING_PLAYS; left > 0 && typeof compared(here) !== 'string'; left--) {
     if (left === 1) await later
     here = repeated(here, await playApart(sample))
   }
-  return firstDifference(sample, here) ?? 'same'
+  return compared(here)
 }

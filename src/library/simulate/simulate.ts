@@ -1,6 +1,7 @@
 /**
  * The library's `simulate`, which simulates a swarm on any environment that `train` takes, and returns the results with the trained policy.
  */
+
 import { warnOfEnvironment } from '../../daemon/warnings/environment.ts'
 import { replicaState } from '../../learn/state.ts'
 import type { Run } from '../../peer/run/run.ts'
@@ -16,6 +17,7 @@ import type { SimulateSettings } from '../../sim/options.ts'
 import { runSimulation, type SimulationHooks, type SimulationResult, type SimulationSummary } from '../../sim/simulate.ts'
 import { withVisibleControls } from '../../util/control-characters.ts'
 import { usageError } from '../../util/errors.ts'
+import { requireOwn } from '../../wire/manifest.ts'
 import type { EnvironmentLike } from '../environments.ts'
 import { printable } from '../printable.ts'
 import { type UsablePolicy, usablePolicy } from '../train/policy.ts'
@@ -76,15 +78,11 @@ async function runAndKeepPolicy(settings: SimulateSettings, hooks: readonly Simu
   return { result, file }
 }
 
-function policyOf(
-  { id, manifest, manifestBytes }: Run,
-  nodes: readonly SimulatedNode[],
-  options: Readonly<Record<string, unknown>>,
-): PolicyFile {
+function policyOf({ id, manifest }: Run, nodes: readonly SimulatedNode[], options: Readonly<Record<string, unknown>>): PolicyFile {
   const running = nodes.filter(({ peer }) => peer !== null)
   const node = running[0] ?? nodes[0]!
   const [best = replicaOf(node)] = 'search' in manifest ? membersOf(running) : []
   const { steps, returnMean } = node.core!.progress(false, null)
   const facts = { run: id, version: node.core!.version, steps, returnMean }
-  return policyOfState(manifestBytes, replicaState({ ...best, ...facts, target: null }), facts, { options })
+  return policyOfState(requireOwn(manifest), replicaState({ ...best, ...facts, target: null }), facts, { options })
 }

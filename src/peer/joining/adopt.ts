@@ -13,11 +13,12 @@ import type { Replica } from '../../ports/replica.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { runId } from '../../wire/manifest.ts'
 import { decodeReplica } from '../../wire/replica.ts'
 import type { Offer } from '../../wire/state.ts'
 import type { ReplicaProgress } from '../membership/standings.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
-import { downloadBody, downloadManifest, freezeMs, requestOffer } from './download.ts'
+import { downloadBody, downloadManifest, freezeMs, privateRunOf, requestOffer } from './download.ts'
 import { BUSY_PATIENCE_MS, BUSY_RETRY_MS, JOIN_TIMEOUT_MS, REPLICA_OVERHEAD_BYTES, RESET_RETRIES } from './limits.ts'
 import type { MayGiveReplica } from './own-trust.ts'
 import { FAR_SOURCE, farSource, type SketchedSnapshot, SourceCheck } from './source-check.ts'
@@ -138,7 +139,8 @@ export function notTrusted(peer: PeerId): GrapevineError {
 
 /** Throws unless `peer` takes part in this run: a connected peer may be in another. */
 export async function requireSameRun(peer: PeerId, run: Run, ports: PeerPorts, signal: AbortSignal): Promise<void> {
-  if (equalBytes(await downloadManifest(ports, peer, signal), run.manifestBytes)) return
+  const theirs = await downloadManifest(ports, peer, signal).then(runId, (error: unknown) => privateRunOf(error) ?? Promise.reject(error))
+  if (theirs === run.id) return
   throw new GrapevineError('manifest_mismatch', 'peer', `Peer ${peer} takes part in another run.`)
 }
 

@@ -11,6 +11,7 @@ import { ENGINES, engineWith } from '../../engines/capabilities.ts'
 import { layout } from '../../engines/layout/layout.ts'
 import { isFileOf } from '../../envs/files/listing.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
+import { sealedNames } from '../../envs/privacy/arguments.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { namingFlags } from '../../envs/python/tasks/naming.ts'
 import { findEnvironment } from '../../envs/registry.ts'
@@ -36,7 +37,7 @@ import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../gossip/snapshots/strategies/registry.ts'
 import { memoryFault } from './memory-need.ts'
 import { cannotJoin, checkProgram } from './program-run.ts'
-import { environmentFault } from './same-environment.ts'
+import { environmentFault, sealedFault } from './same-environment.ts'
 
 /** How many hex digits of a digest are shown, enough for a user to tell two files apart. */
 const SHOWN_DIGEST_DIGITS = 12
@@ -100,6 +101,10 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
   const { id } = manifest.environment
   const named = 'newRun' in settings.run && settings.run.newRun.asked.given.env !== undefined ? settings.run.newRun.environment : id
   if (named !== id) throw cannotJoin('environment', `it trains ${id}, not ${named}; for a new run, give another ${flag('data-dir')}`)
+  const misgiven = sealedFault(manifest, settings, stored)
+  if (misgiven !== null) throw cannotJoin('environment', misgiven)
+  // A JavaScript module is loaded with all its options, so it is not registered while one of them is sealed.
+  if (!sourceOf(id).inPython && sealedNames(manifest.environment.options).length > 0) checkNamed(manifest, settings, stored)
   let environment: EnvironmentSpec
   try {
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
@@ -132,21 +137,29 @@ function checkExperience(manifest: Manifest, trust: boolean): void {
   if (fault !== null) throw cannotJoin('experience', `its experience cannot be shared here: ${fault.replace(/\.$/, '')}`)
 }
 
-/** Checks that the user allows the run's Python environment. This must happen before any Python is started. */
-function checkBridged({ environment }: Manifest, settings: Own, stored: boolean): void {
-  const { allowPython, environmentOptions } = settings
+/** Checks that the user has given all that the run's environment needs, and that a manifest cannot supply. */
+function checkNamed({ environment }: Manifest, settings: Own, stored: boolean): void {
   try {
     // Throws `unnamed` if the manifest refers to something that may be loaded only if this machine's user names it too.
-    requireNamed(environment, environmentOptions, stored)
+    requireNamed(environment, settings.environmentOptions, stored)
   } catch (error) {
     const reason = messageOf(error).replace(/\.$/, '')
     if (!(error instanceof GrapevineError && error.code === 'unnamed')) throw cannotJoin('environment', reason)
     const who = stored ? 'name it again' : 'if you have it, and trust it, name it yourself'
     const flags = namingFlags(error, stored && settings.dataDir !== null ? [settings.dataDir] : [])
-    throw cannotJoin('environment', `${reason}; ${who}: ${againWith(settings, flags)}`, 'python')
+    throw cannotJoin(
+      'environment',
+      `${reason}; ${who}: ${againWith(settings, flags)}`,
+      sourceOf(environment.id).inPython ? 'python' : undefined,
+    )
   }
-  if (allowPython || stored) return
-  const { id } = environment
+}
+
+/** Checks that the user allows the run's Python environment. This must happen before any Python is started. */
+function checkBridged(manifest: Manifest, settings: Own, stored: boolean): void {
+  checkNamed(manifest, settings, stored)
+  if (settings.allowPython || stored) return
+  const { id } = manifest.environment
   throw cannotJoin(
     'environment',
     `environment ${id} runs in Python, which a run of others may start here only with ${flag('allow-python', true)}`,

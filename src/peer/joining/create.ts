@@ -13,6 +13,8 @@ import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
 import { INTEGER_FORMS } from '../../envs/fit/integers.ts'
 import { PART_ORDER } from '../../envs/fit/order.ts'
 import { hasParts, probeSpaces } from '../../envs/fit/spaces.ts'
+import { withSeals } from '../../envs/privacy/arguments.ts'
+import { withSealsOpened } from '../../envs/privacy/opening.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
 import { findEnvironment, takesTurns } from '../../envs/registry.ts'
 import { sourceOf } from '../../envs/source.ts'
@@ -167,9 +169,9 @@ export async function createRun(settings: PeerSettings, newRun: NewRun, ports: P
   checkExperienceFits(learner)
   const first = await learner.snapshot()
   const initialDigest = encodeText(await ports.workers.compute.digest(first.parameters), 'base16')
-  const manifestBytes = encodeManifest({ ...plan, initialDigest })
+  const manifestBytes = encodeManifest(withSeals({ ...plan, initialDigest }, plan.nonce))
   // Use the decoded manifest, so that the creator sees exactly what other peers will read.
-  const manifest = decodeManifest(manifestBytes) as Manifest
+  const manifest = withSealsOpened(decodeManifest(manifestBytes) as Manifest, {}, newRun.environmentOptions)
   return {
     ...runOf(manifestBytes, manifest, findEnvironment(newRun.environment, newRun.environmentOptions), learner, joined, first),
     cooperation,

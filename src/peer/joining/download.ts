@@ -6,7 +6,9 @@
  *
  * In an offer or a request, the field `body` is the digest that identifies the body.
  */
+
 import { pipe } from 'it-pipe'
+import { toString as encodeText } from 'uint8arrays/to-string'
 import type { Clock } from '../../ports/clock.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import { equalBytes, joined } from '../../util/bytes.ts'
@@ -35,12 +37,23 @@ export interface DownloadPorts {
   readonly protocol?: string
 }
 
-/** Downloads the encoded manifest from `peer`. */
-export async function downloadManifest(ports: DownloadPorts, peer: PeerId, signal: AbortSignal): Promise<Uint8Array> {
+/** Downloads the encoded manifest from `peer`. Throws `private_manifest`, with the `run`'s id, if that needs a `credential` with its secret. */
+export async function downloadManifest(
+  ports: DownloadPorts,
+  peer: PeerId,
+  signal: AbortSignal,
+  credential?: Uint8Array,
+): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   let received = 0
   for (;;) {
-    const answer = await ask(ports, peer, { kind: 'manifest', offset: received, length: RANGE_BYTES }, signal)
+    const answer = await ask(
+      ports,
+      peer,
+      { kind: 'manifest', offset: received, length: RANGE_BYTES, ...(credential && { credential }) },
+      signal,
+    )
+    if (answer.kind === 'private') throw privateManifest(peer, encodeText(answer.run, 'base16'))
     if (answer.kind !== 'manifest' || answer.bytes.length === 0) throw unexpected(peer, answer)
     parts.push(answer.bytes)
     received += answer.bytes.length
@@ -246,6 +259,16 @@ async function ask(
     signal,
   })
   return decodeStateResponse(bytes)
+}
+
+function privateManifest(peer: PeerId, run: string): GrapevineError {
+  const message = `Peer ${peer} admits no guests, because the manifest of its run holds private arguments of the environment; join with the invite token that grapevine invite prints there, or ask for a new run that begins with its weights.`
+  return new GrapevineError('private_manifest', 'peer', message, { run })
+}
+
+/** The id of the run whose manifest was refused with `error`, or null for any other error. */
+export function privateRunOf(error: unknown): string | null {
+  return error instanceof GrapevineError && error.code === 'private_manifest' ? String(error.data.run) : null
 }
 
 function unexpected(peer: PeerId, answer: StateResponse): GrapevineError {

@@ -15,25 +15,28 @@
  */
 
 import { toString as encodeText } from 'uint8arrays/to-string'
+import { withSealsOpened } from '../../envs/privacy/opening.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import { whyTooLarge } from '../../learn/footprint.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import type { CheckpointFacts } from '../../store/checkpoint-file.ts'
+import { loadPrivateArguments } from '../../store/private-arguments.ts'
 import { follow } from '../../util/abort.ts'
 import { isRelayed } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
-import { decodeManifest, type Manifest, type ProgramManifest, runId } from '../../wire/manifest.ts'
+import { encodeCredential } from '../../wire/credential.ts'
+import { decodeManifest, type Manifest, type ProgramManifest, type RunManifest, runId } from '../../wire/manifest.ts'
 import { standingBeside } from '../membership/learned.ts'
 import { relayedPeers } from '../membership/relayed.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, notTrusted, requireSameRun, type Warn } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
-import { downloadManifest, freezeMs, requestOffer } from './download.ts'
+import { downloadManifest, freezeMs, privateRunOf, requestOffer } from './download.ts'
 import {
   ANSWER_TIMEOUT_MS,
   CATCH_UP_TIMEOUT_MS,
@@ -46,7 +49,7 @@ import {
 import { replicaRule, trustsAll } from './own-trust.ts'
 import { cannotJoin, programRun } from './program-run.ts'
 import { isAnswer, retryJoin } from './retry.ts'
-import { invitedSecret, localSecret } from './secret.ts'
+import { invitedSecret, knownSecret, localSecret } from './secret.ts'
 import { FAR_SOURCE, farSource, SourceCheck } from './source-check.ts'
 
 export interface ObtainedRun {
@@ -63,8 +66,7 @@ export async function joinRun(
   signal: AbortSignal,
   warn: Warn,
 ): Promise<ObtainedRun & { readonly joined: Adopted }> {
-  const wanted = 'join' in settings.run ? (settings.run.runId ?? null) : null
-  const { peer: first, manifestBytes } = await findRun(addresses, wanted, ports, signal)
+  const { peer: first, manifestBytes } = await findRun(addresses, settings, ports, signal)
   const secret = invitedSecret(settings.run)?.secret ?? (await localSecret(settings, runId(manifestBytes), first, ports))
   // A run that needs trust admits only a peer that has the means to trust.
   const run = await buildRun(manifestBytes, { ...settings, trust: trustsAll(settings) || secret !== null }, ports)
@@ -83,7 +85,7 @@ export async function buildRun(
   ports: PeerPorts,
   { stored, joined }: { readonly stored: boolean; readonly joined: boolean } = { stored: false, joined: true },
 ): Promise<Run> {
-  const manifest = decodeManifest(manifestBytes)
+  const manifest = await openManifest(manifestBytes, given, ports)
   const settings = manifest.program ? given : ((await ports.withEnvironment?.(given, manifest, runId(manifestBytes), stored)) ?? given)
   const environment = checkCompatible(manifest, settings, stored)
   checkGoal(settings, environment)
@@ -98,6 +100,11 @@ export async function buildRun(
   const initial = await learner.snapshot()
   await checkInitial(manifest, initial.parameters, ports)
   return runOf(manifestBytes, manifest, environment, learner, joined, initial)
+}
+
+/** Decodes a manifest, with the private arguments that the data folder keeps or the user gave in the place of their seals. */
+export async function openManifest(bytes: Uint8Array, { environmentOptions }: PeerSettings, { storage }: PeerPorts): Promise<RunManifest> {
+  return withSealsOpened(decodeManifest(bytes), await loadPrivateArguments(storage, runId(bytes)), environmentOptions)
 }
 
 /**
@@ -163,11 +170,16 @@ async function firstOf<T>(
 }
 
 /** Fetches the manifest from `addresses`, retrying for up to CREATING_MS while the peer there is still creating its run. */
-export async function awaitManifest(addresses: readonly string[], ports: PeerPorts, signal: AbortSignal): Promise<Uint8Array> {
+export async function awaitManifest(
+  addresses: readonly string[],
+  settings: PeerSettings,
+  ports: PeerPorts,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
   const untilMs = ports.clock.now() + CREATING_MS
   for (;;) {
     try {
-      return (await findRun(addresses, null, ports, signal)).manifestBytes
+      return (await findRun(addresses, settings, ports, signal)).manifestBytes
     } catch (error) {
       const isCreating = error instanceof GrapevineError && (error.code === 'no_run' || error.code === 'timeout')
       if (!isCreating || ports.clock.now() >= untilMs) throw error
@@ -185,13 +197,13 @@ interface Found {
  * Asks all addresses in parallel, and returns the first manifest. If all fail, it throws the most informative error, with `data.unanswered`
  * set if nothing responded at any address.
  */
-async function findRun(addresses: readonly string[], wanted: string | null, ports: PeerPorts, signal: AbortSignal): Promise<Found> {
+async function findRun(addresses: readonly string[], settings: PeerSettings, ports: PeerPorts, signal: AbortSignal): Promise<Found> {
   let isAnswered = false
   const answered = () => {
     isAnswered = true
   }
   const attempt = (address: string, others: AbortSignal) =>
-    ask(address, wanted, ports, others, answered).catch((error: unknown) => {
+    ask(address, settings, ports, others, answered).catch((error: unknown) => {
       if (isAnswer(error)) answered()
       throw error
     })
@@ -207,17 +219,20 @@ async function findRun(addresses: readonly string[], wanted: string | null, port
 }
 
 /**
- * Dials `address` and downloads its manifest, which must be that of run `wanted` unless that is null. `reached` is called once the peer has
+ * Dials `address` and downloads its manifest, which must be that of the run that `settings` name, if they name one. `reached` is called once the peer has
  * accepted the connection.
  */
-async function ask(address: string, wanted: string | null, ports: PeerPorts, signal: AbortSignal, reached: () => void): Promise<Found> {
+async function ask(address: string, settings: PeerSettings, ports: PeerPorts, signal: AbortSignal, reached: () => void): Promise<Found> {
+  const wanted = 'join' in settings.run ? (settings.run.runId ?? null) : null
   // A relayed address needs two dials: the relay, and then the peer.
   const limitMs = isRelayed(address) ? 2 * ANSWER_TIMEOUT_MS : ANSWER_TIMEOUT_MS
   const why = `The peer at ${address} did not send the manifest of its run within ${limitMs / 1_000} s; try again, or join through another one.`
   const timely = <T>(work: (inTime: AbortSignal) => Promise<T>) =>
     withDeadline(ports.clock, limitMs, signal, new GrapevineError('timeout', 'network', why), work)
   const read = async (peer: PeerId, inTime: AbortSignal): Promise<Found> => {
-    const manifestBytes = await manifestOf(peer, ports, inTime)
+    const manifestBytes = await manifestOf(peer, ports, inTime).catch((error: unknown) =>
+      provenManifest(error, peer, settings, ports, inTime),
+    )
     if (wanted !== null && runId(manifestBytes) !== wanted) throw anotherRun(address, runId(manifestBytes), wanted)
     return { peer, manifestBytes }
   }
@@ -273,6 +288,22 @@ async function manifestOf(peer: PeerId, ports: PeerPorts, signal: AbortSignal): 
       await ports.clock.sleep(NO_RUN_RETRY_MS, signal)
     }
   }
+}
+
+/** Asks again for a manifest that was refused with `error` because it is private, now with proof of its run's secret. Throws any other `error`. */
+async function provenManifest(
+  error: unknown,
+  peer: PeerId,
+  settings: PeerSettings,
+  ports: PeerPorts,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  const run = privateRunOf(error)
+  const secret =
+    run === null ? null : ((await knownSecret(settings.run, run, ports.storage)) ?? (await localSecret(settings, run, peer, ports)))
+  if (run === null || secret === null) throw error
+  const credential = encodeCredential({ incarnation: 0, trustsAll: false, name: null }, { run, sender: ports.network.id, secret })
+  return downloadManifest(ports, peer, signal, credential)
 }
 
 /** The error for a peer that accepted the connection and disconnected before it sent its manifest. */

@@ -5,6 +5,7 @@
  * `standing` says whether the other peer's weights are ahead of the stored ones or behind them.
  */
 
+import { withSealsOpened } from '../../envs/privacy/opening.ts'
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
 import { inIntegersOf } from '../../learn/defaults/inherited-integers.ts'
 import { inUnitsOf, withoutConstantInputs } from '../../learn/defaults/inherited-units.ts'
@@ -32,9 +33,10 @@ import type { PeerPorts, Run } from '../run/run.ts'
 import type { Adopted } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
 import { createRun, initialiseFrom } from './create.ts'
-import { awaitManifest, joinRun, type ObtainedRun } from './join.ts'
+import { awaitManifest, joinRun, type ObtainedRun, openManifest } from './join.ts'
 import { memoryWarning } from './memory-need.ts'
 import { rememberAccess, staysOnMachine, trustsAll } from './own-trust.ts'
+import { keepPrivateArguments } from './private-arguments.ts'
 import { createProgramRun } from './program-run.ts'
 import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
@@ -64,6 +66,7 @@ export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { read
   await storeInvitedSecret(settings.run, ports.storage)
   const obtained = await obtain(obtaining)
   const { id } = obtained.run
+  await keepPrivateArguments(obtained.run, settings.environmentOptions, ports.storage)
   const known = await knownSecret(settings.run, id, ports.storage)
   await rememberAccess(settings, id, ports.storage, obtained.joined?.from)
   const isLocal = await staysOnMachine(settings, id, ports.storage)
@@ -155,12 +158,12 @@ type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'war
  * Whether to resume the stored run. At a rendezvous (the address where the processes of a cluster job meet), the creator resumes the run if
  * it matches the command's settings. A joiner decides later, from the run that it finds at that address.
  */
-function isContinued({ manifestBytes }: Checkpoint, settings: PeerSettings): boolean {
+function isContinued({ manifestBytes, privateArguments }: Checkpoint, settings: PeerSettings): boolean {
   const { run, rendezvous, continues } = settings
   if ('proposed' in run) return false
   // `continues` is true if the settings ask to continue a stored run where there is one.
   if (continues || rendezvous === undefined || !('newRun' in run || 'program' in run)) return continues
-  const manifest = decodeManifest(manifestBytes)
+  const manifest = withSealsOpened(decodeManifest(manifestBytes), privateArguments, settings.environmentOptions)
   try {
     requireProposed(manifest, run, settings)
     checkCompatible(manifest, settings, true)
@@ -177,8 +180,8 @@ async function joinProposed(
   stored: Checkpoint | null,
   { settings, ports, folder, signal, warn }: Context,
 ): Promise<ObtainedRun> {
-  const manifestBytes = await awaitManifest(addresses, ports, signal)
-  const [manifest, id] = [decodeManifest(manifestBytes), runId(manifestBytes)]
+  const manifestBytes = await awaitManifest(addresses, settings, ports, signal)
+  const [manifest, id] = [await openManifest(manifestBytes, settings, ports), runId(manifestBytes)]
   // Comparing the settings creates an instance of the environment, so the environment is prepared first.
   if (!manifest.program) await ports.withEnvironment?.(settings, manifest, id, false)
   requireProposed(manifest, proposed, settings)

@@ -7,6 +7,7 @@
 
 import { experienceOf, needsTrust, pooling } from '../../cooperation/manifest.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
+import { privateNames } from '../../settings/machines/private-flags.ts'
 import type { ProposedRun } from '../../settings/run-choice.ts'
 import { spaceText } from '../../settings/search/read.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -46,14 +47,17 @@ export function requireProposed(manifest: RunManifest, proposed: ProposedRun, se
  */
 function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own): string[] {
   const theirs = settingsOf(manifest)
-  const ours = settingsOf(planOf(proposed, manifest, settings))
+  const plan = planOf(proposed, manifest, settings)
+  const ours = settingsOf(plan)
+  const hidden = [manifest, plan].flatMap(({ environment }) => (environment === undefined ? [] : privateNames(environment, {})))
   const open = leftOpen(proposed, manifest, settings)
   const names = [...new Set([...Object.keys(ours), ...Object.keys(theirs)])].filter((name) => !open[name] && ours[name] !== theirs[name])
   // If the environment or the algorithm differs, report only that, because the other differences follow from it.
   const causes = names.filter((name) => name === flag('env') || name === flag('algo'))
   return (causes.length > 0 ? causes : names).map((name) => {
     const [there = 'not set', here = 'not set'] = [theirs[name], ours[name]]
-    return Math.max(there.length, here.length) > SHOWN_CHARACTERS ? `${name} differs` : `${name} is ${there} there and ${here} here`
+    const isShown = Math.max(there.length, here.length) <= SHOWN_CHARACTERS && !hidden.includes(name)
+    return isShown ? `${name} is ${there} there and ${here} here` : `${name} differs`
   })
 }
 

@@ -14,6 +14,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { loadAddresses } from '../../store/addresses.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { leadingFetched } from '../../store/hosts.ts'
+import { argumentsName } from '../../store/private-arguments.ts'
 import { loadRunAccess } from '../../store/run-access.ts'
 import { storedLearned } from '../membership/learned.ts'
 import type { PeerPorts } from '../run/run.ts'
@@ -39,7 +40,8 @@ export async function resumeRun(
     warn('bad_checkpoint', `The checkpoint ${bad} cannot be used (${problem}); resuming from ${name}, which is older.`)
   }
   signal.throwIfAborted()
-  const run = await buildRun(manifestBytes, { ...settings, dataDir: settings.dataDir ?? folder }, ports, {
+  const own = { ...settings, dataDir: settings.dataDir ?? folder, privateArguments: { file: `${folder}/${argumentsName(facts.run)}` } }
+  const run = await buildRun(manifestBytes, own, ports, {
     stored: true,
     joined: facts.joined === true,
   })

@@ -7,13 +7,15 @@ import { clausesOf, type Difference, differencesOf } from '../../envs/fit/fit.ts
 import { probeSpaces } from '../../envs/fit/spaces.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { hasVersion } from '../../envs/module/version.ts'
-import { comparableOptions, isDigest, optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { isDigest, sealedNames } from '../../envs/privacy/arguments.ts'
+import { comparableOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { rangesOf } from '../../envs/singles/varying.ts'
 import { lentName } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
 import { byCaller, flagsText } from '../../util/advice.ts'
+import { listed } from '../../util/listed.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
 /**
@@ -57,6 +59,15 @@ export function environmentFault(
     found(codeFault(manifest, here, settings, stored), true) ??
     (run.spaces === undefined ? null : found(fault(probeSpaces(run.id, asTrained(run, optionsHere(run, typed)))), false))
   )
+}
+
+/** Returns null unless the user gave a private argument that is not the run's. `manifest` has a seal for each argument that nothing matched. */
+export function sealedFault(manifest: Manifest, settings: CommandSettings, stored: boolean): string | null {
+  const names = sealedNames(manifest.environment.options).filter((name) => name in settings.environmentOptions)
+  if (names.length === 0) return null
+  const options = listed(names.map((name) => byCaller({ shell: `option env.${name}`, policy: name })))
+  const are = names.length === 1 ? 'is' : 'are'
+  return `${options} ${are} not the same here as in the run, which keeps its text arguments private; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
 }
 
 function orNewRun(manifest: Manifest, settings: CommandSettings, stored: boolean): string {

@@ -1,14 +1,18 @@
 /**
- * The source peer's side of /grapevine/state/1. It serves the manifest to any peer that asks, and a fixed ("frozen") copy of its weights,
+ * The source peer's side of /grapevine/state/1. It serves the manifest to any peer that asks, unless it holds private text, and a fixed ("frozen") copy of its weights,
  * in byte ranges, to each joiner. A copy is kept until its joiner finishes or disconnects, or for FROZEN_SNAPSHOT_MS after its last
  * request. At most MAX_DOWNLOADS_SERVED copies exist at once; further joiners get `busy`.
  */
 
+import { fromString as decodeText } from 'uint8arrays/from-string'
 import { toString as encodeText } from 'uint8arrays/to-string'
+import { privateOptions } from '../../envs/privacy/arguments.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { equalBytes } from '../../util/bytes.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { decodeCredential } from '../../wire/credential.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
+import { decodeManifest, type RunManifest } from '../../wire/manifest.ts'
 import { STATE_PROTOCOL } from '../../wire/protocol.ts'
 import { decodeStateRequest, encodeStateResponse, type Offer, type StateRequest, type StateResponse } from '../../wire/state.ts'
 import type { PeerContext } from '../membership/context.ts'
@@ -16,6 +20,8 @@ import { FROZEN_SNAPSHOT_MS, MAX_DOWNLOADS_SERVED } from './limits.ts'
 import { answerDownload, type Offered, offerOf, refusal } from './offered.ts'
 
 interface StateServerOptions extends PeerContext {
+  /** The run's secret, or null if this peer does not have it. */
+  readonly secret?: Uint8Array | null | undefined
   /** Called when a joiner has completed its download. `offer` describes the copy that it got. */
   readonly onServed?: (peer: PeerId, offer: Offer) => void
 }
@@ -25,6 +31,10 @@ interface Frozen extends Offered {
   askedAtMs: number
 }
 
+function holdsPrivateText({ environment }: RunManifest): boolean {
+  return environment !== undefined && Object.keys(privateOptions(environment)).length > 0
+}
+
 export class StateServer {
   readonly #options: StateServerOptions
   readonly #frozen = new Map<PeerId, Frozen>()
@@ -32,6 +42,7 @@ export class StateServer {
   readonly #freezing = new Set<PeerId>()
   /** For each kind of request, the connected joiners that have already been sent other peers' addresses. */
   readonly #introduced = { manifest: new Set<PeerId>(), snapshot: new Set<PeerId>() }
+  #isPrivate: boolean | undefined
   /** Downloads completed. */
   served = 0
 
@@ -60,6 +71,7 @@ export class StateServer {
     }
     switch (request.kind) {
       case 'manifest':
+        if (!this.#mayGetManifest(peer, request.credential)) return { kind: 'private', run: decodeText(this.#options.run.id, 'base16') }
         this.#noteJoiner(peer)
         // Send other peers' addresses now, because this peer may stop while the joiner builds its learner, before it asks for the weights.
         this.#introduce(peer, 'manifest')
@@ -74,6 +86,14 @@ export class StateServer {
       case 'done':
         return this.#done(peer, request.body)
     }
+  }
+
+  #mayGetManifest(peer: PeerId, credential: Uint8Array | undefined): boolean {
+    const { run, trusted, secret = null } = this.#options
+    // The run's own `manifest` has its seals opened, so only the bytes show what a joiner would read.
+    this.#isPrivate ??= holdsPrivateText(decodeManifest(run.manifestBytes))
+    if (!this.#isPrivate || trusted.may(peer, 'get', 'private manifest')) return true
+    return credential !== undefined && decodeCredential(credential, { run: run.id, sender: peer, secret }).proof === 'right'
   }
 
   #noteJoiner(peer: PeerId): void {

@@ -46,6 +46,10 @@ export const RIGHTS = {
   experience: { give: 'mutual', get: 'trusted' },
   /** Any message within a group of peers that train in step: gradients, parameter changes, states and statuses. */
   group: { give: 'mutual', get: 'mutual' },
+  /** The observations and rewards of the run's sample, and a value in which a peer differs from them. */
+  sample: { give: 'trusted', get: 'trusted' },
+  /** A stored manifest that holds private arguments in the clear. Every other manifest is public. */
+  'private manifest': { give: 'trusted if any', get: 'trusted' },
   /** A peer's best policy. */
   policy: { give: 'mutual', get: 'trusted' },
   /**

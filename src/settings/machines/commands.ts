@@ -1,20 +1,23 @@
 /**
  * The commands that a peer suggests to its user: to join the run, to resume it, and to create a new run from its weights. Each command has
  * every flag that matters. A caller in Python is told which keywords to change instead. No command contains
- * a secret, because the messages that quote them are also recorded as events. A launcher is a peer that starts other peers with `--hosts`.
+ * a secret or a private argument, because the messages that quote them are also recorded as events. A launcher is a peer that starts other peers with `--hosts`.
  */
 
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
-import { setsOfOptions } from '../../envs/python/tasks/arguments.ts'
-import { gymnasiumId, namedSource, sourceOf } from '../../envs/source.ts'
+import { isSameArgument, type Stated, textsIn } from '../../envs/privacy/arguments.ts'
+import { manifestOptions, setsOfOptions } from '../../envs/python/tasks/arguments.ts'
+import { GYMNASIUM_VERSION } from '../../envs/python/tasks/names.ts'
+import { sourceOf } from '../../envs/source.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { caller, flag, flagsText, keyword } from '../../util/advice.ts'
 import { commandLine, type Flags, flagWords, withAbsolutePaths } from '../../util/shell/command.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
-import { type EvalEnvSettings, withEvalEnvFlags } from '../eval-env.ts'
+import { EVAL_ENV_PREFIX, type EvalEnvSettings, hasCustomEvalEnv, withEvalEnvFlags } from '../eval-env.ts'
 import type { PeerSettings } from '../settings.ts'
+import { privateEvalNames, privateNames, withoutSets, withPlaceholders, withPrivateArguments } from './private-flags.ts'
 
 /** The number of digits of the run id in a file name: the fewest that `--resume` accepts. */
 const NAMING_DIGITS = 8
@@ -22,7 +25,10 @@ const NAMING_DIGITS = 8
 type Task = Pick<Manifest, 'environment' | 'algorithm'>
 
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
-  Pick<PeerSettings, 'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts'> &
+  Pick<
+    PeerSettings,
+    'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts' | 'privateArguments'
+  > &
   EvalEnvSettings
 
 /**
@@ -30,9 +36,9 @@ export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmen
  * that the flags work in a copy of the working folder.
  */
 export function joinFlags(settings: CommandSettings, environment: string): string[] {
-  const { modules } = settings
+  const { modules, privateArguments: { names = [], file } = {} } = settings
   const flags = {
-    ...environmentFlags(settings, environment),
+    ...withPrivateArguments(environmentFlags(settings, environment), names, file),
     'allow-python': modules.length === 0 && sourceOf(environment).joinFlag === '--allow-python',
     ...admissionFlags(settings),
   }
@@ -57,11 +63,13 @@ export function resumeCommand(settings: CommandSettings, folder: string, manifes
   const isGiven = settings.modules.some(({ version }) => version === environment?.version)
   const isCustom = environment !== null && sourceOf(environment.id).joinFlag === '--env'
   const files = isGiven || isCustom ? { env: 'FILE', ...environmentFlags(settings, environment!.id) } : {}
-  const named = withEvalEnvFlags(files, settings)
+  const hidden = privateEvalNames(settings, environment ?? givenEnvironment(settings, ''))
+  // The data folder remembers an evaluation environment with its options, unless that environment is custom code.
+  const isRemembered = hidden.length > 0 && !hasCustomEvalEnv(settings)
   return commandLine(['start'], {
     resume: digits ?? true,
     'data-dir': folder,
-    ...named,
+    ...(isRemembered ? files : withPlaceholders(withEvalEnvFlags(files, settings), hidden)),
     ...ownAccessFlags(settings),
     ...withoutTokenKey(settings),
   })
@@ -143,7 +151,10 @@ function nextFolder({ hosts }: CommandSettings, folder: string): string {
 function similarRun(settings: CommandSettings, { environment, algorithm }: Task, more: Flags): string {
   const { resume: _, continue: __, ...typed } = settings.typed ?? {}
   const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
-  return commandLine(['start'], {
+  const given = manifestOptions(environment.id, settings.environmentOptions)
+  const names = privateNames(environment, settings.environmentOptions)
+  const isOfRun = (name: string) => !names.includes(`env.${name}`) || isSameArgument(name, given[name], environment.options[name])
+  const flags = {
     env,
     algo: algorithm.id,
     ...files,
@@ -152,16 +163,19 @@ function similarRun(settings: CommandSettings, { environment, algorithm }: Task,
     // A peer that joined or resumed was not given the environment's options on its command line, so take them from the manifest.
     set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run))),
     ...more,
-  })
+  }
+  const file = Object.keys(given).every(isOfRun) ? settings.privateArguments?.file : undefined
+  return commandLine(['start'], withPlaceholders(withPrivateArguments(flags, names, file), privateEvalNames(settings, environment)))
 }
 
-/** Advice to repeat this peer's command with `flags`. An invite token is not repeated. */
+/** Advice to repeat this peer's command with `flags`. An invite token or a text argument is not repeated. */
 export function againWith(settings: CommandSettings, flags: Flags): string {
   const { run, typed, dataDir } = settings
   // A `.py` path may be a file that `train` generated from the caller's environment class, so show a placeholder instead.
   if (caller() === 'train')
     return `call train with \`${flagsText(String(flags.env).endsWith('.py') ? { ...flags, env: 'MODULE' } : flags)}\``
-  if ('join' in run && run.runId !== undefined) return `add \`${flagWords(flags).join(' ')}\` to the same command`
+  const hasText = textsIn([settings.environmentOptions, settings.evalEnvOptions]).length > 0
+  if (hasText || ('join' in run && run.runId !== undefined)) return `add \`${flagWords(flags).join(' ')}\` to the same command`
   const command = 'join' in run ? ['join', ...run.join] : ['start']
   const resume = 'resume' in run && (run.runDigits ?? true)
   return `\`${commandLine(command, { ...typed, resume, 'data-dir': dataDir ?? undefined, ...flags, set: withSets(settings, flags.set) })}\``
@@ -173,12 +187,19 @@ function withSets({ typed }: CommandSettings, more: Flags[string]): string[] {
   return [...given, ...added.filter((set) => !given.some((own) => own.split('=')[0] === set.split('=')[0]))]
 }
 
-/** The flags that name the user's own code, which a run never sends to other peers. */
-function environmentFlags({ modules, networkModule, environmentOptions, include, exclude, typed }: CommandSettings, id: string): Flags {
+/** The environment `id` as this machine's user named it, without options. */
+function givenEnvironment({ modules }: CommandSettings, id: string): Stated {
+  return { id, version: modules[0]?.version ?? GYMNASIUM_VERSION, options: {} }
+}
+
+/** The flags that name the user's own code, which a run never sends to other peers. Private arguments are left out. */
+function environmentFlags(settings: CommandSettings, id: string): Flags {
+  const { modules, networkModule, environmentOptions, include, exclude, typed } = settings
   const network = networkModule === null ? undefined : (typed?.network ?? networkModule.file)
   if (modules.length === 0) return { network, include, exclude }
   const set = sourceOf(id).inPython ? setsOfOptions(environmentOptions, false) : []
-  return { env: typed?.env ?? modules.map(({ file }) => file), set, network, include, exclude }
+  const flags = { env: typed?.env ?? modules.map(({ file }) => file), set, network, include, exclude }
+  return withoutSets(flags, privateNames(givenEnvironment(settings, id), environmentOptions))
 }
 
 /**
@@ -188,8 +209,9 @@ function environmentFlags({ modules, networkModule, environmentOptions, include,
 export function choosingFlags(settings: CommandSettings, id: string): Flags {
   const { evalEnv, evalEnvOptions = {} } = settings
   const flags = environmentFlags(settings, id)
-  if (evalEnv === undefined || evalEnv === flags.env || namedSource(evalEnv) === null || gymnasiumId(evalEnv) !== null) return flags
-  return { ...flags, env: evalEnv, set: setsOfOptions(evalEnvOptions, false) }
+  if (evalEnv === flags.env || !hasCustomEvalEnv(settings)) return flags
+  const hidden = privateEvalNames(settings, givenEnvironment(settings, id)).map((name) => name.replace(EVAL_ENV_PREFIX, 'env.'))
+  return withPlaceholders({ ...flags, env: evalEnv, set: setsOfOptions(evalEnvOptions, false) }, hidden)
 }
 
 /** The flags that decide who can reach a peer, and whom the peer admits and trusts. */

@@ -4,7 +4,7 @@
  *
  * Machine-specific options never enter the manifest. An argument from a manifest reaches Python only if it is harmless: a number or plain
  * word for a Gymnasium id. Every other argument (a path, a class name, any argument of a custom environment) must be typed by each
- * participant, and is only compared with the manifest.
+ * participant, and is only compared with the manifest. So must a private argument in any language (envs/privacy).
  */
 
 import { statSync } from 'node:fs'
@@ -17,6 +17,7 @@ import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { MAX_ROWS_OPTION } from '../../max-rows.ts'
 import { ONE_AGENT } from '../../module/turns.ts'
 import type { Options } from '../../options.ts'
+import { isDigest, isPlainText, isSameArgument, isSeal, LOCAL_OPTIONS, type Stated, sealedNames } from '../../privacy/arguments.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
 import { TRIAL_EPISODES } from '../../trials/option.ts'
@@ -24,9 +25,6 @@ import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
 import { readLiteral } from './literals.ts'
 import { GYMNASIUM_VERSION, isOwnTask, taskOf, wordsOfVersion } from './names.ts'
 import type { Argument } from './options.ts'
-
-/** The options of `--set env.NAME` that are specific to each machine. */
-export const LOCAL_OPTIONS: readonly string[] = ['python', 'processes', 'startTimeoutMs', 'stepTimeoutMs']
 
 /** Options that Grapevine handles itself, and never passes to the environment. */
 export const GRAPEVINE_OPTIONS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
@@ -62,7 +60,7 @@ export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, 
  */
 export function comparableOptions(trained: Options, id: string, options: Options): Options {
   const entries = Object.entries(manifestOptions(id, options)).map(([name, value]) => {
-    const isTheirs = (form: unknown) => sameButOffsets(form, trained[name])
+    const isTheirs = (form: unknown) => isSameArgument(name, form, trained[name])
     const isEarlier = (_: unknown, form: number) => isTheirs(withDigests(options[name] as Argument, form))
     const isSame =
       isTheirs(value) ||
@@ -99,13 +97,6 @@ export function setsOfOptions(options: Options, foreign: boolean): string[] {
   })
 }
 
-/** The id, version and options of an environment, as a run's manifest states them. */
-interface Stated {
-  readonly id: string
-  readonly version: string
-  readonly options: Options
-}
-
 /**
  * The options for creating a manifest's environment on this machine. `typed` has the options that the user gave, which the caller has
  * already compared with the manifest. A non-Python environment gets the manifest's options, plus two kinds that each peer may choose
@@ -121,24 +112,29 @@ export function optionsHere({ id, options }: Stated, typed: Options): Options {
  * `flags`, if the user still has to type something. `stored` is true if the manifest comes from this machine's own data folder.
  */
 export function requireNamed({ id, version, options }: Stated, typed: Options, stored: boolean): void {
-  if (!sourceOf(id).inPython) return
   const own = isOwnTask(id, version)
   const unnamed = (why: string): GrapevineError => {
-    const flags = { env: own ? wordsOfVersion(version) : id, set: setsOfOptions(options, true) }
+    const { inPython } = sourceOf(id)
+    // A JavaScript environment takes its public options from the manifest.
+    const needed = inPython ? options : Object.fromEntries(sealedNames(options).map((name) => [name, options[name]]))
+    const flags = { env: own ? wordsOfVersion(version) : inPython ? id : undefined, set: setsOfOptions(needed, true) }
     return new GrapevineError('unnamed', 'local', why, { id, version, flags })
   }
   if (own && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) {
     throw unnamed(`its environment ${id} is a custom one${stored ? ', and a run does not store its code' : " of the run's creator"}.`)
   }
   const untyped = untypedOptions({ id, version, options }, typed, stored)
-  if (untyped.length > 0)
-    throw unnamed(`${untyped.join(' and ')} of ${id} must be given here: the arguments of a run are compared, and not followed.`)
+  const why = untyped.every((name) => isSeal(options[name]))
+    ? "text arguments are private, and stay on their user's machines"
+    : 'the arguments of a run are compared, and not followed'
+  if (untyped.length > 0) throw unnamed(`${untyped.join(' and ')} of ${id} must be given here: ${why}.`)
 }
 
-/** The names of a Python environment's arguments that the user still has to type. The parameters are those of `requireNamed`. */
+/** The names of an environment's arguments that the user still has to type. The parameters are those of `requireNamed`. */
 export function untypedOptions({ id, version, options }: Stated, typed: Options, stored: boolean): string[] {
   const theirs = withoutLocalOptions(options)
-  const isTaken = (value: unknown) => (stored ? !isDigest(value) : !isOwnTask(id, version) && isHarmless(value as Argument))
+  const isFollowed = (value: unknown) => (stored ? !isDigest(value) : !isOwnTask(id, version) && isHarmless(value as Argument))
+  const isTaken = (value: unknown) => !isSeal(value) && (!sourceOf(id).inPython || isFollowed(value))
   return Object.keys(theirs).filter((name) => !GRAPEVINE_OPTIONS.includes(name) && !(name in typed) && !isTaken(theirs[name]))
 }
 
@@ -181,12 +177,8 @@ function digestOf(path: string, earlierForm?: number): string | null {
   }
 }
 
-export function isDigest(value: unknown): boolean {
-  return typeof value === 'string' && value.startsWith('sha256:')
-}
-
 /** Whether `value` holds only numbers, booleans and plain words, which cannot name a path, a class or an address. */
 function isHarmless(value: Argument): boolean {
   if (value !== null && typeof value === 'object') return Object.entries(value).every(([name, one]) => isHarmless(name) && isHarmless(one))
-  return typeof value !== 'string' || /^[\w +-]*$/.test(value)
+  return typeof value !== 'string' || isPlainText(value)
 }

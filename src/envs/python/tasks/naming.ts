@@ -14,5 +14,6 @@ export function namingFlags({ data }: GrapevineError, folders: readonly string[]
   const flags = data.flags as Flags
   const [, file, digest] = /^\.\/([\w.-]+\.py) ([0-9a-f]+)$/.exec(String(data.version)) ?? []
   const paths = file === undefined ? [] : folders.map((folder) => `${folder.replace(/[/\\]+$/, '')}/environments/${digest}/${file}`)
-  return { ...flags, env: paths.find((path) => existsSync(path)) ?? flags.env }
+  const env = paths.find((path) => existsSync(path)) ?? flags.env
+  return env === undefined ? { set: flags.set } : { ...flags, env }
 }

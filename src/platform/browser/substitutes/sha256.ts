@@ -2,8 +2,10 @@
  * Browser substitute for SHA-256 without `node:crypto`. `crypto.subtle` is not used because it is asynchronous, and missing on pages served
  * over plain HTTP.
  */
+import { scrypt } from '@noble/hashes/scrypt.js'
 import { sha256 as digestOf } from '@noble/hashes/sha2.js'
 import { bytesToHex } from '@noble/hashes/utils.js'
+import { SLOW_DIGEST } from '../../../util/slow-digest.ts'
 
 export const SHA256_BYTES = 32
 
@@ -13,6 +15,10 @@ export function sha256(bytes: Uint8Array): Uint8Array {
 
 export function sha256Hex(bytes: Uint8Array): string {
   return bytesToHex(digestOf(bytes))
+}
+
+export function slowDigestHex(text: string, salt: string): string {
+  return bytesToHex(scrypt(text, salt, SLOW_DIGEST))
 }
 
 /** Hashes the vectors' bytes as they are in memory, which assumes a little-endian machine, as browsers do. */

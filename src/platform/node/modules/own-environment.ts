@@ -1,6 +1,7 @@
 /** Loads the custom environment that `--env` or `--eval-env` names, if it names a module and not an id. */
 
 import { ONE_AGENT } from '../../../envs/module/turns.ts'
+import { withoutQuotedOptions } from '../../../envs/privacy/text.ts'
 import { lentName, namedSource } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../util/errors.ts'
@@ -27,7 +28,8 @@ export async function ownEnvironment(
   const source = namedSource(env)
   if (source === null) return null
   if (source.kind === 'program') return loadOwnModule(env)
-  if (source.inPython) return loadOwnModule(env, options, {}, idSuffix).catch(beforeTraining)
+  if (source.inPython)
+    return loadOwnModule(env, options, {}, idSuffix).catch((error: unknown) => beforeTraining(withoutQuotedOptions(error, options)))
   const preflight = surveys ? tryBeforeSurvey(env, options) : tryModule(env, false, undefined, options)
   const { problems, masked, players, goals, isRemote } = await preflight
   const [problem] = problems
@@ -37,7 +39,7 @@ export async function ownEnvironment(
   if (asOneAgent?.problems.length === 0) return loadOwnModule(env, options, { masked: asOneAgent.masked, players: 2 })
   const more = lentName(env) === null ? `; \`${commandLine(['envs'], { check: env })}\` lists all problems` : ''
   const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}${more}.`
-  throw new GrapevineError('environment_module', 'local', message)
+  throw withoutQuotedOptions(new GrapevineError('environment_module', 'local', message), options)
 }
 
 /**

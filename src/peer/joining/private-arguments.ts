@@ -1,0 +1,24 @@
+/** Keeps the private arguments of a run's environment (envs/privacy) in the data folder. */
+import type { Options } from '../../envs/options.ts'
+import { privateOptions } from '../../envs/privacy/arguments.ts'
+import { sourceOf } from '../../envs/source.ts'
+import type { Storage } from '../../ports/storage.ts'
+import { environmentSet } from '../../settings/printed.ts'
+import { loadPrivateArguments, savePrivateArguments } from '../../store/private-arguments.ts'
+import { sortedJson } from '../../util/sorted-json.ts'
+import type { Run } from '../run/run.ts'
+
+/**
+ * Stores the run's private arguments. Call this before the first checkpoint, so that the run resumes without them being given again.
+ * `typed` has the options that the user gave.
+ */
+export async function keepPrivateArguments({ id, manifest }: Run, typed: Options, storage: Storage): Promise<void> {
+  const own = manifest.program ? [] : Object.entries(privateOptions(manifest.environment))
+  if (manifest.program || own.length === 0) return
+  const stored = await loadPrivateArguments(storage, id)
+  const setOf = (options: Options) => environmentSet(options, sourceOf(manifest.environment.id).inPython)
+  // What was typed comes last, because the manifest has a digest in place of each file within an argument.
+  const given = own.filter(([name]) => name in typed).map(([name]) => [name, typed[name]])
+  const set = { ...setOf(Object.fromEntries(own)), ...stored, ...setOf(Object.fromEntries(given)) }
+  if (sortedJson(set) !== sortedJson(stored)) await savePrivateArguments(storage, id, set)
+}
