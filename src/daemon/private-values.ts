@@ -6,6 +6,7 @@ import { privateOptions, type Stated } from '../envs/privacy/arguments.ts'
 import { namedValues, type PrivateValues, withoutPrivateText } from '../envs/privacy/text.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { Run } from '../peer/run/run.ts'
+import { FORWARDED_VARIABLE } from '../platform/node/modules/variables.ts'
 import type { Log } from '../ports/log.ts'
 import { ENVIRONMENT_PREFIX } from '../settings/assignments.ts'
 import { EVAL_ENV_PREFIX } from '../settings/eval-env.ts'
@@ -29,10 +30,12 @@ export function givenEnvironment({ modules: [module] }: Pick<PeerSettings, 'modu
 /** The private values of a peer whose run has this `environment`: text arguments, and the values of `--env-vars`. */
 export function privateValues(settings: Own, environment: Stated | undefined): PrivateValues {
   const ofRun = environment && { ...environment, options: { ...settings.environmentOptions, ...environment.options } }
+  // A launched peer learns the names of the forwarded variables from its launcher.
+  const variables = [...(settings.envVars ?? []), ...(process.env[FORWARDED_VARIABLE]?.split(',') ?? [])]
   return {
     ...(ofRun && namedValues(ENVIRONMENT_PREFIX, privateOptions(ofRun))),
     ...(environment && namedValues(EVAL_ENV_PREFIX, privateEvalOptions(settings, environment))),
-    ...Object.fromEntries((settings.envVars ?? []).map((name) => [name, process.env[name]])),
+    ...Object.fromEntries(variables.map((name) => [name, process.env[name]])),
   }
 }
 

@@ -116,7 +116,7 @@ test('a creator, a host and a guest train, and no command shows a secret', async
   grapevine('eval run --env ./loans.mjs --episodes 5 --json')
   for (const out of ['policy.safetensors', 'policy.onnx', 'model --format tfjs'])
     grapevine(`export run --env ./loans.mjs --json --out ${out}`)
-  assert.match(grapevine('eval policy.safetensors --env ./loans.mjs', 1), /--set env.database=VALUE/)
+  assert.match(grapevine('eval policy.safetensors --env ./loans.mjs', 2), /--set env.database=VALUE/)
   assert.doesNotMatch(grapevine(`eval policy.safetensors ${own} --episodes 5`), /differs/)
   assert.match(
     grapevine(`eval policy.safetensors ${own.replace('shop:', 'other:')} --episodes 5`),

@@ -52,7 +52,10 @@ test('only the same text opens a seal, whatever the offset of its index', () => 
 
 test('the slow digest is scrypt, in Node and in a browser', () => {
   // hashlib.scrypt(b"text", salt=b"salt", n=2**15, r=8, p=1, dklen=16, maxmem=2**26)
-  assert.deepEqual([slowDigestHex('text', 'salt'), inBrowser('text', 'salt')], ['5dbcb2d2c14cc543e32b49d6aaab1585', '5dbcb2d2c14cc543e32b49d6aaab1585'])
+  assert.deepEqual(
+    [slowDigestHex('text', 'salt'), inBrowser('text', 'salt')],
+    ['5dbcb2d2c14cc543e32b49d6aaab1585', '5dbcb2d2c14cc543e32b49d6aaab1585'],
+  )
 })
 
 test('a stored argument is read back as it was, by a resume and as a settings file', () => {
@@ -69,7 +72,10 @@ test('a stored argument is read back as it was, by a resume and as a settings fi
 test("a message loses quoted values, but keeps ordinary words and its command's paths", () => {
   const values = { 'env.url': 'pg://a:secret@db/c', 'env.split': 'test', 'env.out': '/work/logs', 'env.users': ['ada@db'] }
   const hidden = (message: string) => withoutPrivateText(message, values)
-  assert.equal(hidden("The test failed: no route to 'pg://a:secret@db/c' for ada@db."), "The test failed: no route to '<env.url>' for <env.users>.")
+  assert.equal(
+    hidden("The test failed: no route to 'pg://a:secret@db/c' for ada@db."),
+    "The test failed: no route to '<env.url>' for <env.users>.",
+  )
   assert.equal(
     hidden('Resume: grapevine start --data-dir /work/logs/run --set env.out=/work/logs --set env.split=test'),
     'Resume: grapevine start --data-dir /work/logs/run --set env.out=VALUE --set env.split=VALUE',

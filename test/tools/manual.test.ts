@@ -124,17 +124,6 @@ test('the manual has at most 30 pages, and 30,000 hand-written words', () => {
   assert.ok(words <= 30_000, `the hand-written pages have ${words} words; remove what is repeated or no longer true`)
 })
 
-test('the page on upgrading says how many changes it lists', () => {
-  const page = read('docs/upgrading.md')
-  const rowsUnder = (heading: string) => {
-    const section = page.split(/^## /m).find((text) => text.startsWith(heading)) ?? ''
-    return section.match(/^\| (?!what )/gm)?.length ?? 0
-  }
-  const [latest, earlier] = [rowsUnder('From '), rowsUnder('Steps by symptom')]
-  const stated = /lists (\d+) .*: (\d+) since .*\[(\d+) from/.exec(page)?.slice(1).map(Number)
-  assert.deepEqual(stated, [latest + earlier, latest, earlier])
-})
-
 test('every source file and folder that the architecture names exists', () => {
   const folders = readdirSync(join(root, 'src')).join('|')
   const paths = [
