@@ -174,6 +174,7 @@ test('a stored manifest with a password keeps its run, and is served to trusted 
   const refused = await guest(context, cwd, [addresses[0]!, '--env', './shop.mjs'])
   assert.equal(refused.code, 3)
   assert.match(refused.said, /admits no guests.*join with the invite token/)
+  assert.equal(refused.daemon.all('error')[0]?.code, 'private_manifest')
   assertClean('the guest', refused.said + refused.received)
   const [token] = /grapevine:\S+/.exec(grapevine('invite --data-dir run'))!
   const invited = await guest(context, cwd, [token, '--env', './shop.mjs'])

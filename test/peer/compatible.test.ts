@@ -142,7 +142,7 @@ describe('can this peer run that manifest?', () => {
     )
     assert.equal(
       joining({ ...gym, options: { xml_file: '/etc/passwd' } }, { xml_file: '/home/robot.xml' }),
-      `${before} option env.xml_file is "/home/robot.xml" here and was "/etc/passwd" in training; give the environment as the run has it.`,
+      `${before} option env.xml_file is private text here and was another text in training; give the environment as the run has it.`,
     )
     assert.match(joining(gym, { arms: 2 }), /env\.arms is 2 here and was not set/)
     const own = { id: 'gym:Level-v0', version: 'gym:levels:Level-v0 levels-1.2', options: { level: 3, map: 'sha256:0123456789abcdef' } }

@@ -174,7 +174,8 @@ export function againWith(settings: CommandSettings, flags: Flags): string {
   // A `.py` path may be a file that `train` generated from the caller's environment class, so show a placeholder instead.
   if (caller() === 'train')
     return `call train with \`${flagsText(String(flags.env).endsWith('.py') ? { ...flags, env: 'MODULE' } : flags)}\``
-  const hasText = textsIn([settings.environmentOptions, settings.evalEnvOptions]).length > 0
+  const { python: _, ...options } = settings.environmentOptions
+  const hasText = textsIn([options, settings.evalEnvOptions]).length > 0
   if (hasText || ('join' in run && run.runId !== undefined)) return `add \`${flagWords(flags).join(' ')}\` to the same command`
   const command = 'join' in run ? ['join', ...run.join] : ['start']
   const resume = 'resume' in run && (run.runDigits ?? true)
