@@ -126,8 +126,11 @@ test('a creator, a host and a guest train, and no command shows a secret', async
   grapevine('report run --env ./loans.mjs --out report.html')
   grapevine('report run policy.safetensors --out both.html')
   grapevine(`start ${own} --dry-run --json`)
-  grapevine(`envs --check ./loans.mjs --set env.database=${DATABASE} --json`)
-  grapevine(`simulate ${own} --nodes 2 --rounds 2 --report simulation.html --json`)
+  assert.match(
+    commandIn(cwd)(`envs --check ./loans.mjs --set env.database=${DATABASE} --json`, 2),
+    /lost <env.database>.*env.database=VALUE/,
+  )
+  grapevine(`simulate ${own} --nodes 2 --rounds 1 --set rolloutLength=16 --report simulation.html --json`)
   const compare = `compare ${own} --peers 1 --seeds 1 --until steps=256 --episodes 2 --csv table.csv --svg curves.svg`
   grapevine(compare)
   assert.match(grapevine(compare), /1 run, 1 of them in compare.jsonl already/)

@@ -8,6 +8,7 @@ import { plural } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/table.ts'
 import type { Preflight } from '../../platform/node/threads/preflight-protocol.ts'
 import { BAD_USAGE, DONE } from '../../session/exit.ts'
+import type { Io } from '../../session/io.ts'
 import { programOf } from '../../session/program-words.ts'
 import { usageError } from '../../util/errors.ts'
 import { flagWords } from '../../util/shell/command.ts'
@@ -41,8 +42,7 @@ export const addEnvs: AddCommand = (program, { io }, finish) => {
       return
     }
     if (check !== undefined) {
-      const program = programOf(io)
-      finish(await checkTask(check, given, json === true, program, (line) => io.out.write(`${line}\n`)))
+      finish(await checkTask(check, given, json === true, io))
       return
     }
     const { listEnvironments } = await import('../../envs/registry.ts')
@@ -71,13 +71,8 @@ function optionLines(known: readonly Pick<EnvironmentSpec, 'id' | 'options'>[]):
  * Checks an environment and prints one line per problem. If there are no problems, it prints the results of random actions, the
  * environment's files, advice, and the training command. Returns the exit code.
  */
-async function checkTask(
-  env: string,
-  { set: sets, include, exclude }: Given,
-  json: boolean,
-  program: string,
-  print: (line: string) => void,
-): Promise<number> {
+async function checkTask(env: string, { set: sets, include, exclude }: Given, json: boolean, io: Io): Promise<number> {
+  const print = (line: string) => io.out.write(`${line}\n`)
   const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }, { checkedForPeers }] = await Promise.all([
     import('../../platform/node/threads/preflight.ts'),
     import('../../settings/assignments.ts'),
@@ -91,12 +86,13 @@ async function checkTask(
     throw usageError(`environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`)
   const options = earlyOptions([sets], env)
   const preflight = tryModule(env, true, CHECK_STAGE_MS, options, environments as number | undefined).catch(beforeTraining)
-  const { id, problems, players, seen, advice: ofTraining = [], isRemote } = await preflight
+  const { id, problems: found, players, seen, advice: ofTraining = [], isRemote } = await preflight
+  const { problems, set } = (await import('../checked-texts.ts')).checkedTexts(env, sets, found, io.out.isTerminal && !json)
   const known = { isRemote, instances: environments as number | undefined }
   const { files = [], notes = [] } =
     problems.length > 0 ? {} : await checkedForPeers(env, options, { include, exclude }, known).catch(beforeTraining)
   const advice = [...ofTraining, ...notes]
-  const command = [program, 'start', ...flagWords({ env, set: sets, include, exclude })].join(' ')
+  const command = [programOf(io), 'start', ...flagWords({ env, set, include, exclude })].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE
   if (json) {
     print(JSON.stringify({ id, problems, players, advice, seen: seen ?? null, files, command }))

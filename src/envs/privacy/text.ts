@@ -57,7 +57,7 @@ function withoutAssigned(command: string, name: string, text: string): string {
 }
 
 /** Whether `text` looks like the path of a file, and holds nothing of an address or a login. */
-function isPlainPath(text: string): boolean {
+export function isPlainPath(text: string): boolean {
   return /^([A-Za-z]:)?[\w~./\\ -]+$/.test(text) && /[/\\]|\.[a-z]\w{0,4}$/i.test(text)
 }
 
