@@ -1,7 +1,8 @@
 /** What `envs --check` says about a run of this environment on several machines: the files that peers compare, and what could part them. */
-import { mayBeRealInstances, REAL_SYSTEM } from '../daemon/real-system.ts'
+
 import { listFiles } from '../envs/files/listing.ts'
 import type { FileChoice } from '../envs/files/used.ts'
+import { refusal } from '../envs/grants.ts'
 import type { Options } from '../envs/options.ts'
 import { otherHashSeeds } from '../envs/python/life/spawn-options.ts'
 import { newRunOptions } from '../envs/python/tasks/atari.ts'
@@ -41,8 +42,9 @@ export async function checkedForPeers(
   const files = new Set([...listedNames(id, options, choice), ...folders.read])
   const variables = likelyVariables(used === null ? [] : [used.named, ...used.modules.map(({ path }) => path)])
   const ofVariables = `Its source names the ${variables.length === 1 ? 'variable' : 'variables'} ${listed(variables)}; hosts get this machine's values only with ${flag('env-vars', variables.join(','))}.`
-  const ofSample = mayBeRealInstances(instances, options)
-    ? [uncomparedText(id, `${REAL_SYSTEM}, so it gets no actions for a comparison`)]
+  const refused = refusal('sample', { instances, options })
+  const ofSample = refused
+    ? [uncomparedText(id, `${refused}, so it gets no actions for a comparison`)]
     : await sampleNotes(id, options, module)
   return {
     files: [...files],

@@ -11,8 +11,10 @@ import { join } from 'node:path'
 import { ENGINES } from '../engines/capabilities.ts'
 import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import { nativeObstacle } from '../engines/wasm/kernels/native.ts'
+import { declareSingle } from '../envs/life/single.ts'
 import { withSeals } from '../envs/privacy/arguments.ts'
 import { takesAttributes } from '../envs/python/tasks/attributes.ts'
+import { singleOf } from '../learn/instance-limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { withOwnNetwork } from '../peer/joining/create.ts'
 import { obtainRun } from '../peer/joining/obtain.ts'
@@ -232,6 +234,7 @@ class Daemon implements PeerDaemon {
 
   async #start(signal: AbortSignal): Promise<void> {
     const given = this.#settings
+    this.#life.closers.push(() => void declareSingle(null))
     if (ENGINES[given.engine].backends) configureNative(given)
     const planned =
       'newRun' in given.run
@@ -269,6 +272,7 @@ class Daemon implements PeerDaemon {
     const demonstrations = new Demonstrations({ settings, ports, signal, warn: this.#warn })
     const withEnvironment: PeerPorts['withEnvironment'] = async (own, manifest, id, stored) => {
       await indices.enter(id, manifest)
+      declareSingle(singleOf(manifest))
       const loaded = await withRunEnvironment(own, manifest.environment, stored)
       settings = { ...settings, modules: loaded.modules }
       this.#settings = settings

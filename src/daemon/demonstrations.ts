@@ -3,8 +3,11 @@
  * trains the initial policy by behaviour cloning before anyone can join. That peer keeps a copy of the demonstrations in its data folder,
  * which an off-policy learner reloads after a resume. Fails with `demonstrations`.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { describedVector } from '../envs/fit/described.ts'
+import { refusal } from '../envs/grants.ts'
+import { findEnvironment } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials } from '../envs/trials/option.ts'
 import { normalisationOf } from '../learn/defaults/normalisers.ts'
@@ -12,6 +15,7 @@ import { stepsOf } from '../learn/demonstrations/items.ts'
 import { MAX_FILE_BYTES } from '../learn/demonstrations/limits.ts'
 import { readEpisodes, type Spaces } from '../learn/demonstrations/read.ts'
 import { wrapEpisodes } from '../learn/demonstrations/wrapped.ts'
+import { limitsOf } from '../learn/instance-limits.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { mean, plural } from '../observe/format.ts'
 import type { PeerPorts, Run } from '../peer/run/run.ts'
@@ -150,9 +154,10 @@ export class Demonstrations {
     }
   }
 
-  /** The cloned policy's greedy return. Returns null if the environment fails, for example because it allows no further instances. */
+  /** The cloned policy's greedy return. Returns null if no further instance is granted, or if that instance fails. */
   async #evaluate({ settings, episodes }: Checked, replica: Replica): Promise<number | null> {
     const { ports, signal, warn } = this.#context
+    if (refusal('evaluation', limitsOf(settings), Boolean(this.#context.settings.evalEvery)) !== null) return null
     const { id, options } = settings.environment
     const { maxEpisodeSteps: limit = findEnvironment(id, options).maxEpisodeSteps } = options
     const longest = episodes.reduce((most, { rewards }) => Math.max(most, rewards.length), 0)
@@ -175,8 +180,7 @@ export class Demonstrations {
 
 /** The spaces of the learner's environment. Throws if that kind of environment does not support demonstrations. */
 export function spacesOf({ environment: { id, options }, wrappers }: LearnerSettings): Spaces {
-  const one = sourceOf(id).kind === 'program' || hasTrials(options) ? null : makeVectorEnv(id, 1, options)
-  one?.close()
+  const one = sourceOf(id).kind === 'program' || hasTrials(options) ? null : describedVector(id, options)
   if (one === null || one.count > 1 || one.movers !== undefined)
     throw new Error(
       `they are not supported with several agents, games, trials or agents that a program drives; leave ${flag('demonstrations')} out`,

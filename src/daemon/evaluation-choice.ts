@@ -2,7 +2,9 @@
  * Decides whether a daemon evaluates its policy, and whether it may also play the baselines (random and constant actions) for comparison.
  */
 
+import { grant, refusal } from '../envs/grants.ts'
 import { sourceOf } from '../envs/source.ts'
+import { limitsOf } from '../learn/instance-limits.ts'
 import { ALLOWANCES } from '../peer/evaluating/limits.ts'
 import type { EvaluationChoice } from '../peer/options.ts'
 import { learnerSettings, type Run } from '../peer/run/run.ts'
@@ -12,7 +14,6 @@ import { flag } from '../util/advice.ts'
 import { usageError } from '../util/errors.ts'
 import { evaluatorSettings } from './eval-env/evaluator-settings.ts'
 import type { LoadedEnvironment } from './eval-env/load.ts'
-import { areInstancesScarce, mayBeRealSystem, REAL_SYSTEM } from './real-system.ts'
 
 /**
  * Returns how this peer evaluates its policy, or a text that says why it does not. Throws `usage` if `--until plateau` needs evaluations of
@@ -32,17 +33,20 @@ export async function evaluationOf(
   if (everySteps === 0) return `${flag('eval-every', 0)} turns evaluations off`
   if (everySteps === null && manifest.search !== undefined) return 'a search scores its own candidates'
   const learner = learnerSettings(manifest, settings, self, joined)
-  const mayBeReal = mayBeRealSystem(learner.environment, learner.algorithm)
   const endsAtPlateau = 'plateau' in until
   const allowance = endsAtPlateau ? ALLOWANCES.plateau : keepsBest || evalEnv !== null ? ALLOWANCES.choosing : ALLOWANCES.usual
   const { machine } = run.learner.describe()
   if (evalEnv !== null) return { everySteps, settings: await evaluatorSettings(learner, machine, evalEnv), allowance, playsBaselines: true }
-  if (mayBeReal && everySteps === null) {
-    if (!endsAtPlateau) return `${REAL_SYSTEM}; ${flag('eval-every')} allows a further instance`
-    const message = `${flag('until', 'plateau')} plays random and constant actions in a further instance, and ${REAL_SYSTEM}; add ${flag('eval-every')} to allow that.`
+  const limits = limitsOf(learner)
+  const granted = grant('evaluation', limits, everySteps !== null)
+  if ('why' in granted) {
+    if (!endsAtPlateau) return `${granted.why}; ${flag('eval-every')} allows a further instance`
+    const message = `${flag('until', 'plateau')} plays random and constant actions in a further instance, and ${granted.why}; add ${flag('eval-every')} to allow that.`
     throw usageError(message)
   }
-  const playsBaselines = (!mayBeReal || endsAtPlateau) && manifest.search === undefined
-  const waitsForEnd = everySteps === null && allowance === ALLOWANCES.usual && areInstancesScarce(learner)
-  return { everySteps, settings: { ...learner, ...(machine && !mayBeReal && { machine }) }, allowance, playsBaselines, waitsForEnd }
+  const playsBaselines = refusal('baselines', limits, endsAtPlateau) === null && manifest.search === undefined
+  const waitsForEnd = granted.when === 'at the end' && allowance === ALLOWANCES.usual
+  // An evaluation that exists only by the user's wish gets no workers of its own.
+  const spreads = machine !== undefined && refusal('evaluation', limits) === null
+  return { everySteps, settings: { ...learner, ...(spreads && { machine }) }, allowance, playsBaselines, waitsForEnd }
 }

@@ -1,8 +1,10 @@
 /** Presents a peer to the dashboard: its status and its commands. Secrets are left out. */
 
 import { consensusLevels } from '../average/period.ts'
+import { refusal } from '../envs/grants.ts'
 import { withSeals } from '../envs/privacy/arguments.ts'
 import { sourceOf } from '../envs/source.ts'
+import { limitsOf } from '../learn/instance-limits.ts'
 import type { Observed } from '../observe/dashboard/source.ts'
 import { exchangesOf } from '../peer/gossip/exchange-graph.ts'
 import { learnerSettings } from '../peer/run/run.ts'
@@ -11,6 +13,7 @@ import { playPolicy } from '../platform/node/threads/play-thread.ts'
 import { boardOf } from '../policies/board.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { Replica } from '../ports/replica.ts'
+import { hasEvalEnv } from '../settings/eval-env.ts'
 import { joinFlags } from '../settings/machines/commands.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { invitation } from './control/inviting.ts'
@@ -54,11 +57,21 @@ export function observedPeer(running: Running): Observed {
       checkpoint: () => keeper.checkpoint(),
       ban: async (id) => void (await banPeer(running, { peer: id, why: DASHBOARD_BAN_REASON, seconds: null })),
     },
-    ...playing(played, () => peer.recentSnapshot(PLAY_REPLICA_MS)),
+    ...playing(running, played, () => peer.recentSnapshot(PLAY_REPLICA_MS)),
   }
 }
 
-function playing(learner: LearnerSettings | null, replica: () => Promise<Replica>): Pick<Observed, 'watch' | 'board'> {
+function playing(
+  { settings }: Running,
+  learner: LearnerSettings | null,
+  replica: () => Promise<Replica>,
+): Pick<Observed, 'watch' | 'board'> {
   if (learner === null || sourceOf(learner.environment.id).kind === 'program') return { watch: null }
-  return { watch: (show, failed) => playPolicy(learner, replica, { show, failed }), board: boardOf(learner, replica) }
+  const watch: Observed['watch'] = (show, failed) => {
+    const refused = refusal('playing', limitsOf(learner), Boolean(settings.evalEvery) && !hasEvalEnv(settings))
+    if (refused === null) return playPolicy(learner, replica, { show, failed })
+    queueMicrotask(() => failed(`The policy is not played here, because ${refused}.`))
+    return () => undefined
+  }
+  return { watch, board: boardOf(learner, replica) }
 }

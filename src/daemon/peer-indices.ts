@@ -1,5 +1,6 @@
 /** Says which block of `{index}` a daemon holds at each stage of its start (index-claim.ts), and remembers the block in the data folder. */
 
+import { declareSingle } from '../envs/life/single.ts'
 import { firstIndex } from '../envs/life/threads.ts'
 import type { Options } from '../envs/options.ts'
 import { optionsHere } from '../envs/python/tasks/arguments.ts'
@@ -41,6 +42,7 @@ export async function whileChecking<T>(settings: PeerSettings, work: () => Promi
   const isStored = 'resume' in run ? settings.hosts !== undefined : continues && Object.keys(typed).length > 0
   const stored = isStored && dataDir !== null ? await storedEnvironment(dataDir, 'resume' in run ? run.runDigits : undefined) : null
   const options = stored === null ? typed : numberedOptions(optionsHere(stored.environment, environmentOptions), evalEnvOptions)
+  if (stored?.single) declareSingle(stored.single)
   const claim = new IndexClaim()
   try {
     await claim.forChecks({ options, scopes: [stored?.id, indexGroupOf(settings)] })

@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { sameButOffsets } from '../envs/indexed.ts'
+import type { Single } from '../envs/life/single.ts'
 import type { Options } from '../envs/options.ts'
 import { isDigest, isSeal, sealedNames } from '../envs/privacy/arguments.ts'
 import { withSealsOpened } from '../envs/privacy/opening.ts'
@@ -14,6 +15,7 @@ import { wordsOfVersion } from '../envs/python/tasks/names.ts'
 import { rangesOf } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
+import { singleOf } from '../learn/instance-limits.ts'
 import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
@@ -49,12 +51,20 @@ function optionsToTry(module: OwnModule, run: StatedEnvironment, typed: Options,
   return stored || isKnownTask(module) ? optionsHere(run, typed) : typed
 }
 
+interface StoredRun {
+  readonly id: string
+  readonly environment: StatedEnvironment
+  readonly single: Single | null
+}
+
 /** The run in the data folder `folder`, or null if there is none. `digits` is a prefix of the run's id. */
-export async function storedEnvironment(folder: string, digits?: string): Promise<{ id: string; environment: StatedEnvironment } | null> {
+export async function storedEnvironment(folder: string, digits?: string): Promise<StoredRun | null> {
   // A missing or damaged checkpoint is reported when the run is resumed.
   const stored = await loadCheckpoint(folderStorage(folder), folder, digits).catch(() => null)
   const manifest = stored && withSealsOpened(decodeManifest(stored.manifestBytes), stored.privateArguments)
-  return stored === null || manifest === null || manifest.program ? null : { id: stored.facts.run, environment: manifest.environment }
+  return stored === null || manifest === null || manifest.program
+    ? null
+    : { id: stored.facts.run, environment: manifest.environment, single: singleOf(manifest) }
 }
 
 /**

@@ -7,6 +7,7 @@
 import { createReadStream } from 'node:fs'
 import { posix, resolve } from 'node:path'
 import { followAttributes } from '../daemon/attributes.ts'
+import { declaredSingle } from '../envs/life/single.ts'
 import { POSIX_PYTHON } from '../envs/python/command.ts'
 import type { HostEvent } from '../observe/events.ts'
 import { compact, plural } from '../observe/format.ts'
@@ -138,7 +139,9 @@ export class LaunchedHost {
 
   async #check(link: Link, task: Task): Promise<void> {
     this.#setAll('checking')
-    const flags = () => ({ ...this.#flags(task, 0), 'run-options': JSON.stringify(task.runOptions ?? {}) })
+    const single = declaredSingle()
+    const ofRun = { 'run-options': JSON.stringify(task.runOptions ?? {}), ...(single && { 'run-single': JSON.stringify(single) }) }
+    const flags = () => ({ ...this.#flags(task, 0), ...ofRun })
     const install = () => link.call('install', task.layout, task.needsCheck ? flags() : null, task.variables.forwarded)
     await install().catch((error: unknown) => {
       if (!task.isPythonGuessed || task.packages === null || this.#python !== task.python) throw error

@@ -1,7 +1,7 @@
 /** Looks up presets: tuned settings per algorithm and environment, stored in data files with the result that each reached. */
 
+import { describedVector } from '../envs/fit/described.ts'
 import { isGame } from '../envs/python/tasks/atari.ts'
-import { makeVectorEnv } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import type { Space, VectorEnvironment } from '../envs/types.ts'
 import { actionBounds } from '../envs/wrappers/actions.ts'
@@ -129,12 +129,7 @@ export function presetNetwork(
   options: Readonly<Record<string, unknown>>,
   wrappers: readonly WrapperUse[] = [],
 ): NetworkSpec {
-  const made = wrapVector(makeVectorEnv(environment, 1, options), wrappers)
-  try {
-    return networkFor(algorithm, plan, made)
-  } finally {
-    made.close()
-  }
+  return networkFor(algorithm, plan, wrapVector(describedVector(environment, options), wrappers))
 }
 
 export function hasBoundedActions(space: Space): boolean {

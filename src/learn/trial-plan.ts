@@ -3,6 +3,8 @@
  * the learner sees as one long episode. Such a run gets a recurrent layer, and rollouts that are long enough to hold whole trials.
  */
 
+import { describedVector } from '../envs/fit/described.ts'
+import { mayProbe } from '../envs/grants.ts'
 import { sampleVector } from '../envs/module/sample.ts'
 import type { Options } from '../envs/options.ts'
 import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
@@ -58,10 +60,11 @@ export function trialPreset({ hyperparameters: preset, swarm, ...rest }: Preset,
 
 /**
  * `steps` is the episode length if all random episodes have the same one. Otherwise it is the time limit, or without one twice the longest
- * episode.
+ * episode. An environment that may not be probed is not played.
  */
 function episodeOf(id: string, options: Options): { readonly steps: number; readonly observationBytes: number } {
   const { maxEpisodeSteps: limit = findEnvironment(id, options).maxEpisodeSteps } = options as { maxEpisodeSteps?: number | null }
+  if (!mayProbe()) return { steps: limit ?? PLAYED_STEPS, observationBytes: describedVector(id, options).observationSpace.low.byteLength }
   const vector = makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined })
   try {
     let episodes = 0

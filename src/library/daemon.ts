@@ -6,6 +6,7 @@ import { createPeer as createLoneDaemon } from '../daemon/daemon.ts'
 import { IndexClaim } from '../daemon/index-claim.ts'
 import { earlyNumbered } from '../daemon/peer-indices.ts'
 import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
+import { declareSingle, type Single } from '../envs/life/single.ts'
 import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import { Launcher } from '../launch/launcher.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
@@ -13,7 +14,7 @@ import { availableCores } from '../platform/node/cores.ts'
 import { ownEnvironment, untriedEnvironment } from '../platform/node/modules/own-environment.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
-import { earlyOptions, withAssigned } from '../settings/assignments.ts'
+import { earlyOptions, givesOneInstance, withAssigned } from '../settings/assignments.ts'
 import { flagsOf } from '../settings/given.ts'
 import { resolveSettings } from '../settings/settings.ts'
 import { settingsOfAgent } from './agent.ts'
@@ -23,9 +24,15 @@ export type Flags = Readonly<Record<string, unknown>> & { readonly join?: readon
 
 /**
  * Resolves the settings and creates the daemon. `task` holds the spaces declared with `peer.agent`, or is null. `own` is the module of a
- * custom environment, if there is one. Throws a GrapevineError that lists every problem.
+ * custom environment, if there is one, and `single` comes from a run that is continued. Throws a GrapevineError that lists every problem.
  */
-export function daemonOf({ join, ...flags }: Flags, task: AgentTask | null, own: OwnModule | undefined = task?.module): PeerDaemon {
+export function daemonOf(
+  { join, ...flags }: Flags,
+  task: AgentTask | null,
+  own: OwnModule | undefined = task?.module,
+  single?: Single | null,
+): PeerDaemon {
+  declareSingle(single ?? (givesOneInstance([flags.set]) ? {} : null))
   const settings = resolveSettings({
     command: join === undefined ? 'start' : 'join',
     addresses: join ?? [],
@@ -50,11 +57,13 @@ export async function loadedDaemon(flags: Flags): Promise<PeerDaemon> {
   const stored = isContinued ? await storedEnvironment(folder) : null
   const given = stored === null ? flags : withAssigned(flags, continuedOptions(String(env), stored.environment, [flags.set]))
   const options = earlyOptions([given.set], env)
+  const single = stored?.single ?? (givesOneInstance([given.set]) ? {} : null)
+  declareSingle(single)
   const checks = new IndexClaim()
   try {
     await checks.forChecks(earlyNumbered(flagsOf(given), [given.set], options, process.env, stored?.id))
     const own = await (creates ? ownEnvironment(env, options) : untriedEnvironment(env))
-    return own === null ? daemonOf(flags, null) : daemonOf({ ...given, env: creates ? own.id : undefined }, null, own.module)
+    return own === null ? daemonOf(flags, null) : daemonOf({ ...given, env: creates ? own.id : undefined }, null, own.module, single)
   } finally {
     await checks.release()
   }

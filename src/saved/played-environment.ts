@@ -8,6 +8,7 @@ import { withCurrentDigest } from '../envs/files/pickled.ts'
 import { statedBounds, withinBounds } from '../envs/fit/bounds.ts'
 import { clausesOf, differencesOf } from '../envs/fit/fit.ts'
 import { inOrderOf, probeSpaces, trainedEnvironment } from '../envs/fit/spaces.ts'
+import { asSingle } from '../envs/life/single.ts'
 import { MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { asTrained } from '../envs/module/one-agent.ts'
 import { hasVersion } from '../envs/module/version.ts'
@@ -42,7 +43,7 @@ export interface EnvironmentChoice {
  */
 const ALWAYS_KEPT = [TRIAL_EPISODES, MAX_ROWS_OPTION]
 
-type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network' | 'spaces' | 'declaredSpaces' | 'masked'>
+type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network' | 'spaces' | 'declaredSpaces' | 'masked' | 'instances'>
 
 /**
  * Returns the id and options of the environment to create. `stored` is true if the policy comes from this machine's own data folder, whose
@@ -63,7 +64,9 @@ export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, s
     id === environment.id
       ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed })
       : inOrderOf(environment.spaces, id, { ...always, ...typed })
-  const misfits = clausesOf(differencesOf(environment, { ...environment, ...probeSpaces(id, options) }), ['misfit'])
+  const isSingle = trained.instances === 1 && id === environment.id
+  const here = asSingle(isSingle ? { masked: trained.masked === true, players: environment.players } : null, () => probeSpaces(id, options))
+  const misfits = clausesOf(differencesOf(environment, { ...environment, ...here }), ['misfit'])
   const fault = misfits.join('; ') || networkFault({ ...trained, network: networkFor(trained.network, options) }, id, options)
   if (fault === null) return { id, options }
   const message = `This policy does not fit the spaces of ${id}: ${fault}; use the environment and the options that it was trained with.`

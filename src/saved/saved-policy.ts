@@ -6,9 +6,11 @@
 import { stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { layout } from '../engines/layout/layout.ts'
+import { asSingle } from '../envs/life/single.ts'
 import { withSealsOpened } from '../envs/privacy/opening.ts'
 import { trainedInstances } from '../learn/collect/instances.ts'
 import { networkFor } from '../learn/evaluate/more-rows.ts'
+import { singleOf } from '../learn/instance-limits.ts'
 import { savedCriticStatistics } from '../learn/networks/critic-statistics.ts'
 import { savedCandidates } from '../learn/search/saved.ts'
 import { withinSpace } from '../learn/search/space.ts'
@@ -212,7 +214,7 @@ export function policyOfState(manifest: Manifest, state: Checkpoint['state'], or
   const normalisers = normalisersOf(state)
   const parameters = state.parameters as Float32Array
   const { run, version, steps, returnMean } = origin
-  const played = playedEnvironment(manifest, choice, true)
+  const played = asSingle(singleOf(manifest), () => playedEnvironment(manifest, choice, true))
   const described = policyFacts({
     environment: played,
     wrappers: playedWrappers(manifest, played),

@@ -12,6 +12,7 @@ import { earlyNumbered } from '../daemon/peer-indices.ts'
 import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
 import { withSurvey } from '../daemon/surveyed.ts'
 import { rankKernels } from '../engines/wasm/builds.ts'
+import { declareSingle } from '../envs/life/single.ts'
 import { keepCopiesIn } from '../envs/python/file-copies.ts'
 import { endTemplate, startTemplate } from '../envs/python/life/template.ts'
 import { needsTyping } from '../envs/python/tasks/arguments.ts'
@@ -35,7 +36,7 @@ import { endPreflight, loadSurveyAhead, tryNetwork } from '../platform/node/thre
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
-import { earlyAssignments, earlyOptions, withAssigned, withSetParsed } from '../settings/assignments.ts'
+import { earlyAssignments, earlyOptions, givesOneInstance, withAssigned, withSetParsed } from '../settings/assignments.ts'
 import { told } from '../settings/faults.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -96,6 +97,9 @@ async function resolveAndRun(
   const onLine = stored === null ? asked : withAssigned(asked, continuedOptions(String(env), stored.environment, [inFile.set, asked.set]))
   const options = earlyOptions([inFile.set, onLine.set], env)
   if (typeof env === 'string' && namedSource(env) !== null) doing('Loading and checking the environment.')
+  const ofLauncher = onLine['run-single'] ?? inFile['run-single']
+  if (typeof ofLauncher === 'string') declareSingle(Object(parsedJson(ofLauncher)))
+  else declareSingle(stored?.single ?? (givesOneInstance([inFile.set, onLine.set]) ? {} : null))
   timeDescribedTasks()
   if (dataDir !== undefined) keepCopiesIn(dataDir)
   const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false

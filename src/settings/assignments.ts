@@ -4,6 +4,7 @@ import { readArguments } from '../envs/python/tasks/arguments.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
 import { namedSource } from '../envs/source.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
+import { COMMON } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
 import { assignedName } from '../util/advice.ts'
@@ -98,6 +99,13 @@ export function environmentOptions(assigned: Assigned, inPython: boolean): Reado
  */
 export function earlyOptions(sets: readonly unknown[], env?: unknown): Readonly<Record<string, unknown>> {
   return withoutTrials(environmentOptions(earlyAssignments(sets), typeof env !== 'string' || namedSource(env)?.kind !== 'module'))
+}
+
+/** Whether the user gave `n_envs=1`, under any of its names, before the settings are validated. */
+export function givesOneInstance(sets: readonly unknown[]): boolean {
+  const { sb3, cleanRl } = COMMON.environments
+  const counts = sets.flatMap((set) => ['environments', sb3, cleanRl].flatMap((name) => earlyAssignments([set])[name] ?? []))
+  return counts.at(-1) === 1
 }
 
 /** Merges the `set` values of several sources; later ones win. A source that cannot be parsed is left out here, and reported elsewhere. */

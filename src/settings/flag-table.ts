@@ -240,6 +240,7 @@ export const LOCAL_FLAGS = {
   'local-peers': { value: '<n>', type: 'count', help: "the launcher's count of the peers on this machine", hidden: true, combined: true },
   'index-group': { value: '<id>', type: 'launch', help: 'the id of the launch, whose peers share {index}', hidden: true, combined: true },
   'run-options': { value: '<json>', type: 'json', help: "the environment's options, for a host's check", hidden: true, combined: true },
+  'run-single': { value: '<json>', type: 'json', help: "a run's single instance, for a host's check", hidden: true, combined: true },
   program: { value: '<folder>', type: 'file', help: "where the user's training loop describes itself", hidden: true, combined: true },
 } as const satisfies Flags
 

@@ -3,9 +3,9 @@
  * `hindsight` is false. If a goal-conditioned environment cannot use HER, that is an error if the user asked for HER. Otherwise it is only
  * a warning, because earlier releases trained such runs without HER, and their commands must keep working.
  */
-import { goalsOf, makeVectorEnv } from '../envs/registry.ts'
+import { describedVector } from '../envs/fit/described.ts'
+import { goalsOf } from '../envs/registry.ts'
 import { hasTrials } from '../envs/trials/option.ts'
-import type { VectorEnvironment } from '../envs/types.ts'
 import { algorithmsWith } from '../learn/algorithms/registry.ts'
 import { normalisationOf } from '../learn/defaults/normalisers.ts'
 import { hasPicture } from '../learn/networks/pictures.ts'
@@ -69,7 +69,7 @@ function attempt(
   if (goals === undefined) return null
   if (goals.fault !== null) return { obstacle: goals.fault }
   if (hasTrials(options)) return { obstacle: `it does not work with ${assignedName('trialEpisodes')}` }
-  const { actionSpace } = spacesOf(id, options)
+  const { actionSpace } = describedVector(id, options)
   const kind = hasBoundedActions(actionSpace) ? 'bounded' : actionSpace.kind
   const [algorithm] = algorithmsWith(({ hyperparameters, actions }) => 'hindsight' in hyperparameters && actions === kind)
   if (algorithm === undefined) return { obstacle: 'it needs Discrete actions, or continuous ones with finite bounds' }
@@ -93,7 +93,7 @@ function isAccepted(propose: Propose, algorithm?: string): boolean {
  * gave them.
  */
 export function wrapperObstacle(run: Task): string | null {
-  const space = spacesOf(run.environment, run.environmentOptions).observationSpace
+  const space = describedVector(run.environment, run.environmentOptions).observationSpace
   const changing = planTask(run).wrappers.find(
     ({ id, options }) =>
       id === 'clipRewards' ||
@@ -104,10 +104,4 @@ export function wrapperObstacle(run: Task): string | null {
       (id === 'frameStack' && !hasPicture(space)),
   )
   return changing === undefined ? null : `the wrapper ${changing.id} changes goals or rewards before they are stored`
-}
-
-function spacesOf(id: string, options: Task['environmentOptions']): Pick<VectorEnvironment, 'observationSpace' | 'actionSpace'> {
-  const made = makeVectorEnv(id, 1, options)
-  made.close()
-  return made
 }

@@ -8,9 +8,10 @@ import { consensusLevels } from '../average/period.ts'
 import { againstChanges } from '../cooperation/choose.ts'
 import type { TaskTimes } from '../cooperation/types.ts'
 import { DEFAULT_ENGINE, ENGINES } from '../engines/capabilities.ts'
+import { describedVector } from '../envs/fit/described.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { isAtari, newRunOptions } from '../envs/python/tasks/atari.ts'
-import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
+import { findEnvironment, takesTurns } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
 import { hasTrials, TRIAL_EPISODES } from '../envs/trials/option.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
@@ -366,5 +367,5 @@ function checkOptions(environment: string, options: Readonly<Record<string, unkn
     return
   }
   if (Object.keys(options).length === 0 || (inPython && !hasTrials(options))) return
-  faults.try(() => makeVectorEnv(environment, 1, options).close())
+  faults.try(() => describedVector(environment, options))
 }

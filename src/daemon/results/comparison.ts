@@ -5,13 +5,15 @@
  */
 
 import { join } from 'node:path'
-import { hasIndex, useOf } from '../../envs/indexed.ts'
+import { refusal } from '../../envs/grants.ts'
+import { useOf } from '../../envs/indexed.ts'
 import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
 import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
 import { seedingWarnings } from '../../learn/evaluate/warnings.ts'
+import { limitsOf } from '../../learn/instance-limits.ts'
 import { MAX_ENVIRONMENT_SEED, MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { normalisersOf } from '../../learn/state.ts'
 import { plural } from '../../observe/format.ts'
@@ -32,7 +34,6 @@ import { fromCheckpoint } from '../../saved/saved-policy.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest } from '../../wire/manifest.ts'
 import { storedEvalEnv } from '../eval-env/stored.ts'
-import { mayBeRealSystem, REAL_SYSTEM } from '../real-system.ts'
 import { COMPARISON_SEED, FIRST_EPISODES, FURTHER_ROUNDS_MS, GIVE_UP_MS, MOST_PAIR_STEPS } from './limits.ts'
 
 export interface Comparing {
@@ -136,13 +137,16 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
   const manifest = decodeManifest(checkpoint.manifestBytes)
   if (manifest.program || sourceOf(manifest.environment.id).kind === 'program') throw new Error('your own loop steps the environment')
   const stored = await storedEvalEnv(path, checkpoint.facts.run, choice.id)
+  // This comes first, because reading the environment's spaces already creates an instance.
+  const ofTraining = stored === null ? refusal('comparison', limitsOf(manifest), isAsked) : null
+  if (ofTraining !== null) throw new Error(ofTraining)
   const playedIn = (chosen: EnvironmentChoice): { readonly facts: PlayedFacts; readonly differs: boolean } => {
     const { played, differences } = playedHere(fromCheckpoint(checkpoint, from, chosen), chosen, true)
     const { environment } = played.facts
     // By giving an evaluation environment, the user has allowed playing in it. The exception is an environment with `{index}` in its
     // options, whose numbered simulators a running peer may be using.
-    if (!isAsked && (stored === null ? mayBeRealSystem(environment, manifest.algorithm) : hasIndex(environment.options)))
-      throw new Error(REAL_SYSTEM)
+    const refused = refusal('comparison', { options: environment.options }, isAsked)
+    if (refused) throw new Error(refused)
     const yields = !isAsked && stored === null
     const options = usedFor(environment.id, environment.options, { ...useOf(environment.options), yields })
     return {

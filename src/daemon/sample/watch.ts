@@ -4,11 +4,13 @@
  * Nothing in this file ends a run or delays its first step.
  */
 import { fileClauses, fileDifference } from '../../envs/files/difference.ts'
+import { grant } from '../../envs/grants.ts'
 import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
 import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
 import { coverageText, foundText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
 import { checkSample, recordSample } from '../../envs/sample/trials.ts'
 import { sourceOf } from '../../envs/source.ts'
+import { limitsOf } from '../../learn/instance-limits.ts'
 import { learnerSettings } from '../../peer/run/run.ts'
 import { FORWARDED_VARIABLE } from '../../platform/node/modules/variables.ts'
 import type { PeerId } from '../../ports/network.ts'
@@ -18,7 +20,6 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
 import { type Manifest, requireOwn } from '../../wire/manifest.ts'
 import type { SampleReport } from '../../wire/sample-report.ts'
-import { areInstancesScarce, mayBeRealSystem, REAL_SYSTEM } from '../real-system.ts'
 import type { Running } from '../running.ts'
 import { SampledEnvironment } from './environment.ts'
 import { fetchSample, serveSample } from './exchange.ts'
@@ -65,12 +66,13 @@ export class SampleWatch {
     const { peer, ports, settings, closers } = this.#running
     const { manifest, joined, id } = peer.run
     const learner = learnerSettings(manifest, settings, ports.network.id, joined)
-    const mayBeReal = mayBeRealSystem(learner.environment, learner.algorithm)
-    if (mayBeReal) this.#whyNone = `${REAL_SYSTEM}, so it gets no actions for a comparison`
+    const granted = grant('sample', limitsOf(learner))
+    const mayBeReal = granted.when === 'never'
+    if ('why' in granted) this.#whyNone = `${granted.why}, so it gets no actions for a comparison`
     // A damaged or unreadable file counts as missing.
     const stored = mayBeReal ? this.#sample : loadSample(ports.storage, id).then(decodeSample, () => null)
     const records = !mayBeReal && !joined
-    const isSparing = areInstancesScarce(learner) || settings.evalEvery === 0
+    const isSparing = granted.when === 'at the end' || settings.evalEvery === 0
     this.#sample = stored.then((sample) => sample ?? (records ? this.#record(isSparing) : null))
     serveSample(this.#running, () => {
       this.#isAlone = false

@@ -2,9 +2,11 @@
  * For hindsight replay: calls a custom JavaScript environment's `computeReward` and `computeTerminated` on batches of flat goals, and
  * checks them against `step`. The Python counterpart is the bridge's goals.py.
  */
+
 import type { Goals } from '../../ports/goals.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { mayProbe } from '../grants.ts'
 import { type Leaf, leavesOf, type OwnEnvironment } from '../module/declared.ts'
 import { randomActions } from '../spaces.ts'
 import type { BoxSpace, ComputeRewards, Environment } from '../types.ts'
@@ -94,6 +96,7 @@ export function checkGoals(environment: Environment): Goals {
 function disagreement(environment: Environment): string | null {
   const layout = goalLayout(environment.observationSpace)
   if (layout === null) return 'achieved_goal and desired_goal must have the same shape, and be neither images nor nested'
+  if (!mayProbe()) return null
   const random = seededRandom(0, 'goals')
   const goal = (observation: Float32Array, from: number) => observation.subarray(from, from + layout.size)
   let ignoresGoal = true

@@ -4,6 +4,8 @@ import type { Goals } from '../../ports/goals.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { checkGoals } from '../goals/module.ts'
+import { mayProbe } from '../grants.ts'
+import { declaredSingle } from '../life/single.ts'
 import { isPromiseRefusal } from '../module/promises.ts'
 import { choicesOf, randomActions, sizeOf } from '../spaces.ts'
 import type { Environment } from '../types.ts'
@@ -23,8 +25,8 @@ const TRIED_GAMES = 10
 const TRIED_MOVES = 500
 
 /**
- * Creates an instance and probes it with a reset and a step, or with a few random games if it is a game. Throws `game` for an unsupported
- * game. Other errors are ignored here, because the training instances will report them.
+ * Creates an instance and probes it with a reset and a step, or with a few random games if it is a game. Steps are left out unless
+ * `mayProbe`. Throws `game` for an unsupported game. Other errors are ignored here, because the training instances will report them.
  */
 export function traitsOf(make: () => Environment): Traits {
   let masked = false
@@ -35,9 +37,9 @@ export function traitsOf(make: () => Environment): Traits {
     try {
       players = environment.players ?? 1
       goals = environment.computeRewards && checkGoals(environment)
-      masked =
-        choicesOf(environment.actionSpace) > 0 && (hasMask(environment.reset()) || hasMask(environment.step(firstAction(environment))))
-      if (players === 2) playGames(environment)
+      const masksLater = () => (mayProbe() ? hasMask(environment.step(firstAction(environment))) : declaredSingle()?.masked === true)
+      masked = choicesOf(environment.actionSpace) > 0 && (hasMask(environment.reset()) || masksLater())
+      if (players === 2 && mayProbe()) playGames(environment)
     } finally {
       environment.close()
     }

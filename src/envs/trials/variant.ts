@@ -8,7 +8,9 @@
  * noise of the steps, so the module gets a different `stepSeed` each time. A bandit, whose episodes are one step long, is stepped again
  * without a reset.
  */
+
 import { seededRandom } from '../../util/random.ts'
+import { mayProbe } from '../grants.ts'
 import { withoutResets } from '../module/members.ts'
 import { isPromiseRefusal } from '../module/promises.ts'
 import { randomActions } from '../spaces.ts'
@@ -65,6 +67,7 @@ export function keepingVariant(inner: Environment, keeping: Keeping): Environmen
  */
 export function keepingOf(environment: Environment, limit: number | null): Keeping {
   try {
+    if (!mayProbe()) return 'seed'
     if (isBandit(environment, limit)) return 'steps'
     return freezesNoise(environment, Math.min(limit ?? NOISE_STEPS, NOISE_STEPS)) ? 'frozen' : 'seed'
   } catch (error) {

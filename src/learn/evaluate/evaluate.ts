@@ -11,7 +11,7 @@
 
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
-import { hasIndex } from '../../envs/indexed.ts'
+import { refusal } from '../../envs/grants.ts'
 import { SUCCESS } from '../../envs/infos/read.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
 import { Repeats } from '../../envs/module/repeats.ts'
@@ -116,8 +116,8 @@ export class Evaluator {
     const { count, team, match } = evaluator.#runner.environment
     // The seeding check restarts environments, so it is skipped for one that may be a real system. It is also skipped for games, which
     // count their distinct games instead.
-    const mayBeReal = hasIndex(played.environment.options) || (count === (team?.agents ?? 1) && !played.inEvalEnv)
-    if (!mayBeReal && match === undefined) evaluator.#seeding = null
+    const limits = { options: played.environment.options, instances: played.inEvalEnv ? undefined : count / (team?.agents ?? 1) }
+    if (refusal('seeding', limits) === null && match === undefined) evaluator.#seeding = null
     return evaluator
   }
 

@@ -204,9 +204,12 @@ def describe_once(pipes):
     watch = FileWatch(request["arguments"], OWN_MODULES)
     try:
         task, form, _, timing, rehearsal = open_task(request)
-        rehearsal.answer_caller(lambda: task.make(rehearsal.of_constructor(request["arguments"]), None))
+        # A run with a single instance (envs/grants.ts) gets no step here. It states what steps would have shown.
+        single = request.get("single")
+        if single is None:
+            rehearsal.answer_caller(lambda: task.make(rehearsal.of_constructor(request["arguments"]), None))
         stopwatch = timing.Stopwatch()
-        description, found, world = form.describe(task, request["arguments"], stopwatch)
+        description, found, world = form.describe(task, request["arguments"], stopwatch, single)
         answer = {"description": description}
         description.setdefault("unsaved", [one for env in instances.all() for one in unsaved_statistics(env)])
         answer["description"]["files"] = watch.report(request["task"])
@@ -215,7 +218,8 @@ def describe_once(pipes):
         if found.players == 2:
             from grapevine_bridge.agents.random_play import try_game
 
-            try_game(world, found)
+            if single is None:
+                try_game(world, found)
             description["unconventional"] = world.is_unconventional
     except Refusal as refusal:
         answer = {"refusal": refusal.json}

@@ -14,7 +14,9 @@ import { showPrinted } from '../../../util/prints.ts'
 import { product } from '../../../util/shapes.ts'
 import { noteOutputs } from '../../files/listing.ts'
 import type { UsedFiles } from '../../files/used.ts'
+import { mayProbe } from '../../grants.ts'
 import { USE, useOf, withIndex, withRole } from '../../indexed.ts'
+import { declaredSingle } from '../../life/single.ts'
 import { claimIndex, releaseIndex } from '../../life/threads.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../../limits.ts'
 import { isTooManyRows, maxRowsIn, requireRoom, requireSequence, withoutMaxRows } from '../../max-rows.ts'
@@ -132,15 +134,15 @@ function keyOf(task: PythonTask, { python, arguments: given }: BridgeOptions): s
   return JSON.stringify([python, task, Object.entries(given).sort(([a], [b]) => (a < b ? -1 : 1))])
 }
 
-let timed = false
+let isTiming = false
 
 /**
- * Call this in a thread that is about to train. From then on, describing a task also times a few steps, and a cached description without
- * times is renewed. Returns the previous setting.
+ * Call this in a thread that is about to train. From then on, describing a task also times a few steps if `mayProbe`, and a cached
+ * description without times is renewed. Returns the previous setting.
  */
 export function timeDescribedTasks(isOn = true): boolean {
-  const before = timed
-  timed = isOn
+  const before = isTiming
+  isTiming = isOn
   return before
 }
 
@@ -156,6 +158,7 @@ export function isDescribed(task: PythonTask, options: BridgeOptions): boolean {
 export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(task)): Description {
   const key = keyOf(task, options)
   const found = knownDescriptions()[key]
+  const timed = isTiming && mayProbe()
   if (found !== undefined && (!timed || found.times !== undefined)) return found
   const use = withCopiesFolder(useOf({ ...options.arguments, [USE]: undefined }))
   const index = claimIndex()
@@ -163,7 +166,7 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   try {
     ran = runDescribe(
       options.python,
-      JSON.stringify({ task, arguments: withIndex(withRole(options.arguments, use), index), use, timed }),
+      JSON.stringify({ task, arguments: withIndex(withRole(options.arguments, use), index), use, timed, single: declaredSingle() }),
       options.startTimeoutMs,
     )
   } finally {

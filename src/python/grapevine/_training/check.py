@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import pickle
+import re
 import sys
 from collections.abc import Sequence
 from pathlib import Path
@@ -21,6 +23,25 @@ FLOAT32_MAX = float(np.finfo(np.float32).max)
 
 # Where Gymnasium has the environments of SAME_BUILT_IN.
 BUILT_IN_PACKAGE = "gymnasium.envs.classic_control"
+
+# The names of the number of instances, and the value 1 for one of them in YAML or JSON.
+COUNTS = ("environments", "n_envs", "num_envs")
+ONE_IN_CONFIG = re.compile(rf"({'|'.join(COUNTS)})['\"]?\s*[:=]\s*1\b".encode())
+
+
+def may_play(request: Message, is_new: bool) -> bool:
+    """False if the run may have a single instance, which gets no action that training did not choose (envs/grants.ts).
+
+    The check begins before the daemon has read the settings. The count of a run that is joined or continued is not known by then, and that
+    run's sample checks the workers' copy.
+    """
+    counts = [request["keywords"][name] for name in COUNTS if request["keywords"].get(name) is not None]
+    if counts:
+        return bool(counts[-1] != 1)
+    config = request["config"]
+    # A pipe can be read only once, and the daemon reports a file that cannot be read.
+    is_readable = config is not None and os.path.isfile(config) and os.access(config, os.R_OK)
+    return is_new and (config is None or (is_readable and not ONE_IN_CONFIG.search(Path(config).read_bytes().replace(b"\0", b""))))
 
 
 class CopyCheck:

@@ -18,7 +18,7 @@ import numpy as np
 
 from ..policy import Policy, policy_of
 from . import saved
-from .check import CopyCheck
+from .check import CopyCheck, may_play
 from .command import Answer, Command, Message, answer
 from .curriculum import Curriculum
 from .demonstrations import demonstrations_flag
@@ -165,7 +165,8 @@ def train(
                 sets += evaluated.sets("evalEnv")
             request["config"] = None if config is None else _config_file(config, command.folder)
             request["registeredId"] = id_for_entry(environment, request["config"])
-            call.check.begin()
+            if may_play(request, is_new=join is None and not (folder / "checkpoints").exists()):
+                call.check.begin()
             command.say({**request, "env": env_flag, "set": sets, "threshold": environment.threshold, "dataDir": str(folder)})
             return call.result(keep)
         finally:

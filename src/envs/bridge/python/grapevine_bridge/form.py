@@ -170,8 +170,8 @@ class Form:
         return self.actions.flags(role, flags) if self.is_padded else flags
 
 
-def found_mask(world, form):
-    """Where the masks of a world are. It begins an episode, which shows whether it can."""
+def found_mask(world, form, single=None):
+    """Where the masks of a world are. It begins an episode, which shows whether it can. With `single`, it takes no step."""
     choices = form.choices
     row = numpy.zeros((1, form.observations.width), numpy.float32)
     writers = form.writers(row)
@@ -204,7 +204,9 @@ def found_mask(world, form):
         return "method"
     if any(role.has_mask for role in form.roles):
         return "observation"
-    if says_mask(infos) or (may_give_masks(world.env) and masks_come_later(world, form)):
+    if says_mask(infos):
+        return "info"
+    if may_give_masks(world.env) and (masks_come_later(world, form) if single is None else single.get("masked", True)):
         return "info"
     return "padding" if form.is_padded and form.actions.needs_masks else None
 
@@ -225,12 +227,14 @@ def masks_come_later(world, form):
     return False
 
 
-def as_played(world):
+def as_played(world, single):
     """The world, or the game that it turns out to be; and whether its agents are left to act at once although they take turns."""
-    if not isinstance(world.env, Cycles):
+    if not isinstance(world.env, Cycles) or (single is not None and single.get("players") != 2):
         return world, False
     game = GameWorld(world.env.aec_env, None)
     game.max_rows, game.spaces = world.max_rows, world.spaces
+    if single is not None:
+        return game, False
     try:
         trial = TurnTrial(game, Form(game, found_mask(game, Form(game, None))))
     except Refusal:
@@ -239,14 +243,14 @@ def as_played(world):
     return (game, False) if trial.is_game else (world, trial.breaks_cycles)
 
 
-def describe(task, arguments, stopwatch):
+def describe(task, arguments, stopwatch, single=None):
     """Everything, of an environment made for it, its form, and its world."""
     world = make_world(task, arguments, None)
-    world, hides_turns = (world, False) if arguments.get(ONE_AGENT) else as_played(world)
+    world, hides_turns = (world, False) if arguments.get(ONE_AGENT) else as_played(world, single)
     note_spaces(world.names, world.spaces)
     stopwatch.attach(world)
     form = Form(world, None)
-    mask = found_mask(world, form)
+    mask = found_mask(world, form, single)
     form = Form(world, mask) if mask else form
     limit = task.limit or getattr(getattr(world.env, "spec", None), "max_episode_steps", None)
     modes = (getattr(world.env, "metadata", None) or {}).get("render_modes") or []
@@ -262,6 +266,6 @@ def describe(task, arguments, stopwatch):
         "actionNames": None if form.is_padded else names_of(world.env, form.actions),
         **({"opponents": opponents} if opponents else {}),
         **({"hidesTurns": True} if hides_turns else {}),
-        **check_goals(world, form),
+        **check_goals(world, form, single is None),
         "draws": "rgb_array" in modes,
     }, form, world

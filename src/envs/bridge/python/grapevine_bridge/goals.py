@@ -72,13 +72,13 @@ def answer_goals(world: Any, form: Any, payload: bytes, has_new_attributes: bool
     return bytes([flags]) + rewards.tobytes() + terminated.tobytes()
 
 
-def check_goals(world: Any, form: Any) -> dict[str, Any]:
+def check_goals(world: Any, form: Any, may_step: bool = True) -> dict[str, Any]:
     """What the description says of goals: nothing, or why hindsight replay cannot use them (None: it can)."""
     if not _has_goals(world):
         return {}
     try:
         _require_alike(*(world.spaces[0][0][key] for key in KEYS))
-        if steps := _play(world, form):
+        if may_step and (steps := _play(world, form)):
             _compare(world.env, steps)
             if reads_info(world):
                 _require_use_of_goals(world, steps)

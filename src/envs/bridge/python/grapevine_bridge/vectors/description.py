@@ -69,13 +69,18 @@ class Stopwatch(timing.Stopwatch):
         self._repeat(step)
 
 
-def describe(task: Any, arguments: Mapping[str, Any], stopwatch: Stopwatch) -> tuple[dict[str, Any], Any, Any]:
+def describe(task: Any, arguments: Mapping[str, Any], stopwatch: Stopwatch, alone: Mapping[str, Any] | None = None) -> tuple[dict[str, Any], Any, Any]:
+    """`alone`: what a run with a single instance states about it. Such an environment is not stepped."""
     world = vector_world(task, arguments, task.size)
     driver = world.env
     note_spaces(world.names, world.spaces)
     stopwatch.attach(world)
     try:
-        form = _tried(world, *begun(world, 0))
+        form, batch = begun(world, 0)
+        if alone is None:
+            form = _tried(world, form, batch)
+        elif form.mask is None and alone.get("masked"):
+            form = Form(world, "info")
     except Misshapen as trouble:
         raise refusal(f"{driver.name} with {driver.size} environments {trouble}") from None
     except Refusal:
