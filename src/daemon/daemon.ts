@@ -63,6 +63,7 @@ import { type Dashboard, openDashboard } from './dashboard.ts'
 import { Demonstrations } from './demonstrations.ts'
 import { EvalEnv } from './eval-env/eval-env.ts'
 import { evaluationOf } from './evaluation-choice.ts'
+import { TrainingFiles } from './files/training-files.ts'
 import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
 import { openControl, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
@@ -85,6 +86,7 @@ import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import { withRunEnvironment } from './run-environment.ts'
 import type { Running } from './running.ts'
+import { EarlySample } from './sample/early.ts'
 import { type SampleWatch, watchSample } from './sample/watch.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { Summariser } from './summary/summary.ts'
@@ -93,7 +95,6 @@ import { tabLink } from './tabs.ts'
 import { watchFolder } from './warnings/emptied-folder.ts'
 import { warnOfIdleSettings } from './warnings/idle-settings.ts'
 import { tellKeptSettings } from './warnings/kept-settings.ts'
-import { mindingFiles } from './warnings/shared-files.ts'
 import { withSystemAdvice } from './warnings/unreached.ts'
 import { watchLearner, watchSwarm } from './warnings/watchers.ts'
 
@@ -234,12 +235,13 @@ class Daemon implements PeerDaemon {
 
   async #start(signal: AbortSignal): Promise<void> {
     const given = this.#settings
-    this.#life.closers.push(() => void declareSingle(null))
     if (ENGINES[given.engine].backends) configureNative(given)
     const planned =
       'newRun' in given.run
         ? await withOwnNetwork(await withInitialPolicy(await whileChecking(given, () => withSurvey(given))), tryNetwork)
         : given
+    const files = new TrainingFiles()
+    if ('newRun' in planned.run) files.find(planned.run.newRun.environment, planned.run.newRun.environmentOptions, planned.modules)
     const evalEnv = await EvalEnv.load(planned)
     let settings = await meetAtRendezvous(planned, { clock: systemClock, closers: this.#life.closers, warn: this.#warn, signal })
     this.#settings = settings
@@ -270,17 +272,22 @@ class Daemon implements PeerDaemon {
     this.#ports = ports
     const { network } = ports
     const demonstrations = new Demonstrations({ settings, ports, signal, warn: this.#warn })
+    this.#life.closers.push(() => files.look())
+    const early = new EarlySample(folder, signal)
+    const workers = evalEnv.checking(files.watching(ports.workers, folder, early.beforeTraining))
     const withEnvironment: PeerPorts['withEnvironment'] = async (own, manifest, id, stored) => {
       await indices.enter(id, manifest)
       declareSingle(singleOf(manifest))
       const loaded = await withRunEnvironment(own, manifest.environment, stored)
+      early.isNeedless = true
+      files.find(manifest.environment.id, { ...manifest.environment.options, ...own.environmentOptions }, loaded.modules)
       settings = { ...settings, modules: loaded.modules }
       this.#settings = settings
       return loaded
     }
     const { run, joined, secret, isNew } = await obtainRun({
       settings,
-      ports: { ...ports, workers: evalEnv.checking(ports.workers), withDemonstrations: demonstrations.forLearner, withEnvironment },
+      ports: { ...ports, workers, withDemonstrations: demonstrations.forLearner, withEnvironment },
       folder,
       readWeights: (path, warn) => bestInitialWeights(settings, { path, warn, fetchHosts: this.#overrides.fetchHosts }),
       timeTask,
@@ -316,29 +323,33 @@ class Daemon implements PeerDaemon {
     const knownAddresses = [...new Set([...('join' in settings.run ? settings.run.join : []), ...stored])]
     const name = (await loadRunAccess(storage, run.id)).name ?? defaultName(hostname(), network.id)
     const [evaluation, unevaluated] =
-      typeof chosen === 'string' ? [null, chosen] : [mindingFiles(chosen, 'plateau' in settings.until, folder, this.#warn), null]
+      typeof chosen === 'string' ? [null, chosen] : [files.minding(chosen, 'plateau' in settings.until, folder, this.#warn), null]
     const awake = new Awake((message) => this.#emit({ event: 'awake', message }))
     this.#life.closers.push(() => awake.close())
-    const peer = new Peer(run, ports, {
-      incarnation,
-      minPeriodMs: settings.minPeriodMs,
-      averageGradients: settings.averageGradients,
-      knownAddresses,
-      ledger: { stored: ledger, until: settings.until },
-      endsAtTotal: 'total' in settings.until,
-      threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
-      successRate: settings.until.kind === 'success' ? settings.until.rate : null,
-      waitForPeers: settings.waitForPeers,
-      trust: trustsAll(settings),
-      credential: { secret, name },
-      strictQuotas: settings.strictQuotas,
-      observing: settings.observe,
-      evaluation,
-      adopted: joined,
-      onIdentityTaken: () => this.#fail(identityInUse(), 'identity in use'),
-      onLearning: (isLearning) => awake.keep(isLearning),
-      emit: this.#emit,
-    })
+    const peer = new Peer(
+      run,
+      { ...ports, workers },
+      {
+        incarnation,
+        minPeriodMs: settings.minPeriodMs,
+        averageGradients: settings.averageGradients,
+        knownAddresses,
+        ledger: { stored: ledger, until: settings.until },
+        endsAtTotal: 'total' in settings.until,
+        threshold: (run.manifest.program ? settings : learnerSettings(run.manifest, settings, network.id, run.joined)).threshold,
+        successRate: settings.until.kind === 'success' ? settings.until.rate : null,
+        waitForPeers: settings.waitForPeers,
+        trust: trustsAll(settings),
+        credential: { secret, name },
+        strictQuotas: settings.strictQuotas,
+        observing: settings.observe,
+        evaluation,
+        adopted: joined,
+        onIdentityTaken: () => this.#fail(identityInUse(), 'identity in use'),
+        onLearning: (isLearning) => awake.keep(isLearning),
+        emit: this.#emit,
+      },
+    )
     this.#peer = peer
     const isOneOfSeveral = (await listCheckpoints(storage)).some((saved) => !run.id.startsWith(saved.run))
     const digits = isOneOfSeveral ? digitsOf(run.id) : undefined
@@ -378,7 +389,7 @@ class Daemon implements PeerDaemon {
     })
     await this.#beginRecord(peer, storage, incarnation)
     const end: Running['end'] = (reason, all) => void concludeBriefly(peer, keeper, systemClock).then(() => this.#end(reason, all))
-    const running: Running = { ...common, end, peer, network, bans, ports, keeper, dataDir: folder, status: () => this.status() }
+    const running: Running = { ...common, end, peer, network, bans, ports, keeper, files, dataDir: folder, status: () => this.status() }
     this.#invite = () => invitation(running, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
     await openControl(running, { swarmKey, secret }, policies, () => this.dashboard)
     signal.throwIfAborted()
@@ -421,7 +432,7 @@ class Daemon implements PeerDaemon {
     await peer.evaluations?.keepBaselinesIn(baselinesStore(storage, run.id))
     signal.throwIfAborted()
     peer.evaluations?.keepBestIn(keeper)
-    this.#sample = watchSample(running)
+    this.#sample = watchSample(running, early.recorded)
     this.#sample?.start()
     await peer.start()
     keeper.start()

@@ -62,13 +62,17 @@ export function observedPeer(running: Running): Observed {
 }
 
 function playing(
-  { settings }: Running,
+  { settings, files }: Running,
   learner: LearnerSettings | null,
   replica: () => Promise<Replica>,
 ): Pick<Observed, 'watch' | 'board'> {
   if (learner === null || sourceOf(learner.environment.id).kind === 'program') return { watch: null }
   const watch: Observed['watch'] = (show, failed) => {
-    const refused = refusal('playing', limitsOf(learner), Boolean(settings.evalEvery) && !hasEvalEnv(settings))
+    const refused = refusal(
+      'playing',
+      { ...limitsOf(learner), sharedFile: files.emptied },
+      Boolean(settings.evalEvery) && !hasEvalEnv(settings),
+    )
     if (refused === null) return playPolicy(learner, replica, { show, failed })
     queueMicrotask(() => failed(`The policy is not played here, because ${refused}.`))
     return () => undefined

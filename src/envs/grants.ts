@@ -21,20 +21,21 @@ export interface Limits {
   readonly options: Options
   /** Whether the user has asked for fewer instances than usual. */
   readonly isScarce?: boolean
-  /** A file of training that a new instance empties. */
-  readonly emptied?: string | null
+  /** A file of training that a new instance would empty, or in Python also add to. */
+  readonly sharedFile?: string | null
 }
 
 /** `why` completes a sentence after "because". */
 export type Grant = { readonly when: 'any time' | 'at the end' } | { readonly when: 'before training' | 'never'; readonly why: string }
 
 const REAL_SYSTEM = 'an environment with a single instance or with {index} may be a real system'
+const SHARED_FILE = 'a further instance would write to a file that training writes'
 
 /** `isAsked`: the user has asked for instances with this purpose. */
-export function grant(purpose: Purpose, { instances, options, isScarce, emptied }: Limits, isAsked = false): Grant {
+export function grant(purpose: Purpose, { instances, options, isScarce, sharedFile }: Limits, isAsked = false): Grant {
   if (isAsked) return { when: 'any time' }
   if (instances === 1 || hasIndex(options)) return { when: 'never', why: REAL_SYSTEM }
-  if (emptied) return { when: purpose === 'sample' ? 'before training' : 'never', why: `a further instance would empty ${emptied}` }
+  if (sharedFile) return { when: purpose === 'sample' ? 'before training' : 'never', why: SHARED_FILE }
   return { when: isScarce && (purpose === 'sample' || purpose === 'evaluation') ? 'at the end' : 'any time' }
 }
 

@@ -150,8 +150,9 @@ test('endless episodes are compared too, and what may be a real system is not st
     [1, 3],
   ]
   assert.equal((await exported(await folderOf(collapsed, {}, await trained('--set', 'env.length=0'))))[0], 3)
-  const [version, stepped, note] = await exported(await folderOf(collapsed, {}, await trained('--set', 'environments=1')))
-  assert.deepEqual([version, stepped], [9, 0])
+  const [version, , note] = await exported(await folderOf(collapsed, {}, await trained('--set', 'environments=1')))
+  // Not even the instance that finds action masks makes a step.
+  assert.deepEqual([version, threads().length], [9, 0])
   assert.match(note!, /latest one is taken \(900 steps\): .* may be a real system\. .*best-/)
 })
 

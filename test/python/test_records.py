@@ -1,9 +1,11 @@
 """An environment's files are real, and Grapevine never undoes a change to them."""
 
+import contextlib
 import json
 import mmap
 import os
 import socket
+import sqlite3
 import subprocess
 import sys
 from pathlib import Path
@@ -158,6 +160,40 @@ def logging_to(folder, mode, kind=gym.vector.SyncVectorEnv, **arguments):
             return self.env.step(action)
 
     return lambda n, name="": kind([lambda row=row: Logged(f"{name}{row}") for row in range(n)], **arguments)
+
+
+class Plant(gym.Env):
+    """Tells its calls through native code, as most drivers do. Its masks begin with the first step."""
+
+    observation_space = action_space = gym.spaces.Discrete(2)
+
+    def __init__(self, path):
+        self.line = sqlite3.connect(path, isolation_level=None)
+        self.line.executescript("pragma synchronous=off; create table if not exists calls (process, parent, call)")
+        self.tell("make")
+
+    def tell(self, call):
+        self.line.execute("insert into calls values (?, ?, ?)", (os.getpid(), os.getppid(), call))
+
+    def reset(self, *, seed=None, options=None):
+        self.t = 0
+        return 0, {}
+
+    def step(self, action):
+        self.tell("step" if self.t == 0 or action == 0 else "forbidden")
+        self.t += 1
+        return 1, float(action), self.t == 10, False, {"action_mask": [1, 0]}
+
+
+class Single(InHome):
+    def test_train_neither_plays_a_copy_nor_creates_an_instance_for_its_export(self):
+        path = str(self.folder / "plant.db")
+        train(Plant, env_kwargs={"path": path}, steps=1_024, n_envs=1, keep="best", data_dir=self.folder / "run")
+        with contextlib.closing(sqlite3.connect(path)) as line:
+            calls = line.execute("select * from calls order by rowid").fetchall()
+        self.assertNotIn(os.getpid(), [parent for _, parent, _ in calls])
+        self.assertEqual([call for *_, call in calls[-1_025:]], ["make"] + ["step"] * 1_024)
+        self.assertEqual([call for process, _, call in calls if process == calls[0][0]], ["make"])
 
 
 class Runs(WithOutput):

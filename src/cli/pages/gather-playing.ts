@@ -6,6 +6,7 @@
 
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { refusalIn } from '../../daemon/results/refused.ts'
 import type { Engine } from '../../engines/engine.ts'
 import { Curves } from '../../observe/dashboard/history.ts'
 import { encodeGif } from '../../observe/reports/gif.ts'
@@ -18,6 +19,7 @@ import { playPictures } from '../../policies/play.ts'
 import type { RunAt } from '../../ports/hosts.ts'
 import { engineFor } from '../../saved/evaluate-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../../saved/played-environment.ts'
+import { runCheckpoints } from '../../saved/run-checkpoints.ts'
 import { fromCheckpoint, loadSavedPolicy, type SavedPolicy } from '../../saved/saved-policy.ts'
 import { hinted } from '../../session/results/hints.ts'
 import { listCheckpoints, readCheckpoint } from '../../store/checkpoints.ts'
@@ -57,6 +59,11 @@ export async function gatherPlaying(
 ): Promise<Playing & { readonly advice: string | null }> {
   const films: Film[] = []
   try {
+    // This comes first, because loading a checkpoint already creates an instance.
+    const own = (await stat(path)).isDirectory() ? (await runCheckpoints(folderStorage(resolve(path)), path, run)).own : null
+    const refused = own && refusalIn(path, own, 'playing')
+    if (refused)
+      return { films, notes: [`The policy is not shown playing, because ${refused}; grapevine eval --gif plays it.`], advice: null }
     const last = await hinted(() => loadSavedPolicy(path, choice, run), path)
     const { played, differences } = await hinted(() => playedHere(last, choice, last.checkpoint !== null))
     const engine = await engineFor(last.facts, network)

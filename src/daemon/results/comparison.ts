@@ -13,7 +13,6 @@ import { sourceOf } from '../../envs/source.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
 import { seedingWarnings } from '../../learn/evaluate/warnings.ts'
-import { limitsOf } from '../../learn/instance-limits.ts'
 import { MAX_ENVIRONMENT_SEED, MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { normalisersOf } from '../../learn/state.ts'
 import { plural } from '../../observe/format.ts'
@@ -35,6 +34,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest } from '../../wire/manifest.ts'
 import { storedEvalEnv } from '../eval-env/stored.ts'
 import { COMPARISON_SEED, FIRST_EPISODES, FURTHER_ROUNDS_MS, GIVE_UP_MS, MOST_PAIR_STEPS } from './limits.ts'
+import { refusalIn } from './refused.ts'
 
 export interface Comparing {
   /** The data folder. */
@@ -138,7 +138,7 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
   if (manifest.program || sourceOf(manifest.environment.id).kind === 'program') throw new Error('your own loop steps the environment')
   const stored = await storedEvalEnv(path, checkpoint.facts.run, choice.id)
   // This comes first, because reading the environment's spaces already creates an instance.
-  const ofTraining = stored === null ? refusal('comparison', limitsOf(manifest), isAsked) : null
+  const ofTraining = stored === null && !isAsked ? refusalIn(path, checkpoint, 'comparison') : null
   if (ofTraining !== null) throw new Error(ofTraining)
   const playedIn = (chosen: EnvironmentChoice): { readonly facts: PlayedFacts; readonly differs: boolean } => {
     const { played, differences } = playedHere(fromCheckpoint(checkpoint, from, chosen), chosen, true)

@@ -21,6 +21,7 @@ import { contendersOf, haveSameWeights, type RunCheckpoints, runCheckpoints } fr
 import { fromCheckpoint, loadSavedPolicy, meanOf, type SavedPolicy, type WhichReplica } from '../../saved/saved-policy.ts'
 import { launchedRows } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { copyFirst, notedFile } from '../files/noted.ts'
 import { bestOf, type Compared, type Comparing } from './comparison.ts'
 import { staleWarning } from './staleness.ts'
 
@@ -98,9 +99,17 @@ export async function chosenCheckpoint(of: WhichReplica, request: RunRequest): P
   return chosen(last)
 }
 
-/** Like `chosenCheckpoint`, but null if the path is not a folder. */
+/**
+ * Like `chosenCheckpoint`, but null if the path is not a folder. A file of training that the named environment empties is copied first,
+ * because reading the environment's spaces takes an instance.
+ */
 export async function chosenIfFolder(of: WhichReplica, request: RunRequest): Promise<Chosen | null> {
-  return (await stat(request.path).catch(() => null))?.isDirectory() ? chosenCheckpoint(of, request) : null
+  const { path, choice, warn } = request
+  if (!(await stat(path).catch(() => null))?.isDirectory()) return null
+  const file = choice?.id === undefined ? null : notedFile(path)
+  const copy = file && copyFirst(file, path)
+  if (copy) warn(`The environment overwrites or removes ${file} when it is created, so the file was first copied to ${copy}.`)
+  return chosenCheckpoint(of, request)
 }
 
 /** The policy of `chosen`, or else of the file at the path. Throws as `loadSavedPolicy` does. */

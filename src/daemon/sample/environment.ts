@@ -1,6 +1,8 @@
 /** A run's environment as the sample needs it on this machine: a way to play it, its listed files, and what could make it differ. */
+
 import { resolve } from 'node:path'
 import type { UsedFiles } from '../../envs/files/used.ts'
+import { refusal } from '../../envs/grants.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { COPIES_FOLDER } from '../../envs/role.ts'
@@ -30,12 +32,17 @@ export class SampledEnvironment {
 
   /** A peer that `isAlone` gains less from the sample than it would lose by random episodes in its training's logs, so it adds none. */
   player(isAlone: boolean): PlayApart {
-    const { settings, dataDir } = this.#running
+    const { settings, dataDir, files } = this.#running
     const { id } = this
     // A range for domain randomisation is each peer's own choice, so the sample is played with the run's ranges.
     const options = asTrained(this.#stated, optionsHere(this.#stated, sourceOf(id).inPython ? settings.environmentOptions : {}))
     const use = { role: 'check', yields: isAlone || 'emptying', copies: resolve(dataDir, COPIES_FOLDER) } as const
-    return samplePlayer(settings.modules, { id, options, use }, this.#signal)
+    const play = samplePlayer(settings.modules, { id, options, use }, this.#signal)
+    return async (...given) => {
+      const refused = refusal('sample', { options, sharedFile: files.emptied })
+      if (refused !== null) throw new Error(refused)
+      return play(...given)
+    }
   }
 
   listed(): Promise<RunSample['listed']> {

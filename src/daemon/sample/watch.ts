@@ -5,10 +5,9 @@
  */
 import { fileClauses, fileDifference } from '../../envs/files/difference.ts'
 import { grant } from '../../envs/grants.ts'
-import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
 import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
 import { coverageText, foundText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
-import { checkSample, recordSample } from '../../envs/sample/trials.ts'
+import { checkSample, type Recorded } from '../../envs/sample/trials.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { limitsOf } from '../../learn/instance-limits.ts'
 import { learnerSettings } from '../../peer/run/run.ts'
@@ -21,6 +20,7 @@ import { listed } from '../../util/listed.ts'
 import { type Manifest, requireOwn } from '../../wire/manifest.ts'
 import type { SampleReport } from '../../wire/sample-report.ts'
 import type { Running } from '../running.ts'
+import { recordRunSample } from './early.ts'
 import { SampledEnvironment } from './environment.ts'
 import { fetchSample, serveSample } from './exchange.ts'
 import { CLOCK_TICK_MS, CONFIRM_MS, FIRST_STEP_MS, PAUSES_MS, SETTLE_MS } from './limits.ts'
@@ -29,17 +29,18 @@ import { hearReports, publishReport, publishSuspicion, reportedClauses, reportOf
 /** The interval at which a launcher looks whether its peers have reported, in milliseconds. */
 const LOOK_MS = 50
 
-/** Returns null for an environment that is built in, or that the user's own program steps. */
-export function watchSample(running: Running): SampleWatch | null {
+/** Returns null for an environment that is built in, or that the user's own program steps. `early` is a recording from before training. */
+export function watchSample(running: Running, early: Promise<Recorded> | null): SampleWatch | null {
   const { manifest, environment } = running.peer.run
   if (manifest.program || environment === null) return null
   const { kind } = sourceOf(environment.id)
-  return kind === 'builtin' || kind === 'program' ? null : new SampleWatch(running, requireOwn(manifest))
+  return kind === 'builtin' || kind === 'program' ? null : new SampleWatch(running, requireOwn(manifest), early)
 }
 
 export class SampleWatch {
   readonly #running: Running
   readonly #environment: SampledEnvironment
+  readonly #early: Promise<Recorded> | null
   readonly #stopping = new AbortController()
   /** Resolved once the sample is needed: by another peer, or because this one ends. */
   readonly #wanted = Promise.withResolvers<void>()
@@ -54,7 +55,8 @@ export class SampleWatch {
   #isConfirming = false
   #reports: ReadonlyMap<PeerId, SampleReport> = new Map()
 
-  constructor(running: Running, manifest: Manifest) {
+  constructor(running: Running, manifest: Manifest, early: Promise<Recorded> | null) {
+    this.#early = early
     this.#running = running
     this.#environment = new SampledEnvironment(running, manifest, this.#stopping.signal)
     const { hosts, rendezvous } = running.settings
@@ -135,12 +137,9 @@ export class SampleWatch {
   async #record(isSparing: boolean): Promise<RunSample | null> {
     const { warn } = this.#running
     const { id } = this.#environment
-    await (isSparing && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
+    if (this.#early === null) await (isSparing && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
     try {
-      const { play, byHashSeed } = await recordSample(
-        this.#environment.player(this.#isAlone),
-        sourceOf(id).inPython ? otherHashSeeds(1) : [],
-      )
+      const { play, byHashSeed } = await (this.#early ?? recordRunSample(id, this.#environment.player(this.#isAlone)))
       if (byHashSeed !== null) warn('hash_order', hashOrderText(id, byHashSeed, play))
       const sample = { ...play, listed: await this.#environment.listed() }
       if (await this.#save(sample)) return sample

@@ -81,7 +81,7 @@ export class SkippedFolders {
   }
 }
 
-function isSkipped(folder: string): boolean {
+export function isSkipped(folder: string): boolean {
   const [name, parent] = [basename(folder), dirname(folder)]
   if (SKIPPED_FOLDERS.includes(name)) return true
   // Libraries keep their settings and caches in hidden folders of the home directory.

@@ -2,9 +2,12 @@
  * The exports that `train` leaves in its data folder, so that the run's policies load without their environment (`keptExport`, and
  * _training/saved.py). The files are named after the newest checkpoint, so they are ignored once the run has been continued.
  */
+
 import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
+import { refusalIn } from '../../daemon/results/refused.ts'
+import { type Chosen, chosenCheckpoint, policyOfChosen, type RunRequest } from '../../daemon/results/run-policy.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { exportPolicy } from '../../saved/export-policy.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
@@ -62,4 +65,20 @@ export async function keptExport(folder: string, isLast: boolean, run = ''): Pro
   const name = basename((await runCheckpoints(folderStorage(folder), folder, run)).own.name)
   const paths = [...(isLast ? [] : [`winner-${name}`]), name].map((one) => join(folder, EXPORTS, one))
   return paths.find((path) => existsSync(path)) ?? null
+}
+
+/**
+ * For Python's `train`, which otherwise has another command choose its policy: that command would create an instance. If the run gets no
+ * further one, the policy is chosen and exported here, where the environment's spaces are known. Returns null for other runs.
+ */
+export async function keepReturned(
+  isBest: boolean,
+  request: RunRequest,
+): Promise<{ readonly path: string; readonly chosen: Chosen; readonly policy: SavedPolicy } | null> {
+  const { own } = await runCheckpoints(folderStorage(request.path), request.path)
+  if (refusalIn(request.path, own, 'comparison') === null) return null
+  const chosen = await chosenCheckpoint(isBest ? 'best' : 'self', request)
+  const [policy, path] = [await policyOfChosen(chosen, request), join(request.path, EXPORTS, 'returned.safetensors')]
+  await exportPolicy(policy, 'safetensors', path, { engine: null, played: null })
+  return { path, chosen, policy }
 }

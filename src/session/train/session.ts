@@ -18,7 +18,7 @@ import type { SavedPolicy } from '../../saved/saved-policy.ts'
 import { earlyAssignments, typedOptions } from '../../settings/assignments.ts'
 import { admissionFlags } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
-import { flagsText } from '../../util/advice.ts'
+import { flagsText, inTypeScript } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
 import { DONE, UNSOLVED } from '../exit.ts'
@@ -69,10 +69,27 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
   if (!reporter?.folder || (code !== DONE && code !== UNSOLVED)) return code
   const winner = reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null
   if (winner !== null) onWinner?.(winner)
-  const { keepExports } = await import('./kept-exports.ts')
-  const last = await keepExports(reporter.folder, { options: typedOptions(earlyAssignments([request.set])) }, winner)
-  if (last !== null && reporter.summary) say({ event: 'kept', summary: summaryOfPolicy(last.facts, null, reporter.summary) })
+  await keepPolicies(request, reporter.folder, reporter.summary, winner, say)
   return code
+}
+
+async function keepPolicies(
+  request: TrainRequest,
+  path: string,
+  summary: RunSummary | null | undefined,
+  winner: SavedPolicy | null,
+  say: Say,
+): Promise<void> {
+  const { keepExports, keepReturned } = await import('./kept-exports.ts')
+  const choice = { options: typedOptions(earlyAssignments([request.set])) }
+  const last = await keepExports(path, choice, winner)
+  if (last === null || !summary) return
+  say({ event: 'kept', summary: summaryOfPolicy(last.facts, null, summary) })
+  const isBest = request.keep === 'best'
+  if (inTypeScript() || winner !== null || !(isBest || 'hosts' in request.keywords)) return
+  const warn = (message: string) => say({ event: 'warning', code: 'policy_choice', message })
+  const kept = await keepReturned(isBest, { path, choice, warn, fetchHosts: undefined })
+  if (kept !== null) say({ event: 'returned', path: kept.path, isBest, summary: summaryOfPolicy(kept.policy.facts, kept.chosen, summary) })
 }
 
 /**

@@ -34,6 +34,16 @@ const USES: Readonly<Record<string, Use>> = {
   copyFile: writesSecond,
 }
 
+/** Given the arguments of an `fs` call, whether it empties the file that is its first argument. */
+const EMPTIES: Readonly<Record<string, (...args: unknown[]) => boolean>> = {
+  open: (_, flags) => (typeof flags === 'number' ? (flags & fs.constants.O_TRUNC) !== 0 : /^w\+?$/.test(String(flags))),
+  writeFile: (_, __, options) => /^w\+?$/.test(Object(options).flag ?? 'w'),
+  createWriteStream: (_, options) => /^w\+?$/.test(Object(options).flags ?? 'w'),
+  truncate: () => true,
+  rm: () => true,
+  unlink: () => true,
+}
+
 /** The functions that list a folder. `glob` calls `readdir` out of sight, so the fixed beginning of its pattern counts as the folder. */
 const LISTINGS: Readonly<Record<string, (...args: unknown[]) => readonly unknown[]>> = {
   readdir: (folder) => [folder],
@@ -44,13 +54,14 @@ const LISTINGS: Readonly<Record<string, (...args: unknown[]) => readonly unknown
 
 /**
  * Starts recording. The returned function gives the files that have been read since, except those that were also written or have changed,
- * and the folders that have been listed, except those that were written in.
+ * and the folders that have been listed, except those that were written in, and the older files that were emptied.
  */
-export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed' | 'watchedAtMs'>> {
+export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed' | 'overwritten' | 'watchedAtMs'>> {
   const watchedAtMs = Date.now()
   const listed = new Set<string>()
   const read = new Map<string, string | null>()
   const written = new Set<string>()
+  const overwritten = new Set<string>()
   const note = (file: unknown, isWritten: boolean) => {
     const path = pathOf(file)
     if (path === null) return
@@ -58,6 +69,11 @@ export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed
     else if (!read.has(path)) read.set(path, stateOf(path))
   }
   for (const [name, use] of Object.entries(USES)) beforeCalls(name, (args) => note(...use(...args)))
+  for (const [name, empties] of Object.entries(EMPTIES))
+    beforeCalls(name, (args) => {
+      const path = pathOf(args[0])
+      if (path !== null && !written.has(path) && stateOf(path) !== null && empties(...args)) overwritten.add(path)
+    })
   for (const [name, folders] of Object.entries(LISTINGS))
     beforeCalls(name, (args) => {
       for (const path of folders(...args).flatMap((folder) => pathOf(folder) ?? [])) listed.add(path)
@@ -75,6 +91,7 @@ export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed
   return () => ({
     opened: [...read].filter(([path, state]) => state !== null && !written.has(path) && state === stateOf(path)).map(([path]) => path),
     listed: [...listed].filter(isUnwritten),
+    overwritten: [...overwritten],
     watchedAtMs,
   })
 }

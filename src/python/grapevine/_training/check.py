@@ -62,7 +62,7 @@ class CopyCheck:
         if not isinstance(self._own, str):
             (self._notes / bridge("caller").ASKED).write_bytes(pickle.dumps((self._lengths(), not self._original.has_instance)))
 
-    def report(self, display: Display) -> None:
+    def report(self, display: Display, data_dir: Path) -> None:
         name, own = self._environment.name.removesuffix("-env"), self._own
         path = self._notes / bridge("caller").ANSWERED
         copy = pickle.loads(path.read_bytes()) if path.exists() else None
@@ -71,7 +71,9 @@ class CopyCheck:
             copy = self._play(self._lengths(), unchanged=True)
         skipped = next((one for one in (own, copy) if isinstance(one, str)), None)
         if not skipped and own and copy and _bytes_of(own) != _bytes_of(copy):
-            again = self._play(self._lengths())
+            # The daemon's note (daemon/files/noted.ts). Training has its instances by now.
+            is_refused = (data_dir / "emptied-file").exists()
+            again = "a further instance would empty a file that training writes" if is_refused else self._play(self._lengths())
             compared = {} if isinstance(again, str) else _compared(own=own, again=again, copy=copy)
             if not compared.get("repeats"):
                 skipped = again if isinstance(again, str) else "it does not repeat itself with the same seed"

@@ -201,6 +201,7 @@ class _Call:
         self._evaluated: dict[str, Any] = {}
         self._summary: Message | None = None
         self._kept_summary: Message | None = None
+        self._returned: Message | None = None
         #: The last figures that had episodes.
         self._with_episodes: Message | None = None
 
@@ -230,6 +231,8 @@ class _Call:
         # The export that a search leaves is already its best candidate. Otherwise the command says whose policy it chose, for the summary.
         is_own_last = keep == "last" and not (folder / "hosts.json").exists()
         data, summary = saved.kept_export(folder, keep) if is_own_last or "search" in self._keywords else None, self._kept_summary or self._summary
+        if self._returned is not None and self._returned["isBest"] == (keep == "best"):
+            data, summary = Path(self._returned["path"]).read_bytes(), self._returned["summary"]
         if data is None:
             said, data, _ = self._exported(folder, keep, self._ready["run"])
             summary = said.get("summary")
@@ -288,7 +291,7 @@ class _Call:
         if event == "ready":
             self._ready, self._began, self._told_steps = message, time.monotonic(), message["steps"]
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
-            self.check.report(self._display)
+            self.check.report(self._display, Path(message["dataDir"]))
             self._display.begin({**message, "name": name})
             self._curriculum = Curriculum(Path(message["dataDir"], message["attributesName"]), self._command.folder)
             if self._curriculum.values:
@@ -305,6 +308,8 @@ class _Call:
             self._summary = message
         elif event == "kept":
             self._kept_summary = message["summary"]
+        elif event == "returned":
+            self._returned = message
         elif event == "line":
             self._display.line(message["text"])
         elif event == "host":

@@ -1,0 +1,92 @@
+/**
+ * Finds the files that an environment may write, by looking at the file system alone. So it makes no difference whether Python, JavaScript,
+ * native code or a child process writes them. Nothing here throws.
+ */
+import { opendirSync, readdirSync, readFileSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { isSkipped } from '../../envs/files/counted.ts'
+
+/** The most entries that are looked at below one place, nearest first. That takes about 10 ms. */
+const ENTRIES_MAX = 2_000
+
+/** The largest source that is searched for paths, in bytes. A pickled environment may hold a whole data set. */
+const SOURCE_BYTES_MAX = 2 ** 20
+
+/** Locks, scratch files and SQLite's journals shrink by design. `Monitor` and `RecordVideo` record only in training. */
+const NO_LOG = /^\/(proc|sys|dev)\/|(\.(lock|lck|pid|tmp|swp|pyc|mp4)|-(wal|shm|journal)|monitor\.csv)$/
+
+/**
+ * The real paths of the files that have changed since this process began: below the working folder, beside the environment's `sources`,
+ * and where a source or one of the `options` names a path.
+ */
+export function changedFiles(sources: readonly string[], options: unknown): string[] {
+  const named = [...textsIn(options), ...sources.flatMap(absolutePathsIn)].map((text) => resolve(text.replace(/[^/\\]*\{.*/s, '')))
+  const places = new Set([...named, ...sources.map(dirname), process.cwd()])
+  return logsAmong([...places].filter((place) => dirname(place) !== place).flatMap(changedAt))
+}
+
+/** The real paths of the files that this process or its descendants have open, and that have changed lately. Only Linux tells them. */
+export function openFiles(pid = String(process.pid)): string[] {
+  const entries = (folder: string) => orElse([], () => readdirSync(`/proc/${pid}/${folder}`))
+  // Standard output and error are not the environment's.
+  const descriptors = entries('fd').filter((descriptor) => Number(descriptor) > 2)
+  const targets = descriptors.map((descriptor) => orElse('', () => readlinkSync(`/proc/${pid}/fd/${descriptor}`)))
+  const own = targets.filter((path) => path.startsWith('/') && hasChanged(statOf(path)) && !isSkipped(dirname(path)))
+  const children = entries('task').flatMap(
+    (task) => orElse('', () => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8')).match(/\d+/g) ?? [],
+  )
+  return [...logsAmong(own), ...children.flatMap((child) => openFiles(child))]
+}
+
+export function logsAmong(paths: readonly string[]): string[] {
+  return paths.flatMap((path) => orElse<string | never[]>([], () => realpathSync(path))).filter((path) => !NO_LOG.test(path))
+}
+
+function changedAt(place: string): string[] {
+  const [paths, changed] = [[place], [] as string[]]
+  for (const path of paths) {
+    const found = statOf(path)
+    if (hasChanged(found)) changed.push(path)
+    if (found?.isDirectory() && paths.length < ENTRIES_MAX && (path === place || !isSkipped(path)))
+      paths.push(...orElse([], () => entriesOf(path, ENTRIES_MAX - paths.length)))
+  }
+  return changed
+}
+
+function entriesOf(path: string, most: number): string[] {
+  const [folder, paths] = [opendirSync(path), [] as string[]]
+  try {
+    for (let entry = folder.readSync(); entry !== null && paths.length < most; entry = folder.readSync()) paths.push(join(path, entry.name))
+    return paths
+  } finally {
+    folder.closeSync()
+  }
+}
+
+function absolutePathsIn(source: string): string[] {
+  if (!((statOf(source)?.size ?? Number.POSITIVE_INFINITY) <= SOURCE_BYTES_MAX)) return []
+  return orElse('', () => readFileSync(source, 'utf8')).match(/(?<![\w.:/])(\/[\w.@+-]+){2,}/g) ?? []
+}
+
+function textsIn(value: unknown): string[] {
+  if (typeof value === 'string') return [value]
+  const isData = Array.isArray(value) || (typeof value === 'object' && value?.constructor === Object)
+  return isData ? Object.values(value).flatMap(textsIn) : []
+}
+
+function hasChanged(found: Stats | undefined): boolean {
+  return found?.isFile() === true && found.mtimeMs >= performance.timeOrigin
+}
+
+function statOf(path: string): Stats | undefined {
+  return orElse(undefined, () => statSync(path, { throwIfNoEntry: false }))
+}
+
+/** A file or a process may vanish at any time, or belong to another user. */
+function orElse<T>(fallback: T, read: () => T): T {
+  try {
+    return read()
+  } catch {
+    return fallback
+  }
+}

@@ -1,0 +1,151 @@
+/** Which instances a run creates beside those of training, and what they do to training's files. */
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { withoutGymnasium } from '../envs/bridge/support.ts'
+import { BUILT_LAUNCHER } from '../support/built.ts'
+import { TestDaemon } from '../support/daemon.ts'
+import { scratchFolder } from '../support/scratch.ts'
+
+const LOCAL = ['--listen', '127.0.0.1:0', '--no-http', '--cores', '1']
+const STEPS = 4_096
+
+/** Each environment runs `begin` in its constructor, and then appends a line to the file `log` for each call. */
+const ENVIRONMENTS = {
+  'shop.mjs': (begin: string) => `import { execSync } from 'node:child_process'
+import { appendFileSync, existsSync, writeFileSync } from 'node:fs'
+export default class Shop {
+  observationSpace = { kind: 'discrete', n: 2 }
+  actionSpace = { kind: 'discrete', n: 2 }
+  constructor({ log = 'log' }) { this.log = log; ${begin}; this.note('make') }
+  note(call) { appendFileSync(this.log, call + '\\n') }
+  reset() { this.t = 0; return { observation: 0 } }
+  step(action) { this.note('step'); return { observation: 1, reward: action, terminated: ++this.t === 10, truncated: false } }
+  close() { this.note('close') }
+}`,
+  // Python does not see what the C library writes.
+  'shop.py': (begin: string) => `import ctypes, os, gymnasium as gym
+libc = ctypes.CDLL(None)
+class Shop(gym.Env):
+    observation_space = action_space = gym.spaces.Discrete(2)
+    def __init__(self, log="log"):
+        self.file = libc.open(log.encode(), os.O_WRONLY | os.O_CREAT | os.O_APPEND | ${begin || 0}, 0o600)
+        self.note(b"make\\n")
+    def note(self, line):
+        libc.write(self.file, line, len(line))
+    def reset(self, *, seed=None, options=None):
+        self.t = 0
+        return 0, {}
+    def step(self, action):
+        self.note(b"step\\n")
+        self.t += 1
+        return 1, float(action), self.t == 10, False, {}
+    def close(self):
+        self.note(b"close\\n")
+`,
+}
+
+type Name = keyof typeof ENVIRONMENTS
+
+const skipOf = (name: Name) => name === 'shop.py' && (process.platform === 'win32' || withoutGymnasium())
+
+function project(context: TestContext, name: Name, begin = '') {
+  const cwd = scratchFolder()
+  const dataDir = join(cwd, 'run')
+  writeFileSync(join(cwd, name), ENVIRONMENTS[name](begin))
+  const lines = (path = join(cwd, 'log')) => readFileSync(path, 'utf8').trimEnd().split('\n')
+  return {
+    cwd,
+    dataDir,
+    lines,
+    steps: (path?: string) => lines(path).filter((line) => line === 'step').length,
+    command: (...words: string[]) =>
+      spawnSync(process.execPath, [BUILT_LAUNCHER, ...words, '--env', `./${name}`], { cwd, encoding: 'utf8' }),
+    async train(more: readonly string[] = [], steps = STEPS) {
+      const words = ['start', '--env', `./${name}`, '--until', `steps=${steps}`, ...more, ...LOCAL]
+      const daemon = TestDaemon.spawn(context, words, { cwd, dataDir, env: { HOME: cwd } })
+      assert.equal((await daemon.ended).code, 0, daemon.log.join('\n'))
+      return {
+        steps: daemon.all('stopped')[0]!.steps,
+        isEvaluated: daemon.all('summary')[0]!.source === 'evaluation',
+        warned: daemon.all('warning').filter(({ code }) => code === 'shared_file').length,
+        hasSample: existsSync(join(dataDir, 'samples')),
+      }
+    },
+  }
+}
+
+for (const name of ['shop.mjs', 'shop.py'] as const)
+  test(`a single instance of ${name} gets no instance beside or after that of training`, {
+    skip: skipOf(name),
+  }, async (context) => {
+    const { cwd, dataDir, lines, train, command } = project(context, name)
+    let before = 0
+    for (const [more, until] of [
+      [['--set', 'n_envs=1'], STEPS],
+      [['--resume'], 2 * STEPS],
+      [['--continue'], 3 * STEPS],
+    ] as const) {
+      const { steps, hasSample } = await train(more, until)
+      const calls = lines().join(' ')
+      assert.equal(calls.slice(calls.lastIndexOf('make')), `make ${'step '.repeat(steps - before)}close`, more[0])
+      assert.equal(hasSample, false)
+      before = steps
+      rmSync(join(cwd, 'log'))
+    }
+    assert.equal(command('export', dataDir, '--out', 'policy.safetensors').status, 0)
+    assert.match(lines().join(' '), /^(make close ?)+$/)
+    rmSync(join(cwd, 'log'))
+    assert.equal(command('report', dataDir, '--out', 'report.html').status, 0)
+    assert.equal(existsSync(join(cwd, 'log')), false)
+  })
+
+for (const [name, how, begin] of [
+  ['shop.mjs', 'JavaScript', "writeFileSync(log, '')"],
+  ['shop.mjs', 'a child process', "execSync('echo> ' + log)"],
+  ['shop.py', 'native code', 'os.O_TRUNC'],
+] as const)
+  test(`a log that ${how} empties keeps all steps of training, and the run has a sample`, { skip: skipOf(name) }, async (context) => {
+    const { train, steps, command, dataDir } = project(context, name, begin)
+    const run = await train()
+    assert.deepEqual(run, { steps: steps(), isEvaluated: false, warned: 1, hasSample: true })
+    // Export needs an instance for the spaces.
+    assert.match(command('export', dataDir, '--out', 'policy.safetensors').stderr, /first copied to/)
+    const copies = readdirSync(join(dataDir, 'file-copies')).map((folder) => steps(join(dataDir, 'file-copies', folder, 'log')))
+    assert.deepEqual(copies, [run.steps])
+  })
+
+test('the native log of a single instance is copied before an export empties it', { skip: skipOf('shop.py') }, async (context) => {
+  const { train, command, dataDir } = project(context, 'shop.py', 'os.O_TRUNC')
+  await train(['--set', 'n_envs=1'])
+  await train(['--resume'], 2 * STEPS)
+  assert.match(command('export', dataDir, '--out', 'policy.safetensors').stderr, /first copied to/)
+})
+
+test('a log that a module empties in a folder that nothing names is kept too', async (context) => {
+  const elsewhere = scratchFolder()
+  const begin = `this.log = Buffer.from('${Buffer.from(join(elsewhere, 'log')).toString('hex')}', 'hex').toString(); writeFileSync(this.log, '')`
+  const { train, steps } = project(context, 'shop.mjs', begin)
+  assert.deepEqual(await train(), { steps: steps(join(elsewhere, 'log')), isEvaluated: false, warned: 1, hasSample: true })
+})
+
+test('evaluations that the user asked for run, after the log has been copied', async (context) => {
+  const { train, steps, dataDir } = project(context, 'shop.mjs', "writeFileSync(log, '')")
+  const { isEvaluated, warned } = await train(['--eval-every', '2048'])
+  const [copy] = readdirSync(join(dataDir, 'file-copies'))
+  assert.deepEqual([isEvaluated, warned, steps(join(dataDir, 'file-copies', copy!, 'log')) >= 2_048], [true, 1, true])
+})
+
+for (const [name, what, begin, more] of [
+  ['shop.mjs', 'writes a header once, and appends', "existsSync(log) || writeFileSync(log, 'header\\n')", []],
+  ['shop.mjs', 'writes the same settings file each time', "writeFileSync('settings.json', '{}')", []],
+  ['shop.mjs', 'has a log for each role', "writeFileSync(log, '')", ['--set', 'env.log={role}.log']],
+  ['shop.py', 'appends in native code', '', []],
+  ['shop.py', 'has a native log for each role', 'os.O_TRUNC', ['--set', 'env.log={role}.log']],
+] as const)
+  test(`an environment that ${what} keeps its evaluations`, { skip: skipOf(name) }, async (context) => {
+    const { isEvaluated, warned } = await project(context, name, begin).train(more)
+    assert.deepEqual([isEvaluated, warned], [true, 0])
+  })
