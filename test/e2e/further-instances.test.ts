@@ -131,6 +131,18 @@ test('a log that a module empties in a folder that nothing names is kept too', a
   assert.deepEqual(await train(), { steps: steps(join(elsewhere, 'log')), isEvaluated: false, warned: 1, hasSample: true })
 })
 
+test('an open native log in a folder that nothing names is kept too', {
+  skip: process.platform !== 'linux' || withoutGymnasium(),
+}, async (context) => {
+  const log = join(scratchFolder(), 'log')
+  const { cwd, train, steps } = project(context, 'shop.py')
+  const opening = `self.file = libc.creat(bytes.fromhex('${Buffer.from(log).toString('hex')}'), 0o600)`
+  writeFileSync(join(cwd, 'shop.py'), ENVIRONMENTS['shop.py']('').replace(/self\.file = .*/, opening))
+  const run = await train()
+  // Each of the eight instances writes from the file's beginning.
+  assert.deepEqual(run, { steps: 8 * steps(log), isEvaluated: false, warned: 1, hasSample: true })
+})
+
 test('evaluations that the user asked for run, after the log has been copied', async (context) => {
   const { train, steps, dataDir } = project(context, 'shop.mjs', "writeFileSync(log, '')")
   const { isEvaluated, warned } = await train(['--eval-every', '2048'])

@@ -14,6 +14,7 @@ import { sourceOf } from '../../envs/source.ts'
 import type { EvaluationChoice } from '../../peer/options.ts'
 import { overwrittenFiles } from '../../platform/node/modules/used-files.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
+import type { Learner } from '../../ports/learner.ts'
 import type { LearnerSettings, OwnModule } from '../../ports/learner-settings.ts'
 import type { Workers } from '../../ports/workers.ts'
 import { assignment, flag } from '../../util/advice.ts'
@@ -24,6 +25,9 @@ import { changedFiles, logsAmong, openFiles } from './written.ts'
 /** The most files that are watched, and the least milliseconds between two looks at them while training runs. */
 const FILES_MAX = 64
 const LOOK_MS = 50
+
+/** A file's times come from a coarse clock, which lags by up to this many milliseconds. */
+const CLOCK_LAG_MS = 10
 
 /** Gets the learner's settings and the emptied file, while no instance exists. It is null if there is nothing to do then. */
 type BeforeTraining = (settings: LearnerSettings, emptied: string) => (() => Promise<void>) | null
@@ -67,19 +71,39 @@ export class TrainingFiles {
       this.look()
       const overwritten = this.#ofTraining(logsAmong(overwrittenFiles()))
       const before = new Map(this.#looks)
-      const first = this.#emptied === null && overwritten.length === 0 ? await workers.learner(settings) : null
-      this.look()
+      const first = this.#emptied === null && overwritten.length === 0 ? await this.#started(workers, settings) : null
       // A single instance has made no steps before training.
-      if (!mayProbe()) for (const [path, now] of this.#looks) if (wasRewritten(before.get(path)!, now)) overwritten.push(path)
+      if (!mayProbe()) for (const [path, now] of this.#looks) if (wasRewritten(before.get(path) ?? now, now)) overwritten.push(path)
       const suspect = this.#emptied ?? overwritten[0]
       const work = suspect === undefined ? null : beforeTraining(settings, suspect)
       if (work !== null) await (first?.stop() ?? Promise.resolve()).then(work)
-      const started = (work === null && first) || (await workers.learner(settings))
-      if (this.#options !== null) this.#watch([...overwritten, ...openFiles()])
+      const started = (work === null && first) || (await this.#started(workers, settings))
+      this.#watch(overwritten)
       this.#overwritten = new Map(overwritten.map((path) => [path, lookAt(path, null)?.size ?? 0]))
       return started
     }
     return { ...workers, learner, evaluator: (settings) => this.#copying(workers.evaluator(settings), settings, folder) }
+  }
+
+  /** Creates training's instances, and looks at the files that they have changed or opened. */
+  async #started(workers: Workers, settings: LearnerSettings): Promise<Learner> {
+    if (this.#options === null) return workers.learner(settings)
+    const [earlier, beganMs] = [new Set(openFiles().map(({ path }) => path)), Date.now()]
+    const learner = await workers.learner(settings)
+    const opened = openFiles().filter(({ path }) => !earlier.has(path) && !path.startsWith(`${this.#folder}/`))
+    this.look()
+    // An earlier instance has used the same path. With `{role}`, a file from before this process may be training's alone.
+    const sinceMs = hasRole(this.#options) ? performance.timeOrigin : 0
+    const reused = opened.find(({ overwrites, createdAtMs }) => overwrites && sinceMs < createdAtMs && createdAtMs < beganMs - CLOCK_LAG_MS)
+    if (reused === undefined) this.#watch(opened.map(({ path }) => path))
+    else this.#found(reused.path)
+    return learner
+  }
+
+  #found(path: string): void {
+    this.#emptied ??= path
+    this.#looks.clear()
+    if (this.#folder !== null) noteFile(this.#folder, this.#emptied)
   }
 
   /** Evaluations that the user asked for may empty the file, which is therefore copied before their instances are created. */
@@ -146,11 +170,8 @@ export class TrainingFiles {
     for (const [path, before] of this.#looks) {
       const now = lookAt(path, before)
       if (now === null) this.#gone.add(path)
-      else if (this.#gone.has(path) || wasEmptied(before, now) || this.#isFilled(path, now)) {
-        this.#emptied = path
-        this.#looks.clear()
-        if (this.#folder !== null) noteFile(this.#folder, path)
-      } else this.#looks.set(path, now)
+      else if (this.#gone.has(path) || wasEmptied(before, now) || this.#isFilled(path, now)) this.#found(path)
+      else this.#looks.set(path, now)
     }
   }
 

@@ -2,9 +2,14 @@
  * Finds the files that an environment may write, by looking at the file system alone. So it makes no difference whether Python, JavaScript,
  * native code or a child process writes them. Nothing here throws.
  */
-import { opendirSync, readdirSync, readFileSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs'
+
+import { constants, opendirSync, readdirSync, readFileSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isSkipped } from '../../envs/files/counted.ts'
+import { likelyVariables } from '../../platform/node/modules/variables.ts'
+
+/** The most files and folders at which the search begins. An option may be a long list of texts. */
+const PLACES_MAX = 64
 
 /** The most entries that are looked at below one place, nearest first. That takes about 10 ms. */
 const ENTRIES_MAX = 2_000
@@ -17,25 +22,39 @@ const NO_LOG = /^\/(proc|sys|dev)\/|(\.(lock|lck|pid|tmp|swp|pyc|mp4)|-(wal|shm|
 
 /**
  * The real paths of the files that have changed since this process began: below the working folder, beside the environment's `sources`,
- * and where a source or one of the `options` names a path.
+ * and where a source, a variable that it names or one of the `options` has a path.
  */
 export function changedFiles(sources: readonly string[], options: unknown): string[] {
-  const named = [...textsIn(options), ...sources.flatMap(absolutePathsIn)].map((text) => resolve(text.replace(/[^/\\]*\{.*/s, '')))
-  const places = new Set([...named, ...sources.map(dirname), process.cwd()])
-  return logsAmong([...places].filter((place) => dirname(place) !== place).flatMap(changedAt))
+  const variables = likelyVariables(sources).map((name) => process.env[name])
+  const named = [...textsIn([options, variables]), ...sources.flatMap(absolutePathsIn)].map((text) =>
+    resolve(text.replace(/[^/\\]*\{.*/s, '')),
+  )
+  const places = [...new Set([process.cwd(), ...sources.map(dirname), ...named])].slice(0, PLACES_MAX)
+  return logsAmong(places.filter((place) => dirname(place) !== place).flatMap(changedAt))
 }
 
-/** The real paths of the files that this process or its descendants have open, and that have changed lately. Only Linux tells them. */
-export function openFiles(pid = String(process.pid)): string[] {
+export interface OpenFile {
+  readonly path: string
+  /** When the file was created, in milliseconds since 1970, or 0 if the file system does not tell. */
+  readonly createdAtMs: number
+  /** Whether it is open for writing alone, and not for appending, as after `fopen(path, "w")`. */
+  readonly overwrites: boolean
+}
+
+/** The files that this process or its descendants have open, and that have changed lately. Only Linux tells them. */
+export function openFiles(pid = String(process.pid)): OpenFile[] {
   const entries = (folder: string) => orElse([], () => readdirSync(`/proc/${pid}/${folder}`))
-  // Standard output and error are not the environment's.
-  const descriptors = entries('fd').filter((descriptor) => Number(descriptor) > 2)
-  const targets = descriptors.map((descriptor) => orElse('', () => readlinkSync(`/proc/${pid}/fd/${descriptor}`)))
-  const own = targets.filter((path) => path.startsWith('/') && hasChanged(statOf(path)) && !isSkipped(dirname(path)))
-  const children = entries('task').flatMap(
-    (task) => orElse('', () => readFileSync(`/proc/${pid}/task/${task}/children`, 'utf8')).match(/\d+/g) ?? [],
-  )
-  return [...logsAmong(own), ...children.flatMap((child) => openFiles(child))]
+  const text = (file: string) => orElse('', () => readFileSync(`/proc/${pid}/${file}`, 'utf8'))
+  const own = entries('fd').flatMap((descriptor) => {
+    const path = orElse('', () => readlinkSync(`/proc/${pid}/fd/${descriptor}`))
+    // Standard output and error are not the environment's.
+    const found = Number(descriptor) > 2 && path.startsWith('/') && !NO_LOG.test(path) ? statOf(path) : undefined
+    if (!hasChanged(found) || isSkipped(dirname(path))) return []
+    const flags = Number.parseInt(/flags:\s*(\d+)/.exec(text(`fdinfo/${descriptor}`))?.[1] ?? '0', 8)
+    return { path, createdAtMs: found!.birthtimeMs, overwrites: (flags & (constants.O_WRONLY | constants.O_APPEND)) === constants.O_WRONLY }
+  })
+  const children = entries('task').flatMap((task) => text(`task/${task}/children`).match(/\d+/g) ?? [])
+  return [...own, ...children.flatMap((child) => openFiles(child))]
 }
 
 export function logsAmong(paths: readonly string[]): string[] {
