@@ -49,7 +49,7 @@ import { nextIncarnation } from '../store/incarnation.ts'
 import { openLedger } from '../store/ledger.ts'
 import { digitsOf } from '../store/numbered-files.ts'
 import { loadRunAccess } from '../store/run-access.ts'
-import { flagsText } from '../util/advice.ts'
+import { caller, flagsText } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { configureNative } from '../util/tensorflow-installation.ts'
 import type { DaemonOverrides, PeerDaemon } from './contract.ts'
@@ -256,7 +256,9 @@ class Daemon implements PeerDaemon {
     this.dataDir = folder
     signal.throwIfAborted()
     await bringBack(folder)
-    if ('resume' in settings.run && !settings.run.runDigits)
+    // A call of `train` cannot name a run, and a job at a rendezvous must start unattended.
+    const isContinued = settings.continues && settings.rendezvous === undefined && caller() === 'shell'
+    if ('resume' in settings.run ? !settings.run.runDigits : isContinued)
       await requireClearRun(folder, (digits) => flagsText({ resume: digits, 'data-dir': settings.dataDir ?? folder }))
     const storage = folderStorage(folder, undefined, verify)
     void watchFolder(owned, storage, this.#warn, () => resumeCommand(settings, folder, this.#peer?.run.manifest ?? null))

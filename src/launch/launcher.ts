@@ -225,7 +225,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     )
     const [storage, { run, environment }] = [folderStorage(folder), this.status()]
     for (const host of named) await storage.remove(givenBackName(run, before.ownerOn(host)))
-    await saveRestartAdvice(storage, run, this.#settings, folder, process.cwd())
+    await saveRestartAdvice(storage, run, this.#settings, environment, folder, process.cwd())
     await saveAdvice(storage, run, 'export', exportFlags(this.#settings, environment))
     // Peers that run the user's training script are not restarted, because the script would begin again from its first line.
     if (task.script === undefined) {

@@ -73,7 +73,13 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
     const { name, exported, ...versions } = sourceOf(env)
     const bound = Object.fromEntries(given.filter((option) => !travels(option)))
     const { make, ...parts } = moduleParts(name, exported)
-    const lent = { name, ...versions, files: [], exported: { ...parts, make: (options: Exported) => make({ ...options, ...bound }) } }
+    const lent = {
+      name,
+      ...versions,
+      files: [],
+      bound,
+      exported: { ...parts, make: (options: Exported) => make({ ...options, ...bound }) },
+    }
     return { name: name.replace(/[:/]/g, '-'), lent, options: given.filter(travels).map(optionText) }
   }
   const text = env instanceof URL || String(env).startsWith('file:') ? fileURLToPath(env as URL | string) : String(env)

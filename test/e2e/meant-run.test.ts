@@ -30,6 +30,7 @@ test('no command guesses between a trained run and a newer one that was stopped 
     [['eval', dataDir], `--run ${trained}`],
     [['report', dataDir, '--out', out], `--run ${trained}`],
     [['start', '--no-http', '--resume', dataDir], `--resume ${trained} --data-dir ${dataDir}`],
+    [['start', '--no-http', '--continue', '--data-dir', dataDir], `--resume ${trained} --data-dir ${dataDir}`],
     [['start', '--no-http', '--data-dir', scratchFolder(), '--init-from', dataDir], `best-${trained}.safetensors`],
   ] as const) {
     const { code, out: printed, err } = await said(words)

@@ -76,6 +76,9 @@ test("a message loses quoted values, but keeps ordinary words and its command's 
     hidden("The test failed: no route to 'pg://a:secret@db/c' for ada@db."),
     "The test failed: no route to '<env.url>' for <env.users>.",
   )
+  // The spellings are those of Python's repr, ascii, json.dumps and urllib.parse.quote_plus.
+  for (const spelt of String.raw`it\'s "ü"\\$&|it\'s "\xfc"\\$&|it's \"\u00fc\"\\$&|it%27s+%22%C3%BC%22%5C%24%26`.split('|'))
+    assert.equal(withoutPrivateText(`No login: ${spelt}.`, { 'env.pw': `it's "ü"\\$&` }), 'No login: <env.pw>.')
   assert.equal(
     hidden('Resume: grapevine start --data-dir /work/logs/run --set env.out=/work/logs --set env.split=test'),
     'Resume: grapevine start --data-dir /work/logs/run --set env.out=VALUE --set env.split=VALUE',

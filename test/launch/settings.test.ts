@@ -160,14 +160,14 @@ test('advice leaves out the hosts that were given back, however they were named'
   assert.equal(await loadRestartAdvice(storage, run, []), 'the text of an earlier release')
   assert.match(await loadRestartAdvice(storage, run, ['n2']), /^repeat .* without n2 in --hosts$/)
   for (const settings of [settingsOf({ hosts }), settingsOf({}, { hosts })]) {
-    await saveRestartAdvice(storage, run, settings, 'run', '/home')
+    await saveRestartAdvice(storage, run, settings, 'CartPole-v1', 'run', '/home')
     assert.match(await loadRestartAdvice(storage, run, ['n2']), /^in .home, run: grapevine start .*--hosts n1:2,n3:2( |$)/)
   }
   // A failed host is named although the latest command dropped it.
   const failed = ['n1', 'n4'].map((name) => ({ name, peers: 2 }))
   assert.match(await loadRestartAdvice(storage, run, [], failed), /--hosts n1:2,n2:2,n3:2,n4:2( |$)/)
   const mixed = { ...settingsOf({ hosts: 'a,localhost', requirements: 'r.txt' }), swarmKey: { file: 'key' } }
-  await saveRestartAdvice(storage, run, mixed, 'run', '/home')
+  await saveRestartAdvice(storage, run, mixed, 'CartPole-v1', 'run', '/home')
   assert.match(await loadRestartAdvice(storage, run, ['a']), /start --hosts localhost --data-dir run --continue --swarm-key key$/)
   assert.match(sameAgain(['n2']), /--continue and without n2 in --hosts$/)
   assert.equal(withKeptHosts('start --hosts a,b --seed 1', settingsOf({ hosts: 'a,b' }), ['a']), 'start --hosts b --seed 1')

@@ -31,7 +31,7 @@ export function withoutPrivateText(message: string, values: PrivateValues, isKep
   const hide = (part: string, isCommand: boolean): string =>
     hidden.reduce((rest, { name, text }) => {
       if (isCommand ? !rest.includes(`${name}=`) : ORDINARY.test(text)) return rest.replaceAll(`${name}=${text}`, `${name}=VALUE`)
-      return isCommand ? withoutAssigned(rest, name, text) : rest.replaceAll(text, `<${name}>`)
+      return isCommand ? withoutAssigned(rest, name, text) : rest.replace(anySpelling(text), () => `<${name}>`)
     }, part)
   return message
     .split(COMMAND)
@@ -48,6 +48,26 @@ export function withoutQuotedOptions(error: unknown, options: Options): unknown 
   const own = Object.fromEntries(Object.entries(options).filter(([name]) => !LOCAL_OPTIONS.includes(name)))
   const message = withoutPrivateText(error.message, namedValues('env.', own), isPlainPath)
   return message === error.message ? error : new GrapevineError(error.code, error.fault, message, error.data)
+}
+
+/** Matches `text` as it is, and as Python's `repr`, JSON or a URL would escape it. */
+function anySpelling(text: string): RegExp {
+  const hex = (code: number, digits: number) => code.toString(16).padStart(digits, '0')
+  const unitsOf = (part: string) => part.replace(/./gs, (unit) => `\\u${hex(unit.charCodeAt(0), 4)}`)
+  const patterns = [...text].map((character) => {
+    const code = character.codePointAt(0)!
+    const spellings = new Set([
+      unitsOf(character),
+      code < 256 ? `\\x${hex(code, 2)}` : `\\U${hex(code, 8)}`,
+      character === "'" ? "\\'" : JSON.stringify(character).slice(1, -1),
+      [...new TextEncoder().encode(character)].map((byte) => `%${hex(byte, 2).toUpperCase()}`).join(''),
+      character === ' ' ? '+' : character,
+      character,
+    ])
+    // In a pattern, `\uXXXX` matches that character literally.
+    return `(?:${[...spellings].map(unitsOf).join('|')})`
+  })
+  return new RegExp(patterns.join(''), 'g')
 }
 
 /** Hides `text` in those flags of `command` that assign to `name`. */

@@ -19,6 +19,7 @@ import { beforeCall, keepOpen } from '../life/instances.ts'
 import { CLOSE_TIMEOUT_MS } from '../life/limits.ts'
 import { claimIndex, moved, openInProcess, releaseIndex } from '../life/threads.ts'
 import type { Picture } from '../picture.ts'
+import { namedValues, withoutPrivateText } from '../privacy/text.ts'
 import type { BoxSpace, ComputeRewards, GoalRewards, Space } from '../types.ts'
 import { closedError, type LaneRows, type Transport } from '../workers/transport.ts'
 import { DirectSteps } from './direct-steps.ts'
@@ -81,7 +82,7 @@ export class Bridge implements Transport {
   #endError: GrapevineError | null = null
 
   /** `report` gets a message for each restarted process and lost episode. By default the message becomes a process warning. */
-  constructor(plan: BridgePlan, report: (message: string) => void = warn) {
+  constructor(plan: BridgePlan, report: (message: string) => void = (message) => warn(message, plan)) {
     const { lanes, shared, description, options, actionBytesPerRow } = plan
     this.#plan = plan
     this.#report = report
@@ -295,8 +296,8 @@ export class Bridge implements Transport {
   }
 }
 
-function warn(message: string): void {
-  process.emitWarning(message, { type: 'Bridge', code: 'bridge_restart' })
+function warn(message: string, { options }: BridgePlan): void {
+  process.emitWarning(withoutPrivateText(message, namedValues('env.', options.arguments)), { type: 'Bridge', code: 'bridge_restart' })
 }
 
 interface Thread {

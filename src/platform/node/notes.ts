@@ -115,10 +115,11 @@ function read<T>(path: string): T | null {
   return attempt(() => JSON.parse(readFileSync(path, 'utf8')))
 }
 
+/** Only the owner may read a note, because a traceback may quote a private argument. */
 function write(folder: string, name: string, value: object): void {
   const draft = join(folder, `draft-${process.pid}-${threadId}`)
   attempt(() => {
-    writeFileSync(draft, JSON.stringify(value))
+    writeFileSync(draft, JSON.stringify(value), { mode: 0o600 })
     renameSync(draft, join(folder, name))
   })
 }

@@ -193,6 +193,14 @@ function givenEnvironment({ modules }: CommandSettings, id: string): Stated {
   return { id, version: modules[0]?.version ?? GYMNASIUM_VERSION, options: {} }
 }
 
+/** Returns `flags` for a command that continues the run of the environment `id` in its data folder, which keeps the private arguments. */
+export function forOwnFolder(flags: Flags, settings: CommandSettings, id: string): Flags {
+  if (flags.set === undefined) return flags
+  const environment = givenEnvironment(settings, id)
+  const others = withoutSets(flags, privateNames(environment, settings.environmentOptions))
+  return withPlaceholders(others, privateEvalNames(settings, environment))
+}
+
 /** The flags that name the user's own code, which a run never sends to other peers. Private arguments are left out. */
 function environmentFlags(settings: CommandSettings, id: string): Flags {
   const { modules, networkModule, environmentOptions, include, exclude, typed } = settings

@@ -17,7 +17,16 @@ import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { MAX_ROWS_OPTION } from '../../max-rows.ts'
 import { ONE_AGENT } from '../../module/turns.ts'
 import type { Options } from '../../options.ts'
-import { isDigest, isPlainText, isSameArgument, isSeal, LOCAL_OPTIONS, type Stated, sealedNames } from '../../privacy/arguments.ts'
+import {
+  isDigest,
+  isPlainText,
+  isSameArgument,
+  isSeal,
+  LOCAL_OPTIONS,
+  privateOptions,
+  type Stated,
+  sealedNames,
+} from '../../privacy/arguments.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
 import { TRIAL_EPISODES } from '../../trials/option.ts'
@@ -115,8 +124,10 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
   const own = isOwnTask(id, version)
   const unnamed = (why: string): GrapevineError => {
     const { inPython } = sourceOf(id)
-    // A JavaScript environment takes its public options from the manifest.
-    const needed = inPython ? options : Object.fromEntries(sealedNames(options).map((name) => [name, options[name]]))
+    // A JavaScript environment takes its public options from the manifest, and a data folder has kept the private ones.
+    const kept = stored ? privateOptions({ id, version, options }) : {}
+    const names = inPython ? Object.keys(options).filter((name) => !(name in kept)) : sealedNames(options)
+    const needed = Object.fromEntries(names.map((name) => [name, options[name]]))
     const flags = { env: own ? wordsOfVersion(version) : inPython ? id : undefined, set: setsOfOptions(needed, true) }
     return new GrapevineError('unnamed', 'local', why, { id, version, flags })
   }

@@ -67,6 +67,6 @@ def _write(name: str, data: bytes) -> None:
     """Whole or not at all."""
     folder = os.environ[VARIABLE]
     draft = os.path.join(folder, f"draft-{os.getpid()}")
-    with open(draft, "wb") as file:
+    with open(draft, "wb", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
         file.write(data)
     os.replace(draft, os.path.join(folder, name))

@@ -4,6 +4,8 @@ import { CLOSE_TIMEOUT_MS } from '../../../../envs/life/limits.ts'
 import { DATA_MEMBERS, methodsOf } from '../../../../envs/module/members.ts'
 import { type Exported, moduleParts } from '../../../../envs/module/module.ts'
 import { isPromise, refuseUnawaited } from '../../../../envs/module/promises.ts'
+import type { Options } from '../../../../envs/options.ts'
+import { namedValues, withoutPrivateText } from '../../../../envs/privacy/text.ts'
 import type { EnvironmentEntry } from '../../../../envs/registry.ts'
 import { withSeededChance } from '../../../../envs/trials/variant.ts'
 import type { ResetOptions } from '../../../../envs/types.ts'
@@ -33,6 +35,8 @@ export interface Source extends Pick<ModuleFacts, 'files' | 'version' | 'earlier
   /** The name of the module in messages. */
   readonly name: string
   readonly exported: Exported
+  /** The options that `make` gets without their passing through the run. Their text is hidden in errors that leave this thread. */
+  readonly bound?: Options
 }
 
 export interface Watching {
@@ -64,18 +68,20 @@ export class InstanceOwner {
   readonly #make: EnvironmentEntry['make']
   readonly #opponents: EnvironmentEntry['opponents']
   readonly #onThrown: Watching['onThrown']
+  readonly #hide: (text: string) => string
   readonly #clients = new Set<Client>()
 
   /**
    * Throws `environment_module` if the exports are invalid. The module's `makeVector` is ignored, because only separate instances can wait
    * concurrently.
    */
-  constructor({ name, exported, ...source }: Source, { notes, onThrown }: Watching = {}) {
+  constructor({ name, exported, bound = {}, ...source }: Source, { notes, onThrown }: Watching = {}) {
     const { make, opponents, makeVector: _, ...facts } = moduleParts(name, exported)
     this.#facts = { ...source, exported: facts, opponents: opponents && Object.keys(opponents) }
     this.#make = followingAttributes(make, notes)
     this.#opponents = opponents
     this.#onThrown = onThrown
+    this.#hide = (text) => withoutPrivateText(text, namedValues('env.', bound))
   }
 
   serve({ port, words }: Link): void {
@@ -133,7 +139,7 @@ export class InstanceOwner {
       send({ id, value: plain(call.method === 'make' ? created(instance, value) : value) })
     }
     const fail = (error: unknown): void => {
-      send(failure(id, error, error instanceof GrapevineError ? undefined : this.#onThrown?.(error)))
+      send(failure(id, error, error instanceof GrapevineError ? undefined : this.#onThrown?.(error), this.#hide))
     }
     try {
       const returned = call.instance === HOST || call.method === 'make' ? this.#callModule(call) : callInstance(instance, call)

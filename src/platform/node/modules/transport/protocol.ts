@@ -47,9 +47,10 @@ export type Answer = { readonly id: number } & (
 
 export type Reply = Answer | { readonly printed: string } | { readonly fault: string }
 
-export function failure(id: number, error: unknown, thrownId?: number): Answer {
+export function failure(id: number, error: unknown, thrownId?: number, hide = (text: string) => text): Answer {
   const { name = 'Error', stack } = error instanceof Error ? error : {}
-  return { id, error: { ...plainError(error), name, stack, thrownId } }
+  const plain = plainError(error)
+  return { id, error: { ...plain, message: hide(plain.message), name, stack: stack && hide(stack), thrownId } }
 }
 
 /** Answers one call. Leaving out `reply` answers with the value undefined, and is allowed only for a host that has one call at a time. */
