@@ -7,14 +7,14 @@ import type { Options } from '../envs/options.ts'
 import { otherHashSeeds } from '../envs/python/life/spawn-options.ts'
 import { newRunOptions } from '../envs/python/tasks/atari.ts'
 import { findEnvironment } from '../envs/registry.ts'
+import type { Play } from '../envs/sample/play.ts'
 import { coverageText, hashOrderText, uncomparedText } from '../envs/sample/texts.ts'
 import { recordSample } from '../envs/sample/trials.ts'
-import { namedSource, sourceOf } from '../envs/source.ts'
+import { sourceOf } from '../envs/source.ts'
 import { listedFolders, tooLargeText } from '../platform/node/modules/listed-folders.ts'
-import { loadOwnModule } from '../platform/node/modules/own-module.ts'
 import { likelyVariables } from '../platform/node/modules/variables.ts'
 import { samplePlayer } from '../platform/node/threads/sample-thread.ts'
-import type { OwnModule } from '../ports/learner-settings.ts'
+import type { Rehearsed } from '../platform/node/threads/stage.ts'
 import { flag } from '../util/advice.ts'
 import { messageOf } from '../util/errors.ts'
 import { listed } from '../util/listed.ts'
@@ -28,14 +28,16 @@ export interface Checked {
   readonly notes: readonly string[]
 }
 
-/** `instances` is the run's number of them, if the user gave one. Passes on the errors of loading the environment and of `listFiles`. */
-export async function checkedForPeers(
-  env: string,
-  options: Options,
-  choice: FileChoice,
-  { isRemote, instances }: { readonly isRemote?: true | undefined; readonly instances?: number | undefined },
-): Promise<Checked> {
-  const { id, module } = namedSource(env) === null ? { id: env } : await loadOwnModule(env, options, isRemote && { isRemote })
+interface Sampling {
+  /** The run's number of instances, if the user gave one. */
+  readonly instances: number | undefined
+  /** Makes the sample's first play in a process that has imported the environment already. */
+  readonly first: (() => Promise<Play>) | undefined
+}
+
+/** Passes on the errors of `listFiles`. */
+export async function checkedForPeers(environment: Rehearsed, choice: FileChoice, { instances, first }: Sampling): Promise<Checked> {
+  const { id, options } = environment
   if (sourceOf(id).kind === 'builtin') return { files: listedNames(id, options, choice), notes: [] }
   const used = findEnvironment(id, options).files?.used(options) ?? null
   const folders = listedFolders(used, choice)
@@ -45,7 +47,7 @@ export async function checkedForPeers(
   const refused = refusal('sample', { instances, options })
   const ofSample = refused
     ? [uncomparedText(id, `${refused}, so it gets no actions for a comparison`)]
-    : await sampleNotes(id, options, module)
+    : await sampleNotes(environment, first)
   return {
     files: [...files],
     notes: [...ofSample, ...folders.tooLarge.map(tooLargeText), ...(variables.length === 0 ? [] : [ofVariables])],
@@ -57,10 +59,14 @@ function listedNames(id: string, options: Options, choice: FileChoice): string[]
 }
 
 /** Records a sample as a run's creator would. */
-async function sampleNotes(id: string, options: Options, module: OwnModule | undefined): Promise<string[]> {
+async function sampleNotes({ id, options, module }: Rehearsed, first: Sampling['first']): Promise<string[]> {
   const player = samplePlayer(module === undefined ? [] : [module], { id, options: newRunOptions(id, options), use: { role: 'check' } })
   try {
-    const { play, byHashSeed } = await recordSample(player, sourceOf(id).inPython ? otherHashSeeds(HASH_SEEDS) : [])
+    const { play, byHashSeed } = await recordSample(
+      (sample, hashSeed) => (sample === null && first ? first() : player(sample, hashSeed)),
+      sourceOf(id).inPython ? otherHashSeeds(HASH_SEEDS) : [],
+      first !== undefined,
+    )
     return [byHashSeed && hashOrderText(id, byHashSeed, play), coverageText(id, play)].filter((note) => note !== null)
   } catch (error) {
     return [uncomparedText(id, `a further instance could not be played (${messageOf(error).replace(/\.$/, '')})`)]

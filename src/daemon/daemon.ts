@@ -90,7 +90,7 @@ import { EarlySample } from './sample/early.ts'
 import { type SampleWatch, watchSample } from './sample/watch.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { Summariser } from './summary/summary.ts'
-import { withSurvey } from './surveyed.ts'
+import { withSharing, withSurvey } from './surveyed.ts'
 import { tabLink } from './tabs.ts'
 import { watchFolder } from './warnings/emptied-folder.ts'
 import { warnOfIdleSettings } from './warnings/idle-settings.ts'
@@ -238,7 +238,10 @@ class Daemon implements PeerDaemon {
     if (ENGINES[given.engine].backends) configureNative(given)
     const planned =
       'newRun' in given.run
-        ? await withOwnNetwork(await withInitialPolicy(await whileChecking(given, () => withSurvey(given))), tryNetwork)
+        ? await withOwnNetwork(
+            await withInitialPolicy(await whileChecking(given, () => withSurvey(given, this.#overrides.doing))),
+            tryNetwork,
+          )
         : given
     const files = new TrainingFiles()
     if ('newRun' in planned.run) files.find(planned.run.newRun.environment, planned.run.newRun.environmentOptions, planned.modules)
@@ -289,7 +292,13 @@ class Daemon implements PeerDaemon {
     }
     const { run, joined, secret, isNew } = await obtainRun({
       settings,
-      ports: { ...ports, workers, withDemonstrations: demonstrations.forLearner, withEnvironment },
+      ports: {
+        ...ports,
+        workers,
+        withDemonstrations: demonstrations.forLearner,
+        withEnvironment,
+        withSharing: (own, manifest) => withSharing(own, manifest, this.#overrides.doing),
+      },
       folder,
       readWeights: (path, warn) => bestInitialWeights(settings, { path, warn, fetchHosts: this.#overrides.fetchHosts }),
       timeTask,

@@ -1,28 +1,40 @@
 /**
- * Surveys a custom environment before a run is created, so that the run's network and wrappers suit it and the user is warned of
- * problems. The survey plays a few random steps, times them, and looks for observations outside their bounds, instances that interfere with
- * each other, and unseeded randomness. For a Sequence it also chooses `maxRows`.
+ * Fits a new run to its custom environment. The survey is what the rehearsal (envs/rehearsal) has found, with the number of instances that
+ * follows from it. The run's network and wrappers are chosen from the survey.
  */
 
 import { usualForms } from '../envs/fit/integers.ts'
 import { probeSpaces } from '../envs/fit/spaces.ts'
+import { mayProbe } from '../envs/grants.ts'
 import { hasIndex } from '../envs/indexed.ts'
 import { defaultMaxRows, hasSequence, isTooManyRows, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
-import type { Survey } from '../envs/module/survey.ts'
+import { PROCESSES_MAX } from '../envs/python/limits.ts'
+import { optionsHere } from '../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
+import { canIsolate, isIsolated } from '../envs/rehearsal/instances.ts'
+import type { Rehearsal } from '../envs/rehearsal/rehearsal.ts'
+import { exclusiveError, isolationText, tooManyProcessesError } from '../envs/rehearsal/texts.ts'
 import { sourceOf } from '../envs/source.ts'
-import { MOST_TOGETHER } from '../envs/step-cost.ts'
+import { MOST_TOGETHER, USUAL_WORKER_BYTES } from '../envs/step-cost.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
+import { isKnownEnvironment } from '../learn/instance-sharing.ts'
 import { mostlyWaits } from '../learn/machine/costs.ts'
 import { changedByMoreEnvironments } from '../learn/machine/run-sizes.ts'
 import { hasPreset, preset } from '../learn/presets.ts'
-import { measuredModule, surveyOf } from '../platform/node/threads/preflight.ts'
+import type { Survey } from '../learn/task.ts'
+import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
+import { measuredModule } from '../platform/node/threads/preflight.ts'
+import { type Rehearsed, rehearsalOf } from '../platform/node/threads/stage.ts'
+import { pythonStepCost } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { StepCost } from '../ports/machine.ts'
 import { ENVIRONMENT_PREFIX } from '../settings/assignments.ts'
 import { horizonAtEnd } from '../settings/horizon.ts'
 import type { NewRun } from '../settings/new-run.ts'
-import { GrapevineError } from '../util/errors.ts'
+import type { PeerSettings } from '../settings/settings.ts'
+import type { Manifest } from '../wire/manifest.ts'
+
+type Say = (sentence: string) => void
 
 interface Settings {
   readonly run: object
@@ -51,41 +63,86 @@ const MANY_EPISODES = 128
  */
 const WAIT_MS_EACH = 0.25
 
+/** The share of a peer's memory that isolated instances may take. Evaluations and the learner need the rest. */
+const ISOLATED_MEMORY_SHARE = 0.5
+
 /**
- * Returns the settings with the survey added to their new run. Throws `environment_failed` if the run's instances cannot exist at the same
- * time. Any other failure is left to the learner, which recovers from more faults.
+ * Returns the settings with the survey added to their new run. Throws `shared_state` if the run's instances disturb each other wherever they
+ * run. A failure of a single instance is left to the learner, which recovers from more faults. `say` gets sentences for the user.
  */
-export async function withSurvey<S extends Settings>(settings: S): Promise<S> {
+export async function withSurvey<S extends Settings>(settings: S, say?: Say): Promise<S> {
   const { newRun: proposed } = settings.run as { readonly newRun?: NewRun }
   if (proposed === undefined || proposed.survey !== undefined) return settings
   const newRun = settings.initFrom ? proposed : withRoundedIntegers(proposed)
-  const { environment: id, environmentOptions: options, algorithm } = newRun
+  const { environment: id, environmentOptions: options, algorithm, given = [] } = newRun
   const [module] = settings.modules
   const { kind, bundled } = sourceOf(id)
   if (kind === 'builtin' || kind === 'program' || (module === undefined && bundled && hasPreset(algorithm, id, newRun.preset)))
     return settings
   const instances = Number(newRun.hyperparameters.environments)
-  const how = { instances, depth: settings.deterministic ? 'repeat' : 'brief' } as const
-  let survey: Survey | null = null
-  let maxRows: number | undefined
-  try {
-    survey = await surveyOf(id, module, options, how)
-    maxRows = survey.maxRows
-  } catch (error) {
-    // `besideOthers` means that a second instance could not be created. With `--continue` that is not fatal, because the stored run may use
-    // fewer instances than this command would give a new one.
-    if (error instanceof GrapevineError && error.data.besideOthers === true && !settings.continues) throw error
-    maxRows = unsurveyedMaxRows(newRun, error)
+  const how = {
+    hasSeveral: instances > 1 || !given.includes('environments'),
+    depth: settings.deterministic ? 'thorough' : 'brief',
+  } as const
+  let failure: unknown
+  const failed = (error: unknown): undefined => {
+    failure = error
   }
+  const rehearsal = mayProbe() ? await rehearsalOf({ id, options, module }, how, say).catch(failed) : undefined
+  if (rehearsal === undefined) {
+    const unsurveyed = { ...withMaxRows(newRun, unsurveyedMaxRows(newRun, failure)), survey: null }
+    return { ...settings, run: { newRun: unsurveyed } }
+  }
+  // With `--continue`, the stored run may have fewer instances than this command would give a new one.
+  tellSharing({ id, options }, rehearsal, settings.continues ? 1 : instances, say)
+  const isApart = isIsolated({ id, sharing: rehearsal.sharing }, options)
   // A deterministic run ignores the measured time, so that the same command gives the same run however busy the machine is.
-  const isCostly = hasIndex(options) || (!settings.deterministic && (survey?.stepMs ?? 0) > COSTLY_STEP_MS)
-  const isFree = isCostly && !hasPreset(algorithm, id) && takesTurns(id, options)
-  const mayWiden = module?.isRemote && survey?.differs !== 'state' && !settings.deterministic && !hasIndex(options)
+  const isCostly = isApart || hasIndex(options) || (!settings.deterministic && rehearsal.stepMs > COSTLY_STEP_MS)
+  const sized = isCostly && !hasPreset(algorithm, id) && takesTurns(id, options) ? withFewerInstances(newRun) : newRun
+  const mayWiden = module?.isRemote && rehearsal.sharing === 'independent' && !settings.deterministic && !hasIndex(options)
   const { cost } = mayWiden ? await measuredModule(module.file, withoutTrials(options)) : {}
   const environments = cost && mostlyWaits(cost) ? instancesFor(newRun, cost) : instances
-  if (survey !== null && environments > instances) survey = { ...survey, environments }
-  const surveyed = { ...withMaxRows(isFree ? withFewerInstances(newRun) : newRun, maxRows), survey }
-  return { ...settings, run: { newRun: withinBudget(surveyed, settings.plannedPeers) } }
+  const survey: Survey = environments > instances ? { ...rehearsal, environments } : rehearsal
+  const surveyed = { ...withMaxRows(sized, rehearsal.maxRows), survey }
+  const fitted = isApart && !settings.deterministic ? await withinMemory(surveyed, module) : surveyed
+  return { ...settings, run: { newRun: withinBudget(fitted, settings.plannedPeers) } }
+}
+
+/**
+ * Rehearses the environment of a stored or joined run whose manifest does not say whether its instances are independent. Throws like
+ * `withSurvey`.
+ */
+export async function withSharing(settings: PeerSettings, manifest: Manifest, say?: Say): Promise<Manifest> {
+  const { environment, algorithm } = manifest
+  if (environment.sharing !== undefined || 'newRun' in settings.run || !mayProbe() || isKnownEnvironment(environment)) return manifest
+  const rehearsed = { id: environment.id, options: optionsHere(environment, settings.environmentOptions), module: settings.modules[0] }
+  const how = { hasSeveral: true, depth: settings.deterministic ? 'thorough' : 'brief' } as const
+  const rehearsal = await rehearsalOf(rehearsed, how, say).catch(() => null)
+  if (rehearsal?.sharing === undefined) return manifest
+  tellSharing(rehearsed, rehearsal, Number(algorithm.hyperparameters.environments), say)
+  return { ...manifest, environment: { ...environment, sharing: rehearsal.sharing } }
+}
+
+/** Says why the instances are kept apart, or throws if that would not help. */
+function tellSharing({ id, options }: Rehearsed, rehearsal: Rehearsal, instances: number, say: Say | undefined): void {
+  if (instances === 1) return
+  const isolates = canIsolate(id, options)
+  if (rehearsal.sharing === 'exclusive') throw exclusiveError(id, rehearsal.clash!, isolates, hasIndex(options))
+  const text = isolates ? isolationText(id, rehearsal) : null
+  if (text !== null && sourceOf(id).inPython && instances > PROCESSES_MAX && !('processes' in options)) throw tooManyProcessesError(text)
+  if (text !== null) say?.(text)
+}
+
+/** Lowers the default number of instances to the number of processes or threads that memory allows. */
+async function withinMemory(newRun: NewRun & { readonly survey: Survey }, module: OwnModule | undefined): Promise<NewRun> {
+  const { environment: id, environmentOptions: options, hyperparameters, survey, given } = newRun
+  if (given?.includes('environments')) return newRun
+  const cost = sourceOf(id).inPython
+    ? pythonStepCost(id, options)
+    : module && (await measuredModule(module.file, withoutTrials(options))).cost
+  const environments = Math.max(1, Math.floor((ISOLATED_MEMORY_SHARE * defaultMemoryLimit()) / (cost?.workerBytes || USUAL_WORKER_BYTES)))
+  if (environments >= Number(hyperparameters.environments)) return newRun
+  return { ...newRun, hyperparameters: { ...hyperparameters, environments }, survey: { ...survey, environments } }
 }
 
 /**
@@ -128,7 +185,7 @@ function instancesFor({ algorithm, hyperparameters, given = [], asked, adapts }:
   return count
 }
 
-/** The default `maxRows` of a run whose survey ended in `error`, or undefined if the run needs none. */
+/** The default `maxRows` of a run whose rehearsal was left out or ended in `error`, or undefined if the run needs none. */
 function unsurveyedMaxRows({ environment, environmentOptions }: NewRun, error: unknown): number | undefined {
   if (MAX_ROWS_OPTION in environmentOptions) return undefined
   try {

@@ -13,7 +13,7 @@ import { declaredSingle } from './life/single.ts'
 import type { Options } from './options.ts'
 
 /** `playing` shows the policy, and `baselines` are random and constant actions. `seeding` restarts an evaluation's instances. */
-export type Purpose = 'sample' | 'evaluation' | 'baselines' | 'seeding' | 'comparison' | 'playing'
+export type Purpose = 'sample' | 'evaluation' | 'baselines' | 'seeding' | 'comparing' | 'playing'
 
 export interface Limits {
   /** The number of training's instances, unless Grapevine may choose it. */

@@ -129,7 +129,7 @@ export const SURVEY_REPEAT_MS = 4_000
 
 /**
  * If two instances with different seeds begin identically, the start-up survey checks whether they also play the same episodes
- * (module/twins.ts). TWINS_MS is the total time limit of that check, and TWIN_EPISODE_MS the limit per episode, in milliseconds. The check
+ * (rehearsal/twins.ts). TWINS_MS is the total time limit of that check, and TWIN_EPISODE_MS the limit per episode, in milliseconds. The check
  * delays the start of a run with a deterministic environment by TWINS_MS.
  */
 export const TWINS_MS = 30

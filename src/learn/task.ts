@@ -1,4 +1,4 @@
-import type { Survey } from '../envs/module/survey.ts'
+import type { Rehearsal } from '../envs/rehearsal/rehearsal.ts'
 import type { WrapperUse } from '../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Activation, LayerSpec, NetworkSpec } from '../ports/model.ts'
@@ -70,4 +70,18 @@ export interface Task extends TaskChoices, Pick<LagFacts, 'cooperation'> {
 /** Whether the run's network has a recurrent layer. */
 export function hasMemory({ memory, network }: TaskChoices): boolean {
   return (network === undefined ? memory : network.memory) !== undefined
+}
+
+/** The rehearsal of a new run, with the sizes that follow from it. */
+export interface Survey extends Rehearsal {
+  /**
+   * The episodes' time limit in steps. Set only if the run's step budget covers so few episodes that the number of instances must be
+   * limited.
+   */
+  readonly episodeSteps?: number
+  /**
+   * The default number of instances, if it should differ from the usual number. It is higher if asynchronous instances mostly wait. It is
+   * lower if the step budget would otherwise not let each instance finish an episode, or if memory does not allow a process for each.
+   */
+  readonly environments?: number
 }

@@ -6,7 +6,8 @@
  */
 
 import type { Engine } from '../engines/engine.ts'
-import { findEnvironment, makeVectorEnv } from '../envs/registry.ts'
+import { findEnvironment } from '../envs/registry.ts'
+import { makeInstances } from '../envs/rehearsal/instances.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { presentRows, strideOf } from '../envs/wrappers/columns.ts'
 import { changingObservations, overlay } from '../envs/wrappers/layer.ts'
@@ -88,7 +89,7 @@ export class Explainer {
   /** Throws the errors of the environment registry and the wrappers, and `network_mismatch`. */
   constructor(played: Played, engine: Engine, episodes: number, opponent?: OpponentChoice) {
     const { id, options } = played.environment
-    const inner = makeVectorEnv(id, Math.min(episodes, MAX_EVALUATION_ROWS), options)
+    const inner = makeInstances(played.environment, Math.min(episodes, MAX_EVALUATION_ROWS), options)
     const tables = played.wrappers.flatMap((wrapper) =>
       wrapper.id === 'table' && !wrapper.options.turned ? Number(wrapper.options.part ?? 0) : [],
     )

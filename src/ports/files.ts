@@ -68,7 +68,15 @@ export interface StatedEnvironment {
   readonly files?: ListedFiles | undefined
   /** Absent for a built-in environment, and in runs created by earlier releases. */
   readonly spaces?: StatedSpaces | undefined
+  /** Absent if no rehearsal has looked at several instances. */
+  readonly sharing?: Sharing | undefined
 }
+
+/**
+ * What the rehearsal found about several instances of an environment. Only `independent` ones may share a process or a thread. `shared` ones
+ * disturb each other there, and for `unproven` ones neither could be shown. `exclusive` ones disturb each other wherever they run.
+ */
+export type Sharing = 'independent' | 'unproven' | 'shared' | 'exclusive'
 
 /** What an environment's instances are for, and what that means for the files that they write. */
 export interface InstanceUse {

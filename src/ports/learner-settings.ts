@@ -4,7 +4,7 @@
  */
 
 import type { Demonstration } from './demonstrations.ts'
-import type { InstanceUse } from './files.ts'
+import type { InstanceUse, Sharing } from './files.ts'
 import type { Goals } from './goals.ts'
 import type { Chosen, MachineUse } from './machine.ts'
 import type { NetworkSpec } from './model.ts'
@@ -45,8 +45,13 @@ export interface LearnerSettings {
   readonly inEvalEnv?: true
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]
-  /** In a two-player game, returns are measured against `opponent`. If `opponent` is absent, they are measured against random play. */
-  readonly environment: { readonly id: string; readonly options: Readonly<Record<string, unknown>>; readonly opponent?: string | undefined }
+  /** In a two-player game, returns are measured against `opponent`. If `opponent` is absent, they are measured against random play. `sharing` says whether instances need a process or a thread each. */
+  readonly environment: {
+    readonly id: string
+    readonly options: Readonly<Record<string, unknown>>
+    readonly opponent?: string | undefined
+    readonly sharing?: Sharing | undefined
+  }
   /** Names of wrappers with their options, innermost first. */
   readonly wrappers: readonly { readonly id: string; readonly options: Readonly<Record<string, unknown>> }[]
   readonly algorithm: {

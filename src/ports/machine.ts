@@ -24,7 +24,6 @@ export interface StepCost {
  * - `updates`: updates take longer than collecting.
  * - `pace`: `maxStepsPerSecond` is the limit.
  * - `refused`: the environment could not be created in more workers or instances.
- * - `shared_state`: a module's instances depend on each other, and `--deterministic` requires the same results on any machine.
  * - `one_vector`: the user's vector environment is never divided, and the run allows no copies of it.
  */
 export type MachineReason =
@@ -41,7 +40,6 @@ export type MachineReason =
   | 'updates'
   | 'pace'
   | 'refused'
-  | 'shared_state'
   | 'one_vector'
 
 /** The settings that the user gave explicitly, and that the machine plan must not change. */

@@ -20,6 +20,7 @@ import { sourceOf } from '../envs/source.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { continuousActions } from '../learn/defaults/inherited-units.ts'
 import { networkFor } from '../learn/evaluate/more-rows.ts'
+import { sharingOf } from '../learn/instance-sharing.ts'
 import { networkFault } from '../learn/networks/fit.ts'
 import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
@@ -87,6 +88,9 @@ export function playedHere<Policy extends PolicyFile>(
   const differences = clausesOf(differencesOf(trained, statedHere(trained, played)))
   const { maxEpisodeSteps: keptLimit } = played.options
   const options = usedFor(played.id, played.options, { role: 'eval', keeps: differences.length > 0 ? 'new files' : 'new folders' })
+  // The rehearsal of training says nothing about an environment that differs from it.
+  const { version } = findEnvironment(played.id, played.options)
+  const sharing = sharingOf(differences.length === 0 && played.id === environment.id ? environment : { id: played.id, version })
   const isKept = differences.length > 0 && typeof keptLimit === 'number' && keptLimit === environment.options.maxEpisodeSteps
   return {
     played: {
@@ -96,7 +100,7 @@ export function playedHere<Policy extends PolicyFile>(
         ...policy.facts,
         wrappers: playedWrappers(policy.facts, played),
         network: networkFor(policy.facts.network, options),
-        environment: { ...environment, ...played, options },
+        environment: { ...environment, ...played, options, sharing },
       },
     },
     differences,

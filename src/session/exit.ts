@@ -45,6 +45,7 @@ const USAGE_CODES = [
   'allow_file',
   'scenario',
   'no_success',
+  'shared_state',
 ]
 
 /** The local error codes that give CANNOT_JOIN. Errors that are the fault of another peer or of the network give it too. */

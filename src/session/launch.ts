@@ -12,6 +12,7 @@ import { earlyNumbered } from '../daemon/peer-indices.ts'
 import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
 import { withSurvey } from '../daemon/surveyed.ts'
 import { rankKernels } from '../engines/wasm/builds.ts'
+import { mayProbe } from '../envs/grants.ts'
 import { declareSingle } from '../envs/life/single.ts'
 import { keepCopiesIn } from '../envs/python/file-copies.ts'
 import { endTemplate, startTemplate } from '../envs/python/life/template.ts'
@@ -32,7 +33,7 @@ import { ownEnvironment, untriedEnvironment } from '../platform/node/modules/own
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
 import { bringBack } from '../platform/node/rescue.ts'
-import { endPreflight, loadSurveyAhead, tryNetwork } from '../platform/node/threads/preflight.ts'
+import { endPreflight, loadRehearsalAhead, tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
@@ -105,7 +106,7 @@ async function resolveAndRun(
   const creates = command === 'start' && (onLine.resume ?? inFile.resume ?? false) === false
   if (typeof env === 'string' && namedSource(env)?.inPython) {
     startTemplate(options.python, (onLine['eval-env'] ?? inFile['eval-env']) === undefined ? env : undefined)
-    if (creates) loadSurveyAhead(env)
+    if (creates && mayProbe()) loadRehearsalAhead(env)
     // Reading the environment's spaces from Python blocks this thread. So load the daemon's modules first, while the Python process from
     // which the workers are forked (the template) is still importing its packages.
     if (!flags.dryRun) await prepare(null)
@@ -114,7 +115,8 @@ async function resolveAndRun(
   const json = onLine['run-options'] ?? inFile['run-options']
   const ofRun = typeof json === 'string' ? withoutTrials({ ...Object(parsedJson(json)), ...options }) : null
   await checks.forChecks(earlyNumbered({ ...inFile, ...onLine }, [inFile.set, onLine.set], ofRun ?? options, io.env, stored?.id))
-  const loading = creates || ofRun !== null ? ownEnvironment(env, ofRun ?? options, creates, { surveys: creates }) : untriedEnvironment(env)
+  const loading =
+    creates || ofRun !== null ? ownEnvironment(env, ofRun ?? options, creates, { rehearses: creates }) : untriedEnvironment(env)
   // If a host's numbers are in use, its check borrows others, for which there may be no simulator or file. Its peer then makes the check.
   const unlessBorrowed = (error: unknown) => {
     if (ofRun === null || checks.first === 0 || !(error instanceof GrapevineError && error.code === 'environment_module')) throw error
@@ -148,7 +150,10 @@ async function resolveAndRun(
   // which was measured when the environment was loaded. For a JavaScript module the kernels are not compiled yet, because the module may
   // compile WebAssembly too, which must not overlap with compiling the kernels (see MAY_COMPILE).
   const load = ({ file }: OwnModule) => (namedSource(file)?.inPython ? prepare(creates ? resolved : null) : loadDaemon())
-  const [surveyed] = await Promise.all([withSurvey(resolved).finally(endPreflight), !flags.dryRun && own !== null && load(own.module)])
+  const [surveyed] = await Promise.all([
+    withSurvey(resolved, doing).finally(endPreflight),
+    !flags.dryRun && own !== null && load(own.module),
+  ])
   if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed).catch(unlessBorrowed)
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
   // With --rendezvous, all machines run the same command, and one of them later becomes the run's creator. Only the creator times the

@@ -44,6 +44,7 @@ interface Plan {
 const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'atari-lives': ({ environment: { options = {} } = {} }) => 'episodicLife' in options || 'fireReset' in options,
   'environment-files': ({ environment }) => environment?.files !== undefined,
+  'isolated-instances': ({ environment: { sharing = 'independent' } = {} }) => sharing !== 'independent',
   'part-order': ({ environment }) => environment?.spaces?.reordered === true,
   'rounded-integers': ({ environment }) => environment?.spaces?.rounded === true,
   games: ({ environment }) => environment?.players !== undefined,
@@ -103,7 +104,13 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
   // Older peers can safely skip these fields, so they need protocol 1.2 but no ability.
   const { sizing, revision, pretrained, freeInstances, episodeSteps } = plan.algorithm ?? {}
   const hasNewerField = (sizing ?? revision ?? pretrained ?? freeInstances ?? episodeSteps) !== undefined
-  if (plan.environment?.coversData || plan.environment?.spaces || hasNewerField || needsNewField(plan.averaging))
+  if (
+    plan.environment?.coversData ||
+    plan.environment?.spaces ||
+    plan.environment?.sharing ||
+    hasNewerField ||
+    needsNewField(plan.averaging)
+  )
     return { ...plan, protocol: [major, EXTENSIBLE_MINOR] }
   return { ...plan, protocol: PROTOCOL_VERSION }
 }

@@ -298,6 +298,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     opponent: z.exactOptional(id),
     files: z.exactOptional(files),
     spaces: z.exactOptional(spacesSchema),
+    sharing: z.exactOptional(z.enum(['independent', 'unproven', 'shared', 'exclusive'])),
   }),
   wrappers: z.array(z.strictObject(configured)),
   algorithm: z.strictObject({

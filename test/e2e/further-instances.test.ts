@@ -90,7 +90,7 @@ for (const name of ['shop.mjs', 'shop.py'] as const)
     ] as const) {
       const { steps, hasSample } = await train(more, until)
       const calls = lines().join(' ')
-      assert.equal(calls.slice(calls.lastIndexOf('make')), `make ${'step '.repeat(steps - before)}close`, more[0])
+      assert.equal(calls.replace(/^(make close )*/, ''), `make ${'step '.repeat(steps - before)}close`, more[0])
       assert.equal(hasSample, false)
       before = steps
       rmSync(join(cwd, 'log'))

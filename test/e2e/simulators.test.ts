@@ -110,7 +110,6 @@ test('one port: start refuses eight instances, and trains and evaluates with one
 for (const [name, code, words] of [
   ['own_normaliser.py', 'statistics_not_saved', /^NormalizeObservation keeps running statistics.*not saved.*Remove it/],
   ['wrong_bounds.py', 'outside_bounds', /far outside their bounds \(element 0 is 5010, outside 0 to 1\)\. They are normalised/],
-  ['shared_simulator.py', 'shared_state', /share state.*--set environments=1/],
 ] as const) {
   test(`${name}: the start says ${code}`, { skip }, async (context) => {
     // With --deterministic the survey does not depend on how fast the machine is.

@@ -8,7 +8,7 @@ import { givesOneInstance } from '../../src/settings/assignments.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 test('further instances are granted by purpose, and always if the user asks', () => {
-  const purposes = ['sample', 'evaluation', 'baselines', 'seeding', 'comparison', 'playing'] as const
+  const purposes = ['sample', 'evaluation', 'baselines', 'seeding', 'comparing', 'playing'] as const
   const granted = (limits: Partial<Limits>, isAsked = false) => purposes.map((one) => grant(one, { options: {}, ...limits }, isAsked).when)
   const all = (when: string) => purposes.map(() => when)
   assert.deepEqual(granted({ instances: 8 }), all('any time'))

@@ -1,14 +1,14 @@
-/** Instances of custom environments in this thread: their indices, their closing, and what a survey finds. */
+/** Instances of custom environments in this thread: their indices, their closing, and what a rehearsal finds. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { clausesOf, differencesOf } from '../../src/envs/fit/fit.ts'
 import { withIndex } from '../../src/envs/indexed.ts'
-import { surveyEnvironment } from '../../src/envs/module/survey.ts'
 import { optionsHere } from '../../src/envs/python/tasks/arguments.ts'
 import { readLiteral } from '../../src/envs/python/tasks/literals.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { usedFor } from '../../src/envs/role.ts'
 import { examine } from '../../src/platform/node/modules/trying.ts'
+import { findingsOf, rehearsed } from '../support/rehearsal.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 
 /** Shows what `see` gives of the episode's step, within bounds of 0 and 1. */
@@ -41,8 +41,8 @@ function registerListener(id: string): Set<unknown> {
   return bound
 }
 
-const survey = (id: string, instances = 8) => surveyEnvironment(id, {}, { instances, depth: 'repeat', nowMs: () => 0 })
-const checked = (id: string, instances?: number) => examine(id, { path: id, options: {}, enter: () => undefined }, instances)
+const checked = (id: string, instances = 8) =>
+  examine(id, { path: id, options: {}, enter: () => undefined, nowMs: () => performance.now() }, instances)
 
 test('{index} alone becomes a number, and digits in text, lists and maps', () => {
   const options = { port: '{index+5000}', folder: 'run-{index}', both: readLiteral('{"ports": [{index+1}, 2]}'), other: '{name}' }
@@ -108,20 +108,18 @@ test('an instance whose close throws keeps no other from closing', () => {
   assert.equal(closed, 3)
 })
 
-test('instances that share a world are found, and chance without a seed is not taken for that', () => {
+test('instances that share a world are found, and chance without a seed is not taken for that', async () => {
   let position = 0
   registerEnv('Test/World-v0', () => walk((step) => (position = step === 0 ? 0 : position + 0.01)))
   registerEnv('Test/Chance-v0', () => walk(Math.random))
   registerEnv('Test/Sound-v0', () => walk((step) => step / 10))
-  assert.deepEqual(
-    ['Test/World-v0', 'Test/Chance-v0', 'Test/Sound-v0'].map((id) => survey(id).differs),
-    ['state', 'unseeded', null],
-  )
-  assert.match(checked('Test/World-v0').problems.join(), /^Instances of Test\/World-v0 share state.*--set environments=1/)
+  const found = []
+  for (const id of ['Test/World-v0', 'Test/Chance-v0', 'Test/Sound-v0']) found.push((await rehearsed(id)).sharing)
+  assert.deepEqual(found, ['exclusive', 'unproven', 'independent'])
   assert.deepEqual(checked('Test/World-v0', 1).problems, [])
 })
 
-test('copies that play the same sequence of episodes are found, and deterministic or seeded ones are not', () => {
+test('copies that play the same sequence of episodes are found, and deterministic or seeded ones are not', async () => {
   type See = (step: number, episode: number, seed: number) => number
   const cases: readonly [string, boolean, number, See][] = [
     ['List', true, 10, (_, episode) => episode % 2],
@@ -143,8 +141,8 @@ test('copies that play the same sequence of episodes are found, and deterministi
         },
       }
     })
-    const { identical, differs } = survey(`Twins/${name}-v0`)
-    assert.deepEqual([identical, differs], [expected, null], name)
+    const { identical, sharing } = await rehearsed(`Twins/${name}-v0`)
+    assert.deepEqual([identical, sharing], [expected, 'independent'], name)
   }
 })
 
@@ -157,7 +155,7 @@ test('observations far outside bounds of 0 and 1 are normalised; slightly outsid
       environment,
       environmentOptions: {},
       hyperparameters: {},
-      survey: survey(environment),
+      survey: findingsOf(environment),
     }).wrappers.some(({ id }) => id === 'normaliseObservations')
   assert.deepEqual(['Test/Price-v0', 'Test/Overshoot-v0'].map(normalises), [true, false])
   assert.deepEqual(checked('Test/Price-v0').problems, [

@@ -2,14 +2,15 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { surveyModule, tryBeforeSurvey } from '../../src/platform/node/threads/preflight.ts'
+import { ownEnvironment } from '../../src/platform/node/modules/own-environment.ts'
+import { rehearsalOf } from '../../src/platform/node/threads/stage.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
-for (const [holder, differs] of [
-  ['this', null],
-  ['shared', 'state'],
+for (const [holder, sharing] of [
+  ['this', 'independent'],
+  ['shared', 'shared'],
 ] as const)
-  test(`the survey judges the check's recording of a module whose position is in \`${holder}\``, async () => {
+  test(`the rehearsal judges the check's recording of a module whose position is in \`${holder}\``, async () => {
     const file = join(scratchFolder(), 'walk.mjs')
     writeFileSync(
       file,
@@ -24,9 +25,9 @@ for (const [holder, differs] of [
         step() { log('s'); return { observation: [++${holder}.at], reward: 0, terminated: false, truncated: false } }
       }`,
     )
-    assert.deepEqual((await tryBeforeSurvey(file, {})).problems, [])
+    const own = await ownEnvironment(file, {}, true, { rehearses: true })
     const checked = readFileSync(`${file}.log`, 'utf8')
-    assert.equal((await surveyModule(file, {}, { instances: 8, depth: 'brief' })).differs, differs)
+    assert.equal((await rehearsalOf({ ...own!, options: {} }, { hasSeveral: true, depth: 'brief' })).sharing, sharing)
     // No second import, and only the 20 steps of two instances side by side.
-    if (differs === null) assert.equal(readFileSync(`${file}.log`, 'utf8'), checked + 's'.repeat(40))
+    if (sharing === 'independent') assert.equal(readFileSync(`${file}.log`, 'utf8'), checked + 's'.repeat(40))
   })

@@ -5,7 +5,6 @@ import { allocateBuffers } from '../../src/envs/buffers.ts'
 import { defaultMaxRows, MAX_ROWS_OPTION } from '../../src/envs/max-rows.ts'
 import { actionForm } from '../../src/envs/module/acting.ts'
 import { observationForm } from '../../src/envs/module/observing.ts'
-import { surveyEnvironment } from '../../src/envs/module/survey.ts'
 import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import { whyOutside } from '../../src/envs/spaces.ts'
 import { readEpisodes } from '../../src/learn/demonstrations/read.ts'
@@ -14,6 +13,7 @@ import type { NetworkSpec } from '../../src/ports/model.ts'
 import { readAssignments } from '../../src/settings/readers.ts'
 import { withProtocol } from '../../src/wire/abilities.ts'
 import * as queue from '../support/queue-env.ts'
+import { findingsOf } from '../support/rehearsal.ts'
 
 registerEnv('Queue-v0', queue)
 
@@ -70,8 +70,7 @@ test('too many rows are no fault that an environment recovers from', () => {
 })
 
 test('the default has room above a whole episode, and a row for each action', () => {
-  const surveyed = (options: Record<string, unknown>) =>
-    surveyEnvironment('Queue-v0', options, { instances: 1, depth: 'brief', nowMs: () => 0 })
+  const surveyed = (options: Record<string, unknown>) => findingsOf('Queue-v0', options)
   // The 33rd row comes in step 297 of 300.
   const late = surveyed({ most: 99, every: 9 })
   assert.deepEqual([late.maxRows, late.outside], [256, null])

@@ -41,13 +41,13 @@ test('a vector form that is another environment, and a file that peers do not co
   const path = join(folder, 'task.py')
   writeFileSync(path, 'import helper\n')
   writeFileSync(join(folder, 'helper.py'), '')
-  const trying = { path, options: {}, enter: () => undefined }
+  const trying = { path, options: {}, enter: () => undefined, nowMs: () => performance.now() }
   const make = () => makeEnv('CartPole-v1')
   registerEnv('Test/Two-v0', { make, makeVector: (count) => makeVectorEnv('Acrobot-v1', count) })
-  const [problem] = examine('Test/Two-v0', trying).problems
+  const [problem] = examine('Test/Two-v0', trying, 8).problems
   assert.match(problem!, /^What makeVector makes, which training uses, is another environment than that of make: /)
   registerEnv('Test/One-v0', make)
-  assert.deepEqual(examine('Test/One-v0', trying).advice, [], 'a helper module is among the files that peers compare')
+  assert.deepEqual(examine('Test/One-v0', trying, 8).advice, [], 'a helper module is among the files that peers compare')
 })
 
 test('spaces that cannot be what they say', () => {

@@ -1,7 +1,6 @@
 /** Networks follow from the observation, from what the user chose, and from the policy that a run starts from. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { surveyEnvironment } from '../../src/envs/module/survey.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
@@ -14,6 +13,7 @@ import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { withProtocol } from '../../src/wire/abilities.ts'
+import { findingsOf } from '../support/rehearsal.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 
 type Cell = (index: number, step: number) => number
@@ -43,7 +43,7 @@ function custom(shape: number[], low: number, high: number, cell: Cell, { inDict
 }
 
 function plan(environment: string, more: Partial<Task> = {}): TaskPlan {
-  const survey = surveyEnvironment(environment, {}, { instances: 1, depth: 'brief', nowMs: () => 0 })
+  const survey = findingsOf(environment)
   return planOverPreset({ algorithm: 'ppo', environment, environmentOptions: {}, hyperparameters: {}, survey, ...more })
 }
 

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { surveyEnvironment } from '../../src/envs/module/survey.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import type { Task } from '../../src/learn/task.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { withProtocol } from '../../src/wire/abilities.ts'
+import { findingsOf } from '../support/rehearsal.ts'
 import { defaultSettings, greedyReturn, trained } from '../support/tank.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 import { assertClose } from './helpers.ts'
@@ -36,7 +36,7 @@ function custom(observationSpace: object, actionSpace: object, look: (step: numb
 
 function plan(environment: string, more: Partial<Task> = {}) {
   const environmentOptions = more.environmentOptions ?? {}
-  const survey = surveyEnvironment(environment, environmentOptions, { instances: 1, depth: 'brief', nowMs: () => 0 })
+  const survey = findingsOf(environment, environmentOptions)
   return planOverPreset({ algorithm: 'ppo', environment, environmentOptions, hyperparameters: {}, survey, ...more })
 }
 

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
-import { surveyEnvironment } from '../../src/envs/module/survey.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import type { Environment } from '../../src/envs/types.ts'
 import { pictureLayers } from '../../src/learn/networks/pictures.ts'
@@ -15,6 +14,7 @@ import { product } from '../../src/util/shapes.ts'
 import { withProtocol } from '../../src/wire/abilities.ts'
 import { networkSchema } from '../../src/wire/manifest.ts'
 import { someValues } from '../support/networks.ts'
+import { findingsOf } from '../support/rehearsal.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 
 const random = seededRandom(83)
@@ -33,7 +33,7 @@ function taskWith(algorithm: string, shape: number[], high: number, inDict: bool
     step: () => ({ ...look(), reward: 0, terminated: false, truncated: false }),
   }
   registerEnv(environment, () => own as unknown as Environment)
-  const survey = surveyEnvironment(environment, {}, { instances: 1, depth: 'brief', nowMs: () => 0 })
+  const survey = findingsOf(environment)
   return { algorithm, environment, environmentOptions: {}, hyperparameters: {}, survey }
 }
 

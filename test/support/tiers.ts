@@ -45,6 +45,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/index-blocks',
     'e2e/resume',
     'e2e/required-option',
+    'e2e/rehearsal',
     'e2e/stop-steps',
     'e2e/swarm',
     'e2e/swarm/gossip',

@@ -13,7 +13,6 @@ import { programOf } from '../../session/program-words.ts'
 import { usageError } from '../../util/errors.ts'
 import { flagWords } from '../../util/shell/command.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { CHECK_STAGE_MS } from '../limits.ts'
 import { collected } from '../peer-options.ts'
 
 /** The most files that the check prints. A listed folder may have thousands. */
@@ -73,25 +72,20 @@ function optionLines(known: readonly Pick<EnvironmentSpec, 'id' | 'options'>[]):
  */
 async function checkTask(env: string, { set: sets, include, exclude }: Given, json: boolean, io: Io): Promise<number> {
   const print = (line: string) => io.out.write(`${line}\n`)
-  const [{ tryModule }, { earlyAssignments, earlyOptions }, { beforeTraining }, { checkedForPeers }] = await Promise.all([
-    import('../../platform/node/threads/preflight.ts'),
+  const [{ checkedEnvironment }, { earlyAssignments, earlyOptions }, { beforeTraining }] = await Promise.all([
+    import('../checked-environment.ts'),
     import('../../settings/assignments.ts'),
     import('../../platform/node/modules/own-environment.ts'),
-    import('../checked-for-peers.ts'),
   ])
   const { DEFAULT_ALGORITHM } = await import('../../learn/algorithms/registry.ts')
   const { underOurNames } = await import('../../settings/hyperparameters.ts')
   const { environments } = underOurNames(DEFAULT_ALGORITHM, [earlyAssignments([sets])])
   if (environments !== undefined && !(Number.isInteger(environments) && Number(environments) >= 1))
     throw usageError(`environments (--set) must be an integer of at least 1, not ${JSON.stringify(environments)}.`)
-  const options = earlyOptions([sets], env)
-  const preflight = tryModule(env, true, CHECK_STAGE_MS, options, environments as number | undefined).catch(beforeTraining)
-  const { id, problems: found, players, seen, advice: ofTraining = [], isRemote } = await preflight
+  const check = { env, options: earlyOptions([sets], env), instances: environments as number | undefined, include, exclude }
+  const say = (sentence: string) => json || io.err.write(`${sentence}\n`)
+  const { id, problems: found, players, seen, advice = [], files = [] } = await checkedEnvironment(check, say).catch(beforeTraining)
   const { problems, set } = (await import('../checked-texts.ts')).checkedTexts(env, sets, found, io.out.isTerminal && !json)
-  const known = { isRemote, instances: environments as number | undefined }
-  const { files = [], notes = [] } =
-    problems.length > 0 ? {} : await checkedForPeers(env, options, { include, exclude }, known).catch(beforeTraining)
-  const advice = [...ofTraining, ...notes]
   const command = [programOf(io), 'start', ...flagWords({ env, set, include, exclude })].join(' ')
   const code = problems.length === 0 ? DONE : BAD_USAGE
   if (json) {

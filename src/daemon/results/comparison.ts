@@ -138,14 +138,14 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
   if (manifest.program || sourceOf(manifest.environment.id).kind === 'program') throw new Error('your own loop steps the environment')
   const stored = await storedEvalEnv(path, checkpoint.facts.run, choice.id)
   // This comes first, because reading the environment's spaces already creates an instance.
-  const ofTraining = stored === null && !isAsked ? refusalIn(path, checkpoint, 'comparison') : null
+  const ofTraining = stored === null && !isAsked ? refusalIn(path, checkpoint, 'comparing') : null
   if (ofTraining !== null) throw new Error(ofTraining)
   const playedIn = (chosen: EnvironmentChoice): { readonly facts: PlayedFacts; readonly differs: boolean } => {
     const { played, differences } = playedHere(fromCheckpoint(checkpoint, from, chosen), chosen, true)
     const { environment } = played.facts
     // By giving an evaluation environment, the user has allowed playing in it. The exception is an environment with `{index}` in its
     // options, whose numbered simulators a running peer may be using.
-    const refused = refusal('comparison', { options: environment.options }, isAsked)
+    const refused = refusal('comparing', { options: environment.options }, isAsked)
     if (refused) throw new Error(refused)
     const yields = !isAsked && stored === null
     const options = usedFor(environment.id, environment.options, { ...useOf(environment.options), yields })

@@ -2,7 +2,7 @@
 
 import { withoutMaxRows } from '../../envs/max-rows.ts'
 import { isFar } from '../../envs/module/bounds.ts'
-import { farOutsideText, identicalEpisodesText, seedingHint, sharedStateText, unsavedTexts } from '../../envs/module/findings.ts'
+import { farOutsideText, identicalEpisodesText, seedingHint, unsavedTexts } from '../../envs/module/findings.ts'
 import { oneAgentTexts } from '../../envs/module/one-agent.ts'
 import { noMoverTexts } from '../../envs/module/turns.ts'
 import { variantKeeping } from '../../envs/registry.ts'
@@ -46,7 +46,7 @@ export function warnOfEnvironment(
   if (hindsightWarning) warn('no_hindsight', hindsightWarning)
   const survey = 'newRun' in settings.run ? settings.run.newRun.survey : null
   if (survey === null || survey === undefined) return
-  const { outside, differs, identical } = survey
+  const { outside, randomness, identical } = survey
   const { id } = environment
   if ('newRun' in settings.run && variantKeeping(id, settings.run.newRun.environmentOptions) === 'frozen')
     warn(
@@ -57,12 +57,11 @@ export function warnOfEnvironment(
     const normalised = outside.normalisable && manifest.wrappers.some((wrapper) => wrapper.id === 'normaliseObservations')
     warn('outside_bounds', farOutsideText(outside, normalised))
   }
-  if (differs === 'state' && manifest.algorithm.hyperparameters.environments !== 1) warn('shared_state', sharedStateText(id))
   // No warning if wrappers inside the environment keep running statistics (`unsaved`), because those make episodes differ even in a
   // deterministic environment.
-  if (identical && differs !== 'state' && !environment.unsaved?.length && manifest.algorithm.hyperparameters.environments !== 1)
+  if (identical && !environment.unsaved?.length && manifest.algorithm.hyperparameters.environments !== 1)
     warn('identical_episodes', identicalEpisodesText(id))
-  if (differs === 'unseeded' && settings.deterministic)
+  if (randomness === 'unseeded' && settings.deterministic)
     warn(
       'not_reproducible',
       `${id} gives other steps with the same seed and actions, so ${repeater} cannot repeat this run; ${seedingHint(id)}.`,

@@ -1,20 +1,12 @@
 /**
  * The messages, each with a remedy, for faults that would spoil training without raising an error. They are found by playing a few random
- * steps (survey.ts), or by Python when it inspects the environment. The start of a run and `envs --check` both use them.
+ * steps (envs/rehearsal), or by Python when it inspects the environment. The start of a run and `envs --check` both use them.
  */
 
-import { assignment, byCaller, caller } from '../../util/advice.ts'
+import { assignment } from '../../util/advice.ts'
 import { sourceOf } from '../source.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { type Outside, outsideText } from './bounds.ts'
-
-export function sharedStateText(id: string): string {
-  const apart =
-    sourceOf(id).inPython && caller() !== 'policy'
-      ? `, or give each of 8 its own process with ${assignment('env.processes', 8)}${byCaller({ shell: ', in eval too', python: '' })}`
-      : ''
-  return `Instances of ${id} share state: with the same seed and actions, one gives other steps while a second one runs, so training learns from mixed-up episodes. Use one instance with ${assignment('environments', 1)}${apart}, or keep all state in the instance.`
-}
 
 export function identicalEpisodesText(id: string): string {
   const source = sourceOf(id).inPython ? 'self.np_random, which super().reset(seed=seed) seeds' : 'a generator that reset({ seed }) seeds'

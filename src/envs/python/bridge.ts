@@ -24,7 +24,7 @@ import type { BoxSpace, ComputeRewards, GoalRewards, Space } from '../types.ts'
 import { closedError, type LaneRows, type Transport } from '../workers/transport.ts'
 import { DirectSteps } from './direct-steps.ts'
 import { decodeRewards, goalsFrame, type RowsLayout } from './frames.ts'
-import { startBridgeThread } from './life/bridge-thread.ts'
+import { isProcessKept, returnBridgeThread, startBridgeThread } from './life/bridge-thread.ts'
 import { LEAVE_WATCH_MS, THREAD_START_TIMEOUT_MS, WORKER_GRACE_MS } from './limits.ts'
 import {
   ANSWERED,
@@ -260,11 +260,13 @@ export class Bridge implements Transport {
   #start(): Thread {
     const { count, description, options } = this.#plan
     const indices = hasIndex(options.arguments) ? Array.from({ length: count / description.agents }, claimIndex) : []
-    const thread = startThread(this.#plan, indices)
+    const keepsProcess = isProcessKept() && this.lanes === 1 && options.hashSeed === undefined
+    const thread = startThread({ plan: this.#plan, indices, keepsProcess })
     this.#thread = thread
     this.#end = keepOpen(() => {
       if (this.#endError === null) this.#tryClose()
-      void thread.worker.terminate()
+      if (keepsProcess && this.#endError === null) returnBridgeThread(thread.worker)
+      else void thread.worker.terminate()
       this.#thread = null
       for (const index of indices) releaseIndex(index)
     })
@@ -305,9 +307,9 @@ interface Thread {
   readonly port: MessagePort
 }
 
-function startThread(plan: BridgePlan, indices: readonly number[]): Thread {
+function startThread(work: Omit<BridgeThreadData, 'port'>): Thread {
   const { port1, port2 } = new MessageChannel()
-  const data: BridgeThreadData = { plan, indices, port: port2 }
+  const data: BridgeThreadData = { ...work, port: port2 }
   const worker = startBridgeThread(data)
   port1.unref()
   return { worker, port: port1 }

@@ -14,6 +14,7 @@ import { assignment } from '../../util/advice.ts'
 import { parsedJson } from '../../util/json.ts'
 import { showPrinted } from '../../util/prints.ts'
 import { hasIndex } from '../indexed.ts'
+import { CLOSE_TIMEOUT_MS } from '../life/limits.ts'
 import type { Warden } from '../life/warden.ts'
 import { pixelPicture } from '../picture.ts'
 import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
@@ -45,6 +46,8 @@ export interface ChildWatch {
   lost(error: Error): void
   /** Called whenever the child begins another call of one of its instances, during any kind of request. */
   alive(): void
+  /** Called with each notice (an episode's info or a fault), before the answer that the notice belongs to. */
+  notice(notice: RowNotice): void
 }
 
 interface Request {
@@ -59,8 +62,7 @@ export class PythonChild {
   readonly #id: string
   readonly #python: string
   readonly #isIndexed: boolean
-  readonly #onNotice: (notice: RowNotice) => void
-  readonly #watch: ChildWatch
+  #watch: ChildWatch
   /** The file descriptor of the named pipe for requests. If null, requests go to the process's stdin stream. */
   #requests: number | null
   readonly #process: WorkerProcess
@@ -84,21 +86,12 @@ export class PythonChild {
   #endError: Error | null = null
 
   /**
-   * `id` is the user's name for the environment, for messages. `onNotice` gets each notice (an episode's info or a fault) before the answer
-   * that the notice belongs to. If `isOwn` is true (a custom environment), what the environment prints is shown to the user.
+   * `id` is the user's name for the environment, for messages. If `isOwn` is true (a custom environment), what the environment prints is shown to the user.
    */
-  constructor(
-    id: string,
-    options: BridgeOptions,
-    started: Started,
-    isOwn: boolean,
-    onNotice: (notice: RowNotice) => void,
-    watch: ChildWatch,
-  ) {
+  constructor(id: string, options: BridgeOptions, started: Started, isOwn: boolean, watch: ChildWatch) {
     this.#id = id
     this.#python = options.python
     this.#isIndexed = hasIndex(options.arguments)
-    this.#onNotice = onNotice
     this.#watch = watch
     this.#process = started.process
     this.#requests = started.requests
@@ -124,6 +117,22 @@ export class PythonChild {
   /** The file descriptor to which the caller may write direct steps, or null if there is none. */
   get requests(): number | null {
     return this.#endError === null ? this.#requests : null
+  }
+
+  /** Whether the child is well, and has no request in progress. */
+  get isIdle(): boolean {
+    return this.#endError === null && this.#request === null
+  }
+
+  /** Gives the child another owner. */
+  watchedBy(watch: ChildWatch): this {
+    this.#watch = watch
+    return this
+  }
+
+  /** Closes the child's instances, and resolves with whether it can open others. It cannot if they left a process or a thread behind. Never rejects. */
+  async release(): Promise<boolean> {
+    return this.isIdle && (await this.tell('open', null, CLOSE_TIMEOUT_MS).catch(() => false)) === true
   }
 
   /** Undefined when the process never started. */
@@ -309,7 +318,7 @@ export class PythonChild {
     if (header.kind === KIND.notice) {
       const notice = parsedJson(payload) as RowNotice | undefined
       if (notice === undefined) this.#end(new ChildFailure('reported a fault with text that is not JSON'))
-      else this.#onNotice(notice)
+      else this.#watch.notice(notice)
       return
     }
     if (header.kind === KIND.failed) {

@@ -156,6 +156,8 @@ export interface BridgeThreadData {
   readonly plan: BridgePlan
   /** Each environment's own number, which replaces `{index}` in its arguments. Empty if no argument uses the placeholder. */
   readonly indices: readonly number[]
+  /** Whether the thread and its Python process go on to serve the next vector environment. */
+  readonly keepsProcess: boolean
   readonly port: MessagePort
 }
 

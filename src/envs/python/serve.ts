@@ -29,11 +29,13 @@ export function serveBridge(data: BridgeThreadData): void {
     for (const server of servers) server.watch()
     answerFile?.wake()
   }
-  setInterval(watch, Math.min(LEAVE_WATCH_MS, plan.options.stepTimeoutMs / 4)).unref()
+  const watching = setInterval(watch, Math.min(LEAVE_WATCH_MS, plan.options.stepTimeoutMs / 4)).unref()
   let open = plan.lanes.length
   port.on('message', async ({ lane, request }: BridgeMessage) => {
     await servers[lane]!.answer(request)
-    if (request === 'close' && --open === 0) port.close()
+    if (request !== 'close' || --open > 0) return
+    clearInterval(watching)
+    port.close()
   })
   // The caller waits for this first wake-up, which shows that the thread runs, before it sends a request.
   servers[0]!.pulse()
@@ -89,7 +91,7 @@ class Server {
   async answer(request: BridgeRequest): Promise<void> {
     this.#closing ||= request === 'close'
     try {
-      const answer = await perform(this.#supervisor, request)
+      const answer = await perform(this.#supervisor, request, this.#data.keepsProcess)
       if (answer !== null) this.#notify({ kind: 'answer', value: answer })
     } catch (error) {
       // A request that `close` interrupted is not a failure.
@@ -107,9 +109,9 @@ class Server {
 }
 
 /** Runs one request. Resolves with its result (a move, rewards, or the picture of a row in this lane), or with null if it has none. */
-async function perform(supervisor: Supervisor, request: BridgeRequest): Promise<BridgeAnswer | null> {
+async function perform(supervisor: Supervisor, request: BridgeRequest, keepsProcess: boolean): Promise<BridgeAnswer | null> {
   if (request === 'step') await supervisor.step()
-  else if (request === 'close') await supervisor.close()
+  else if (request === 'close') await supervisor.close(keepsProcess)
   else if ('invalid' in request) await supervisor.step(request.invalid)
   else if ('move' in request) return supervisor.move(request.move)
   else if ('goals' in request) return supervisor.rewards(request.goals)

@@ -34,6 +34,9 @@ import { wordsOf } from './tasks/names.ts'
 /** The seed offset per restart. It is odd and large, so that the seeds after restarts do not coincide with those of neighbouring rows. */
 const SEED_STRIDE = 0x9e3779b1
 
+/** The process that this thread's last vector environment left behind without instances, and what that process has imported. */
+let kept: { readonly child: PythonChild; readonly task: string } | null = null
+
 /** What a supervisor reports. */
 export interface SupervisorOwner {
   /** Called before each restart of the child, with a message for the user. */
@@ -164,12 +167,30 @@ export class Supervisor {
     return payload
   }
 
-  /** Ends the process; a step in progress rejects. */
-  async close(): Promise<void> {
+  /** Closes the instances, and ends the process unless it `isKept` for the next vector environment. A step in progress rejects. */
+  async close(isKept = false): Promise<void> {
     this.#closed = true
     await this.#starting
-    await this.#child?.stop(false)
+    const child = this.#child
+    if (child !== null && isKept && (await child.release())) kept = { child, task: this.#taskKey }
+    else await child?.stop(false)
     this.#child = null
+  }
+
+  get #taskKey(): string {
+    return JSON.stringify([this.#plan.options.python, this.#plan.task])
+  }
+
+  /** The kept process if it can serve this lane, and otherwise a new one. */
+  async #newChild(): Promise<PythonChild> {
+    const { task, options, description, lanes } = this.#plan
+    const watch = { lost: () => this.#endDirectSteps(), alive: () => this.#owner.changed(), notice: this.#owner.notice }
+    const left = kept
+    kept = null
+    if (left?.task === this.#taskKey && lanes.length === 1 && left.child.isIdle) return left.child.watchedBy(watch)
+    void left?.child.stop(false)
+    this.#starting = startWorker(options, measuredCost(description), this.#answerFile?.descriptors ?? [])
+    return new PythonChild(wordsOf(task), options, await this.#starting, 'file' in task || 'module' in task, watch)
   }
 
   /** Starts the child if it is not running. */
@@ -178,15 +199,7 @@ export class Supervisor {
     if (this.#child !== null) return
     const { id, task, options, description, maxEpisodeSteps, autoreset } = this.#plan
     const { observation, action, mask, agents, lives, players, roles } = description
-    this.#starting = startWorker(options, measuredCost(description), this.#answerFile?.descriptors ?? [])
-    this.#child = new PythonChild(
-      wordsOf(task),
-      options,
-      await this.#starting,
-      'file' in task || 'module' in task,
-      (notice) => this.#owner.notice(notice),
-      { lost: () => this.#endDirectSteps(), alive: () => this.#owner.changed() },
-    )
+    this.#child = await this.#newChild()
     const given = withRole(options.arguments, options.use)
     const indexed = indexedOptions(given)
     const request = {

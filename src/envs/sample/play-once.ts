@@ -1,9 +1,9 @@
 /** Creates one instance of an environment as a check, plays a sample in that instance, and closes the instance. */
 import type { InstanceUse } from '../../ports/files.ts'
-import { closing } from '../module/recording.ts'
 import type { Options } from '../options.ts'
 import { HASH_SEED } from '../python/tasks/options.ts'
 import { makeVectorEnv } from '../registry.ts'
+import { closing } from '../rehearsal/recording.ts'
 import { usedFor } from '../role.ts'
 import { sourceOf } from '../source.ts'
 import { withoutTrials } from '../trials/option.ts'

@@ -21,12 +21,16 @@ export interface Recorded {
   readonly byHashSeed: Difference | null
 }
 
-/** Plays new episodes, and then again with each of `hashSeeds`. Without hash seeds, the episodes are played twice in the usual way. */
-export async function recordSample(playApart: PlayApart, hashSeeds: readonly number[]): Promise<Recorded> {
+/**
+ * Plays new episodes, and then again with each of `hashSeeds`. Without hash seeds, the episodes are played twice in the usual way. The
+ * repetitions run `atOnce` if instances are known to be independent.
+ */
+export async function recordSample(playApart: PlayApart, hashSeeds: readonly number[], atOnce = false): Promise<Recorded> {
   const first = await playApart(null)
+  const others = atOnce ? await Promise.all(hashSeeds.map((hashSeed) => playApart(first, hashSeed))) : []
   let play = first
   for (const hashSeed of hashSeeds.length > 0 ? hashSeeds : [undefined]) {
-    const other = await playApart(first, hashSeed)
+    const other = others.shift() ?? (await playApart(first, hashSeed))
     if (hashSeed === undefined || firstDifference(play, other) === null) {
       play = repeated(play, other)
       continue

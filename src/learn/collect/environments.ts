@@ -3,7 +3,8 @@
 import { awaitedVector } from '../../envs/outage/awaited-vector.ts'
 import { Outage, type Waiting } from '../../envs/outage/outage.ts'
 import { ATTRIBUTES_FILE, takesAttributes } from '../../envs/python/tasks/attributes.ts'
-import { findEnvironment, makeVectorEnv } from '../../envs/registry.ts'
+import { findEnvironment } from '../../envs/registry.ts'
+import { makeInstances } from '../../envs/rehearsal/instances.ts'
 import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
@@ -40,7 +41,7 @@ export function makeEnvironments(
   const { id } = environment
   const { input } = network
   const options = usedFor(id, trainingOptions(settings), { ...settings.files, role: settings.observes ? 'check' : 'train' })
-  const make = (teller?: FaultTeller) => created(id, () => makeVectorEnv(id, count, options, teller, workersEach(settings)))
+  const make = (teller?: FaultTeller) => created(id, () => makeInstances(environment, count, options, teller, workersEach(settings)))
   const inner = running ?? (faults?.outage ? awaitedVector(make, faults, faults.outage) : make(faults))
   const training = { warn: faults?.warn ?? ((): void => undefined) }
   const made = {

@@ -1,5 +1,5 @@
 /** Decides whether a new run reads tables row by row, and checks the user's `observationLayout` against the planned network. */
-import type { Survey } from '../../envs/module/survey.ts'
+
 import type { VectorEnvironment } from '../../envs/types.ts'
 import type { WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
@@ -8,6 +8,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables } from '../networks/tables.ts'
 import { CLASSIC_PRESET } from '../presets.ts'
+import type { Survey } from '../task.ts'
 import { type ObservationLayout, type Tables, tablesIn } from './shapes.ts'
 
 /** The fields of a task (../task.ts) that these decisions read. */

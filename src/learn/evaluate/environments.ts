@@ -1,6 +1,6 @@
 /** The environments in which a learner's policy is evaluated. */
 
-import { makeVectorEnv } from '../../envs/registry.ts'
+import { makeInstances } from '../../envs/rehearsal/instances.ts'
 import { usedFor } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { FaultTeller } from '../../envs/types.ts'
@@ -30,7 +30,7 @@ function evaluationOptions({ environment: { id, options }, inEvalEnv, files }: L
 export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number): PlayedVector {
   const { environment, algorithm } = settings
   const rows = withAllAgents(instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm)), environment)
-  return playedVector(settings, makeVectorEnv(environment.id, rows, evaluationOptions(settings), faults, workers))
+  return playedVector(settings, makeInstances(environment, rows, evaluationOptions(settings), faults, workers))
 }
 
 /** The environments for evaluations during training, spread evenly over the workers that `evaluationWorkers` allows. */
@@ -42,5 +42,5 @@ export function environmentsInWorkers(settings: LearnerSettings): PlayedVector {
   const options = evaluationOptions(settings)
   const rows = workers * Math.max(1, Math.floor(Math.min(EVALUATION_ROWS, settings.machine!.environments) / workers))
   const placed = sourceOf(id).inPython ? { ...options, processes: workers } : options
-  return playedVector(settings, makeVectorEnv(id, rows, placed, faults, workers))
+  return playedVector(settings, makeInstances(settings.environment, rows, placed, faults, workers))
 }

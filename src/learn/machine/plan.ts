@@ -87,6 +87,8 @@ export interface Workload extends Costs {
   readonly mostWorkersEach: number
   /** Whether the peer must step exactly the manifest's environments. */
   readonly keepsEnvironments: boolean
+  /** Whether each environment needs a worker of its own, because its instances are not known to be independent. */
+  readonly isolates?: boolean
   /** Whether the environments come as a vector whose rows may differ. Each worker then steps one whole vector of the manifest's size. */
   readonly wholeVectors: boolean
   /** Whether the algorithm can collect its next rollout during an update. */
@@ -181,7 +183,7 @@ function cheapest(workload: Workload, lengths: readonly number[]): Choice {
  */
 function leastArrangement(workload: Workload, steps: number): Arrangement {
   const { run, given, wholeVectors } = workload
-  const { workers = 1 } = given
+  const workers = Math.max(given.workers ?? 1, workload.isolates ? run.environments : 1)
   const rows = wholeVectors ? run.environments : 1
   let environments = run.environments
   for (let more = environments + rows; more <= workers * rows; more += rows) if (mayStep(workload, more, steps)) environments = more
@@ -223,7 +225,7 @@ function fits(workload: Workload, arrangement: Arrangement, lengths: readonly nu
   // An asynchronous environment may wait for something whose memory is unknown, such as a browser's page, so its instances are limited.
   if (step.waitsTogether && (workers > cores || environments > workers * Math.max(run.environments, MOST_TOGETHER))) return false
   if (workers > Math.max(cores, run.environments) && bytes > SURPLUS_WORKERS_BYTES) return false
-  if (!hasFilesAndThreads(workload, arrangement)) return false
+  if (!hasFilesAndThreads(workload, arrangement) || (workload.isolates && environments > workers)) return false
   const samples = environments * run.agents * fragmentFloor(run, baseSizes(run, lengths.at(-1)!))
   const rolloutBytes = (collectsAhead ? 2 : 1) * samples * network.inputs * Float32Array.BYTES_PER_ELEMENT
   // Every plan has the manifest's number of instances. So instances count towards the memory only if a plan adds environments, or loads the

@@ -72,7 +72,6 @@ function limitText(plan: MachinePlan, settings: LearnerSettings, { actors, whyOn
     refused: 'the environment, which failed in more workers or instances',
     one_shard: whyOneShard ?? 'one shard',
     one_vector: `the vector environment, which is never divided; a function is copied to more cores unless ${deterministic ? flag('deterministic', true) : `${count} or ${assignedName('rolloutLength')}`} is given`,
-    shared_state: `one thread, which ${flag('deterministic', true)} needs as the instances share state or draw without a seed`,
   }
   return limits[plan.reason]
 }

@@ -93,6 +93,7 @@ export function explainRun(
       // For a pickled environment, this says whether its digest covers more of its data than an older release's does.
       ...dataCovered(environment),
       ...(newRun.opponent === undefined ? {} : { opponent: newRun.opponent }),
+      ...(newRun.survey?.sharing && { sharing: newRun.survey.sharing }),
       ...(listing === null || listing.isSingle ? {} : { files: listing.files }),
     },
     wrappers,

@@ -93,13 +93,14 @@ export async function buildRun(
   if (!stored) checkFits(manifest, settings, ports)
   // Finding the files takes an instance, which must be closed before training opens its own. `uncomparedFiles` gets the cached result.
   if (joined) environment.files?.used(optionsHere(manifest.environment, settings.environmentOptions))
-  const own = learnerSettings(manifest, settings, ports.network.id, joined)
+  const rehearsed = (await ports.withSharing?.(settings, manifest)) ?? manifest
+  const own = learnerSettings(rehearsed, settings, ports.network.id, joined)
   const learner = await ports.workers.learner(
     ports.withDemonstrations && !joined ? await ports.withDemonstrations(own, runId(manifestBytes)) : own,
   )
   const initial = await learner.snapshot()
   await checkInitial(manifest, initial.parameters, ports)
-  return runOf(manifestBytes, manifest, environment, learner, joined, initial)
+  return runOf(manifestBytes, rehearsed, environment, learner, joined, initial)
 }
 
 /** Decodes a manifest, with the private arguments that the data folder keeps or the user gave in the place of their seals. */

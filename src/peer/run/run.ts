@@ -6,11 +6,15 @@ import { fromString as decodeText } from 'uint8arrays/from-string'
 import { cooperationOf, experienceOf } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
+import type { Options } from '../../envs/options.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { thresholdOf } from '../../envs/registry.ts'
 import { COPIES_FOLDER } from '../../envs/role.ts'
+import { sourceOf } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
+import { sharingOf } from '../../learn/instance-sharing.ts'
 import type { Clock } from '../../ports/clock.ts'
+import type { Sharing, StatedEnvironment } from '../../ports/files.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import type { Log } from '../../ports/log.ts'
@@ -50,6 +54,8 @@ export interface PeerPorts {
    * the manifest comes from this machine's data folder. Absent if environments need no preparation.
    */
   readonly withEnvironment?: (settings: PeerSettings, manifest: Manifest, run: string, stored: boolean) => Promise<PeerSettings>
+  /** Rehearses the environment of a run whose manifest has no `sharing`, and returns the manifest with it. Absent where nothing can be isolated. */
+  readonly withSharing?: (settings: PeerSettings, manifest: Manifest) => Promise<Manifest>
 }
 
 export interface Run {
@@ -141,7 +147,7 @@ export function learnerSettings(
   const members = settings.plannedPeers ?? ('newRun' in settings.run ? settings.run.newRun.expect : undefined)
   return {
     modules: settings.modules,
-    environment: { id, options, ...(opponent && { opponent }) },
+    environment: { id, options, ...(opponent && { opponent }), ...sharingHere(manifest.environment, options, settings) },
     ...(settings.dataDir && { files: { copies: `${settings.dataDir}/${COPIES_FOLDER}` } }),
     ...(settings.dataDir && { attributesFile: `${settings.dataDir}/${attributesName(manifest)}` }),
     wrappers: manifest.wrappers,
@@ -176,4 +182,11 @@ export function learnerSettings(
     ...(hasGoal(settings.until) && { hasGoal: true }),
     ...(!joined && manifest.search === undefined && { budget: budgetOf(manifest.algorithm, settings.until) }),
   }
+}
+
+/** Instances that are merely unproven are placed as the user asked, if the user gave a number of workers. */
+function sharingHere(environment: StatedEnvironment, options: Options, { chosen }: PeerSettings): { readonly sharing?: Sharing } {
+  const sharing = sharingOf(environment)
+  const hasGivenWorkers = sourceOf(environment.id).inPython ? 'processes' in options : chosen.includes('actors')
+  return sharing === 'independent' || (sharing === 'unproven' && hasGivenWorkers) ? {} : { sharing }
 }

@@ -97,6 +97,9 @@ export const INLINE_PASS_BYTES = LARGE_BYTES
  */
 export const PREFLIGHT_MS = 10_000
 
+/** After this many milliseconds, a rehearsal says what it is doing. A user notices a silence of about this length. */
+export const SLOW_PLAY_MS = 2_000
+
 /**
  * An actor counts as hung after this many milliseconds without a step. Even the slowest operation, Python's first import, takes only a
  * fraction of that.

@@ -2,11 +2,13 @@
  * Evaluates a saved policy outside training. The environment instances ("copies") start in one worker. If their steps turn out to be slow,
  * the evaluation restarts with several workers. The number of copies and the seeds stay the same, so the results do too.
  */
+
 import type { Engine } from '../../engines/engine.ts'
 import { hasIndex } from '../../envs/indexed.ts'
 import { timeDescribedTasks } from '../../envs/python/tasks/description.ts'
 import { SEPARATE_RANDOM } from '../../envs/python/tasks/options.ts'
-import { findEnvironment, makeVectorEnv, stepsInThreads } from '../../envs/registry.ts'
+import { findEnvironment, stepsInThreads } from '../../envs/registry.ts'
+import { isIsolated, makeInstances } from '../../envs/rehearsal/instances.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
@@ -46,7 +48,9 @@ export class SavedEvaluator {
 
   /** Evaluates `replica`. Throws the environment's errors, and `network_mismatch` if the environment's spaces do not fit the network. */
   evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
-    const mayAddWorkers = this.#canSpread() && this.#facts.environment.options.processes === undefined && !chosenWorkers.has(this.#key)
+    const { environment } = this.#facts
+    const isPlaced = environment.options.processes !== undefined || isIsolated(environment, environment.options)
+    const mayAddWorkers = this.#canSpread() && !isPlaced && !chosenWorkers.has(this.#key)
     if (!mayAddWorkers) return this.opened().evaluate(replica, options)
     const found = unlessSlow(this.opened().play(replica, options), this.#copies)
     if ('returns' in found) return found
@@ -114,7 +118,7 @@ export class SavedEvaluator {
       // The instances of a process would share Python's global generators, and their draws would depend on the number of workers.
       ...(kind === 'python-file' && this.#canSpread() && { [SEPARATE_RANDOM]: true }),
     }
-    const vector = makeVectorEnv(id, this.#copies, placed, undefined, workers)
+    const vector = makeInstances(facts.environment, this.#copies, placed, undefined, workers)
     return playedVector(facts, vector, this.#opponent)
   }
 }

@@ -76,7 +76,7 @@ export async function keepReturned(
   request: RunRequest,
 ): Promise<{ readonly path: string; readonly chosen: Chosen; readonly policy: SavedPolicy } | null> {
   const { own } = await runCheckpoints(folderStorage(request.path), request.path)
-  if (refusalIn(request.path, own, 'comparison') === null) return null
+  if (refusalIn(request.path, own, 'comparing') === null) return null
   const chosen = await chosenCheckpoint(isBest ? 'best' : 'self', request)
   const [policy, path] = [await policyOfChosen(chosen, request), join(request.path, EXPORTS, 'returned.safetensors')]
   await exportPolicy(policy, 'safetensors', path, { engine: null, played: null })

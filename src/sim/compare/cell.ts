@@ -4,7 +4,8 @@
  */
 
 import { createEngine } from '../../engines/create.ts'
-import { makeVectorEnv, thresholdOf } from '../../envs/registry.ts'
+import { thresholdOf } from '../../envs/registry.ts'
+import { makeInstances } from '../../envs/rehearsal/instances.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { type Evaluation, Evaluator } from '../../learn/evaluate/evaluate.ts'
 import { playedVector } from '../../learn/evaluate/match.ts'
@@ -151,7 +152,7 @@ export async function openEvaluator(
   const { environmentOptions: options, opponent } = run.newRun
   const made = playedVector(
     { environment: { id: environment, options, opponent }, wrappers, network },
-    makeVectorEnv(environment, episodes, options),
+    makeInstances({ id: environment, sharing: run.newRun.survey?.sharing }, episodes, options),
   )
   return { evaluator: new Evaluator(made, network, await createEngine('wasm', { deterministic: true })), network }
 }

@@ -77,7 +77,7 @@ test('a module that never returns is told in a sentence and holds nothing up', a
   for (const [name, text, message] of cases) {
     const file = join(folder, name)
     writeFileSync(file, text)
-    await assert.rejects(tryModule(file, false, 500), { code: 'environment_module', message })
+    await assert.rejects(tryModule(file, {}, { limitMs: 500 }), { code: 'environment_module', message })
   }
 })
 
@@ -94,7 +94,7 @@ test('a module that ends the program, and one whose source is wrong', async () =
   for (const [name, text, message] of cases) {
     const file = join(folder, name)
     writeFileSync(file, text)
-    await assert.rejects(tryModule(file, false), { code: 'environment_module', message })
+    await assert.rejects(tryModule(file), { code: 'environment_module', message })
   }
 })
 

@@ -1,15 +1,12 @@
 /** The instances of a module in worker threads, against the same instances in one thread. */
 
 import assert from 'node:assert/strict'
-import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { allocateActions, allocateBuffers } from '../../../src/envs/buffers.ts'
 import { makeVectorEnv, stepsInThreads } from '../../../src/envs/registry.ts'
 import type { VectorEnvironment } from '../../../src/envs/types.ts'
-import { resolveHyperparameters } from '../../../src/learn/hyperparameters.ts'
 import { startLearnerThread } from '../../../src/platform/node/learner/learner-thread.ts'
-import { startPlanned } from '../../../src/platform/node/learner/planned.ts'
 import { loadOwnModule } from '../../../src/platform/node/modules/own-module.ts'
 import type { LearnerSettings } from '../../../src/ports/learner-settings.ts'
 import { passPrintsOn } from '../../../src/util/prints.ts'
@@ -154,35 +151,4 @@ test('an instance that hangs in a worker is reported, and the learner goes on', 
   const { actors } = await learner.reach(50)
   await learner.stop()
   assert.match(actors!.lastFault!, /^Test\/Faulty-v0 did not come back from a step for 2 s/)
-})
-
-test('with --deterministic, instances that share their module stay in one thread', async () => {
-  const file = join(folder, 'shared.mjs')
-  const source = `let chance = 0
-    const box = { kind: 'box', shape: [2], low: 0, high: 9 }
-    const seen = () => ({ observation: [++chance % 10, 0], reward: 0, terminated: false, truncated: false })
-    export const make = () => ({ observationSpace: box, actionSpace: { kind: 'discrete', n: 3 }, step: seen, reset: ({ seed = 0 }) => seen(chance = seed) })`
-  writeFileSync(file, source)
-  const { id, module } = await loadOwnModule(file)
-  const partial = faultySettings('a2c', {}, 2)
-  const settings = {
-    ...partial,
-    // Complete, as a manifest has them: where a busy machine makes the steps look slow, an update is timed too.
-    algorithm: { ...partial.algorithm, hyperparameters: resolveHyperparameters('a2c', partial.algorithm.hyperparameters) },
-    modules: [module],
-    environment: { id, options: {} },
-    cores: 2,
-    chosen: ['actors'],
-  } as const
-  const planned: unknown[] = []
-  for (const deterministic of [true, false]) {
-    await startPlanned({ ...settings, deterministic }, async ({ machine }) => {
-      planned.push([machine!.workers, machine!.reason])
-      return null as never
-    })
-  }
-  assert.deepEqual(planned, [
-    [1, 'shared_state'],
-    [2, 'given'],
-  ])
 })

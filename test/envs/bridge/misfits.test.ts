@@ -84,7 +84,7 @@ describe('arguments of a task in Python', { skip: withoutGymnasium() }, () => {
         return [self.t], 1.0, self.t == 9, False, {}
 `
     writeFileSync(path, `${WALK.replace('level', 'level=1')}${step}`)
-    const { problems } = examine(chooseTask(path, {}).id, { path, options: {}, enter: () => undefined })
+    const { problems } = examine(chooseTask(path, {}).id, { path, options: {}, enter: () => undefined, nowMs: () => performance.now() }, 8)
     assert.match(problems[0]!, /^Environment \d of gym:rules-v0 raised ValueError: taken \(rules\.py, line 12\); it was recreated/)
     assert.match(problems[1]!, /^Where the rules forbid an action, say so in info\["action_mask"\]/)
     assert.equal(problems.length, 2)

@@ -1,4 +1,5 @@
 /** Python environments that wrap simulators, or would learn something else without a word. */
+
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, writeFileSync } from 'node:fs'
@@ -7,6 +8,7 @@ import { type TestContext, test } from 'node:test'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeVectorEnv } from '../../../src/envs/registry.ts'
 import { examine } from '../../../src/platform/node/modules/trying.ts'
+import { rehearsed } from '../../support/rehearsal.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { assertAllEnded, freePort, livesIn, running, simulator } from '../../support/simulators.ts'
 import { buffers, children, withoutGymnasium } from './support.ts'
@@ -27,9 +29,13 @@ function begun(context: TestContext, name: string, count: number, options: Optio
   return { env, out, told, step: () => env.step(new Int32Array(count).fill(1), out) }
 }
 
-function checked(name: string, options: Options = {}, instances?: number) {
+function checked(name: string, options: Options = {}, instances = 8) {
   const path = simulator(name)
-  const { problems, advice = [] } = examine(chooseTask(path, options).id, { path, options, enter: () => undefined }, instances)
+  const { problems, advice = [] } = examine(
+    chooseTask(path, options).id,
+    { path, options, enter: () => undefined, nowMs: () => performance.now() },
+    instances,
+  )
   return { problems, said: [...problems, ...advice].join('\n') }
 }
 
@@ -78,11 +84,11 @@ test('one port: the refusal names the ways out, and both work', { skip }, async 
   assert.deepEqual(open, [1, 1, 1])
 })
 
-test('instances that share a world are found', { skip }, () => {
-  assert.match(checked('shared_simulator.py').problems.join(), /share state.*--set environments=1/)
+test('instances that share a world are found', { skip }, async () => {
+  assert.equal((await rehearsed(chooseTask(simulator('shared_simulator.py'), {}).id)).sharing, 'shared')
 })
 
-test('the global generators follow the seed, and the check names self.np_random', { skip }, (context) => {
+test('the global generators follow the seed, and instances that draw from them share a process', { skip }, async (context) => {
   const [first, again, other] = [1, 1, 5].map((seed) => {
     const { out, step } = begun(context, 'global_random.py', 1, {}, seed)
     const start = out.observations[0]
@@ -93,10 +99,9 @@ test('the global generators follow the seed, and the check names self.np_random'
   assert.deepEqual(first, [0.417022004702574, 0.13436424411240122].map(Math.fround))
   assert.deepEqual(again, first)
   assert.notDeepEqual(other, first)
-  const { problems, said } = checked('global_random.py')
-  assert.deepEqual(problems, [])
-  assert.match(said, /self\.np_random/)
-  assert.doesNotMatch(said, /Math\.random/)
+  assert.deepEqual(checked('global_random.py').problems, [])
+  const { sharing, randomness } = await rehearsed(chooseTask(simulator('global_random.py'), {}).id)
+  assert.deepEqual([sharing, randomness], ['independent', 'global'])
 })
 
 test('a file sees none of our arguments', { skip }, () => {

@@ -11,6 +11,7 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
            world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr), answerFile,
            use (what the instances are for: grapevine_bridge/records),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
+    OPEN   JSON: null, which closes the instances                       -> READY, JSON: whether a further OPEN of the same task may follow
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
     DIRECT as STEP, but the rows and notices go to the answer file (grapevine_bridge/answer_file.py)
@@ -144,8 +145,12 @@ def reset(rows, payload):
     return rows.reset(payload[:worlds], [None if seed == STREAM_GOES_ON else seed for seed in seeds], json.loads(text) if text else None)
 
 
+def close_seconds():
+    return float(os.environ.get("GRAPEVINE_CLOSE_SECONDS", 0))
+
+
 def serve(pipes):
-    rows = answer_file = None
+    rows = answer_file = opened = None
     instances.alive = pipes.write_alive
     while True:
         message = pipes.read()
@@ -172,9 +177,15 @@ def serve(pipes):
                 continue
             else:
                 request = json.loads(payload)
+                if request is None:
+                    rows = None
+                    pipes.write_json(READY, sequence, instances.release(close_seconds()))
+                    continue
                 answer_file = open_answer_file(request["answerFile"])
                 guard_files(request, lambda reason: pipes.write_json(FAILED, pipes.sequence, {"code": "file", "reason": reason}))
-                task, _, rows_module, *_ = open_task(request)
+                opened = opened or open_task(request)
+                task, _, rows_module, *_ = opened
+                instances.begin()
                 if request["separateRandom"]:
                     instances.on_turn = SeparateGlobals(request["seeds"])
                 else:
@@ -287,7 +298,7 @@ def main():
     finally:
         try:
             if os.getpid() == own:
-                instances.close_all(float(os.environ.get("GRAPEVINE_CLOSE_SECONDS", 0)))
+                instances.close_all(close_seconds())
                 for guard in guards:
                     guard.finish()
             sys.stdout.flush()

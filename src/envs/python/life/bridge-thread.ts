@@ -7,6 +7,24 @@ import { newWorker } from '../../../util/threads/new-worker.ts'
 import { WORKER } from '../files.ts'
 
 const preloaded: Worker[] = []
+let keepsProcess = false
+
+/**
+ * From now on, a vector environment of this thread that has one Python process leaves that process to the next one, with its instances
+ * closed. The environment is then imported only once. The process ends with this thread.
+ */
+export function keepPythonProcess(): void {
+  keepsProcess = true
+}
+
+export function isProcessKept(): boolean {
+  return keepsProcess
+}
+
+/** Takes back a bridge thread that keeps its Python process, for the next call of `startBridgeThread`. */
+export function returnBridgeThread(worker: Worker): void {
+  preloaded.unshift(worker)
+}
 
 /** Starts `count` threads now, so that they have loaded their code when this thread next calls `startBridgeThread`. */
 export function loadBridgeAhead(count = 1): void {

@@ -1,4 +1,4 @@
-/** Entry point of the thread that owns the child processes of one Python environment. The thread ends when the environment is closed. */
+/** Entry point of the thread that owns the child processes of one Python environment. The thread ends when the environment is closed, unless it keeps its process for the next one. */
 import { once } from 'node:events'
 import { parentPort } from 'node:worker_threads'
 import { type DescribeThreadData, serveDescription } from '../../../envs/python/life/forked-description.ts'
@@ -12,5 +12,8 @@ void serve()
 async function serve(): Promise<void> {
   const [data] = (await once(parentPort!, 'message')) as [BridgeThreadData | DescribeThreadData]
   if ('job' in data) await serveDescription(data)
-  else serveBridge(data)
+  else {
+    serveBridge(data)
+    if (data.keepsProcess) void serve()
+  }
 }

@@ -5,20 +5,23 @@
 import { workerData } from 'node:worker_threads'
 import { closeInstances, watchCalls } from '../../../envs/life/instances.ts'
 import { awaitThreads } from '../../../envs/life/threads.ts'
-import { type Alone, surveyEnvironment, surveyRecorded } from '../../../envs/module/survey.ts'
 import type { Options } from '../../../envs/options.ts'
-import { loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
+import { keepPythonProcess, loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
 import { hasTemplate } from '../../../envs/python/life/template.ts'
-import { newRunOptions } from '../../../envs/python/tasks/atari.ts'
-import { type Description, inheritDescriptions } from '../../../envs/python/tasks/description.ts'
+import { type Description, inheritDescriptions, knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
+import { type Alone, type Depth, playAgain, playAlone, type Replay } from '../../../envs/rehearsal/plays.ts'
+import { playOnce } from '../../../envs/sample/play-once.ts'
 import { namedSource, sourceOf } from '../../../envs/source.ts'
 import { awaitingIfNeeded, loadOwnModule } from '../modules/own-module.ts'
-import { examine, tryOut } from '../modules/trying.ts'
-import { CALLS, enter, REMOTE, type Stage, type SurveyJob } from '../threads/preflight-protocol.ts'
+import { controlChance } from '../modules/seeded-chance.ts'
+import { examine, type Tried, tryOut } from '../modules/trying.ts'
+import { CALLS, enter, REMOTE, type Stage } from '../threads/preflight-protocol.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
 
 const stage: Int32Array = workerData
+const nowMs = () => performance.now()
+const player = { nowMs, chance: controlChance() }
 const enterStage = (name: Stage) => enter(stage, name)
 
 /** Loads the environment and calls `use` with its id. `path` is the value of --env: a module, a Python environment, or an id. */
@@ -38,34 +41,47 @@ async function withEnvironment<T>(path: string, options: Options, use: (id: stri
   }
 }
 
-/** The steps that `try` recorded. A later `survey` in this thread is always for the same environment and options, and reuses them. */
-let recorded: { readonly id: string; readonly alone: Alone | undefined } | undefined
+/** The id of the environment that this thread has loaded. A thread serves one environment with one set of options. */
+let loaded: string | undefined
+/** The steps that `try` recorded, which stand for the rehearsal's first play. */
+let recorded: Tried['alone']
+
+type Descriptions = Readonly<Record<string, Description>>
+
+/** Calls `play` with the environment's id. Python's `descriptions` spare this thread a process of its own for them. */
+function played<T>(path: string, options: Options, descriptions: Descriptions, play: (id: string) => T): Promise<T> {
+  inheritDescriptions({ ...knownDescriptions(), ...descriptions })
+  return withEnvironment(loaded ?? path, options, (id) => {
+    if (!sourceOf(id).inPython) loaded = id
+    enterStage('check')
+    return play(id)
+  })
+}
 
 const calls = {
   /** The quick check before a run: whether the environment can be trained on. */
   async try(path: string, options: Options) {
-    const { alone, ...found } = await withEnvironment(path, options, (id) => tryOut(id, { path, options, enter: enterStage }))
-    recorded = { id: found.id, alone }
+    const { alone, ...found } = await withEnvironment(path, options, (id) => tryOut(id, { ...player, path, options, enter: enterStage }))
+    ;[loaded, recorded] = [found.id, alone]
     return found
   },
-  /** The full check, which lists every problem. It creates at most `instances` instances at once. */
-  examine: (path: string, options: Options, instances?: number) =>
-    withEnvironment(path, options, (id) => examine(id, { path, options: newRunOptions(id, options), enter: enterStage }, instances)),
-  survey(path: string, options: Options, how: SurveyJob, descriptions: Readonly<Record<string, Description>>) {
-    inheritDescriptions(descriptions)
-    return withEnvironment(recorded?.id ?? path, options, (id) => {
-      enterStage('check')
-      const timed = { ...how, nowMs: () => performance.now() }
-      return recorded?.alone ? surveyRecorded(id, options, timed, recorded.alone) : surveyEnvironment(id, options, timed)
-    })
-  },
+  alone: (path: string, options: Options, descriptions: Descriptions, depth: Depth) =>
+    played(path, options, descriptions, (id) => recorded?.(depth) ?? playAlone(id, options, depth, player)),
+  replay: (path: string, options: Options, descriptions: Descriptions, alone: Alone, replay: Replay) =>
+    played(path, options, descriptions, (id) => playAgain(id, options, alone, replay, player)),
+  /** The rest of the full check, which lists every problem. It creates at most `instances` instances at once. */
+  examine: (path: string, options: Options, descriptions: Descriptions, instances: number) =>
+    played(path, options, descriptions, (id) => examine(id, { nowMs, path, options, enter: enterStage }, instances)),
+  /** Plays new episodes for a sample. */
+  sample: (path: string, options: Options, descriptions: Descriptions) =>
+    played(path, options, descriptions, (id) => playOnce({ id, options, use: { role: 'check' }, sample: null }, nowMs)),
 }
 
 export type PreflightCalls = typeof calls
 
-// The survey (envs/module/survey.ts) of a Python environment opens one instance and then a pair. Each of the two needs its own bridge
-// thread to Python, so start both threads now.
-if (hasTemplate()) loadBridgeAhead(2)
+// A Python environment may take seconds to import, so all plays of this thread use one process. Its bridge thread is started now.
+keepPythonProcess()
+if (hasTemplate()) loadBridgeAhead()
 watchCalls((call) => {
   Atomics.add(stage, CALLS, 1)
   if (call !== undefined) enterStage(call)

@@ -4,6 +4,7 @@
  * worker.
  */
 import { SEPARATE_RANDOM } from '../../../envs/python/tasks/options.ts'
+import { tooFewWorkersError } from '../../../envs/rehearsal/texts.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { planMachine } from '../../../learn/machine/plan.ts'
 import { summaryOf } from '../../../learn/machine/summary.ts'
@@ -11,7 +12,6 @@ import type { Learner } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { MachineReason, MachineUse } from '../../../ports/machine.ts'
 import { GrapevineError } from '../../../util/errors.ts'
-import { sharesState, surveyModule } from '../threads/preflight.ts'
 import { type Situation, situationOf } from './workload.ts'
 
 const ONE_WORKER = { mostShards: 1, mostWorkersEach: 1, keepsEnvironments: true }
@@ -38,26 +38,20 @@ export async function startPlanned(settings: LearnerSettings, start: (planned: L
  * itself.
  */
 export async function plansFor(settings: LearnerSettings, limits: Partial<Situation> = {}): Promise<MachineUse[]> {
-  const { cores, environment, deterministic, modules } = settings
+  const { cores, environment } = settings
   if (cores === undefined || sourceOf(environment.id).kind === 'program') return []
   let situation = await situationOf(settings, cores)
   const narrowed = (by: Partial<Situation>, reason?: MachineReason): MachineUse => {
     situation = { ...situation, ...by }
     return useOf(settings, situation, reason)
   }
-  let best = narrowed(limits)
-  // Instances of a module share state only within a thread. If they do share state, results would depend on the number of threads, so a
-  // deterministic run uses one.
-  if (deterministic && best.workers > 1 && !situation.inPython && !(await instancesAreIndependent(settings)))
-    return [narrowed({ ...ONE_WORKER, given: { ...situation.given, workers: undefined } }, 'shared_state')]
-  if (best.widening > 1 && situation.run.environments === 1 && !(await instancesAreIndependent(settings)))
-    best = narrowed({ keepsEnvironments: true })
-  if (best.shards > 1 && modules[0] !== undefined && (await sharesState(modules[0].file, environment.options)))
-    best = narrowed({ mostShards: 1, keepsEnvironments: true, whyOneShard: 'the state that its instances share, which rules out shards' })
+  requireWorkerEach(settings, situation)
+  const best = narrowed(limits)
   const plans = [best]
   if (best.widening > 1) plans.push(narrowed({ keepsEnvironments: true }, 'refused'))
   const { shards, workers } = plans.at(-1)!
-  if (shards > 1 || (workers > 1 && situation.given.workers === undefined)) plans.push(narrowed(ONE_WORKER, 'refused'))
+  if (shards > 1 || (workers > 1 && situation.given.workers === undefined && !situation.isolates))
+    plans.push(narrowed(ONE_WORKER, 'refused'))
   return plans
 }
 
@@ -84,15 +78,9 @@ function useOf(settings: LearnerSettings, situation: Situation, reason?: Machine
   return { ...plan, summary: summaryOf(plan, settings, situation) }
 }
 
-/**
- * Whether a second instance of a custom environment leaves the first instance's steps unchanged. That can fail if the instances share a
- * port or a simulated world.
- */
-async function instancesAreIndependent({ environment: { id, options }, modules: [module] }: LearnerSettings): Promise<boolean> {
-  if (module === undefined) return true
-  const apart = sourceOf(id).inPython ? { ...options, processes: 2 } : options
-  const survey = await surveyModule(module.file, apart, { instances: 2, depth: 'repeat' }).catch(() => null)
-  return survey?.differs === null
+/** Throws `shared_state` if the user gave fewer workers than instances, and those are known to need one each. */
+function requireWorkerEach({ environment }: LearnerSettings, { isolates, given: { workers }, run }: Situation): void {
+  if (isolates && workers !== undefined && workers < run.environments) throw tooFewWorkersError(environment.id, workers, run.environments)
 }
 
 function withPlan(settings: LearnerSettings, machine: MachineUse): LearnerSettings {

@@ -2,10 +2,12 @@
  * Gathers what the plan (learn/machine/plan.ts) needs to know about a learner and this machine. The step times come from earlier checks of
  * the environment where possible, so measuring usually creates no instance.
  */
+
 import { ENGINES } from '../../../engines/capabilities.ts'
 import { layout } from '../../../engines/layout/layout.ts'
 import { blasThreads } from '../../../envs/python/blas.ts'
 import { findEnvironment, stepsInThreads } from '../../../envs/registry.ts'
+import { isIsolated, isOwnVector } from '../../../envs/rehearsal/instances.ts'
 import { lentName, sourceOf } from '../../../envs/source.ts'
 import { algorithmNamed, isCustomAlgorithm } from '../../../learn/algorithms/registry.ts'
 import { resolveHyperparameters } from '../../../learn/hyperparameters.ts'
@@ -55,12 +57,13 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
   const run = runSizesOf(settings, agents)
   const actors = actorsOf(settings)
   const vectors = actors || Number(workers)
-  const vector = inPython ? spec.vector : kind === 'module' && spec.makeVector && !stepsInThreads(id, options) ? { size: null } : undefined
+  const vector = inPython ? spec.vector : kind === 'module' && isOwnVector(id, options) ? { size: null } : undefined
+  const isolates = isIsolated(environment, options)
   const whyOneShard = whyNoShards(settings)
   const mostShards = whyOneShard === null ? cores : 1
   const memoryBytes = Math.min(settings.memoryLimitBytes ?? Number.POSITIVE_INFINITY, defaultMemoryLimit() / localPeers)
   return {
-    ...{ cores, run, members, inPython, measured, actors, vectors, whyOneShard, mostShards },
+    ...{ cores, run, members, inPython, measured, actors, vectors, whyOneShard, mostShards, isolates },
     step: measured
       ? inPython
         ? measured
@@ -84,12 +87,17 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
     mostWorkersEach: measured !== null && (inPython || stepsInThreads(id, options)) ? (measured.waitsTogether ? cores : Infinity) : 1,
     // If the run's sizes are fixed (`rule` is null) and the instances can save their state, the number of instances stays fixed too, so
     // that a checkpoint continues their episodes on any machine.
-    keepsEnvironments: (saves && run.rule === null) || actors > 0 || vector?.size != null || keepsEnvironments(settings, run),
+    keepsEnvironments:
+      (saves && run.rule === null) ||
+      actors > 0 ||
+      environment.sharing === 'exclusive' ||
+      vector?.size != null ||
+      keepsEnvironments(settings, run),
     wholeVectors: vector !== undefined,
     collectsAhead: !saves && collectsAhead(settings),
     given: {
       threads: chosen?.includes('threads') ? threads : undefined,
-      workers: givenWorkers(settings),
+      workers: isolates && actors > 0 ? undefined : givenWorkers(settings),
       maxStepsPerSecond: maxStepsPerSecond ?? undefined,
     },
   }

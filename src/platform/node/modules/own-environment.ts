@@ -6,7 +6,7 @@ import { lentName, namedSource } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { commandLine } from '../../../util/shell/command.ts'
-import { tryBeforeSurvey, tryModule } from '../threads/preflight.ts'
+import { type Trial, tryModule } from '../threads/preflight.ts'
 import { loadOwnModule, untriedModule } from './own-module.ts'
 
 /**
@@ -15,14 +15,13 @@ import { loadOwnModule, untriedModule } from './own-module.ts'
  * Python process failed to describe the environment.
  *
  * `options` come from `--set env.NAME`. `isNew` says whether a run will be created. If not, a module that is invalid as a two-player game
- * is tried again as a single-agent environment, because runs created by older versions train it that way. `surveys` says that a survey
- * (envs/module/survey.ts) will follow. The check then keeps its thread for that survey (`tryBeforeSurvey`).
+ * is tried again as a single-agent environment, because runs created by older versions train it that way.
  */
 export async function ownEnvironment(
   env: unknown,
   options: Readonly<Record<string, unknown>> = {},
   isNew = true,
-  { idSuffix, surveys }: { readonly idSuffix?: string; readonly surveys?: boolean } = {},
+  { idSuffix, ...trial }: { readonly idSuffix?: string } & Trial = {},
 ): Promise<{ readonly id: string; readonly module: OwnModule } | null> {
   if (typeof env !== 'string') return null
   const source = namedSource(env)
@@ -30,12 +29,11 @@ export async function ownEnvironment(
   if (source.kind === 'program') return loadOwnModule(env)
   if (source.inPython)
     return loadOwnModule(env, options, {}, idSuffix).catch((error: unknown) => beforeTraining(withoutQuotedOptions(error, options)))
-  const preflight = surveys ? tryBeforeSurvey(env, options) : tryModule(env, false, undefined, options)
-  const { problems, masked, players, goals, isRemote } = await preflight
+  const { problems, masked, players, goals, isRemote } = await tryModule(env, options, trial)
   const [problem] = problems
   const tried = { masked, ...(players && { players }), ...(goals && { goals }), ...(isRemote && { isRemote }) }
   if (problem === undefined) return loadOwnModule(env, options, tried, idSuffix)
-  const asOneAgent = isNew ? null : await tryModule(env, false, undefined, { ...options, [ONE_AGENT]: true })
+  const asOneAgent = isNew ? null : await tryModule(env, { ...options, [ONE_AGENT]: true }, trial)
   if (asOneAgent?.problems.length === 0) return loadOwnModule(env, options, { masked: asOneAgent.masked, players: 2 })
   const more = lentName(env) === null ? `; \`${commandLine(['envs'], { check: env })}\` lists all problems` : ''
   const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}${more}.`

@@ -41,7 +41,7 @@ export function timedVector(vector: VectorEnvironment, isRemote = false): { read
   // If every step ends an episode, steps and resets cannot be told apart, so all of them count as steps.
   const times = () =>
     steps.length === 0 ? { steps: resets.slice(1), resets: [], episodes: 0 } : { steps, resets, episodes: resets.length - 1 }
-  return { vector: timed, times: () => ({ ...times(), ...children!(steps.length + resets.length - 2) }) }
+  return { vector: timed, times: () => ({ ...times(), workerBytes: null, ...children?.(steps.length + resets.length - 2) }) }
 }
 
 /**

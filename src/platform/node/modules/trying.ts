@@ -2,17 +2,18 @@
 
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { mayProbe } from '../../../envs/grants.ts'
 import { CHECK_STEPS, LONG_EPISODE_MS, LONG_EPISODE_STEPS, PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS } from '../../../envs/limits.ts'
 import { adviceOn } from '../../../envs/module/advice.ts'
 import { isFar, outsideText } from '../../../envs/module/bounds.ts'
 import { checkEnvironment, maskHint } from '../../../envs/module/check.ts'
-import { GLOBAL_RANDOM_TEXT, seedingHint, sharedStateText, unsavedTexts } from '../../../envs/module/findings.ts'
+import { seedingHint, unsavedTexts } from '../../../envs/module/findings.ts'
 import { whyFormsDiffer } from '../../../envs/module/forms.ts'
-import { closing, record, SEED } from '../../../envs/module/recording.ts'
 import { forMs, type Sample, sampleVector } from '../../../envs/module/sample.ts'
-import { type Alone, type Survey, servesSurvey, surveyEnvironment } from '../../../envs/module/survey.ts'
 import { noMoverTexts } from '../../../envs/module/turns.ts'
 import { findEnvironment, goalsOf, makeEnv, makeVectorEnv, takesTurns } from '../../../envs/registry.ts'
+import { type Alone, aloneOf, type Depth, madeAlike, type Player, servesRehearsal } from '../../../envs/rehearsal/plays.ts'
+import { closing, record, SEED } from '../../../envs/rehearsal/recording.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import { choicesOf } from '../../../envs/spaces.ts'
 import { type CallTime, stepCostOf } from '../../../envs/step-cost.ts'
@@ -23,22 +24,19 @@ import type { Preflight, Stage } from '../threads/preflight-protocol.ts'
 import { packagesOf } from './sources.ts'
 import { timedVector, warmUp } from './timed.ts'
 
-export interface Trying {
+export interface Trying extends Player {
   /** The value of --env. */
   readonly path: string
   readonly options: Readonly<Record<string, unknown>>
   enter(stage: Stage): void
 }
 
-const nowMs = () => performance.now()
+/** `alone` turns the recorded steps into the rehearsal's first play. It is absent if they cannot serve as that. */
+export type Tried = Preflight & { readonly alone?: ((depth: Depth) => Alone) | undefined }
 
-/**
- * The number of instances in the full check. Most algorithms step this many at once, which spreads the cost of a call to another process.
- */
-const CHECK_ROWS = 8
-
-/** The quick check, which steps the environment as a run would. A fault that a run would recover from is not a problem here. */
-export function tryOut(id: string, trying: Trying): Preflight & { readonly alone?: Alone } {
+/** The quick check, which steps the environment as a run would. A fault that a run would recover from is not a problem here. What may be a real system is only reset. */
+export function tryOut(id: string, trying: Trying): Tried {
+  const isUntouched = !mayProbe()
   try {
     trying.enter('make')
     const isGame = takesTurns(id, trying.options)
@@ -46,8 +44,11 @@ export function tryOut(id: string, trying: Trying): Preflight & { readonly alone
     if (sourceOf(id).kind === 'module') warmUp()
     // Time a two-player game for longer. Its first moves are slow enough to make worker threads look worthwhile, although most games then
     // take microseconds a move.
-    const seen = stepped(id, trying, 1, isGame ? CHECK_STEPS : PREFLIGHT_STEPS)
-    const { masked, stepMs, times, saves, rows } = seen
+    let hadFaults = false
+    const seen = stepped(id, trying, 1, isUntouched ? 0 : isGame ? CHECK_STEPS : PREFLIGHT_STEPS, () => {
+      hadFaults = true
+    })
+    const { masked, stepMs, times, saves, rows, tookMs } = seen
     const { maxEpisodeSteps, isRemote } = findEnvironment(id, trying.options)
     const cost = stepCostOf(times, maxEpisodeSteps, process.platform)
     return {
@@ -56,11 +57,11 @@ export function tryOut(id: string, trying: Trying): Preflight & { readonly alone
       masked,
       ...(isGame ? { players: 2 } : {}),
       ...(goals && { goals }),
-      stepMs,
+      ...(!isUntouched && { stepMs }),
       saves,
       agents: rows,
       cost,
-      ...(seen.servesSurvey && { alone: seen }),
+      ...(seen.servesRehearsal && { alone: (depth: Depth) => aloneOf(id, trying.options, seen, { ...trying, tookMs, hadFaults }, depth) }),
       ...(isRemote && { isRemote, cost: cost && { ...cost, waitsTogether: true } }),
     }
   } catch (error) {
@@ -68,16 +69,14 @@ export function tryOut(id: string, trying: Trying): Preflight & { readonly alone
   }
 }
 
-/** The full check, which lists all problems and gives advice. `instances` is the number of instances that the run will have. */
-export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Preflight {
+/** The part of the full check that follows the rehearsal. It lists all problems and gives advice. `instances` may be stepped in one process. */
+export function examine(id: string, trying: Trying, instances: number): Preflight {
   const { path, options, enter } = trying
   let seen: ReturnType<typeof stepped>
-  let survey: Survey
   const faults: string[] = []
   try {
-    seen = stepped(id, trying, Math.min(instances, CHECK_ROWS), CHECK_STEPS, (message) => faults.push(message))
+    seen = stepped(id, trying, instances, CHECK_STEPS, (message) => faults.push(message))
     enter('check')
-    survey = surveyEnvironment(id, options, { instances, depth: 'repeat', nowMs })
   } catch (error) {
     enter('check')
     // The contract check (`problemsOf`) tests single instances against the environment interface. That check would add nothing if the
@@ -89,8 +88,6 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
     return { id, problems: found.length > 0 ? found : [problemOf(error, path)], masked: false }
   }
   const { stepMs, masked, actionSpace, observationSpace, outside } = seen
-  // State that instances share with each other may be the cause of any other finding, so report it first, with at most one fault.
-  if (survey.differs === 'state') return { id, problems: [sharedStateText(id), ...faults.slice(0, 1)], masked }
   const steps = Math.min(CHECK_STEPS, Math.ceil(PREFLIGHT_STEPS_MS / stepMs))
   // Skip the contract check (`problemsOf`) for a Python environment with faults. A failed instance is recreated without the check noticing,
   // so the faults would look like nondeterminism.
@@ -102,14 +99,13 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
     maxEpisodeSteps: number | null
   }
   const isEndless = problems.length === 0 && seen.sample.lengths.length === 0 && maxEpisodeSteps === null
-  const sample = isEndless ? untilAnEnd(id, options) : seen.sample
+  const sample = isEndless ? untilAnEnd(id, trying) : seen.sample
   const unsaved = unsavedTexts(findEnvironment(id, options))
   const goalFault = goalsOf(id, options)?.fault
   const notes = [
     ...unsaved,
     ...(goalFault ? [`Hindsight replay is not possible: ${goalFault}.`] : []),
     ...noMoverTexts(id),
-    ...(survey.differs === 'global random' ? [GLOBAL_RANDOM_TEXT] : []),
     ...(outside === null
       ? []
       : [`Observations lie ${isFar(outside) ? 'far' : 'slightly'} outside their bounds (${outsideText(outside)}); widen the bounds.`]),
@@ -127,13 +123,15 @@ export function examine(id: string, trying: Trying, instances = CHECK_ROWS): Pre
 }
 
 /** Records and times some random steps in a vector environment, as training would create it. */
-function stepped(id: string, { options, enter }: Trying, rows: number, steps: number, tell: (fault: string) => void = () => undefined) {
+function stepped(id: string, trying: Trying, rows: number, steps: number, tell: (fault: string) => void) {
+  const { options, enter, nowMs, chance } = trying
   enter('make')
   const beganMs = nowMs()
-  return closing(makeVectorEnv(id, rows, options, { first: 0, tell }), (vector) => {
+  const made = madeAlike(id, options, trying, () => makeVectorEnv(id, rows, options, { first: 0, tell }))
+  return closing(made, (vector) => {
     enter('reset')
     const timed = timedVector(vector, findEnvironment(id, options).isRemote)
-    const recording = record(timed.vector, { steps, nowMs, begun: () => enter('step') })
+    const recording = record(timed.vector, { steps, nowMs, chance, begun: () => enter('step') })
     const { actionSpace, observationSpace, actionMasks, count } = vector
     const times = timed.times()
     return {
@@ -145,13 +143,13 @@ function stepped(id: string, { options, enter }: Trying, rows: number, steps: nu
       times,
       tookMs: nowMs() - beganMs,
       saves: vector.saveState !== undefined,
-      servesSurvey: servesSurvey(recording, vector),
+      servesRehearsal: servesRehearsal(recording, vector),
     }
   })
 }
 
 /** Plays one instance until its first episode ends, with much higher limits on steps and time. */
-function untilAnEnd(id: string, options: Trying['options']): Sample {
+function untilAnEnd(id: string, { options, nowMs }: Trying): Sample {
   return closing(makeVectorEnv(id, 1, options, { first: 0, tell: () => undefined }), (vector) => {
     let ended = false
     const hear = (out: VectorBuffers) => {
@@ -200,7 +198,7 @@ function uncovered(path: string): string[] {
 }
 
 function medianMs(times: readonly CallTime[]): number {
-  return times.map(([wallMs]) => wallMs).sort((one, other) => one - other)[Math.floor(times.length / 2)]!
+  return times.map(([wallMs]) => wallMs).sort((one, other) => one - other)[Math.floor(times.length / 2)] ?? 0
 }
 
 function mean(values: readonly number[]): number | null {

@@ -1,6 +1,5 @@
 /** The result of a preflight (a trial of the user's environment or network before a run), and the shared memory that shows its progress. */
 
-import type { Surveying } from '../../../envs/module/survey.ts'
 import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 
@@ -23,8 +22,6 @@ export const PREFLIGHT_WORDS = 3
 export function enter(stage: Int32Array, name: Stage): void {
   Atomics.store(stage, STAGE, STAGES.indexOf(name))
 }
-
-export type SurveyJob = Omit<Surveying, 'nowMs'>
 
 export interface Preflight {
   readonly id: string

@@ -35,8 +35,16 @@ export class PreflightThread<Api extends Calls> {
       const silence =
         failure.kind === 'stalled' ? `did not return within ${limitMs / 1_000} s` : 'ended the program; leave out process.exit()'
       const how = failure.kind === 'threw' ? `crashed (${failure.message})` : silence
-      return new GrapevineError(code, 'local', `${what}: ${WHAT[this.#stage]} ${how}.`, { stage: this.#stage })
+      const clause = `${WHAT[this.#stage]} ${how}`
+      return new GrapevineError(code, 'local', `${what}: ${clause}.`, {
+        stage: this.#stage,
+        ...(failure.kind === 'stalled' && { stalled: clause }),
+      })
     })
+  }
+
+  get isOver(): boolean {
+    return this.#thread.isOver
   }
 
   get #stage(): Stage {
@@ -45,7 +53,7 @@ export class PreflightThread<Api extends Calls> {
 
   call<Name extends keyof Api & string>(name: Name, ...args: Parameters<Api[Name]>): Promise<ResultOf<Api, Name>> {
     const progress = () => (this.#stage === 'load' ? null : `${this.#stage} ${Atomics.load(this.words, CALLS)}`)
-    const deadline = { progress, limitMs: this.#limitMs, pollMs: this.#limitMs }
+    const deadline = { progress, limitMs: this.#limitMs, pollMs: this.#limitMs / 4 }
     return this.#thread.call(name, args, { deadline }).finally(closeOnSignals())
   }
 

@@ -5,7 +5,10 @@ SIGTERM raises `Leave` in whatever call is running, except in a constructor or i
 
 from __future__ import annotations
 
+import gc
+import os
 import sys
+import threading
 import time
 from collections.abc import Callable
 from typing import Any
@@ -33,12 +36,25 @@ class Instances:
         self._alive_at = 0.0
         self._shielded = False
         self._leaving = False
+        self._threads = 0
 
     def leave(self, *_: object) -> None:
         """The handler of SIGTERM."""
         first, self._leaving = not self._leaving, True
         if first and not self._shielded:
             raise Leave
+
+    def begin(self) -> None:
+        """Call this before a set of instances is created."""
+        self.at, self.on_turn, self._threads = 0, None, threading.active_count()
+
+    def release(self, seconds: float) -> bool:
+        """Closes all instances, and returns whether this process can take new ones. A thread or process that they left behind may hold a port."""
+        was_leaving = self._leaving
+        self.close_all(seconds)
+        self._leaving = was_leaving
+        gc.collect()
+        return threading.active_count() <= self._threads and not _has_children()
 
     def turn(self, at: int) -> None:
         """A call of instance `at` begins."""
@@ -96,6 +112,17 @@ class Instances:
         self._shielded = False
         if self._leaving:
             raise Leave
+
+
+def _has_children() -> bool:
+    """Windows cannot tell, which counts as yes."""
+    if sys.platform == "win32":
+        return True
+    try:
+        os.waitpid(-1, os.WNOHANG)
+    except ChildProcessError:
+        return False
+    return True
 
 
 def _identity(env: Any) -> int:

@@ -1,15 +1,15 @@
 /**
  * Records seeded random steps of an environment. Three things use such a recording before a run starts: the environment check, the timing
- * of steps, and the survey for silent faults (survey.ts).
+ * of steps, and the rehearsal's plays (plays.ts).
  */
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../limits.ts'
+import { BoundsWatch, type Outside } from '../module/bounds.ts'
+import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from '../module/contents.ts'
+import { forMs, type Sample, sampleVector } from '../module/sample.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
-import { BoundsWatch, type Outside } from './bounds.ts'
-import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from './contents.ts'
-import { forMs, type Sample, sampleVector } from './sample.ts'
 
 type Actions = Int32Array | Float32Array
 
@@ -32,6 +32,8 @@ export interface Recording {
 
 export interface Recorder {
   nowMs(): number
+  /** Seeded anew before the reset and each step, so that the first instance draws the same numbers whether or not others follow it. */
+  readonly chance?: { seed(seed: number): void } | undefined
   /** The most steps to record. The default depends on what must be checked about the observation space. */
   readonly steps?: number
   /**
@@ -40,13 +42,13 @@ export interface Recorder {
    */
   readonly isPatient?: boolean
   /** An earlier recording. The vector's first rows repeat that recording's actions. */
-  readonly repeats?: Recording
+  readonly repeats?: Pick<Recording, 'actions' | 'rows'>
   /** Called after the first reset. */
   readonly begun?: ((vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void) | undefined
 }
 
 /** Resets `vector` with a fixed seed and records random steps. Leaves `vector` open, and passes on its errors. */
-export function record(vector: VectorEnvironment, { nowMs, steps: most, isPatient, repeats, begun }: Recorder): Recording {
+export function record(vector: VectorEnvironment, { nowMs, chance, steps: most, isPatient, repeats, begun }: Recorder): Recording {
   const { observationSpace: space } = vector
   const rows = repeats?.rows ?? vector.count
   const actions: Actions[] = []
@@ -56,6 +58,7 @@ export function record(vector: VectorEnvironment, { nowMs, steps: most, isPatien
   const choose = (chosen: Actions) => {
     if (repeats) chosen.set(repeats.actions[actions.length]!)
     actions.push(chosen.slice())
+    chance?.seed(actions.length)
   }
   const beganMs = nowMs()
   const hear = (out: VectorBuffers) => {
@@ -73,6 +76,7 @@ export function record(vector: VectorEnvironment, { nowMs, steps: most, isPatien
   const isWatching = () => most === undefined && watch.wantsMore && (isPatient || inLongerTime())
   const continues = () => [repeats, isWatching(), inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].some(Boolean)
   const random = seededRandom(SEED, 'survey', vector.count)
+  chance?.seed(0)
   const sample = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })
   const isUsual = !watch.wantsMore && (steps === usual || actions.length < Math.min(steps, usual))
   const stepMs = sample.stepMs / vector.count

@@ -5,10 +5,10 @@
 import { seededRandom } from '../../util/random.ts'
 import { SURVEY_ROWS_STEPS, SURVEY_STEPS } from '../limits.ts'
 import { defaultMaxRows } from '../max-rows.ts'
+import { type Sampling, sampleVector } from '../module/sample.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { presentRows } from '../wrappers/columns.ts'
 import { spansOf } from '../wrappers/spans.ts'
-import { type Sampling, sampleVector } from './sample.ts'
 
 /** Returns the default `maxRows`, and closes `vector`, which must hold one instance. The steps end early if `continues` returns false. */
 export function surveyedMaxRows(

@@ -7,10 +7,10 @@ import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { allocateActions, allocateBuffers } from '../buffers.ts'
 import { SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN, TWIN_EPISODE_MS, TWINS_MS } from '../limits.ts'
+import { COMPARED_EPISODES, Repeats } from '../module/repeats.ts'
+import { forMs } from '../module/sample.ts'
 import { choicesOf, sampleAction } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
-import { COMPARED_EPISODES, Repeats } from './repeats.ts'
-import { forMs } from './sample.ts'
 
 /** Whether both halves of `values`, one per instance, are equal. */
 export function halvesAgree(values: Float32Array | Uint8Array): boolean {

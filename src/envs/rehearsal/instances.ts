@@ -1,0 +1,39 @@
+/**
+ * Creates several instances of an environment as its rehearsal allows. Training and every evaluation go through `makeInstances`, so no
+ * two instances share a process or a thread unless they were shown to be independent.
+ */
+import type { Sharing } from '../../ports/files.ts'
+import type { Options } from '../options.ts'
+import { findEnvironment, makeVectorEnv, stepsInThreads } from '../registry.ts'
+import { sourceOf } from '../source.ts'
+import type { FaultTeller, VectorEnvironment } from '../types.ts'
+
+/** An environment's id with what is known about its instances. Without `sharing`, nothing keeps them apart. */
+export interface Placed {
+  readonly id: string
+  readonly sharing?: Sharing | undefined
+}
+
+/** Whether the user supplied a vector environment, whose rows Grapevine cannot place. */
+export function isOwnVector(id: string, options: Options): boolean {
+  const spec = findEnvironment(id, options)
+  if (sourceOf(id).inPython) return spec.vector !== undefined
+  return spec.makeVector !== undefined && !stepsInThreads(id, options)
+}
+
+/** Whether each instance can get a process or a thread. A class or function that lives in the user's thread cannot. */
+export function canIsolate(id: string, options: Options): boolean {
+  return sourceOf(id).inPython ? !isOwnVector(id, options) : stepsInThreads(id, options)
+}
+
+/** Whether each instance gets a process or a thread. */
+export function isIsolated({ id, sharing = 'independent' }: Placed, options: Options): boolean {
+  return sharing !== 'independent' && canIsolate(id, options)
+}
+
+/** Like `makeVectorEnv`, but with a process or thread for each instance where that is needed. */
+export function makeInstances(placed: Placed, count: number, options: Options, faults?: FaultTeller, workers = 1): VectorEnvironment {
+  const { id } = placed
+  if (!isIsolated(placed, options)) return makeVectorEnv(id, count, options, faults, workers)
+  return makeVectorEnv(id, count, sourceOf(id).inPython ? { ...options, processes: count } : options, faults, count)
+}

@@ -1,0 +1,208 @@
+/**
+ * The plays of a rehearsal (rehearsal.ts). One instance plays random steps alone. A new instance then repeats those steps, alone or beside
+ * a second one. Each play closes its instances, and passes on the environment's errors.
+ */
+import { GrapevineError } from '../../util/errors.ts'
+import { SURVEY_REPEAT_MS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
+import { hasSequence, MAX_ROWS_OPTION, maxRowsIn } from '../max-rows.ts'
+import type { Outside } from '../module/bounds.ts'
+import type { Contents } from '../module/contents.ts'
+import { hasWideActions, REACH_STEPS, usefulReach } from '../module/reach.ts'
+import { forMs } from '../module/sample.ts'
+import type { Options } from '../options.ts'
+import { readBridgeOptions, SEPARATE_RANDOM } from '../python/tasks/options.ts'
+import { findEnvironment, makeVectorEnv, takesTurns } from '../registry.ts'
+import { sourceOf } from '../source.ts'
+import type { FaultTeller, VectorEnvironment } from '../types.ts'
+import type { Reach } from '../wrappers/actions.ts'
+import { isOwnVector, makeInstances } from './instances.ts'
+import { closing, type Recorder, type Recording, record, SEED } from './recording.ts'
+import { surveyedMaxRows } from './rows.ts'
+import { areTwins, halvesAgree } from './twins.ts'
+
+/** A `brief` rehearsal keeps to its time limits. A `thorough` one gives the same result on any machine, and also looks at randomness. */
+export type Depth = 'brief' | 'thorough'
+
+/** What one instance shows. */
+export interface Findings {
+  /** The observation element farthest outside its bounds, or null if all were inside. */
+  readonly outside: Outside | null
+  /** One entry per observation part; null for a one-dimensional part. */
+  readonly contents?: readonly (Contents | null)[]
+  /** The `maxRows` with which the other findings were made. Set only if the observation has a Sequence and the options gave none. */
+  readonly maxRows?: number
+  /**
+   * The distance from 0 (or from the bound nearest to 0) within which continuous actions should explore at first. Set only if their bounds
+   * are far wider than is useful (reach.ts).
+   */
+  readonly reach?: Reach
+  /** The duration of one step in milliseconds. */
+  readonly stepMs: number
+  /** Set if an episode ended during the few steps. */
+  readonly endsSoon?: true
+}
+
+/** The play of one instance, with what a replay needs. */
+export interface Alone {
+  readonly findings: Findings
+  readonly recording: Pick<Recording, 'actions' | 'digests' | 'rows'>
+  /** The play's duration, including the instance's creation. */
+  readonly tookMs: number
+  /** Whether the instance threw or crashed, and was created again. */
+  readonly hadFaults: boolean
+  /** Whether the play had too few steps to show that instances are independent. */
+  readonly isTooSlow: boolean
+  /** Whether the user supplied a vector environment. */
+  readonly isVector: boolean
+  readonly inPython: boolean
+  /** Whether the instance may have drawn from global random generators, of which each instance has its own in a rehearsal. */
+  readonly mayUseChance: boolean
+}
+
+export interface Replay {
+  /** Where a second instance plays meanwhile: in the same process and thread, in its own, or nowhere. */
+  readonly beside: 'together' | 'apart' | null
+  /** If set, the two instances are also compared with each other (twins.ts). */
+  readonly seeksTwins?: true
+  /** If set, the instances share the global random generators as they do in training. */
+  readonly sharesChance?: true
+  /** If set, a call has the run's time-out, and not a few times what it took alone. */
+  readonly isPatient?: true
+}
+
+export interface Replayed {
+  readonly repeats: boolean
+  readonly identical: boolean
+}
+
+/** What the plays need from their thread. */
+export interface Player {
+  nowMs(): number
+  /** Absent in a thread that also runs the user's program, whose Math.random is left alone. */
+  readonly chance?: Chance
+}
+
+/** Control of Math.random, which lets an environment that draws from it repeat its steps. */
+export interface Chance {
+  seed(seed: number): void
+  /** Whether any number has been drawn since the first call of `seed`. */
+  isUsed(): boolean
+}
+
+/**
+ * The time allowed for the search for the useful range of wide continuous actions (reach.ts), in milliseconds. An environment that is too
+ * slow for this keeps its whole action range. With long episodes or many action dimensions, the search may take twice as long.
+ */
+const REACH_MS = 8_000
+
+/** A call beside a second instance counts as hung after `ms` plus `times` what it took alone. A wrong guess only costs the instances their sharing. */
+const HUNG_AFTER = { ms: 3_000, times: 5 }
+
+/** The fewest steps that can show instances to be independent. An environment has fewer if a step takes more than 50 ms. */
+const PROVING_STEPS = 10
+
+/** Whether the quick check's `recording` of `vector` can stand for the play of one instance. */
+export function servesRehearsal(recording: Recording, { observationSpace, actionSpace }: VectorEnvironment): boolean {
+  return recording.isUsual && !hasSequence(observationSpace) && !hasWideActions(actionSpace)
+}
+
+/** Calls `make` with the same global random numbers in every play. */
+export function madeAlike(id: string, options: Options, { chance }: Player, make: () => VectorEnvironment): VectorEnvironment {
+  // The first question about a module may create an instance of its own, which must not take any of those numbers.
+  takesTurns(id, options)
+  chance?.seed(-1)
+  return make()
+}
+
+export function playAlone(id: string, options: Options, depth: Depth, player: Player): Alone {
+  const { nowMs } = player
+  const [beganMs, isPatient] = [nowMs(), depth === 'thorough']
+  let hadFaults = false
+  const tell = () => {
+    hadFaults = true
+  }
+  const first = madeAlike(id, options, player, () => makeVectorEnv(id, 1, options, { first: 0, tell }))
+  if (hasSequence(first.observationSpace) && maxRowsIn(options) === undefined) {
+    const maxRows = surveyedMaxRows(first, { seed: SEED, nowMs, continues: isPatient ? () => true : forMs(SURVEY_REPEAT_MS, nowMs) })
+    const padded = playAlone(id, { ...options, [MAX_ROWS_OPTION]: maxRows }, depth, player)
+    return { ...padded, findings: { ...padded.findings, maxRows } }
+  }
+  return closing(first, () => {
+    const recording = record(first, { ...player, isPatient })
+    const alone = aloneOf(id, options, recording, { ...player, tookMs: nowMs() - beganMs, hadFaults }, depth)
+    const hasTime = isPatient || REACH_STEPS * recording.sample.stepMs < REACH_MS
+    const reach = hasTime && usefulReach(first, { seed: SEED, nowMs, ...(!isPatient && { continues: forMs(2 * REACH_MS, nowMs) }) })
+    return reach ? { ...alone, findings: { ...alone.findings, reach } } : alone
+  })
+}
+
+export function aloneOf(
+  id: string,
+  options: Options,
+  recording: Recording,
+  play: Pick<Alone, 'tookMs' | 'hadFaults'> & Pick<Player, 'chance'>,
+  depth: Depth,
+): Alone {
+  const { outside, contents, stepMs, sample, actions, digests, rows } = recording
+  return {
+    findings: { outside, contents, stepMs, ...(sample.lengths.length > 0 && { endsSoon: true }) },
+    recording: { actions, digests, rows },
+    tookMs: play.tookMs,
+    hadFaults: play.hadFaults,
+    mayUseChance: sourceOf(id).inPython || play.chance?.isUsed() === true,
+    isTooSlow: depth === 'brief' && actions.length < PROVING_STEPS,
+    isVector: isOwnVector(id, options),
+    inPython: sourceOf(id).inPython,
+  }
+}
+
+/** Repeats the steps of `alone` in a new instance. A hung call throws an error whose data has `stalled`, a clause. */
+export function playAgain(id: string, given: Options, alone: Alone, replay: Replay, player: Player): Replayed {
+  const { beside, sharesChance, seeksTwins } = replay
+  const { nowMs, chance } = sharesChance ? { ...player, chance: undefined } : player
+  const { stepMs, maxRows } = alone.findings
+  const own = maxRows === undefined ? given : { ...given, [MAX_ROWS_OPTION]: maxRows }
+  const options = alone.inPython ? { ...own, ...inPython(id, own, alone, replay) } : own
+  const environment = { id, sharing: beside === 'apart' ? 'shared' : 'independent' } as const
+  const repeats = (begun?: Recorder['begun']): boolean => {
+    const make = () => makeInstances(environment, beside === null ? 1 : 2, options, faultsOf(alone))
+    const vector = madeAlike(id, own, { nowMs, ...(chance && { chance }) }, make)
+    const { digests } = closing(vector, () => record(vector, { nowMs, chance, repeats: alone.recording, begun }))
+    // In other threads Math.random cannot be seeded, so the steps of a module that draws from it say nothing there.
+    return (beside === 'apart' && chance?.isUsed() === true) || digests.every((digest, step) => digest === alone.recording.digests[step])
+  }
+  let [wereCompared, identical] = [false, false]
+  const compare: Recorder['begun'] = (pair, observations, firstResetMs) => {
+    const { resetMs = firstResetMs / 2 } = findEnvironment(id, own)
+    wereCompared = halvesAgree(observations) && 2 * resetMs + SURVEY_STEPS_MIN * pair.count * stepMs < TWIN_EPISODE_MAX_MS
+    if (!wereCompared) return
+    identical = areTwins(pair, observations, stepMs, nowMs)
+    chance?.seed(0)
+    pair.reset(SEED, observations)
+  }
+  // `compare` plays extra episodes, and an instance may carry state over from them. That looks like state shared between instances, so a
+  // mismatch after `compare` is confirmed with new instances and without `compare`.
+  return { repeats: repeats(seeksTwins && compare) || (wereCompared && repeats()), identical }
+}
+
+/** The bridge's options for a replay. */
+function inPython(id: string, options: Options, { tookMs, findings }: Alone, { sharesChance, isPatient }: Replay): Options {
+  const { maxEpisodeSteps: _, ...rest } = options
+  const { startTimeoutMs, stepTimeoutMs } = readBridgeOptions(id, rest)
+  const limit = (usualMs: number, aloneMs: number) => Math.min(usualMs, Math.ceil(HUNG_AFTER.ms + HUNG_AFTER.times * aloneMs))
+  const callMs = Math.max(findings.stepMs, findEnvironment(id, options).resetMs ?? 0)
+  const limits = { startTimeoutMs: limit(startTimeoutMs, tookMs), stepTimeoutMs: limit(stepTimeoutMs, callMs) }
+  return { processes: 1, [SEPARATE_RANDOM]: !sharesChance, ...(!isPatient && limits) }
+}
+
+/** Ends a replay at its first hang or fault. Faults pass if the instance had them alone too, because a run would survive those. */
+function faultsOf({ hadFaults }: Alone): FaultTeller {
+  return {
+    first: 0,
+    tell(message) {
+      const [silence] = /gave no answer for \d+ ms/.exec(message) ?? []
+      const data = silence === undefined ? {} : { stalled: `a step or reset ${silence}` }
+      if (silence !== undefined || !hadFaults) throw new GrapevineError('environment_failed', 'local', message.split(';')[0]!, data)
+    },
+  }
+}

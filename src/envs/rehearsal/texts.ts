@@ -1,0 +1,41 @@
+/** The sentences about instances that are not independent. */
+
+import { assignment, flag } from '../../util/advice.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { oneInstanceHint } from '../indexed.ts'
+import { PROCESSES_MAX } from '../python/limits.ts'
+import { sourceOf } from '../source.ts'
+import type { Rehearsal } from './rehearsal.ts'
+
+function unitOf(id: string): string {
+  return sourceOf(id).inPython ? 'process' : 'thread'
+}
+
+/** Says why each instance gets its own process or thread. Null if the instances need none. */
+export function isolationText(id: string, { sharing, clash, randomness }: Rehearsal): string | null {
+  if (sharing === 'shared') return `Each instance of ${id} gets its own ${unitOf(id)}, because they share state: ${clash}.`
+  if (sharing !== 'unproven') return null
+  const why = randomness === 'unseeded' ? 'the same seed and actions give other steps' : 'a few steps could not be repeated'
+  return `Each instance of ${id} gets its own ${unitOf(id)}, because ${why}, so nothing shows that they are independent.`
+}
+
+/** The refusal of several instances that disturb each other wherever they run. `wereApart` says whether each had its own process or thread. */
+export function exclusiveError(id: string, clash: string, wereApart: boolean, isIndexed: boolean): GrapevineError {
+  const where = wereApart ? `, even with a ${unitOf(id)} each` : ''
+  const asFile = wereApart ? '' : "keep all state in the instance, give the environment's file so that each instance gets its own thread, "
+  const message = `Instances of ${id} share state${where}: ${clash}. Training would learn from mixed-up episodes or fail, so ${asFile}${oneInstanceHint(isIndexed)}.`
+  return new GrapevineError('shared_state', 'local', message, { id })
+}
+
+/** The refusal of fewer `workers` than instances, where the instances need one each. */
+export function tooFewWorkersError(id: string, workers: number, instances: number): GrapevineError {
+  const setting = sourceOf(id).inPython ? assignment('env.processes', workers) : flag('actors')
+  const message = `Instances of ${id} share state, so each of the ${instances} needs its own ${unitOf(id)}; leave out ${setting}.`
+  return new GrapevineError('shared_state', 'local', message, { id })
+}
+
+/** The refusal of more isolated Python instances than a peer has processes. `why` is their `isolationText`. */
+export function tooManyProcessesError(why: string): GrapevineError {
+  const remedy = `use ${assignment('environments', PROCESSES_MAX)}, or if they may share a process, ${assignment('env.processes', PROCESSES_MAX)}`
+  return new GrapevineError('shared_state', 'local', `${why} A peer has at most ${PROCESSES_MAX} processes; ${remedy}.`)
+}

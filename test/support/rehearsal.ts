@@ -1,0 +1,13 @@
+/** The rehearsal of an environment in this thread, on a clock that stands still. */
+import { canIsolate } from '../../src/envs/rehearsal/instances.ts'
+import { playAlone } from '../../src/envs/rehearsal/plays.ts'
+import { rehearse } from '../../src/envs/rehearsal/rehearsal.ts'
+import { stageHere } from '../../src/platform/node/threads/stage.ts'
+
+const nowMs = () => 0
+
+/** What one instance shows. */
+export const findingsOf = (id: string, options = {}) => playAlone(id, options, 'brief', { nowMs }).findings
+
+export const rehearsed = (id: string, options = {}) =>
+  rehearse(stageHere(id, options, nowMs), { depth: 'thorough', hasSeveral: true, canIsolate: canIsolate(id, options) })
