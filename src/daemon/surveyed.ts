@@ -43,6 +43,8 @@ interface Settings {
   readonly continues: boolean
   readonly initFrom?: string | null
   readonly plannedPeers?: number | undefined
+  /** The number of peers that step their instances in this thread, as simulated ones do. */
+  readonly peersHere?: number
 }
 
 /**
@@ -80,8 +82,9 @@ export async function withSurvey<S extends Settings>(settings: S, say?: Say): Pr
   if (kind === 'builtin' || kind === 'program' || (module === undefined && bundled && hasPreset(algorithm, id, newRun.preset)))
     return settings
   const instances = Number(newRun.hyperparameters.environments)
+  const instancesHere = instances * (settings.peersHere ?? 1)
   const how = {
-    hasSeveral: instances > 1 || !given.includes('environments'),
+    hasSeveral: instancesHere > 1 || !given.includes('environments'),
     depth: settings.deterministic ? 'thorough' : 'brief',
   } as const
   let failure: unknown
@@ -94,7 +97,7 @@ export async function withSurvey<S extends Settings>(settings: S, say?: Say): Pr
     return { ...settings, run: { newRun: unsurveyed } }
   }
   // With `--continue`, the stored run may have fewer instances than this command would give a new one.
-  tellSharing({ id, options }, rehearsal, settings.continues ? 1 : instances, say)
+  if (instancesHere > 1 && !settings.continues) tellSharing({ id, options }, rehearsal, instances, say)
   const isApart = isIsolated({ id, sharing: rehearsal.sharing }, options)
   // A deterministic run ignores the measured time, so that the same command gives the same run however busy the machine is.
   const isCostly = isApart || hasIndex(options) || (!settings.deterministic && rehearsal.stepMs > COSTLY_STEP_MS)
@@ -119,13 +122,13 @@ export async function withSharing(settings: PeerSettings, manifest: Manifest, sa
   const how = { hasSeveral: true, depth: settings.deterministic ? 'thorough' : 'brief' } as const
   const rehearsal = await rehearsalOf(rehearsed, how, say).catch(() => null)
   if (rehearsal?.sharing === undefined) return manifest
-  tellSharing(rehearsed, rehearsal, Number(algorithm.hyperparameters.environments), say)
+  const instances = Number(algorithm.hyperparameters.environments)
+  if (instances > 1) tellSharing(rehearsed, rehearsal, instances, say)
   return { ...manifest, environment: { ...environment, sharing: rehearsal.sharing } }
 }
 
 /** Says why the instances are kept apart, or throws if that would not help. */
 function tellSharing({ id, options }: Rehearsed, rehearsal: Rehearsal, instances: number, say: Say | undefined): void {
-  if (instances === 1) return
   const isolates = canIsolate(id, options)
   if (rehearsal.sharing === 'exclusive') throw exclusiveError(id, rehearsal.clash!, isolates, hasIndex(options))
   const text = isolates ? isolationText(id, rehearsal) : null

@@ -183,6 +183,9 @@ function shown(value: unknown): string {
   return typeof value === 'object' && value !== null ? 'an object' : typeof value === 'function' ? 'a function' : String(value)
 }
 
+/** The `workers` of `makeVectorEnv` with which each instance gets a thread, even a single one. */
+export const OWN_THREADS = Number.POSITIVE_INFINITY
+
 /**
  * Creates `count` environments as one vector environment with the time limit. The vector has one row per agent of each environment. If
  * `faults` is given, an instance that throws is reported to `faults` and recreated; otherwise the error is passed on. `workers` is the
@@ -216,7 +219,7 @@ function vectorOfEpisodes(
     return withTeam(vector, count)
   }
   const make = (): Environment => makeEnv(id, withoutUse(options))
-  if (spec.inThreads !== undefined && Math.min(workers, count) > 1)
+  if (spec.inThreads !== undefined && (workers === OWN_THREADS || Math.min(workers, count) > 1))
     return spec.inThreads({ id, count, options, masked: masked(spec, options, make), workers: Math.min(workers, count), faults })
   // For a custom JavaScript environment, probe for action masks first, so that the probing instance is closed before the others are
   // created. The instances may all need the same port.

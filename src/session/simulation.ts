@@ -26,7 +26,12 @@ export function roomHere(): Room {
  * is reproducible. `module` is the environment's file, if it has one. Throws `too_much_memory` if the swarm cannot fit in memory.
  */
 export async function surveyedSimulation(settings: SimulateSettings, module: OwnModule | undefined): Promise<SimulateSettings> {
-  const { run } = await withSurvey({ ...settings.peer, modules: module === undefined ? [] : [module], deterministic: true })
+  const { run } = await withSurvey({
+    ...settings.peer,
+    modules: module === undefined ? [] : [module],
+    deterministic: true,
+    peersHere: settings.nodes,
+  })
   const { survey } = run.newRun
   const newRun = survey ? { ...run.newRun, survey: { ...survey, stepMs: 0 } } : run.newRun
   const surveyed = { ...settings, peer: { ...settings.peer, run: { newRun } } }

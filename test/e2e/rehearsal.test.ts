@@ -89,6 +89,13 @@ test('shared state is refused where the instances cannot be kept apart', async (
   assert.equal((await train(Puck, { ...options, nEnvs: 1, dataDir: scratchFolder() })).facts.returnMean, 0)
 })
 
+test('simulated peers with one instance each do not share its world', () => {
+  const given = ['--env', puckModule('world', 'Math.sin(this.seed)'), '--set', 'n_envs=1', '--set', 'n_steps=64']
+  const { status, stdout, said } = run(['simulate', ...given, '--nodes', '2', '--rounds', '4', '--json'])
+  assert.equal(status, 0, said)
+  assert.deepEqual(JSON.parse(stdout.trim().split('\n').at(-1)!).returns, [0, 0])
+})
+
 test('a start imports the environment in three processes before it trains, and its check in six', { skip }, () => {
   const imports = (...words: string[]) => {
     const log = join(scratchFolder(), 'imports')

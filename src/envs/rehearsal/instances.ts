@@ -4,7 +4,7 @@
  */
 import type { Sharing } from '../../ports/files.ts'
 import type { Options } from '../options.ts'
-import { findEnvironment, makeVectorEnv, stepsInThreads } from '../registry.ts'
+import { findEnvironment, makeVectorEnv, OWN_THREADS, stepsInThreads } from '../registry.ts'
 import { sourceOf } from '../source.ts'
 import type { FaultTeller, VectorEnvironment } from '../types.ts'
 
@@ -35,5 +35,7 @@ export function isIsolated({ id, sharing = 'independent' }: Placed, options: Opt
 export function makeInstances(placed: Placed, count: number, options: Options, faults?: FaultTeller, workers = 1): VectorEnvironment {
   const { id } = placed
   if (!isIsolated(placed, options)) return makeVectorEnv(id, count, options, faults, workers)
-  return makeVectorEnv(id, count, sourceOf(id).inPython ? { ...options, processes: count } : options, faults, count)
+  if (sourceOf(id).inPython) return makeVectorEnv(id, count, { ...options, processes: count }, faults)
+  // Even a single instance leaves this thread if it is known to share state, because a simulated peer's or an evaluation's may be here.
+  return makeVectorEnv(id, count, options, faults, placed.sharing === 'shared' ? OWN_THREADS : count)
 }

@@ -5,10 +5,11 @@
 
 import { createEngine } from '../../engines/create.ts'
 import { thresholdOf } from '../../envs/registry.ts'
-import { makeInstances } from '../../envs/rehearsal/instances.ts'
+import { isIsolated, makeInstances } from '../../envs/rehearsal/instances.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { type Evaluation, Evaluator } from '../../learn/evaluate/evaluate.ts'
 import { playedVector } from '../../learn/evaluate/match.ts'
+import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { planTask } from '../../learn/task-plan.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
@@ -150,9 +151,11 @@ export async function openEvaluator(
   const { run } = settings.peer
   const { wrappers, network } = planTask(run.newRun)
   const { environmentOptions: options, opponent } = run.newRun
+  const placed = { id: environment, sharing: run.newRun.survey?.sharing }
+  const rows = isIsolated(placed, options) ? Math.min(episodes, MAX_EVALUATION_ROWS) : episodes
   const made = playedVector(
     { environment: { id: environment, options, opponent }, wrappers, network },
-    makeInstances({ id: environment, sharing: run.newRun.survey?.sharing }, episodes, options),
+    makeInstances(placed, rows, options),
   )
   return { evaluator: new Evaluator(made, network, await createEngine('wasm', { deterministic: true })), network }
 }
