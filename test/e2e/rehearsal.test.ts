@@ -1,13 +1,13 @@
 /** Instances never share a world: in training, and in the evaluation of what it saved. A step in another instance's world pays -1. */
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { spawn, spawnSync } from 'node:child_process'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { loadPolicy, train } from '../../src/index.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { scratchFolder } from '../support/scratch.ts'
-import { simulator } from '../support/simulators.ts'
+import { running, simulator, until } from '../support/simulators.ts'
 
 const skip = withoutGymnasium()
 const LAUNCHER = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
@@ -46,13 +46,13 @@ for (const [kind, sharing] of [
   })
 
 /** The same puck in JavaScript. `holder` is where its position lies. */
-function puckModule(holder: string, begin: string): string {
+function puckModule(holder: string, begin: string, modifier = ''): string {
   const file = join(scratchFolder(), 'puck.mjs')
   const source = `const world = {}
     export default class {
       observationSpace = { kind: 'box', shape: [1], low: -9, high: 9 }
       actionSpace = { kind: 'discrete', n: 2 }
-      reset({ seed } = {}) {
+      ${modifier} reset({ seed } = {}) {
         this.seed = seed ?? this.seed + 1000
         this.steps = 0
         return { observation: [(this.left = ${holder}.x = ${begin})] }
@@ -66,13 +66,15 @@ function puckModule(holder: string, begin: string): string {
   return file
 }
 
-for (const [holder, begin, sharing] of [
+for (const [holder, begin, sharing, modifier = ''] of [
   ['world', 'Math.sin(this.seed)', 'shared'],
   ['world', 'Math.random()', 'shared'],
   ['this', 'Math.random()', 'independent'],
+  ['this', 'Math.random()', 'independent', 'async'],
+  ['world', 'Math.random()', 'shared', 'async'],
 ])
-  test(`JavaScript: a position in ${holder} that begins at ${begin} is ${sharing}`, async () => {
-    assert.deepEqual(await outcome(puckModule(holder!, begin!)), [sharing, 0, 0])
+  test(`JavaScript: a position in ${holder} that ${modifier} reset sets to ${begin} is ${sharing}`, async () => {
+    assert.deepEqual(await outcome(puckModule(holder!, begin!, modifier)), [sharing, 0, 0])
   })
 
 test('shared state is refused where the instances cannot be kept apart', async () => {
@@ -94,6 +96,16 @@ test('simulated peers with one instance each do not share its world', () => {
   const { status, stdout, said } = run(['simulate', ...given, '--nodes', '2', '--rounds', '4', '--json'])
   assert.equal(status, 0, said)
   assert.deepEqual(JSON.parse(stdout.trim().split('\n').at(-1)!).returns, [0, 0])
+})
+
+test('Ctrl-C ends a start whose Python constructor never returns', { skip }, async (context) => {
+  const log = join(scratchFolder(), 'imports')
+  const words = start(scratchFolder(), '--env', PUCK, '--set', 'env.kind=stuck', '--set', 'env.startTimeoutMs=170000')
+  const child = spawn(process.execPath, [LAUNCHER, ...words], { env: { ...process.env, IMPORTS_LOG: log }, stdio: 'ignore' })
+  context.after(() => child.kill('SIGKILL'))
+  await until(() => existsSync(log) && readFileSync(log, 'utf8') !== '')
+  child.kill('SIGINT')
+  await until(() => child.exitCode === 0 && running([Number.parseInt(readFileSync(log, 'utf8'), 10)]).length === 0)
 })
 
 test('a start imports the environment in three processes before it trains, and its check in six', { skip }, () => {

@@ -128,7 +128,8 @@ export function playAlone(id: string, options: Options, depth: Depth, player: Pl
     return { ...padded, findings: { ...padded.findings, maxRows } }
   }
   return closing(first, () => {
-    const recording = record(first, { ...player, isPatient })
+    // Asynchronous instances gain most from sharing a thread, in which many can wait at once, so a slow one gets the time for a proof.
+    const recording = record(first, { ...player, isPatient, ...(findEnvironment(id, options).isRemote && { leastSteps: PROVING_STEPS }) })
     const alone = aloneOf(id, options, recording, { ...player, tookMs: nowMs() - beganMs, hadFaults }, depth)
     const hasTime = isPatient || REACH_STEPS * recording.sample.stepMs < REACH_MS
     const reach = hasTime && usefulReach(first, { seed: SEED, nowMs, ...(!isPatient && { continues: forMs(2 * REACH_MS, nowMs) }) })

@@ -36,6 +36,8 @@ export interface Recorder {
   readonly chance?: { seed(seed: number): void } | undefined
   /** The most steps to record. The default depends on what must be checked about the observation space. */
   readonly steps?: number
+  /** The steps that a slow environment still makes, if they fit into SURVEY_REPEAT_MS. */
+  readonly leastSteps?: number
   /**
    * If true, observations with two or three axes (images and tables) are examined for all WATCHED_OBSERVATIONS steps, however long that
    * takes.
@@ -48,7 +50,10 @@ export interface Recorder {
 }
 
 /** Resets `vector` with a fixed seed and records random steps. Leaves `vector` open, and passes on its errors. */
-export function record(vector: VectorEnvironment, { nowMs, chance, steps: most, isPatient, repeats, begun }: Recorder): Recording {
+export function record(
+  vector: VectorEnvironment,
+  { nowMs, chance, steps: most, leastSteps = SURVEY_STEPS_MIN, isPatient, repeats, begun }: Recorder,
+): Recording {
   const { observationSpace: space } = vector
   const rows = repeats?.rows ?? vector.count
   const actions: Actions[] = []
@@ -74,7 +79,7 @@ export function record(vector: VectorEnvironment, { nowMs, chance, steps: most, 
   const steps = repeats?.actions.length ?? most ?? usual
   const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
   const isWatching = () => most === undefined && watch.wantsMore && (isPatient || inLongerTime())
-  const continues = () => [repeats, isWatching(), inTime(), inLongerTime() && actions.length < SURVEY_STEPS_MIN].some(Boolean)
+  const continues = () => [repeats, isWatching(), inTime(), inLongerTime() && actions.length < leastSteps].some(Boolean)
   const random = seededRandom(SEED, 'survey', vector.count)
   chance?.seed(0)
   const sample = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })

@@ -2,7 +2,7 @@
  * Closes environments on Ctrl-C in commands that have no signal handler of their own, and then ends the process with the same signal. If
  * the program already listens for a signal, that signal is left to the program.
  */
-import { runInThisContext } from 'node:vm'
+import { untilCtrlC } from '../../envs/life/ctrl-c.ts'
 import { closeEverything } from '../../envs/life/instances.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
@@ -27,15 +27,8 @@ export function closeOnSignals(): () => void {
  */
 export function interruptible<T>(work: () => T): T {
   if (process.listenerCount('SIGINT') > 0) return work()
-  // Only a `vm` script can be interrupted, and a script sees only globals.
-  const key = Symbol.for('grapevine: interruptible')
-  Reflect.set(globalThis, key, work)
-  try {
-    return runInThisContext(`globalThis[Symbol.for('${key.description}')]()`, { breakOnSigint: true, displayErrors: false })
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException | null)?.code === 'ERR_SCRIPT_EXECUTION_INTERRUPTED') closeAndResignal('SIGINT')
+  return untilCtrlC(work, (error) => {
+    closeAndResignal('SIGINT')
     throw error
-  } finally {
-    Reflect.deleteProperty(globalThis, key)
-  }
+  })
 }

@@ -2,6 +2,7 @@
 
 A step that begins in another instance's world pays -1, and any other pays 0. `kind` adds a trait:
 "noisy" has unseeded noise in its observations, "hangs" never returns from such a step, and "exits" ends its process there.
+"stuck" is never created.
 The kinds "cache" and "global" keep the position in the instance, and only look as if they shared it.
 """
 
@@ -25,6 +26,8 @@ class Puck(gym.Env):
     action_space = gym.spaces.Discrete(2)
 
     def __init__(self, kind="plain"):
+        if kind == "stuck":
+            time.sleep(1_000)
         self.kind = kind
         self.world = {} if kind in ("cache", "global") else WORLD
         self.stride = CACHE.setdefault("stride", 0.1)

@@ -3,10 +3,12 @@
  * That saves starting Python and importing Gymnasium again. The caller must block, but requesting a fork needs sockets and so an event
  * loop. A separate bridge thread therefore makes the request.
  */
+
 import { once } from 'node:events'
 import { closeSync, writeFileSync } from 'node:fs'
-import { MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
+import { isMainThread, MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { sharedWords } from '../../../util/threads/shared.ts'
+import { untilCtrlC } from '../../life/ctrl-c.ts'
 import { FORK_TIMEOUT_MS } from '../../life/limits.ts'
 import { THREAD_START_TIMEOUT_MS } from '../limits.ts'
 import { startBridgeThread } from './bridge-thread.ts'
@@ -46,10 +48,21 @@ export function describeInFork(job: DescribeJob): Ended | null {
   const { port1, port2 } = new MessageChannel()
   const data: DescribeThreadData = { job, port: port2, done: sharedWords(1) }
   const worker = startBridgeThread(data)
-  Atomics.wait(data.done, 0, 0, THREAD_START_TIMEOUT_MS + FORK_TIMEOUT_MS + job.timeoutMs)
+  waitFor(data.done, THREAD_START_TIMEOUT_MS + FORK_TIMEOUT_MS + job.timeoutMs)
   const ended: ForkEnd | null = receiveMessageOnPort(port1)?.message ?? null
   void worker.terminate()
   return ended?.isLate ? { ...ended, error: Object.assign(new Error('timed out'), { code: 'ETIMEDOUT' }) } : ended
+}
+
+/** Blocks until `done` is set. A constructor may take minutes, so the program's listeners hear of Ctrl-C meanwhile. */
+function waitFor(done: Int32Array, timeoutMs: number): void {
+  const wait = () => void Atomics.wait(done, 0, 0, timeoutMs)
+  const tellAndGoOn = () => {
+    process.emit('SIGINT', 'SIGINT')
+    waitFor(done, timeoutMs)
+  }
+  if (isMainThread && process.listenerCount('SIGINT') > 0) untilCtrlC(wait, tellAndGoOn)
+  else wait()
 }
 
 /** The bridge thread's side of `describeInFork`. */

@@ -11,10 +11,12 @@ import { messageOf } from '../../../util/errors.ts'
 import { passPrintsOn, showPrinted } from '../../../util/prints.ts'
 import { importedModule } from '../modules/own-module.ts'
 import { InstanceOwner } from '../modules/remote/owner.ts'
+import { followChance } from '../modules/seeded-chance.ts'
 import { ENDED, failure, type Link, OPENING, type Reply, respond, setLife } from '../modules/transport/protocol.ts'
 
 const { file, ...link } = workerData as Link & { readonly file: string }
 
+followChance()
 passPrintsOn((printed) => link.port.postMessage({ printed } satisfies Reply))
 // The environment may throw in the callback of a socket or a timer, where no caller can catch the error. The error is only printed, and the
 // affected instance then fails or hangs in a later call.

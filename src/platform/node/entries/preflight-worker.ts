@@ -4,7 +4,6 @@
  */
 import { workerData } from 'node:worker_threads'
 import { closeInstances, watchCalls } from '../../../envs/life/instances.ts'
-import { awaitThreads } from '../../../envs/life/threads.ts'
 import type { Options } from '../../../envs/options.ts'
 import { keepPythonProcess, loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
 import { hasTemplate } from '../../../envs/python/life/template.ts'
@@ -36,8 +35,8 @@ async function withEnvironment<T>(path: string, options: Options, use: (id: stri
     })
   } finally {
     // Close now, because an instance may hold a network port that the next instance needs.
-    closeInstances()
-    if (Atomics.load(stage, REMOTE) === 1) awaitThreads(() => undefined)
+    // That would also end the thread of an asynchronous module, which the next play needs, and whose instances each play closes itself.
+    if (Atomics.load(stage, REMOTE) === 0) closeInstances()
   }
 }
 
