@@ -1,18 +1,17 @@
-/** The work of `envs --check`: a thorough rehearsal, the check of the contract, and a sample, which all use one import of the environment. */
+/** The work of `envs --check`: a thorough rehearsal, and the check of the environment's contract. */
 
 import type { FileChoice } from '../envs/files/used.ts'
 import { hasIndex } from '../envs/indexed.ts'
 import { GLOBAL_RANDOM_TEXT } from '../envs/module/findings.ts'
 import type { Options } from '../envs/options.ts'
 import { newRunOptions } from '../envs/python/tasks/atari.ts'
-import { canIsolate } from '../envs/rehearsal/instances.ts'
 import { rehearse } from '../envs/rehearsal/rehearsal.ts'
 import { exclusiveError, isolationText } from '../envs/rehearsal/texts.ts'
-import { namedSource } from '../envs/source.ts'
+import { namedSource, sourceOf } from '../envs/source.ts'
 import { loadOwnModule } from '../platform/node/modules/own-module.ts'
-import { endPreflight, tryModule } from '../platform/node/threads/preflight.ts'
+import { describeForRehearsal, endPreflight, tryModule } from '../platform/node/threads/preflight.ts'
 import type { Preflight } from '../platform/node/threads/preflight-protocol.ts'
-import { slowPlays, ThreadStage } from '../platform/node/threads/stage.ts'
+import { LOADING, rehearsing, slowPlays, ThreadStage } from '../platform/node/threads/stage.ts'
 import { checkedForPeers } from './checked-for-peers.ts'
 import { CHECK_STAGE_MS } from './limits.ts'
 
@@ -37,19 +36,21 @@ export async function checkedEnvironment(
   const progress = slowPlays(env, say)
   let stage: ThreadStage | undefined
   try {
-    progress.doing('it is being loaded')
+    progress.doing(LOADING)
     const tried =
       source === null || source.inPython ? null : await tryModule(env, check.options, { limitMs: CHECK_STAGE_MS, rehearses: true })
     const examined = (count: number) => stage!.thread().call('examine', ...stage!.subject(), count)
     if (tried !== null && tried.problems.length > 0) {
-      stage = new ThreadStage(env, check.options, CHECK_STAGE_MS)
+      stage = new ThreadStage(env, { id: tried.id, options: check.options }, CHECK_STAGE_MS)
       const found = await examined(1).catch(() => tried)
       return found.problems.length > 0 ? found : tried
     }
+    if (source?.inPython && instances > 1) await describeForRehearsal(env, check.options)
     const { id, module } = source === null ? { id: env } : await loadOwnModule(env, check.options, tried?.isRemote && { isRemote: true })
     const options = newRunOptions(id, check.options)
-    stage = new ThreadStage(env, options, CHECK_STAGE_MS)
-    const how = { depth: 'thorough', hasSeveral: instances > 1, canIsolate: canIsolate(id, options), doing: progress.doing } as const
+    stage = new ThreadStage(env, { id, options, module }, CHECK_STAGE_MS)
+    const isCompared = sourceOf(id).kind !== 'builtin'
+    const how = rehearsing({ id, options }, { depth: 'thorough', hasSeveral: instances > 1, isCompared, doing: progress.doing })
     // If a single instance fails, the check of the contract says more about that.
     const rehearsal = await rehearse(stage, how).catch(() => null)
     if (rehearsal?.sharing === 'exclusive')
@@ -59,9 +60,7 @@ export async function checkedEnvironment(
     progress.doing('its steps are compared with the contract')
     const found = await examined(isIndependent ? Math.min(instances, CHECK_ROWS) : 1)
     if (found.problems.length > 0) return found
-    progress.doing('a few episodes are repeated in other processes')
-    const first = isIndependent ? () => stage!.thread().call('sample', ...stage!.subject()) : undefined
-    const { files, notes } = await checkedForPeers({ id, module, options: check.options }, check, { instances: check.instances, first })
+    const { files, notes } = checkedForPeers(id, check.options, check, rehearsal)
     const ofSharing = [
       rehearsal && how.canIsolate && isolationText(id, rehearsal),
       rehearsal?.randomness === 'global' && GLOBAL_RANDOM_TEXT,

@@ -86,7 +86,6 @@ import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import { withRunEnvironment } from './run-environment.ts'
 import type { Running } from './running.ts'
-import { EarlySample } from './sample/early.ts'
 import { type SampleWatch, watchSample } from './sample/watch.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { Summariser } from './summary/summary.ts'
@@ -239,7 +238,7 @@ class Daemon implements PeerDaemon {
     const planned =
       'newRun' in given.run
         ? await withOwnNetwork(
-            await withInitialPolicy(await whileChecking(given, () => withSurvey(given, this.#overrides.doing))),
+            await withInitialPolicy(await whileChecking(given, () => withSurvey(given, this.#overrides.doing, true))),
             tryNetwork,
           )
         : given
@@ -278,13 +277,11 @@ class Daemon implements PeerDaemon {
     const { network } = ports
     const demonstrations = new Demonstrations({ settings, ports, signal, warn: this.#warn })
     this.#life.closers.push(() => files.look())
-    const early = new EarlySample(folder, signal)
-    const workers = evalEnv.checking(files.watching(ports.workers, folder, early.beforeTraining))
+    const workers = evalEnv.checking(files.watching(ports.workers, folder))
     const withEnvironment: PeerPorts['withEnvironment'] = async (own, manifest, id, stored) => {
       await indices.enter(id, manifest)
       declareSingle(singleOf(manifest))
       const loaded = await withRunEnvironment(own, manifest.environment, stored)
-      early.isNeedless = true
       files.find(manifest.environment.id, { ...manifest.environment.options, ...own.environmentOptions }, loaded.modules)
       settings = { ...settings, modules: loaded.modules }
       this.#settings = settings
@@ -443,7 +440,7 @@ class Daemon implements PeerDaemon {
     await peer.evaluations?.keepBaselinesIn(baselinesStore(storage, run.id))
     signal.throwIfAborted()
     peer.evaluations?.keepBestIn(keeper)
-    this.#sample = watchSample(running, early.recorded)
+    this.#sample = watchSample(running, isNew && 'newRun' in planned.run ? planned.run.newRun.survey?.sample : undefined)
     this.#sample?.start()
     await peer.start()
     keeper.start()

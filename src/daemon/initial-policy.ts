@@ -67,6 +67,6 @@ async function inOrder(newRun: NewRun, trained: StatedSpaces | undefined, settin
   const isSame = sortedJson(environmentOptions[INTEGER_FORMS]) === sortedJson(newRun.environmentOptions[INTEGER_FORMS])
   if (!(PART_ORDER in environmentOptions) && isSame) return newRun
   const { survey: _, ...ordered } = { ...newRun, environmentOptions }
-  const { run } = await withSurvey({ ...settings, run: { newRun: ordered as NewRun } })
+  const { run } = await withSurvey({ ...settings, run: { newRun: ordered as NewRun } }, undefined, newRun.survey?.sample !== undefined)
   return { ...ordered, survey: run.newRun.survey ?? null }
 }

@@ -70,9 +70,10 @@ const ISOLATED_MEMORY_SHARE = 0.5
 
 /**
  * Returns the settings with the survey added to their new run. Throws `shared_state` if the run's instances disturb each other wherever they
- * run. A failure of a single instance is left to the learner, which recovers from more faults. `say` gets sentences for the user.
+ * run. A failure of a single instance is left to the learner, which recovers from more faults. `say` gets sentences for the user. If
+ * other peers may join the run (`isCompared`), the survey also has the environment's sample.
  */
-export async function withSurvey<S extends Settings>(settings: S, say?: Say): Promise<S> {
+export async function withSurvey<S extends Settings>(settings: S, say?: Say, isCompared = false): Promise<S> {
   const { newRun: proposed } = settings.run as { readonly newRun?: NewRun }
   if (proposed === undefined || proposed.survey !== undefined) return settings
   const newRun = settings.initFrom ? proposed : withRoundedIntegers(proposed)
@@ -86,6 +87,8 @@ export async function withSurvey<S extends Settings>(settings: S, say?: Say): Pr
   const how = {
     hasSeveral: instancesHere > 1 || !given.includes('environments'),
     depth: settings.deterministic ? 'thorough' : 'brief',
+    // A bare Gymnasium id has no code or files of the user's, so its sample can wait until training has begun.
+    isCompared: isCompared && (module !== undefined || !bundled),
   } as const
   let failure: unknown
   const failed = (error: unknown): undefined => {

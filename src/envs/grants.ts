@@ -26,7 +26,7 @@ export interface Limits {
 }
 
 /** `why` completes a sentence after "because". */
-export type Grant = { readonly when: 'any time' | 'at the end' } | { readonly when: 'before training' | 'never'; readonly why: string }
+export type Grant = { readonly when: 'any time' | 'at the end' } | { readonly when: 'never'; readonly why: string }
 
 const REAL_SYSTEM = 'an environment with a single instance or with {index} may be a real system'
 const SHARED_FILE = 'a further instance would write to a file that training writes'
@@ -35,7 +35,7 @@ const SHARED_FILE = 'a further instance would write to a file that training writ
 export function grant(purpose: Purpose, { instances, options, isScarce, sharedFile }: Limits, isAsked = false): Grant {
   if (isAsked) return { when: 'any time' }
   if (instances === 1 || hasIndex(options)) return { when: 'never', why: REAL_SYSTEM }
-  if (sharedFile) return { when: purpose === 'sample' ? 'before training' : 'never', why: SHARED_FILE }
+  if (sharedFile) return { when: 'never', why: SHARED_FILE }
   return { when: isScarce && (purpose === 'sample' || purpose === 'evaluation') ? 'at the end' : 'any time' }
 }
 

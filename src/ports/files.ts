@@ -90,8 +90,6 @@ export interface InstanceUse {
   readonly yields?: boolean | 'emptying'
   /** The path of a file in which a worker process records the first file that both it and training write. */
   readonly note?: string
-  /** A file that holds nothing of training yet, and so needs no copy. */
-  readonly expendable?: string
   /** The folder into which a file is copied before a check or an evaluation empties it. */
   readonly copies?: string
 }

@@ -34,6 +34,7 @@ import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import { systemRandom } from '../platform/node/random.ts'
 import { bringBack } from '../platform/node/rescue.ts'
 import { endPreflight, loadRehearsalAhead, tryNetwork } from '../platform/node/threads/preflight.ts'
+import { LOADING, slowPlays } from '../platform/node/threads/stage.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
 import type { ProgramOffer } from '../ports/program.ts'
@@ -107,8 +108,7 @@ async function resolveAndRun(
   if (typeof env === 'string' && namedSource(env)?.inPython) {
     startTemplate(options.python, (onLine['eval-env'] ?? inFile['eval-env']) === undefined ? env : undefined)
     if (creates && mayProbe()) loadRehearsalAhead(env)
-    // Reading the environment's spaces from Python blocks this thread. So load the daemon's modules first, while the Python process from
-    // which the workers are forked (the template) is still importing its packages.
+    // The daemon's modules load while the Python process from which the workers are forked (the template) imports its packages.
     if (!flags.dryRun) await prepare(null)
   }
   // A peer that joins or resumes does not know the run's options yet. Only a host's check is told them by its launcher.
@@ -122,7 +122,12 @@ async function resolveAndRun(
     if (ofRun === null || checks.first === 0 || !(error instanceof GrapevineError && error.code === 'environment_module')) throw error
     return untriedEnvironment(env)
   }
-  const own = await loading.catch(unlessBorrowed).catch(told(faults, ['env']))
+  const progress = slowPlays(String(env), doing)
+  progress.doing(LOADING)
+  const own = await loading
+    .catch(unlessBorrowed)
+    .catch(told(faults, ['env']))
+    .finally(progress.end)
   const network = onLine.network ?? inFile.network
   const networkModule = await readNetwork(network).catch(told(faults, ['network']))
   const program = await readProgram(onLine.program).catch(told(faults, ['program']))
@@ -151,7 +156,7 @@ async function resolveAndRun(
   // compile WebAssembly too, which must not overlap with compiling the kernels (see MAY_COMPILE).
   const load = ({ file }: OwnModule) => (namedSource(file)?.inPython ? prepare(creates ? resolved : null) : loadDaemon())
   const [surveyed] = await Promise.all([
-    withSurvey(resolved, doing).finally(endPreflight),
+    withSurvey(resolved, doing, !flags.dryRun && stored === null).finally(endPreflight),
     !flags.dryRun && own !== null && load(own.module),
   ])
   if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed).catch(unlessBorrowed)

@@ -15,7 +15,7 @@ test('further instances are granted by purpose, and always if the user asks', ()
   assert.deepEqual(granted({ instances: 1, sharedFile: 'log' }), all('never'))
   assert.deepEqual(granted({ options: { port: '{index+5000}' } }), all('never'))
   assert.deepEqual(granted({ instances: 1 }, true), all('any time'))
-  assert.deepEqual(granted({ sharedFile: 'log' }), ['before training', ...all('never').slice(1)])
+  assert.deepEqual(granted({ sharedFile: 'log' }), all('never'))
   assert.deepEqual(granted({ instances: 2, isScarce: true }), ['at the end', 'at the end', ...all('any time').slice(2)])
 })
 

@@ -29,9 +29,6 @@ const LOOK_MS = 50
 /** A file's times come from a coarse clock, which lags by up to this many milliseconds. */
 const CLOCK_LAG_MS = 10
 
-/** Gets the learner's settings and the emptied file, while no instance exists. It is null if there is nothing to do then. */
-type BeforeTraining = (settings: LearnerSettings, emptied: string) => (() => Promise<void>) | null
-
 export class TrainingFiles {
   readonly #looks = new Map<string, Look>()
   /** The watched files that were gone at a look. They were emptied if they come back. */
@@ -64,20 +61,16 @@ export class TrainingFiles {
   }
 
   /** Wraps `workers` so that the files are looked at around the creation of training's instances. `folder` is the data folder. */
-  watching(workers: Workers, folder: string, beforeTraining: BeforeTraining): Workers {
+  watching(workers: Workers, folder: string): Workers {
     const learner: Workers['learner'] = async (settings) => {
       rmSync(noteIn(folder), { force: true })
       this.#folder = folder
       this.look()
       const overwritten = this.#ofTraining(logsAmong(overwrittenFiles()))
       const before = new Map(this.#looks)
-      const first = this.#emptied === null && overwritten.length === 0 ? await this.#started(workers, settings) : null
+      const started = await this.#started(workers, settings)
       // A single instance has made no steps before training.
       if (!mayProbe()) for (const [path, now] of this.#looks) if (wasRewritten(before.get(path) ?? now, now)) overwritten.push(path)
-      const suspect = this.#emptied ?? overwritten[0]
-      const work = suspect === undefined ? null : beforeTraining(settings, suspect)
-      if (work !== null) await (first?.stop() ?? Promise.resolve()).then(work)
-      const started = (work === null && first) || (await this.#started(workers, settings))
       this.#watch(overwritten)
       this.#overwritten = new Map(overwritten.map((path) => [path, lookAt(path, null)?.size ?? 0]))
       return started

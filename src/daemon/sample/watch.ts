@@ -1,13 +1,25 @@
 /**
- * Makes sure that a peer's environment is the run's. The creator records a sample of the environment's behaviour (envs/sample), and every
+ * Makes sure that a peer's environment is the run's. The creator's rehearsal has a sample of its behaviour (envs/sample), and every
  * peer that joins or resumes plays that sample in a further instance, beside training. A difference is a warning here and on the creator.
  * Nothing in this file ends a run or delays its first step.
  */
+
 import { fileClauses, fileDifference } from '../../envs/files/difference.ts'
 import { grant } from '../../envs/grants.ts'
+import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
+import type { Rehearsal } from '../../envs/rehearsal/rehearsal.ts'
 import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
-import { coverageText, foundText, hashOrderText, resumedAdvice, TRAINS_ON, uncomparedText } from '../../envs/sample/texts.ts'
-import { checkSample, type Recorded } from '../../envs/sample/trials.ts'
+import {
+  coverageText,
+  foundText,
+  hashOrderText,
+  resumedAdvice,
+  TRAINS_ON,
+  uncomparedText,
+  ungrantedText,
+  unplayedText,
+} from '../../envs/sample/texts.ts'
+import { checkSample, recordSample } from '../../envs/sample/trials.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { limitsOf } from '../../learn/instance-limits.ts'
 import { learnerSettings } from '../../peer/run/run.ts'
@@ -20,7 +32,6 @@ import { listed } from '../../util/listed.ts'
 import { type Manifest, requireOwn } from '../../wire/manifest.ts'
 import type { SampleReport } from '../../wire/sample-report.ts'
 import type { Running } from '../running.ts'
-import { recordRunSample } from './early.ts'
 import { SampledEnvironment } from './environment.ts'
 import { fetchSample, serveSample } from './exchange.ts'
 import { CLOCK_TICK_MS, CONFIRM_MS, FIRST_STEP_MS, PAUSES_MS, SETTLE_MS } from './limits.ts'
@@ -29,18 +40,18 @@ import { hearReports, publishReport, publishSuspicion, reportedClauses, reportOf
 /** The interval at which a launcher looks whether its peers have reported, in milliseconds. */
 const LOOK_MS = 50
 
-/** Returns null for an environment that is built in, or that the user's own program steps. `early` is a recording from before training. */
-export function watchSample(running: Running, early: Promise<Recorded> | null): SampleWatch | null {
+/** Returns null for an environment that is built in, or that the user's own program steps. `rehearsed` is a new run's sample. */
+export function watchSample(running: Running, rehearsed: Rehearsal['sample']): SampleWatch | null {
   const { manifest, environment } = running.peer.run
   if (manifest.program || environment === null) return null
   const { kind } = sourceOf(environment.id)
-  return kind === 'builtin' || kind === 'program' ? null : new SampleWatch(running, requireOwn(manifest), early)
+  return kind === 'builtin' || kind === 'program' ? null : new SampleWatch(running, requireOwn(manifest), rehearsed)
 }
 
 export class SampleWatch {
   readonly #running: Running
   readonly #environment: SampledEnvironment
-  readonly #early: Promise<Recorded> | null
+  readonly #rehearsed: Rehearsal['sample']
   readonly #stopping = new AbortController()
   /** Resolved once the sample is needed: by another peer, or because this one ends. */
   readonly #wanted = Promise.withResolvers<void>()
@@ -55,8 +66,8 @@ export class SampleWatch {
   #isConfirming = false
   #reports: ReadonlyMap<PeerId, SampleReport> = new Map()
 
-  constructor(running: Running, manifest: Manifest, early: Promise<Recorded> | null) {
-    this.#early = early
+  constructor(running: Running, manifest: Manifest, rehearsed: Rehearsal['sample']) {
+    this.#rehearsed = rehearsed
     this.#running = running
     this.#environment = new SampledEnvironment(running, manifest, this.#stopping.signal)
     const { hosts, rendezvous } = running.settings
@@ -70,7 +81,7 @@ export class SampleWatch {
     const learner = learnerSettings(manifest, settings, ports.network.id, joined)
     const granted = grant('sample', limitsOf(learner))
     const mayBeReal = granted.when === 'never'
-    if ('why' in granted) this.#whyNone = `${granted.why}, so it gets no actions for a comparison`
+    if ('why' in granted) this.#whyNone = ungrantedText(granted.why)
     // A damaged or unreadable file counts as missing.
     const stored = mayBeReal ? this.#sample : loadSample(ports.storage, id).then(decodeSample, () => null)
     const records = !mayBeReal && !joined
@@ -133,19 +144,27 @@ export class SampleWatch {
     if (message !== null) emit({ event: 'note', code: 'not_compared', message })
   }
 
-  /** Never rejects. If the user wants no further instance beside training (`isSparing`), a peer alone waits until the sample is wanted. */
+  /**
+   * Stores the rehearsal's sample, or records one for a run that had no rehearsal. If the user wants no further instance beside training
+   * (`isSparing`), a peer alone waits with that until the sample is wanted. Never rejects.
+   */
   async #record(isSparing: boolean): Promise<RunSample | null> {
     const { warn } = this.#running
     const { id } = this.#environment
-    if (this.#early === null) await (isSparing && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
+    if (typeof this.#rehearsed === 'string') {
+      this.#whyNone = this.#rehearsed
+      return null
+    }
+    if (this.#rehearsed === undefined) await (isSparing && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
     try {
-      const { play, byHashSeed } = await (this.#early ?? recordRunSample(id, this.#environment.player(this.#isAlone)))
+      const hashSeeds = sourceOf(id).inPython ? otherHashSeeds(1) : []
+      const { play, byHashSeed } = this.#rehearsed ?? (await recordSample(this.#environment.player(this.#isAlone), hashSeeds))
       if (byHashSeed !== null) warn('hash_order', hashOrderText(id, byHashSeed, play))
       const sample = { ...play, listed: await this.#environment.listed() }
       if (await this.#save(sample)) return sample
       this.#whyNone = 'a sample of its actions and observations would be too large'
     } catch (error) {
-      this.#whyNone = `a further instance could not be played (${messageOf(error).replace(/\.$/, '')})`
+      this.#whyNone = unplayedText(error)
     }
     return null
   }

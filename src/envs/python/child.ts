@@ -12,13 +12,12 @@ import { once } from 'node:events'
 import { closeSync, write } from 'node:fs'
 import { assignment } from '../../util/advice.ts'
 import { parsedJson } from '../../util/json.ts'
-import { showPrinted } from '../../util/prints.ts'
 import { hasIndex } from '../indexed.ts'
 import { CLOSE_TIMEOUT_MS } from '../life/limits.ts'
 import type { Warden } from '../life/warden.ts'
 import { pixelPicture } from '../picture.ts'
 import { decodeHeader, HEADER_BYTES, type Header, isRowsLength, KIND, newFrame, type RowsLayout, setSequence } from './frames.ts'
-import { endProcess } from './interpreter.ts'
+import { endProcess } from './life/end.ts'
 import type { Started, WorkerProcess } from './life/start.ts'
 import { ANSWER_BUFFER_BYTES, LAST_WORDS_CHARACTERS, LAST_WORDS_MS, PICTURE_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
 import type { Drawn, RowNotice } from './plan.ts'
@@ -48,6 +47,8 @@ export interface ChildWatch {
   alive(): void
   /** Called with each notice (an episode's info or a fault), before the answer that the notice belongs to. */
   notice(notice: RowNotice): void
+  /** Called with each line that the child prints, with its line break. */
+  printed(line: string): void
 }
 
 interface Request {
@@ -85,10 +86,8 @@ export class PythonChild {
   /** Once the child has failed or been stopped, the error that further requests reject with. */
   #endError: Error | null = null
 
-  /**
-   * `id` is the user's name for the environment, for messages. If `isOwn` is true (a custom environment), what the environment prints is shown to the user.
-   */
-  constructor(id: string, options: BridgeOptions, started: Started, isOwn: boolean, watch: ChildWatch) {
+  /** `id` is the user's name for the environment, for messages. */
+  constructor(id: string, options: BridgeOptions, started: Started, watch: ChildWatch) {
     this.#id = id
     this.#python = options.python
     this.#isIndexed = hasIndex(options.arguments)
@@ -108,7 +107,7 @@ export class PythonChild {
     const answers = readInto(new Uint8Array(ANSWER_BUFFER_BYTES), stdout, (chunk) => this.#onData(chunk))
     stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#stderrTail = (this.#stderrTail + text).slice(-LAST_WORDS_CHARACTERS)
-      if (isOwn) this.#show(text)
+      this.#show(text)
     })
     // Pipe errors are ignored, because the process's exit reports the same failure with more detail.
     for (const pipe of [stdin, answers, stderr]) pipe?.on('error', () => undefined)
@@ -338,7 +337,7 @@ export class PythonChild {
   #show(text: string): void {
     const lines = (this.#printed + text).split('\n')
     this.#printed = lines.pop()!.slice(-LAST_WORDS_CHARACTERS)
-    for (const line of lines) showPrinted(`${line}\n`)
+    for (const line of lines) this.#watch.printed(`${line}\n`)
   }
 
   async #onExit(code: number | null, signal: NodeJS.Signals | null): Promise<void> {

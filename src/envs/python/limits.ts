@@ -42,9 +42,6 @@ export const WORKER_GRACE_MS = 10_000
 /** How long to wait for the last error output of a child that has exited. */
 export const LAST_WORDS_MS = 100
 
-/** The retries for removing a folder whose files are still open. With Node's growing pauses they take 1.5 s in total. */
-export const REMOVAL_RETRIES = 5
-
 /** The most failures of one child without RECOVERED_STEPS good steps in between. After one more, the child is not restarted. */
 export const FAILURES_MAX = 5
 

@@ -4,8 +4,10 @@
  * failures without a recovery in between, the supervisor throws `environment_failed`. A "world" is one instance with all its agents, and a
  * "lane" is the worlds of one worker. A direct step is one that the calling thread wrote to the process itself.
  */
+
 import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'
+import { showPrinted } from '../../util/prints.ts'
 import { indexedOptions, withIndex, withRole } from '../indexed.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 import type { AnswerFile } from './answer-file.ts'
@@ -13,7 +15,8 @@ import { ChildFailure, PythonChild } from './child.ts'
 import { withCopiesFolder } from './file-copies.ts'
 import { HEADER_BYTES, KIND, keepRow, newFrame, renderFrame, resetFrame } from './frames.ts'
 import { LaneSlots } from './lane-slots.ts'
-import { type Started, startWorker } from './life/start.ts'
+import { leaveChild, takeKeptChild } from './life/kept-child.ts'
+import { startWorker } from './life/start.ts'
 import { FAILURES_MAX, RECOVERED_STEPS } from './limits.ts'
 import {
   type BridgePlan,
@@ -33,9 +36,6 @@ import { wordsOf } from './tasks/names.ts'
 
 /** The seed offset per restart. It is odd and large, so that the seeds after restarts do not coincide with those of neighbouring rows. */
 const SEED_STRIDE = 0x9e3779b1
-
-/** The process that this thread's last vector environment left behind without instances, and what that process has imported. */
-let kept: { readonly child: PythonChild; readonly task: string } | null = null
 
 /** What a supervisor reports. */
 export interface SupervisorOwner {
@@ -62,7 +62,7 @@ export class Supervisor {
   #child: PythonChild | null = null
   /** Whether the child has opened the shared file through which it answers direct steps. */
   #isDirect = false
-  #starting: Promise<Started> | null = null
+  #starting: Promise<PythonChild> | null = null
   /** Whether the lane was ever reset. */
   #begun = false
   /** Whether the lane has not been reset in the current process. */
@@ -171,26 +171,28 @@ export class Supervisor {
   async close(isKept = false): Promise<void> {
     this.#closed = true
     await this.#starting
-    const child = this.#child
-    if (child !== null && isKept && (await child.release())) kept = { child, task: this.#taskKey }
-    else await child?.stop(false)
+    if (this.#child !== null) await leaveChild(this.#child, this.#plan, isKept)
     this.#child = null
-  }
-
-  get #taskKey(): string {
-    return JSON.stringify([this.#plan.options.python, this.#plan.task])
   }
 
   /** The kept process if it can serve this lane, and otherwise a new one. */
   async #newChild(): Promise<PythonChild> {
     const { task, options, description, lanes } = this.#plan
-    const watch = { lost: () => this.#endDirectSteps(), alive: () => this.#owner.changed(), notice: this.#owner.notice }
-    const left = kept
-    kept = null
-    if (left?.task === this.#taskKey && lanes.length === 1 && left.child.isIdle) return left.child.watchedBy(watch)
-    void left?.child.stop(false)
-    this.#starting = startWorker(options, measuredCost(description), this.#answerFile?.descriptors ?? [])
-    return new PythonChild(wordsOf(task), options, await this.#starting, 'file' in task || 'module' in task, watch)
+    const watch = {
+      lost: () => this.#endDirectSteps(),
+      alive: () => this.#owner.changed(),
+      notice: this.#owner.notice,
+      // Only a custom environment's prints are the user's own.
+      printed: 'file' in task || 'module' in task ? showPrinted : () => undefined,
+    }
+    const kept = await takeKeptChild(lanes.length === 1 ? this.#plan : null)
+    if (kept !== null) return kept.watchedBy(watch)
+    return new PythonChild(
+      wordsOf(task),
+      options,
+      await startWorker(options, measuredCost(description), this.#answerFile?.descriptors ?? []),
+      watch,
+    )
   }
 
   /** Starts the child if it is not running. */
@@ -199,7 +201,8 @@ export class Supervisor {
     if (this.#child !== null) return
     const { id, task, options, description, maxEpisodeSteps, autoreset } = this.#plan
     const { observation, action, mask, agents, lives, players, roles } = description
-    this.#child = await this.#newChild()
+    this.#starting = this.#newChild()
+    this.#child = await this.#starting
     const given = withRole(options.arguments, options.use)
     const indexed = indexedOptions(given)
     const request = {

@@ -1,120 +1,53 @@
 /**
- * The rehearsal: the few random steps that a custom environment plays before training opens it. It finds what the run's network, wrappers
- * and plan must know, and whether instances may share a process or a thread. They may only once that is shown.
+ * The rehearsal: everything that a custom environment plays before training opens it. It returns one value, which the run's plan, its
+ * warnings, its store and `envs --check` all read.
  *
- * This file has the order of the plays and what follows from them. plays.ts makes each play, and a `Stage` runs it where a hang or a crash
- * harms nothing else. No play has more than two instances, and none has more than the run may have.
+ * A `Stage` runs each play where a hang or a crash harms nothing else. The stage has loaded the environment and read its spaces by then,
+ * and its plays use that same import for as long as they can. No play has more than two instances, and none has more than the run may have.
  */
-import type { Sharing } from '../../ports/files.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
-import type { Alone, Depth, Findings, Replay, Replayed } from './plays.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import type { UsedFiles } from '../files/used.ts'
+import { MAX_ROWS_OPTION } from '../max-rows.ts'
+import { unplayedText } from '../sample/texts.ts'
+import { type PlayApart, type Recorded, recordSample } from '../sample/trials.ts'
+import { type Independence, independenceOf } from './independence.ts'
+import type { Findings } from './plays.ts'
+import type { Rehearsing, Stage } from './stage.ts'
 
-export interface Rehearsal extends Findings {
-  /** Absent if the run has only one instance. */
-  readonly sharing?: Sharing
-  /** What a second instance did to the first, as a clause. Set if `sharing` is `shared` or `exclusive`. */
-  readonly clash?: string
-  /**
-   * Set if the same seed and actions gave other steps. With `global`, instances only draw from Python's global generators, which a run
-   * seeds. A brief rehearsal does not look for this.
-   */
-  readonly randomness?: 'global' | 'unseeded'
-  /** Whether instances with different seeds play the same sequence of different episodes. */
-  readonly identical?: boolean
+export interface Rehearsal extends Findings, Independence {
+  /** A few episodes with which peers compare their environment, or the clause that says why there are none. */
+  readonly sample?: Recorded | string
+  /** The local files that the environment reads. Null for an installed package. */
+  readonly files?: UsedFiles | null
 }
-
-/** Makes the plays for one environment with its options. A play rejects if the environment fails, hangs or ends its thread. */
-export interface Stage {
-  alone(depth: Depth): Promise<Alone>
-  replay(alone: Alone, replay: Replay): Promise<Replayed>
-  /** Makes the next play begin in a new process or thread, in which no earlier instance has left anything behind. */
-  clear(): Promise<void>
-}
-
-export interface Rehearsing {
-  readonly depth: Depth
-  /** Whether the run may have more than one instance. */
-  readonly hasSeveral: boolean
-  /** Whether each instance can get a process or thread of its own. That is not so for a class in the user's thread. */
-  readonly canIsolate: boolean
-  /** Called before each play with what it does, as a clause. */
-  readonly doing?: (what: string) => void
-}
-
-/**
- * How many more times two instances must disturb each other before a run is refused for that. An environment that only makes one unseeded
- * coin toss is then wrongly refused once in 500 starts.
- */
-const CONFIRMATIONS = 3
 
 /** Rejects only if a single instance fails. */
-export async function rehearse(stage: Stage, { depth, hasSeveral, canIsolate, doing }: Rehearsing): Promise<Rehearsal> {
+export async function rehearse(stage: Stage, how: Rehearsing): Promise<Rehearsal> {
+  const { depth, doing, forPeers } = how
+
+  // 1. One instance shows the speed, the faults, and what the observations hold. Some simulators start only once in a process.
   doing?.('one instance plays a few random steps')
-  const alone = await stage.alone(depth)
-  const { findings } = alone
-  const replay = (what: string, how: Replay) => {
-    doing?.(what)
-    return outcomeOf(stage.replay(alone, how))
-  }
-  const repeats = async () => (await replay('one instance repeats its steps', { beside: null })).clash === null
+  const alone = await stage.alone(depth).catch((error: unknown) => {
+    if (!how.canIsolate || isStall(error)) throw error
+    return stage.clear().then(() => stage.alone(depth))
+  })
 
-  // 1. A run with one instance shares nothing, and the rows of the user's own vector environment are the user's affair.
-  if (!hasSeveral || alone.isVector) {
-    const isUnseeded = depth === 'thorough' && !(await repeats())
-    return { ...findings, ...(hasSeveral && { sharing: 'independent' }), ...(isUnseeded && { randomness: 'unseeded' }) }
-  }
-  if (alone.isTooSlow && canIsolate) return { ...findings, sharing: 'unproven' }
+  // 2. Further instances repeat those steps, which shows whether they may share a process.
+  const found = { ...alone.findings, ...(await independenceOf(stage, alone, how)) }
+  if (forPeers === undefined || found.sharing === 'exclusive') return found
 
-  // 2. Instances are independent if one repeats its steps while another plays beside it. Each has its own global random numbers meanwhile.
-  const together = await replay('two instances play in one process', { beside: 'together', seeksTwins: true })
-  if (together.clash === null) {
-    const common =
-      depth === 'thorough' &&
-      alone.mayUseChance &&
-      (await replay('two instances play in one process', { beside: 'together', sharesChance: true }))
-    const randomness = common && common.clash !== null && (alone.inPython ? 'global' : 'unseeded')
-    return { ...findings, sharing: 'independent', identical: together.identical, ...(randomness && { randomness }) }
-  }
+  // 3. A few episodes are played in two processes, and what repeats is the run's sample.
+  doing?.('a few episodes are repeated in another process')
+  if (found.sharing === 'shared') await stage.clear()
+  const added = found.maxRows === undefined ? {} : { [MAX_ROWS_OPTION]: found.maxRows }
+  const play: PlayApart = (sample, hashSeed) => (sample === null ? stage.sample(added) : stage.repeatSample(added, sample, hashSeed))
+  const sample = forPeers.refusal ?? (await recordSample(play, forPeers.hashSeeds, found.sharing === 'independent').catch(unplayedText))
 
-  // 3. If the steps do not repeat even without a second instance, nothing can be shown. That a second one cannot exist is still a result.
-  await stage.clear()
-  if (!together.isFatal && !(await repeats())) return { ...findings, sharing: 'unproven', randomness: 'unseeded' }
-
-  // 4. Otherwise each instance needs a process of its own, if that helps.
-  const beside = canIsolate ? 'apart' : 'together'
-  const tried = () => replay(`two instances play in ${canIsolate ? 'a process each' : 'one process'}`, { beside, isPatient: true })
-  const last = await tried()
-  if (last.clash === null)
-    return canIsolate ? { ...findings, sharing: 'shared', clash: together.clash } : { ...findings, sharing: 'unproven' }
-  if (last.isFatal) return { ...findings, sharing: 'exclusive', clash: last.clash }
-
-  // 5. Such a run will be refused, so make sure that the difference is not chance.
-  for (let left = CONFIRMATIONS; left > 0; left--) {
-    await stage.clear()
-    if (!(await repeats()) || !(await tried()).differs) return { ...findings, sharing: 'unproven', randomness: 'unseeded' }
-  }
-  return { ...findings, sharing: 'exclusive', clash: last.clash }
+  // 4. The files that an instance reads belong to the run too.
+  return { ...found, sample, files: stage.files(added) }
 }
 
-interface Outcome {
-  /** What went wrong, as a clause, or null if the first instance repeated its steps. */
-  readonly clash: string | null
-  /** Whether the first instance gave other steps. */
-  readonly differs: boolean
-  /** Whether the second instance could not be created, or a call hung. No unseeded randomness explains that. */
-  readonly isFatal: boolean
-  readonly identical: boolean
-}
-
-async function outcomeOf(playing: Promise<Replayed>): Promise<Outcome> {
-  try {
-    const { repeats, identical } = await playing
-    const clash = repeats ? null : 'with the same seed and actions, one gives other steps while a second one runs'
-    return { clash, differs: !repeats, isFatal: false, identical }
-  } catch (error) {
-    const { besideOthers, lastFault, stalled } = error instanceof GrapevineError ? error.data : ({} as GrapevineError['data'])
-    const ofSecond = `one could be created, but another instance ${String(lastFault).replace(/^it /, '')}`
-    const clash = besideOthers ? ofSecond : `while two instances run, ${stalled ?? `one fails (${messageOf(error).replace(/\.$/, '')})`}`
-    return { clash, differs: false, isFatal: besideOthers === true || stalled !== undefined, identical: false }
-  }
+/** A call that hung once would cost its whole time-out again. */
+function isStall(error: unknown): boolean {
+  return error instanceof GrapevineError && (error.data.stalled !== undefined || /no answer for|not ready after/.test(error.message))
 }

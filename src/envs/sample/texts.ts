@@ -1,6 +1,7 @@
 /** The sentences about a run's sample, for the start of a run and for `envs --check`. */
 
 import { flag } from '../../util/advice.ts'
+import { messageOf } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
 import { SHOWN_NAMES_MAX } from '../files/limits.ts'
 import { coverage, type Difference, differenceText, type Played } from './compare.ts'
@@ -44,4 +45,14 @@ export function coverageText(id: string, play: Played): string | null {
   return covered === 'none'
     ? uncomparedText(id, 'it does not repeat itself with the same seed and actions')
     : `Peers compare only a part of how ${id} behaves, because some of its values do not repeat with the same seed and actions.`
+}
+
+/** Why there is no sample, if recording it ended in `error`. */
+export function unplayedText(error: unknown): string {
+  return `a further instance could not be played (${messageOf(error).replace(/\.$/, '')})`
+}
+
+/** Why there is no sample, if envs/grants.ts has refused one for the reason `why`. */
+export function ungrantedText(why: string): string {
+  return `${why}, so it gets no actions for a comparison`
 }

@@ -83,6 +83,11 @@ function serve(): void {
     direct = kind === 6 ? { place, notices: [] } : null
     if (kind === 1) {
       const request = JSON.parse(payload.toString())
+      if (request === 'times' || request.describes) {
+        const { description, refusal } = JSON.parse(process.env.FAKE_ANSWER!)
+        answer(refusal ? 18 : 16, sequence, words(request === 'times' ? null : (refusal ?? description)))
+        continue
+      }
       given = request.arguments
       count = request.count
       place = request.answerFile?.lane

@@ -44,18 +44,17 @@ test('a command that is no Python, says nothing, nonsense, or nothing in time', 
     { python: command('echo "no such module" >&2; exit 4') },
     /cannot be made: ".*" ended with code 4 \(its last output: no such module\)/,
   )
-  refused(fake('true').options, /ended with code 0/)
+  refused({ python: command('true') }, /ended with code 0/)
   refused(
-    fake(`echo '{"description": {"observation": {"parts": [{"shape": [-1]}]}}}'`).options,
+    fake({ description: { observation: { parts: [{ shape: [-1] }] } } }).options,
     /described gym:Fake-v0 in a way that makes no sense/,
   )
-  refused({ ...fake('exec sleep 60').options, startTimeoutMs: 500 }, /was not ready after 500 ms .* startTimeoutMs/)
+  refused({ python: command('exec sleep 60'), startTimeoutMs: 500 }, /was not ready after 500 ms .* startTimeoutMs/)
 })
 
 test('a space that the bridge cannot carry is named', () => {
   assert.throws(
-    () =>
-      makeEnv('gym:Fake-v0', fake(`echo '{"refusal": {"code": "space", "which": "action", "space": "Text(4)", "why": "kind"}}'`).options),
+    () => makeEnv('gym:Fake-v0', fake({ refusal: { code: 'space', which: 'action', space: 'Text(4)', why: 'kind' } }).options),
     {
       code: 'unsupported_space',
       message: /^gym:Fake-v0 has the action space Text\(4\), which has no numbers to learn from; put a wrapper around the environment/,
@@ -78,7 +77,7 @@ test('options are judged before Python is asked', () => {
 })
 
 test('more memory than the bridge takes', () => {
-  const wide = fake(`echo '${JSON.stringify({ description: described(1_000) })}'`)
+  const wide = fake({ description: described(1_000) })
   assert.throws(() => makeVectorEnv('gym:Fake-v0', 100_000, wide.options), {
     code: 'shape',
     message: /^100000 rows of gym:Fake-v0 would need \d+ MiB of shared memory, but the bridge takes at most \d+; use fewer rows\.$/,

@@ -34,13 +34,11 @@ export function described(width = 2): Description {
   }
 }
 
-const DESCRIBED = JSON.stringify({ description: described() })
-
 /**
- * The stand-in for Python as options of an environment, and the ids of its processes in the order in which they began. `describe` is what
- * the shell does where Python would describe the environment.
+ * The stand-in for Python as options of an environment, and the ids of its processes in the order in which they began. `answer` is what
+ * it says when it is asked to describe the environment.
  */
-export function fake(describe = `echo '${DESCRIBED}'`): {
+export function fake(answer: object = { description: described() }): {
   readonly options: { python: string; starts: string }
   readonly pids: () => number[]
 } {
@@ -48,8 +46,7 @@ export function fake(describe = `echo '${DESCRIBED}'`): {
   writeFileSync(starts, '')
   const { observation, action, mask, agents } = described()
   const form = JSON.stringify({ observation, action, mask, agents })
-  const serve = `FAKE_FORM='${form}' exec "${process.execPath}" "${FAKE}" "$@"`
-  const python = command(`if [ "$2" = --describe ]; then cat >/dev/null; ${describe}; else ${serve}; fi`)
+  const python = command(`FAKE_FORM='${form}' FAKE_ANSWER='${JSON.stringify(answer)}' exec "${process.execPath}" "${FAKE}" "$@"`)
   return { options: { python, starts }, pids: () => readFileSync(starts, 'utf8').trim().split('\n').map(Number) }
 }
 

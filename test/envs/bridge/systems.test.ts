@@ -1,4 +1,5 @@
 /** Python environments where the system behaves as Windows or macOS does, imitated. */
+
 import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,8 +8,9 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { defaultPython, systemPython } from '../../../src/envs/python/command.ts'
 import { SCRIPT } from '../../../src/envs/python/files.ts'
+import { HEADER_BYTES, KIND, newFrame } from '../../../src/envs/python/frames.ts'
 import { makePipe } from '../../../src/envs/python/pipe.ts'
-import { badAnswer } from '../../../src/envs/python/tasks/refusals.ts'
+import { ending, noAnswer } from '../../../src/envs/python/tasks/refusals.ts'
 import { type CallTime, stepCostOf } from '../../../src/envs/step-cost.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 import { livesIn, running, simulator, until } from '../../support/simulators.ts'
@@ -45,7 +47,7 @@ test('the Python that started the daemon is the default', (context) => {
 })
 
 test('the stub of the Store counts as no Python', () => {
-  const { code, message } = badAnswer('./walk.py', 'python', 9009, null, 'Python was not found; run without arguments to install')
+  const { code, message } = noAnswer('./walk.py', 'python', new Error(ending(9009, null, 'Python was not found')))
   assert.equal(code, 'python_missing')
   assert.match(message, /"python" is only a shortcut to the Microsoft Store; name yours with --set env\.python=PATH, or install Python 3/)
 })
@@ -66,13 +68,16 @@ test('what an environment prints arrives as UTF-8 whatever the code page is', { 
   const file = join(scratchFolder(), 'arrow.py')
   const prints = `import sys\nprint("out → ü")\nprint("err → \\udc80", file=sys.stderr)\n`
   writeFileSync(file, `${prints}import gymnasium\nmake = lambda label: print(label) or gymnasium.make("CartPole-v1")\n`)
-  const { stdout, stderr } = spawnSync('python3', [SCRIPT, '--describe'], {
-    input: JSON.stringify({ task: { file }, arguments: { label: '左' } }),
+  const request = Buffer.from(JSON.stringify({ describes: true, task: { file }, arguments: { label: '左' } }))
+  const input = newFrame(KIND.open, request.length)
+  input.set(request, HEADER_BYTES)
+  const { stdout, stderr } = spawnSync('python3', [SCRIPT], {
+    input,
     env: { ...process.env, PYTHONIOENCODING: 'cp1252', PYTHONDONTWRITEBYTECODE: '1' },
     encoding: 'utf8',
   })
   assert.ok(stderr.startsWith('out → ü\nerr → \\udc80\n左\n'), stderr)
-  assert.equal(JSON.parse(stdout).description.action.n, 2)
+  assert.equal(JSON.parse(stdout.slice(stdout.indexOf('{"'))).action.n, 2)
 })
 
 test('without signals a hanging call is interrupted', { skip }, () => {

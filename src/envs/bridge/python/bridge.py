@@ -1,9 +1,6 @@
 """Steps environments in Python for Grapevine.
 
-`bridge.py --describe` reads one JSON request from standard input and prints what the task is like as JSON; where the request is
-`timed`, a second line follows with what its steps and resets cost.
-`bridge.py --template FOLDER PARENT MARK ENV` forks processes that go on as `bridge.py`, or as `bridge.py --describe` if they are sent JSON
-(grapevine_bridge/life/template.py).
+`bridge.py --template FOLDER PARENT MARK ENV` forks processes that go on as `bridge.py` (grapevine_bridge/life/template.py).
 `bridge.py` answers frames on its standard input with frames on its standard output until the input ends; what the environments print
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
@@ -11,6 +8,8 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
            world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr), answerFile,
            use (what the instances are for: grapevine_bridge/records),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
+    OPEN   JSON: describes, task, arguments, use, single; only as the first request                         -> READY, JSON: what the task is like
+    OPEN   JSON: "times", after that                                    -> READY, JSON: what the described instance's steps and resets cost
     OPEN   JSON: null, which closes the instances                       -> READY, JSON: whether a further OPEN of the same task may follow
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
@@ -150,7 +149,7 @@ def close_seconds():
 
 
 def serve(pipes):
-    rows = answer_file = opened = None
+    rows = answer_file = opened = times = None
     instances.alive = pipes.write_alive
     while True:
         message = pipes.read()
@@ -178,11 +177,17 @@ def serve(pipes):
             else:
                 request = json.loads(payload)
                 if request is None:
-                    rows = None
+                    rows = times = None
                     pipes.write_json(READY, sequence, instances.release(close_seconds()))
                     continue
-                answer_file = open_answer_file(request["answerFile"])
+                if request == "times":
+                    pipes.write_json(READY, sequence, times())
+                    continue
                 guard_files(request, lambda reason: pipes.write_json(FAILED, pipes.sequence, {"code": "file", "reason": reason}))
+                if "describes" in request:
+                    opened, times = describe(request, lambda description: pipes.write_json(READY, pipes.sequence, description))
+                    continue
+                answer_file = open_answer_file(request["answerFile"])
                 opened = opened or open_task(request)
                 task, _, rows_module, *_ = opened
                 instances.begin()
@@ -209,35 +214,30 @@ def serve(pipes):
         pipes.write(memoryview(rows.frame)[: HEADER.size + length])
 
 
-def describe_once(pipes):
-    request = json.loads(pipes.reader.read())
-    guard_files(request)
+def describe(request, answer):
+    """Gives `answer` the task's description. Returns what `open_task` does, and a function that times the instance, which stays open."""
     watch = FileWatch(request["arguments"], OWN_MODULES)
-    try:
-        task, form, _, timing, rehearsal = open_task(request)
-        # A run with a single instance (envs/grants.ts) gets no step here. It states what steps would have shown.
-        single = request.get("single")
-        if single is None:
-            rehearsal.answer_caller(lambda: task.make(rehearsal.of_constructor(request["arguments"]), None))
-        stopwatch = timing.Stopwatch()
-        description, found, world = form.describe(task, request["arguments"], stopwatch, single)
-        answer = {"description": description}
-        description.setdefault("unsaved", [one for env in instances.all() for one in unsaved_statistics(env)])
-        answer["description"]["files"] = watch.report(request["task"])
-        answer["description"]["outputs"] = watch.outputs()
-        answer["description"]["packages"] = installed_modules()
-        if found.players == 2:
-            from grapevine_bridge.agents.random_play import try_game
+    task, form, _, timing, rehearsal = opened = open_task(request)
+    # A run with a single instance (envs/grants.ts) gets no step here. It states what steps would have shown.
+    single = request.get("single")
+    if single is None:
+        rehearsal.answer_caller(lambda: task.make(rehearsal.of_constructor(request["arguments"]), None))
+    instances.begin()
+    stopwatch = timing.Stopwatch()
+    description, found, world = form.describe(task, request["arguments"], stopwatch, single)
+    description.setdefault("unsaved", [one for env in instances.all() for one in unsaved_statistics(env)])
+    description["files"] = watch.report(request["task"])
+    description["outputs"] = watch.outputs()
+    description["packages"] = installed_modules()
+    watch.end()
+    if found.players == 2:
+        from grapevine_bridge.agents.random_play import try_game
 
-            if single is None:
-                try_game(world, found)
-            description["unconventional"] = world.is_unconventional
-    except Refusal as refusal:
-        answer = {"refusal": refusal.json}
-    pipes.write(json.dumps(answer).encode())
-    # After the answer, which stands even if a step ends this process.
-    if request.get("timed") and "description" in answer:
-        pipes.write(b"\n" + json.dumps(stopwatch.measure(found)).encode())
+        if single is None:
+            try_game(world, found)
+        description["unconventional"] = world.is_unconventional
+    answer(description)
+    return opened, lambda: stopwatch.measure(found)
 
 
 def leave_with_parent():
@@ -264,9 +264,8 @@ def work(pipes):
     try:
         signal.signal(signal.SIGTERM, instances.leave)
         leave_with_parent()
-        describes = "--describe" in sys.argv or ("--template" in sys.argv and pipes.reader.peek(1).startswith(b"{"))
-        watch_over(None if describes else pipes.reader.fileno(), instances.leave)
-        (describe_once if describes else serve)(pipes)
+        watch_over(pipes.reader.fileno(), instances.leave)
+        serve(pipes)
     except (Leave, BrokenPipeError):
         pass
     except SystemExit as error:

@@ -1,6 +1,6 @@
 /**
  * Gets the description of a Python environment (a task): its spaces, limits and other facts. Validates the description, and converts its
- * spaces. The description comes from a short-lived Python process with a deadline. The caller blocks, because the spaces must be known when
+ * spaces. The description comes from a new Python process with a deadline. The caller blocks, because the spaces must be known when
  * an environment is created. Each task is described once per set of options, and threads that start later inherit the result.
  */
 
@@ -9,8 +9,6 @@ import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import type { Role, StoredSpaces } from '../../../ports/policy.ts'
 import { GrapevineError } from '../../../util/errors.ts'
-import { parsedJson } from '../../../util/json.ts'
-import { showPrinted } from '../../../util/prints.ts'
 import { product } from '../../../util/shapes.ts'
 import { noteOutputs } from '../../files/listing.ts'
 import type { UsedFiles } from '../../files/used.ts'
@@ -23,10 +21,9 @@ import { isTooManyRows, maxRowsIn, requireRoom, requireSequence, withoutMaxRows 
 import { type CallTimes, stepCostOf } from '../../step-cost.ts'
 import type { BoxSpace, ObservationPart, OwnVector, Space } from '../../types.ts'
 import { withCopiesFolder } from '../file-copies.ts'
-import { runDescribe } from '../interpreter.ts'
+import { askPython } from '../life/describing.ts'
 import { type PythonTask, wordsOf } from './names.ts'
 import type { BridgeOptions } from './options.ts'
-import { badAnswer, refused, slowStart, startFailure } from './refusals.ts'
 
 /** The part of a description that a worker process repeats after creating its environments, so that the two can be compared. */
 export interface Form {
@@ -162,29 +159,14 @@ export function describe(task: PythonTask, options: BridgeOptions, id = wordsOf(
   if (found !== undefined && (!timed || found.times !== undefined)) return found
   const use = withCopiesFolder(useOf({ ...options.arguments, [USE]: undefined }))
   const index = claimIndex()
-  let ran: ReturnType<typeof runDescribe>
+  const request = { arguments: withIndex(withRole(options.arguments, use), index), use, single: declaredSingle() }
+  let answer: ReturnType<typeof askPython>
   try {
-    ran = runDescribe(
-      options.python,
-      JSON.stringify({ task, arguments: withIndex(withRole(options.arguments, use), index), use, timed, single: declaredSingle() }),
-      options.startTimeoutMs,
-    )
+    answer = askPython({ id, task, options, request, timed })
   } finally {
     releaseIndex(index)
   }
-  const { error, stdout, stderr, status, signal } = ran
-  for (const [line] of stderr.matchAll(/^grapevine: .*\n/gm)) showPrinted(line)
-  const [first = '', second = ''] = stdout.split('\n')
-  const answer = parsed(first)
-  const failure = error !== undefined && 'code' in error ? error.code : undefined
-  // EPIPE means that the child started but exited before reading its request, so its output and exit status say more. An error after an
-  // answer means that the child only timed out while closing.
-  if (error !== undefined && failure !== 'EPIPE' && answer === null) {
-    throw failure === 'ETIMEDOUT' ? slowStart(id, options) : startFailure(id, options.python, error)
-  }
-  if (answer === null) throw badAnswer(id, options.python, status, signal, stderr)
-  if ('refusal' in answer) throw refused(id, options.python, answer.refusal)
-  const description = { ...readDescription(id, answer.description), ...(timed ? { times: timesIn(second) } : {}) }
+  const description = { ...readDescription(id, answer.description), ...(timed && { times: answer.times ?? null }) }
   noteOutputs(description.outputs ?? [])
   setEnvironmentData(SHARED, { ...knownDescriptions(), [key]: description })
   return description
@@ -251,15 +233,6 @@ function joined(parts: readonly (Bounds & { readonly shape: readonly number[] })
     at = end
   }
   return all
-}
-
-function parsed(text: string): { readonly description: unknown } | { readonly refusal: unknown } | null {
-  const value = parsedJson(text)
-  return typeof value === 'object' && value !== null && ('description' in value || 'refusal' in value) ? value : null
-}
-
-function timesIn(line: string): CallTimes | null {
-  return (parsedJson(line) ?? null) as CallTimes | null
 }
 
 /** Validates `value` as a description, including all its sizes. Throws `environment_failed`. */

@@ -41,12 +41,10 @@ export function slowStart(
 }
 
 /** The error for a Python process that exited without an answer. */
-export function badAnswer(id: string, python: string, status: number | null, signal: string | null, stderr: string): GrapevineError {
-  if (status === STORE_STUB_EXIT_CODE) return noPython(id, python, `"${python}" is only a shortcut to the Microsoft Store`)
-  return new GrapevineError('environment_failed', 'local', `${id} cannot be made: "${python}" ${ending(status, signal, stderr)}.`, {
-    id,
-    python,
-  })
+export function noAnswer(id: string, python: string, { message }: Error): GrapevineError {
+  if (message.startsWith(ending(STORE_STUB_EXIT_CODE, null, '')))
+    return noPython(id, python, `"${python}" is only a shortcut to the Microsoft Store`)
+  return new GrapevineError('environment_failed', 'local', `${id} cannot be made: "${python}" ${message}.`, { id, python })
 }
 
 /** Describes how a process ended, such as "ended with code 1 (its last output: ImportError: no numpy)". */

@@ -1,7 +1,7 @@
 /** Entry point of the thread that owns the child processes of one Python environment. The thread ends when the environment is closed, unless it keeps its process for the next one. */
 import { once } from 'node:events'
 import { parentPort } from 'node:worker_threads'
-import { type DescribeThreadData, serveDescription } from '../../../envs/python/life/forked-description.ts'
+import { type DescribeThreadData, serveDescription } from '../../../envs/python/life/describing.ts'
 import type { BridgeThreadData } from '../../../envs/python/plan.ts'
 import { serveBridge } from '../../../envs/python/serve.ts'
 
@@ -12,8 +12,6 @@ void serve()
 async function serve(): Promise<void> {
   const [data] = (await once(parentPort!, 'message')) as [BridgeThreadData | DescribeThreadData]
   if ('job' in data) await serveDescription(data)
-  else {
-    serveBridge(data)
-    if (data.keepsProcess) void serve()
-  }
+  else serveBridge(data)
+  if (data.keepsProcess) void serve()
 }

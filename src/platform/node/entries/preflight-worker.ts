@@ -2,12 +2,14 @@
  * Entry point of the preflight thread, which imports the environment that the user named with --env and tries it out before a run starts. A
  * shared Int32 holds the current stage, so that the main thread can say where a hang or crash happened.
  */
+
 import { workerData } from 'node:worker_threads'
 import { closeInstances, watchCalls } from '../../../envs/life/instances.ts'
 import type { Options } from '../../../envs/options.ts'
 import { keepPythonProcess, loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
 import { hasTemplate } from '../../../envs/python/life/template.ts'
-import { type Description, inheritDescriptions, knownDescriptions } from '../../../envs/python/tasks/description.ts'
+import { chooseTask } from '../../../envs/python/tasks/choose.ts'
+import { type Description, inheritDescriptions, knownDescriptions, timeDescribedTasks } from '../../../envs/python/tasks/description.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
 import { type Alone, type Depth, playAgain, playAlone, type Replay } from '../../../envs/rehearsal/plays.ts'
 import { playOnce } from '../../../envs/sample/play-once.ts'
@@ -58,6 +60,14 @@ function played<T>(path: string, options: Options, descriptions: Descriptions, p
 }
 
 const calls = {
+  /** Loads a Python environment, and times a few of its steps. */
+  describe(path: string, options: Options): Descriptions {
+    enterStage('check')
+    timeDescribedTasks()
+    chooseTask(path, options)
+    timeDescribedTasks(false)
+    return knownDescriptions()
+  },
   /** The quick check before a run: whether the environment can be trained on. */
   async try(path: string, options: Options) {
     const { alone, ...found } = await withEnvironment(path, options, (id) => tryOut(id, { ...player, path, options, enter: enterStage }))
@@ -72,8 +82,10 @@ const calls = {
   examine: (path: string, options: Options, descriptions: Descriptions, instances: number) =>
     played(path, options, descriptions, (id) => examine(id, { nowMs, path, options, enter: enterStage }, instances)),
   /** Plays new episodes for a sample. */
-  sample: (path: string, options: Options, descriptions: Descriptions) =>
-    played(path, options, descriptions, (id) => playOnce({ id, options, use: { role: 'check' }, sample: null }, nowMs)),
+  sample: (path: string, options: Options, descriptions: Descriptions, added: Options) =>
+    played(path, options, descriptions, (id) =>
+      playOnce({ id, options: { ...options, ...added }, use: { role: 'check' }, sample: null }, nowMs),
+    ),
 }
 
 export type PreflightCalls = typeof calls

@@ -1,12 +1,13 @@
 /** Loads the custom environment that `--env` or `--eval-env` names, if it names a module and not an id. */
 
+import { mayProbe } from '../../../envs/grants.ts'
 import { ONE_AGENT } from '../../../envs/module/turns.ts'
 import { withoutQuotedOptions } from '../../../envs/privacy/text.ts'
 import { lentName, namedSource } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { commandLine } from '../../../util/shell/command.ts'
-import { type Trial, tryModule } from '../threads/preflight.ts'
+import { describeForRehearsal, type Trial, tryModule } from '../threads/preflight.ts'
 import { loadOwnModule, untriedModule } from './own-module.ts'
 
 /**
@@ -28,7 +29,9 @@ export async function ownEnvironment(
   if (source === null) return null
   if (source.kind === 'program') return loadOwnModule(env)
   if (source.inPython)
-    return loadOwnModule(env, options, {}, idSuffix).catch((error: unknown) => beforeTraining(withoutQuotedOptions(error, options)))
+    return Promise.resolve(trial.rehearses && mayProbe() && describeForRehearsal(env, options))
+      .then(() => loadOwnModule(env, options, {}, idSuffix))
+      .catch((error: unknown) => beforeTraining(withoutQuotedOptions(error, options)))
   const { problems, masked, players, goals, isRemote } = await tryModule(env, options, trial)
   const [problem] = problems
   const tried = { masked, ...(players && { players }), ...(goals && { goals }), ...(isRemote && { isRemote }) }

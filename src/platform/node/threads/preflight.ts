@@ -5,6 +5,7 @@
 
 import { resolve as absolute } from 'node:path'
 import type { Options } from '../../../envs/options.ts'
+import { inheritDescriptions, knownDescriptions } from '../../../envs/python/tasks/description.ts'
 import { namedSource } from '../../../envs/source.ts'
 import type { LearnerSettings, OwnModule } from '../../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
@@ -58,6 +59,16 @@ export function loadRehearsalAhead(path: string): void {
   } catch {
     // The system allows no further thread. The rehearsal tries again.
   }
+}
+
+/**
+ * Has the rehearsal's thread load the Python environment `path`, so that its plays need no further import. This thread then knows the
+ * environment's description too. Throws the errors of `describe`. The caller must call `endPreflight`.
+ */
+export async function describeForRehearsal(path: string, options: Options): Promise<void> {
+  loadRehearsalAhead(path)
+  if (waiting?.what === ANY_IN_PYTHON)
+    inheritDescriptions({ ...knownDescriptions(), ...(await waiting.thread.call('describe', path, options)) })
 }
 
 export async function endPreflight(): Promise<void> {

@@ -2,15 +2,25 @@
  * Runs the plays of a rehearsal (envs/rehearsal) in a preflight thread, so that a hang or a crash of the user's code is only a result. An
  * environment that the user's program registered exists only in this thread, and is played here.
  */
+
+import { refusal } from '../../../envs/grants.ts'
 import type { Options } from '../../../envs/options.ts'
+import { otherHashSeeds } from '../../../envs/python/life/spawn-options.ts'
 import { knownDescriptions } from '../../../envs/python/tasks/description.ts'
+import { findEnvironment } from '../../../envs/registry.ts'
 import { canIsolate } from '../../../envs/rehearsal/instances.ts'
 import { playAgain, playAlone } from '../../../envs/rehearsal/plays.ts'
-import { type Rehearsal, type Rehearsing, rehearse, type Stage } from '../../../envs/rehearsal/rehearsal.ts'
+import { type Rehearsal, rehearse } from '../../../envs/rehearsal/rehearsal.ts'
+import type { Rehearsing, Stage } from '../../../envs/rehearsal/stage.ts'
+import type { Play } from '../../../envs/sample/play.ts'
+import { playOnce } from '../../../envs/sample/play-once.ts'
+import { ungrantedText } from '../../../envs/sample/texts.ts'
 import { sourceOf } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
+import { closeOnSignals } from '../interrupts.ts'
 import { SLOW_PLAY_MS } from '../limits.ts'
 import { type Thread, takeThread } from './preflight.ts'
+import { samplePlayer } from './sample-thread.ts'
 
 export interface Rehearsed {
   readonly id: string
@@ -18,22 +28,35 @@ export interface Rehearsed {
   readonly module?: OwnModule | undefined
 }
 
+interface Asked extends Pick<Rehearsing, 'depth' | 'hasSeveral' | 'doing'> {
+  /** Whether other peers will compare their environment with this one. */
+  readonly isCompared?: boolean | undefined
+}
+
+/** The other hash seeds with which Python repeats a sample. A set of two strings keeps its order with half of all seeds. */
+const HASH_SEEDS = { brief: 1, thorough: 4 }
+
 /** Rehearses a loaded environment. `say` gets a sentence for each play that takes long. Rejects if a single instance fails. */
-export async function rehearsalOf(
-  { id, options, module }: Rehearsed,
-  how: Pick<Rehearsing, 'depth' | 'hasSeveral'>,
-  say?: (sentence: string) => void,
-): Promise<Rehearsal> {
-  const isHere = module === undefined && !sourceOf(id).bundled
-  const stage = isHere ? stageHere(id, options) : new ThreadStage(module?.file ?? id, options)
+export async function rehearsalOf(environment: Rehearsed, how: Asked, say?: (sentence: string) => void): Promise<Rehearsal> {
+  const { id, options, module } = environment
+  const stage = module === undefined && !sourceOf(id).bundled ? stageHere(id, options) : new ThreadStage(module?.file ?? id, environment)
   const progress = slowPlays(id, say)
   try {
-    return await rehearse(stage, { ...how, canIsolate: canIsolate(id, options), doing: progress.doing })
+    return await rehearse(stage, rehearsing(environment, { ...how, doing: progress.doing }))
   } finally {
     progress.end()
     await stage.clear()
   }
 }
+
+export function rehearsing({ id, options }: Rehearsed, { isCompared, ...how }: Asked): Rehearsing {
+  const why = refusal('sample', { instances: how.hasSeveral ? undefined : 1, options })
+  const forPeers = { refusal: why && ungrantedText(why), hashSeeds: sourceOf(id).inPython ? otherHashSeeds(HASH_SEEDS[how.depth]) : [] }
+  return { ...how, canIsolate: canIsolate(id, options), ...(isCompared && { forPeers }) }
+}
+
+/** What a stage does before its first play, as a clause for `slowPlays`. */
+export const LOADING = 'it is being imported, and its first instance is created'
 
 /** Says what the rehearsal of `id` is doing, once it has taken SLOW_PLAY_MS. Each sentence is said once. */
 export function slowPlays(id: string, say: ((sentence: string) => void) | undefined): { doing(what: string): void; end(): void } {
@@ -57,9 +80,14 @@ export function slowPlays(id: string, say: ((sentence: string) => void) | undefi
 }
 
 export function stageHere(id: string, options: Options, nowMs = () => performance.now()): Stage {
+  const sampled = async (added: Options, sample: Play | null = null) =>
+    playOnce({ id, options: { ...options, ...added }, use: { role: 'check' }, sample }, nowMs)
   return {
     alone: async (depth) => playAlone(id, options, depth, { nowMs }),
     replay: async (alone, replay) => playAgain(id, options, alone, replay, { nowMs }),
+    sample: sampled,
+    repeatSample: sampled,
+    files: () => null,
     clear: async () => undefined,
   }
 }
@@ -67,19 +95,31 @@ export function stageHere(id: string, options: Options, nowMs = () => performanc
 /** The plays of one thread import the environment once, and in Python also share one process (envs/python/life/bridge-thread.ts). */
 export class ThreadStage implements Stage {
   readonly #path: string
-  readonly #options: Options
+  readonly #environment: Rehearsed
   readonly #limitMs: number | undefined
   #thread: Thread | null = null
 
   /** `path` is the value of --env. `limitMs` is the time that one call of a JavaScript environment may take. */
-  constructor(path: string, options: Options, limitMs?: number) {
+  constructor(path: string, environment: Rehearsed, limitMs?: number) {
     this.#path = path
-    this.#options = options
+    this.#environment = environment
     this.#limitMs = limitMs
   }
 
   readonly alone: Stage['alone'] = (depth) => this.thread().call('alone', ...this.subject(), depth)
   readonly replay: Stage['replay'] = (alone, replay) => this.thread().call('replay', ...this.subject(), alone, replay)
+  readonly sample: Stage['sample'] = (added) => this.thread().call('sample', ...this.subject(), added)
+
+  readonly repeatSample: Stage['repeatSample'] = (added, sample, hashSeed) => {
+    const { id, options, module } = this.#environment
+    const play = samplePlayer(module === undefined ? [] : [module], { id, options: { ...options, ...added }, use: { role: 'check' } })
+    return play(sample, hashSeed).finally(closeOnSignals())
+  }
+
+  readonly files: Stage['files'] = (added) => {
+    const options = { ...this.#environment.options, ...added }
+    return findEnvironment(this.#environment.id, options).files?.used(options) ?? null
+  }
 
   async clear(): Promise<void> {
     const thread = this.#thread
@@ -90,12 +130,12 @@ export class ThreadStage implements Stage {
   /** The thread of the next play. One that has hung or crashed is replaced. */
   thread(): Thread {
     if (this.#thread?.isOver) void this.clear()
-    this.#thread ??= takeThread(this.#path, this.#options, this.#limitMs)
+    this.#thread ??= takeThread(this.#path, this.#environment.options, this.#limitMs)
     return this.#thread
   }
 
   /** The first arguments of a call of the thread. */
   subject(): [path: string, options: Options, descriptions: ReturnType<typeof knownDescriptions>] {
-    return [this.#path, this.#options, knownDescriptions()]
+    return [this.#path, this.#environment.options, knownDescriptions()]
   }
 }

@@ -33,7 +33,7 @@ OVERWRITING = os.O_WRONLY | os.O_APPEND | os.O_TRUNC
 
 
 class FileWatch:
-    """Notes every file that this process opens from now on. An audit hook cannot be removed, so it is for the describing process only."""
+    """Notes every file that this process opens until `end`. An audit hook cannot be removed, so it is for the describing process only."""
 
     def __init__(self, arguments: Any, modules: set[str]) -> None:
         """`modules` names those that the bridge imported for itself."""
@@ -44,6 +44,7 @@ class FileWatch:
         self._read: dict[str, tuple[int, int] | None] = {}
         self._written: set[str] = set()
         self._listed: set[str] = set()
+        self._has_ended = False
         # An environment that draws its first level must open the same one on every peer.
         random.seed(0)
         with contextlib.suppress(ImportError):
@@ -82,8 +83,11 @@ class FileWatch:
         """The arguments that are no input files: the environment has written there, or there was no file before it was created."""
         return [text for text, existed in self._arguments.items() if not existed or os.path.abspath(text) in self._written]
 
+    def end(self) -> None:
+        self._has_ended = True
+
     def _on_event(self, event: str, arguments: tuple[Any, ...]) -> None:
-        if any(guard.is_inside for guard in guards):
+        if self._has_ended or any(guard.is_inside for guard in guards):
             return
         if event == "open":
             self._note(arguments[0], bool(arguments[2] & OVERWRITING))

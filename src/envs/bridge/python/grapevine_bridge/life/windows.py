@@ -1,4 +1,4 @@
-"""What stands in on Windows for the warden and for SIGTERM (envs/life/warden.ts, and `endProcess` in envs/python/interpreter.ts)."""
+"""What stands in on Windows for the warden and for SIGTERM (envs/life/warden.ts, and `endProcess` in envs/python/life/end.ts)."""
 
 from __future__ import annotations
 
@@ -61,12 +61,11 @@ def interrupt_at_end(kernel: Any, pipe: int, leave: Callable[[], None]) -> None:
         threading.Thread(target=watch, daemon=True).start()
 
 
-def watch_over(requests: int | None, leave: Callable[[], None]) -> None:
-    """`requests`: the descriptor whose end means that this process is to leave; None: there is none. Does nothing on other systems."""
+def watch_over(requests: int, leave: Callable[[], None]) -> None:
+    """`requests`: the descriptor whose end means that this process is to leave. Does nothing on other systems."""
     if sys.platform == "win32":
         import msvcrt
 
         kernel = ctypes.WinDLL("kernel32")
         end_descendants_at_exit(kernel)
-        if requests is not None:
-            interrupt_at_end(kernel, msvcrt.get_osfhandle(requests), leave)
+        interrupt_at_end(kernel, msvcrt.get_osfhandle(requests), leave)

@@ -34,7 +34,7 @@ class Guard(threading.local):
         self._copies: str = use.get("copies") or os.environ.get("GRAPEVINE_FILE_COPIES") or str(ledger.FOLDER / "copies")
         self._claimed: set[str] = set()
         #: The files that this worker has created or emptied. Emptying one of them again needs no copy.
-        self._begun: set[str] = {use["expendable"]} if "expendable" in use else set()
+        self._begun: set[str] = set()
         self._has_shared = False
         #: True while the guard itself opens files.
         self.is_inside = False
@@ -150,7 +150,7 @@ def _state_of(path: str) -> str:
 
 
 def _tell(sentence: str) -> None:
-    """The prefix lets description.ts pick these lines from the output of a check, whose other lines are not shown."""
+    """The prefix lets describing.ts pick these lines from the output of a check, whose other lines are not shown."""
     print(f"grapevine: {sentence}", file=sys.stderr, flush=True)
 
 

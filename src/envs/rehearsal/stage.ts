@@ -1,0 +1,35 @@
+/** What the rehearsal needs from the place where it runs, and from its caller. platform/node/threads/stage.ts has the stages. */
+import type { UsedFiles } from '../files/used.ts'
+import type { Options } from '../options.ts'
+import type { Play } from '../sample/play.ts'
+import type { Alone, Depth, Replay, Replayed } from './plays.ts'
+
+/** Makes the plays for one environment with its options. A play rejects if the environment fails, hangs or ends its thread. */
+export interface Stage {
+  alone(depth: Depth): Promise<Alone>
+  replay(alone: Alone, replay: Replay): Promise<Replayed>
+  /** Plays new episodes for the sample. `added` has the options that the earlier plays have settled. */
+  sample(added: Options): Promise<Play>
+  /** Plays those episodes again in another process, which in Python may have another `hashSeed`. */
+  repeatSample(added: Options, sample: Play, hashSeed?: number): Promise<Play>
+  files(added: Options): UsedFiles | null
+  /** Makes the next play begin in a new process or thread, in which no earlier instance has left anything behind. */
+  clear(): Promise<void>
+}
+
+export interface Rehearsing {
+  readonly depth: Depth
+  /** Whether the run may have more than one instance. */
+  readonly hasSeveral: boolean
+  /** Whether each instance can get a process or thread of its own. That is not so for a class in the user's thread. */
+  readonly canIsolate: boolean
+  /** Set if other peers will compare their environment with this one. The rehearsal then finds its files and its sample too. */
+  readonly forPeers?: {
+    /** Why the environment may get no actions for a sample, as a clause, or null if it may. */
+    readonly refusal: string | null
+    /** The other hash seeds with which Python repeats the sample. */
+    readonly hashSeeds: readonly number[]
+  }
+  /** Called before each play with what it does, as a clause. */
+  readonly doing?: (what: string) => void
+}
