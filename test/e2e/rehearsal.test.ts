@@ -108,7 +108,7 @@ test('Ctrl-C ends a start whose Python constructor never returns', { skip }, asy
   await until(() => child.exitCode === 0 && running([Number.parseInt(readFileSync(log, 'utf8'), 10)]).length === 0)
 })
 
-test('a start imports the environment in three processes before it trains, and its check in six', { skip }, () => {
+test('a start imports the environment in three processes before it trains, and its check in five', { skip }, () => {
   const imports = (...words: string[]) => {
     const log = join(scratchFolder(), 'imports')
     const { status, said } = run([...words, PUCK, '--set', 'env.kind=cache'], { IMPORTS_LOG: log })
@@ -116,5 +116,5 @@ test('a start imports the environment in three processes before it trains, and i
     return readFileSync(log, 'utf8').trim().split('\n').length
   }
   assert.equal(imports(...start(scratchFolder(), '--until', 'steps=1', '--eval-every', '0'), '--env'), 3)
-  assert.equal(imports('envs', '--check'), 6)
+  assert.equal(imports('envs', '--check'), 5)
 })

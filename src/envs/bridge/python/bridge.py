@@ -178,7 +178,10 @@ def serve(pipes):
                 request = json.loads(payload)
                 if request is None:
                     rows = times = None
-                    pipes.write_json(READY, sequence, instances.release(close_seconds()))
+                    is_clean = instances.release(close_seconds())
+                    for guard in guards:
+                        guard.finish()
+                    pipes.write_json(READY, sequence, is_clean)
                     continue
                 if request == "times":
                     pipes.write_json(READY, sequence, times())

@@ -12,6 +12,24 @@ import type { ListedFolders } from '../modules/listed-folders.ts'
 import { CalledThread, type ThreadFailure } from './called-thread.ts'
 import type { ResultOf } from './serve-calls.ts'
 
+let ahead: CalledThread<SampleCalls> | null = null
+
+/** Starts the thread of the next play now, so that it has loaded its code by then. The returned function ends it if it got no play. */
+export function loadSampleAhead(): () => Promise<void> {
+  const thread = ahead ?? newThread()
+  ahead = thread
+  return async () => {
+    if (ahead !== thread) return
+    ahead = null
+    await thread.terminate()
+  }
+}
+
+/** The module's output is discarded, because the training instances print the same. */
+function newThread(): CalledThread<SampleCalls> {
+  return new CalledThread<SampleCalls>('sample-worker', { name: 'sample', stdout: true, stderr: true }, errorOf)
+}
+
 /** A play rejects when `signal` aborts, after it has closed its instance. */
 export function samplePlayer(modules: readonly OwnModule[], job: Omit<SampleJob, 'sample' | 'hashSeed'>, signal?: AbortSignal): PlayApart {
   return async (sample, hashSeed) => {
@@ -39,8 +57,8 @@ async function inNewThread<Name extends keyof SampleCalls>(
   signal: AbortSignal | undefined,
 ): Promise<ResultOf<SampleCalls, Name>> {
   signal?.throwIfAborted()
-  // The module's output is discarded, because the training instances print the same.
-  const thread = new CalledThread<SampleCalls>('sample-worker', { name: 'sample', stdout: true, stderr: true }, errorOf)
+  const thread = ahead ?? newThread()
+  ahead = null
   const end = () => thread.end(LEARNER_STOP_MS)
   signal?.addEventListener('abort', end)
   try {

@@ -20,7 +20,7 @@ import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { closeOnSignals } from '../interrupts.ts'
 import { SLOW_PLAY_MS } from '../limits.ts'
 import { type Thread, takeThread } from './preflight.ts'
-import { samplePlayer } from './sample-thread.ts'
+import { loadSampleAhead, samplePlayer } from './sample-thread.ts'
 
 export interface Rehearsed {
   readonly id: string
@@ -41,11 +41,13 @@ export async function rehearsalOf(environment: Rehearsed, how: Asked, say?: (sen
   const { id, options, module } = environment
   const stage = module === undefined && !sourceOf(id).bundled ? stageHere(id, options) : new ThreadStage(module?.file ?? id, environment)
   const progress = slowPlays(id, say)
+  const asked = rehearsing(environment, { ...how, doing: progress.doing })
+  const endAhead = asked.forPeers?.refusal === null && stage instanceof ThreadStage ? loadSampleAhead() : undefined
   try {
-    return await rehearse(stage, rehearsing(environment, { ...how, doing: progress.doing }))
+    return await rehearse(stage, asked)
   } finally {
     progress.end()
-    await stage.clear()
+    await Promise.all([stage.clear(), endAhead?.()])
   }
 }
 
