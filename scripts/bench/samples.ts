@@ -27,7 +27,7 @@ const EXAMPLES = ['job_shop.py', 'my_env.py', 'prices.py', 'my-env.ts', 'nim.ts'
 /** An emulated Python takes many times as long to import a package. */
 const START_TIMEOUT_MS = 170_000
 
-const TASKS: Readonly<Record<string, readonly [env: string, options: object]>> = Object.fromEntries([
+export const TASKS: Readonly<Record<string, readonly [env: string, options: object]>> = Object.fromEntries([
   ...Object.keys(publicSuite.tasks!).map((name) => [name, [join(import.meta.dirname, 'public/environments.py'), { name }]]),
   ...[...MUJOCO, ...BOX2D].map((id) => [id, [`gym:${id}`, {}]]),
   ...EXAMPLES.map((file) => [file, [inCheckout(`scripts/examples/${file}`), {}]]),

@@ -109,20 +109,20 @@ export const LARGE_OBSERVATION = 100
 export const NORMALISER_VALUES_MAX = 65_536
 
 /**
- * The survey (module/survey.ts) plays random steps in a custom environment before a run starts. Observations with bounds of 0 and 1 will
+ * The survey (rehearsal/plays.ts) plays random steps in a custom environment before a run starts. Observations with bounds of 0 and 1 will
  * not be normalised, so the survey checks those bounds for this many steps, within PREFLIGHT_STEPS_MS. That is enough for a counter or a
  * sum to exceed those bounds.
  */
 export const SURVEY_STEPS = 200
 
 /**
- * The fewest steps that the start-up survey (module/survey.ts) plays in a slow environment, within SURVEY_REPEAT_MS. The survey repeats
+ * The fewest steps that the start-up survey (rehearsal/plays.ts) plays in a slow environment, within SURVEY_REPEAT_MS. The survey repeats
  * these steps while a second instance runs, and state that the two instances share shows from the second step on.
  */
 export const SURVEY_STEPS_MIN = 3
 
 /**
- * If the first random steps of the start-up survey (module/survey.ts) take longer than this, the start of a run does not repeat those steps
+ * If the first random steps of the start-up survey (rehearsal/plays.ts) take longer than this, the start of a run does not repeat those steps
  * beside a second instance. `envs --check` always repeats them.
  */
 export const SURVEY_REPEAT_MS = 4_000

@@ -1,7 +1,7 @@
 /**
  * The setting `maxRows` is the number of rows (elements) to which each Sequence space of an observation is padded. The setting is stored as
  * an option that every environment takes. An environment that is created without that option has room for very many rows (UNSET_ROWS). A
- * new run plays random steps in such an environment to choose the setting (module/survey-rows.ts).
+ * new run plays random steps in such an environment to choose the setting (rehearsal/rows.ts).
  */
 import { assignedName, assignment, spelled } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'

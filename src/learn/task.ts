@@ -53,7 +53,7 @@ export interface Task extends TaskChoices, Pick<LagFacts, 'cooperation'> {
   /** The ranges to search, if the run is a hyperparameter search. */
   readonly search?: SearchSpace
   /**
-   * What a few random steps at start-up showed about the environment (envs/module/survey.ts). Null if they failed, and absent if none were
+   * What a few random steps at start-up showed about the environment (envs/rehearsal). Null if they failed, and absent if none were
    * made.
    */
   readonly survey?: Survey | null

@@ -1,5 +1,5 @@
 /**
- * Examines the first observations of the survey, which plays random steps before a run starts (survey.ts). For each two- or
+ * Examines the first observations of the survey, which plays random steps before a run starts (envs/rehearsal). For each two- or
  * three-dimensional part of the observation, it finds properties that the part's shape and bounds do not reveal.
  */
 import type { BoxSpace, VectorBuffers } from '../types.ts'

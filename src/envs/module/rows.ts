@@ -1,5 +1,5 @@
 /**
- * Examines a two-dimensional part of the observations that random steps produce before a run starts (survey.ts). The findings decide how
+ * Examines a two-dimensional part of the observations that random steps produce before a run starts (envs/rehearsal). The findings decide how
  * the network reads that part as a table of rows (learn/defaults/shapes.ts).
  */
 import { RunningMoments } from '../wrappers/moments.ts'
