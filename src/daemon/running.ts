@@ -13,7 +13,7 @@ export interface Running extends AccessControl {
   readonly dataDir: string
   readonly ports: PeerPorts
   readonly keeper: Keeper
-  readonly files: Pick<TrainingFiles, 'emptied'>
+  readonly files: Pick<TrainingFiles, 'emptied' | 'around'>
   readonly closers: Closers
   readonly status: () => PeerStatus
   readonly on: (listener: (event: PeerEvent) => void) => () => void

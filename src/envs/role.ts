@@ -1,6 +1,6 @@
 /**
  * Records what instances are created for: training, evaluation or a check. That use replaces `{role}` in their options, and decides how
- * Python protects the files that they write (grapevine_bridge/records).
+ * Python protects the files that they write (grapevine_bridge/records). JavaScript's threads are told by modules/records/guard.ts.
  */
 import type { InstanceUse } from '../ports/files.ts'
 import { hasRole, USE } from './indexed.ts'
@@ -8,7 +8,7 @@ import type { Options } from './options.ts'
 import { sourceOf } from './source.ts'
 
 /**
- * The subfolder of a data folder that gets a backup of each file that a Python environment is about to overwrite during a check or an
+ * The subfolder of a data folder that gets a backup of each file that an environment is about to overwrite during a check or an
  * evaluation.
  */
 export const COPIES_FOLDER = 'file-copies'

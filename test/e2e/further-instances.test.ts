@@ -161,3 +161,76 @@ for (const [name, what, begin, more] of [
     const { isEvaluated, warned } = await project(context, name, begin).train(more)
     assert.deepEqual([isEvaluated, warned], [true, 0])
   })
+
+/** An environment that calls `ended` after each episode of 300 steps, which is longer than the rehearsal plays. */
+const late = (ended: string, step = 'step') => `import fs from 'node:fs'
+import { execSync } from 'node:child_process'
+let count = 0
+export function make({ log = 'log' }) {
+  let t = 0
+  return {
+    observationSpace: { kind: 'discrete', n: 2 },
+    actionSpace: { kind: 'discrete', n: 2 },
+    reset() { t = 0; return { observation: 0 } },
+    ${step}(action) { if (++t === 300) { ${ended}; count++ } return { observation: 0, reward: action, terminated: false, truncated: t === 300 } },
+  }
+}`
+
+const LATE_LOG = "fs[count ? 'appendFileSync' : 'writeFileSync'](log, 'step\\n')"
+/** Each of the eight instances ends three episodes. */
+const [LATE_STEPS, LATE_EPISODES] = [8_192, 24]
+
+function lateProject(context: TestContext, ended: string, step?: string) {
+  const made = project(context, 'shop.mjs')
+  writeFileSync(join(made.cwd, 'shop.mjs'), late(ended, step))
+  return made
+}
+
+for (const [how, ended, step] of [
+  ['is written', LATE_LOG, 'step'],
+  ['is written by an asynchronous module', LATE_LOG, 'async step'],
+  ['is written with its errors caught', `try { ${LATE_LOG} } catch {}`, 'step'],
+  ['is removed', "count || fs.rmSync(log, { force: true }); fs.appendFileSync(log, 'step\\n')", 'step'],
+  ['is rewritten with all its rows', "fs.writeFileSync(log, 'step\\n'.repeat(count + 1))", 'step'],
+] as const)
+  test(`a log that ${how} only after the rehearsal keeps all episodes of training`, async (context) => {
+    const { train, steps } = lateProject(context, ended, step)
+    const { isEvaluated, warned } = await train([], LATE_STEPS)
+    assert.deepEqual([isEvaluated, warned, steps()], [false, 1, LATE_EPISODES])
+  })
+
+test('a late log is copied before evaluations that the user asked for', async (context) => {
+  const { train, steps, dataDir, command } = lateProject(context, LATE_LOG)
+  const { isEvaluated, warned } = await train(['--eval-every', String(LATE_STEPS)], LATE_STEPS)
+  const copies = readdirSync(join(dataDir, 'file-copies')).map((folder) => steps(join(dataDir, 'file-copies', folder, 'log')))
+  // The baselines may play before training has ended all its episodes.
+  assert.deepEqual([isEvaluated, warned, copies.length, copies[0]! > 0], [true, 1, 1, true])
+  const before = steps()
+  const told = [...command('eval', dataDir, '--episodes', '2').stderr.matchAll(/first copied to (.*)\./g)]
+  assert.deepEqual(
+    told.map(([, copy]) => steps(copy)),
+    [before],
+  )
+})
+
+for (const [what, ended, more] of [
+  ['has a late log for each role', LATE_LOG, ['--set', 'env.log={role}.log']],
+  ['rewrites a status file', "fs.writeFileSync('status.json', JSON.stringify({ count }))", []],
+  [
+    'replaces a status file',
+    "const draft = 'draft' + Math.random(); fs.writeFileSync(draft, '' + count); fs.renameSync(draft, 'status')",
+    [],
+  ],
+  [
+    'uses a scratch folder',
+    "const own = fs.mkdtempSync('work'); fs.appendFileSync(own + '/a', 'a'); fs.rmSync(own, { recursive: true })",
+    [],
+  ],
+  ['removes the output of a program', "const own = 'out' + Math.random(); execSync('echo 1 > ' + own); fs.unlinkSync(own)", []],
+  ['takes a lock', "try { fs.writeFileSync('busy', 'x', { flag: 'wx' }); fs.unlinkSync('busy') } catch {}", []],
+] as const)
+  test(`an environment that ${what} keeps its evaluations`, async (context) => {
+    const { train, dataDir } = lateProject(context, ended)
+    const { isEvaluated, warned } = await train(more, LATE_STEPS)
+    assert.deepEqual([isEvaluated, warned, existsSync(join(dataDir, 'file-copies'))], [true, 0, false])
+  })

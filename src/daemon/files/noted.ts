@@ -1,9 +1,8 @@
-/** What a data folder notes about a file that both training and further instances write, and the copies of such a file. */
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { basename, join, resolve } from 'node:path'
-import { COPIES_FOLDER } from '../../envs/role.ts'
+/** What a data folder notes about a file that both training and further instances write. */
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
+import { resolve } from 'node:path'
 
-/** The daemon notes a file that a new instance empties. A Python worker notes a file that it would also write. */
+/** The daemon notes a file that a new instance empties. An evaluation's thread or process notes a file that it would also write. */
 const NOTES = { daemon: 'emptied-file', worker: 'shared-file' }
 
 type Author = keyof typeof NOTES
@@ -22,25 +21,4 @@ export function noteFile(folder: string, path: string): void {
   } catch {
     // A full or lost data folder is reported with the checkpoints.
   }
-}
-
-/** Copies the file at `path` into the data folder `folder`. Returns the copy's path, or null if there is nothing to copy. */
-export function copyFirst(path: string, folder: string): string | null {
-  if (!statSync(path, { throwIfNoEntry: false })?.size) return null
-  const copies = resolve(folder, COPIES_FOLDER)
-  mkdirSync(copies, { recursive: true })
-  const copy = join(
-    mkdtempSync(
-      join(
-        copies,
-        `${new Date()
-          .toISOString()
-          .replace(/[-:]|\..*/g, '')
-          .replace('T', '-')}-`,
-      ),
-    ),
-    basename(path),
-  )
-  copyFileSync(path, copy)
-  return copy
 }

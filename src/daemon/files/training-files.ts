@@ -1,7 +1,7 @@
 /**
- * Finds out whether a new instance of the environment empties a file that training writes, so that envs/grants.ts can refuse further ones.
- * The instances that play before training leave their files, and training's own instances then show whether creating one empties them. What
- * that misses shows at the first further instance. Python's workers also report a file before they write to it (grapevine_bridge/records).
+ * Finds out whether a new instance empties a file that training writes, so that envs/grants.ts can refuse further ones. Python and
+ * JavaScript report a write before it happens (grapevine_bridge/records, modules/records). For native code and child processes, the files are
+ * looked at: those of the rehearsal while training's instances are created, and all others around the work of each further instance.
  */
 
 import { rmSync } from 'node:fs'
@@ -12,15 +12,16 @@ import type { Options } from '../../envs/options.ts'
 import { COPIES_FOLDER } from '../../envs/role.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { EvaluationChoice } from '../../peer/options.ts'
-import { overwrittenFiles } from '../../platform/node/modules/used-files.ts'
+import { claimOn } from '../../platform/node/modules/records/claims.ts'
+import { copyFirst } from '../../platform/node/modules/records/copies.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { LearnerSettings, OwnModule } from '../../ports/learner-settings.ts'
 import type { Workers } from '../../ports/workers.ts'
 import { assignment, flag } from '../../util/advice.ts'
 import { type Look, lookAt, wasEmptied, wasRewritten } from './emptying.ts'
-import { copyFirst, notedFile, noteFile, noteIn } from './noted.ts'
-import { changedFiles, logsAmong, openFiles } from './written.ts'
+import { notedFile, noteFile, noteIn } from './noted.ts'
+import { changedFiles, openFiles } from './written.ts'
 
 /** The most files that are watched, and the least milliseconds between two looks at them while training runs. */
 const FILES_MAX = 64
@@ -33,8 +34,7 @@ export class TrainingFiles {
   readonly #looks = new Map<string, Look>()
   /** The watched files that were gone at a look. They were emptied if they come back. */
   readonly #gone = new Set<string>()
-  /** The sizes, at the start of training, of the files that a new instance was seen to overwrite. Those that training fills are its logs. */
-  #overwritten = new Map<string, number>()
+  #sources: readonly string[] = []
   /** Null for an environment whose files are not watched. */
   #options: Options | null = null
   #emptied: string | null = null
@@ -52,12 +52,20 @@ export class TrainingFiles {
     const { kind, bundled } = sourceOf(id)
     if (kind === 'program' || (bundled && modules.length === 0) || process.env.GRAPEVINE_PROTECT_LOGS === '0') return
     this.#options = options
-    this.#watch(
-      changedFiles(
-        modules.map(({ file }) => resolve(file)),
-        options,
-      ),
-    )
+    this.#sources = modules.map(({ file }) => resolve(file))
+    this.#watch(changedFiles(this.#sources, options))
+  }
+
+  /** Runs the `work` of a further instance, and finds out whether that empties a file that has appeared during training. */
+  async around<T>(work: () => Promise<T>): Promise<T> {
+    const late = this.#options === null || this.emptied !== null ? [] : changedFiles(this.#sources, this.#options)
+    const looks = new Map(this.#looksAt(late))
+    // The instance may fill an emptied file again before its work ends.
+    const timer = setInterval(() => this.#compare(looks), LOOK_MS).unref()
+    return work().finally(() => {
+      clearInterval(timer)
+      this.#compare(looks)
+    })
   }
 
   /** Wraps `workers` so that the files are looked at around the creation of training's instances. `folder` is the data folder. */
@@ -66,13 +74,11 @@ export class TrainingFiles {
       rmSync(noteIn(folder), { force: true })
       this.#folder = folder
       this.look()
-      const overwritten = this.#ofTraining(logsAmong(overwrittenFiles()))
       const before = new Map(this.#looks)
       const started = await this.#started(workers, settings)
       // A single instance has made no steps before training.
-      if (!mayProbe()) for (const [path, now] of this.#looks) if (wasRewritten(before.get(path) ?? now, now)) overwritten.push(path)
-      this.#watch(overwritten)
-      this.#overwritten = new Map(overwritten.map((path) => [path, lookAt(path, null)?.size ?? 0]))
+      for (const [path, now] of mayProbe() ? [] : this.#looks)
+        if (claimOn(path, now.size) === null && wasRewritten(before.get(path) ?? now, now)) this.#found(path)
       return started
     }
     return { ...workers, learner, evaluator: (settings) => this.#copying(workers.evaluator(settings), settings, folder) }
@@ -101,11 +107,12 @@ export class TrainingFiles {
 
   /** Evaluations that the user asked for may empty the file, which is therefore copied before their instances are created. */
   #copying(evaluator: ReplicaEvaluator, { environment }: LearnerSettings, folder: string): ReplicaEvaluator {
-    let isSafe = hasIndex(environment.options)
+    const isApart = hasIndex(environment.options)
+    let isCopied = isApart
     const safely = async <T>(call: () => Promise<T>): Promise<T> => {
-      if (!isSafe && this.emptied !== null) copyFirst(this.emptied, folder)
-      isSafe = true
-      return call()
+      if (!isCopied && this.emptied !== null) copyFirst(this.emptied, resolve(folder, COPIES_FOLDER))
+      isCopied = true
+      return isApart ? call() : this.around(call)
     }
     return {
       prepare: () => void (this.emptied === null && evaluator.prepare?.()),
@@ -150,25 +157,28 @@ export class TrainingFiles {
     return hasRole(this.#options) ? paths.filter((path) => !/check|eval/.test(path.replace(process.cwd(), ''))) : [...paths]
   }
 
+  #looksAt(paths: readonly string[]): [string, Look][] {
+    const watched = this.#ofTraining(paths).filter((path) => !path.startsWith(`${this.#folder}/`))
+    const looks = watched.slice(0, FILES_MAX).map((path): [string, Look | null] => [path, lookAt(path, null)])
+    return looks.filter((entry): entry is [string, Look] => entry[1] !== null)
+  }
+
   #watch(paths: readonly string[]): void {
-    for (const path of this.#ofTraining(paths)) {
-      const look = this.#looks.size < FILES_MAX && !path.startsWith(`${this.#folder}/`) ? lookAt(path, null) : null
-      if (look !== null) this.#looks.set(path, look)
-    }
+    for (const [path, look] of this.#looksAt(paths)) if (this.#looks.size < FILES_MAX) this.#looks.set(path, look)
   }
 
   /** Call this also when training ends, so that later commands find the note. */
   look(): void {
     this.#lookedAtMs = performance.now()
-    for (const [path, before] of this.#looks) {
-      const now = lookAt(path, before)
-      if (now === null) this.#gone.add(path)
-      else if (this.#gone.has(path) || wasEmptied(before, now) || this.#isFilled(path, now)) this.#found(path)
-      else this.#looks.set(path, now)
-    }
+    this.#compare(this.#looks)
   }
 
-  #isFilled(path: string, { size }: Look): boolean {
-    return size > 2 * (this.#overwritten.get(path) ?? size)
+  #compare(looks: Map<string, Look>): void {
+    for (const [path, before] of looks) {
+      const now = lookAt(path, before)
+      if (now === null) this.#gone.add(path)
+      else if ((this.#gone.has(path) || wasEmptied(before, now)) && claimOn(path, before.size) !== 'status') this.#found(path)
+      else looks.set(path, now)
+    }
   }
 }

@@ -6,6 +6,7 @@
 import { constants, opendirSync, readdirSync, readFileSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isSkipped } from '../../envs/files/counted.ts'
+import { NO_LOG } from '../../platform/node/modules/records/writes.ts'
 import { likelyVariables } from '../../platform/node/modules/variables.ts'
 
 /** The most files and folders at which the search begins. An option may be a long list of texts. */
@@ -16,9 +17,6 @@ const ENTRIES_MAX = 2_000
 
 /** The largest source that is searched for paths, in bytes. A pickled environment may hold a whole data set. */
 const SOURCE_BYTES_MAX = 2 ** 20
-
-/** Locks, scratch files and SQLite's journals shrink by design. `Monitor` and `RecordVideo` record only in training. */
-const NO_LOG = /^\/(proc|sys|dev)\/|(\.(lock|lck|pid|tmp|swp|pyc|mp4)|-(wal|shm|journal)|monitor\.csv)$/
 
 /**
  * The real paths of the files that have changed since this process began: below the working folder, beside the environment's `sources`,
@@ -57,7 +55,7 @@ export function openFiles(pid = String(process.pid)): OpenFile[] {
   return [...own, ...children.flatMap((child) => openFiles(child))]
 }
 
-export function logsAmong(paths: readonly string[]): string[] {
+function logsAmong(paths: readonly string[]): string[] {
   return paths.flatMap((path) => orElse<string | never[]>([], () => realpathSync(path))).filter((path) => !NO_LOG.test(path))
 }
 

@@ -8,5 +8,5 @@ import { notedFile } from '../files/noted.ts'
 /** Why the run of `checkpoint`, in the data folder `folder`, gets no instance for `purpose`, or null if it does. */
 export function refusalIn(folder: string, { manifestBytes }: Checkpoint, purpose: Purpose): string | null {
   const manifest = decodeManifest(manifestBytes)
-  return manifest.program ? null : refusal(purpose, { ...limitsOf(manifest), sharedFile: notedFile(folder) })
+  return manifest.program ? null : refusal(purpose, { ...limitsOf(manifest), sharedFile: notedFile(folder) ?? notedFile(folder, 'worker') })
 }

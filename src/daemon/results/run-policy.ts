@@ -11,17 +11,19 @@
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { keepCopiesIn } from '../../envs/python/file-copies.ts'
+import { COPIES_FOLDER } from '../../envs/role.ts'
 import { plural } from '../../observe/format.ts'
 import { missingOf } from '../../observe/terminal/host-status.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { ledgerOfFolder } from '../../platform/node/folder-ledger.ts'
+import { copyFirst } from '../../platform/node/modules/records/copies.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { FetchedHosts, FetchHosts } from '../../ports/hosts.ts'
 import { contendersOf, haveSameWeights, type RunCheckpoints, runCheckpoints } from '../../saved/run-checkpoints.ts'
 import { fromCheckpoint, loadSavedPolicy, meanOf, type SavedPolicy, type WhichReplica } from '../../saved/saved-policy.ts'
 import { launchedRows } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { copyFirst, notedFile } from '../files/noted.ts'
+import { notedFile } from '../files/noted.ts'
 import { bestOf, type Compared, type Comparing } from './comparison.ts'
 import { staleWarning } from './staleness.ts'
 
@@ -107,7 +109,7 @@ export async function chosenIfFolder(of: WhichReplica, request: RunRequest): Pro
   const { path, choice, warn } = request
   if (!(await stat(path).catch(() => null))?.isDirectory()) return null
   const file = choice?.id === undefined ? null : notedFile(path)
-  const copy = file && copyFirst(file, path)
+  const copy = file && copyFirst(file, resolve(path, COPIES_FOLDER))
   if (copy) warn(`The environment overwrites or removes ${file} when it is created, so the file was first copied to ${copy}.`)
   return chosenCheckpoint(of, request)
 }

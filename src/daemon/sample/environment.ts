@@ -41,7 +41,7 @@ export class SampledEnvironment {
     return async (...given) => {
       const refused = refusal('sample', { options, sharedFile: files.emptied })
       if (refused !== null) throw new Error(refused)
-      return play(...given)
+      return files.around(() => play(...given))
     }
   }
 

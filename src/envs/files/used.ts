@@ -21,8 +21,6 @@ export interface UsedFiles {
   readonly opened: readonly string[]
   /** Folders whose entries were listed, and in which nothing was written or created. */
   readonly listed?: readonly string[]
-  /** The files that existed, and that a JavaScript module opened in a way that empties them. */
-  readonly overwritten?: readonly string[]
   /** When the observation began, in milliseconds since 1970. A file that has changed since then may be the environment's output. */
   readonly watchedAtMs?: number
 }

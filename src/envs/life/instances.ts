@@ -25,6 +25,7 @@ let depth = 0
 let watching = false
 let watchesIdle = false
 let exiting = false
+let refusal: Error | null = null
 
 /** `listener` is told of each call of an instance in this thread, so that each call can get its own deadline. */
 export function watchCalls(listener: typeof onCall): void {
@@ -73,6 +74,7 @@ export function keepOpen(close: () => unknown): () => unknown {
  */
 export function openInstance<Made>(options: Options, make: (options: Options) => Made): { readonly made: Made; close(): unknown } {
   beforeCall('make')
+  if (refusal !== null) throw refusal
   const index = hasIndex(options) ? claimIndex() : null
   const release = () => index === null || releaseIndex(index)
   // Count the instance as open during construction, so that the constructor can finish: only `close` can release what it has acquired.
@@ -99,7 +101,17 @@ export function openInstance<Made>(options: Options, make: (options: Options) =>
 /** Runs one `reset` or `step` of a custom JavaScript environment's instance, and tracks the processes that the call starts. */
 export function callInstance<T>(call: () => T, name?: Call): T {
   beforeCall(name)
+  if (refusal !== null) throw refusal
   return ownCode(call)
+}
+
+/** From now on, this thread throws `error` instead of creating, resetting or stepping an instance. */
+export function refuseCalls(error: Error): void {
+  refusal = error
+}
+
+export function runsOwnCode(): boolean {
+  return depth > 0
 }
 
 function ownCode<T>(call: () => T): T {
@@ -135,7 +147,7 @@ export function closeInstances(): void {
     try {
       close()
     } catch (error) {
-      tell(`close() of the environment threw "${messageOf(error)}".`)
+      if (error !== refusal) tell(`close() of the environment threw "${messageOf(error)}".`)
     }
   }
   warden?.sweepNow()
@@ -162,7 +174,7 @@ export function closeEverything(): void {
   })
 }
 
-function tell(message: string): void {
+export function tell(message: string): void {
   try {
     writeSync(2, `grapevine: ${message}\n`)
   } catch {

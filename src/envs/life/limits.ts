@@ -41,3 +41,6 @@ export const TEMPLATE_POLL_MS = 20
  * threads costs more than it gains.
  */
 export const THREADED_STEP_MS = 0.5
+
+/** The most files whose writers a process notes. A further file counts as training's if it exists. */
+export const CLAIMED_FILES_MAX = 1_000

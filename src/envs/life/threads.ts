@@ -9,7 +9,7 @@ import { getEnvironmentData, setEnvironmentData, threadId, type Worker } from 'n
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sharedWords } from '../../util/threads/shared.ts'
-import { CLOSE_TIMEOUT_MS, ENDING_POLL_MS, INDICES_MAX, LEFTOVER_GRACE_MS } from './limits.ts'
+import { CLAIMED_FILES_MAX, CLOSE_TIMEOUT_MS, ENDING_POLL_MS, INDICES_MAX, LEFTOVER_GRACE_MS } from './limits.ts'
 
 /** Indices into a thread's shared counters. SHOULD_EXIT is 1 once the thread was asked to exit, and OPEN counts its open instances. */
 const SHOULD_EXIT = 0
@@ -30,13 +30,17 @@ interface Shared {
   readonly owners: Int32Array
   /** One word with the lowest index that the peer of this thread may use. */
   first: Int32Array
+  readonly files: Int32Array
 }
 
 const shared = (getEnvironmentData(KEY) as Shared | undefined) ?? {
   chain: [sharedWords(WORDS)],
   owners: sharedWords(INDICES_MAX),
   first: sharedWords(1),
+  files: sharedWords(3 * CLAIMED_FILES_MAX),
 }
+/** The words in which modules/records/claims.ts notes the files that instances write. */
+export const fileWords = shared.files
 const own = shared.chain[0]!
 const started = new Map<Worker, Int32Array>()
 

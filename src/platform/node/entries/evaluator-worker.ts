@@ -14,6 +14,7 @@ import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
+import { dedicateThread } from '../modules/records/guard.ts'
 import { lowerPriority } from '../priority.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
@@ -31,6 +32,7 @@ async function prepare({ settings, beats }: EvaluatorData) {
   watchCalls(() => Atomics.add(beats, 0, 1))
   if (sourceOf(settings.environment.id).inPython) loadBridgeAhead()
   inheritKernelRanking()
+  dedicateThread({ ...settings.files, role: 'eval' }, settings.environment.options)
   await registerOwn(settings)
   const evaluator = await evaluatorFor(settings)
   return {

@@ -19,6 +19,7 @@ import { makeVectorEnv } from '../../../envs/registry.ts'
 import { withoutTrials } from '../../../envs/trials/option.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { watchOpened } from '../modules/opened.ts'
+import { guardFiles } from '../modules/records/guard.ts'
 import { importOwn, isGrapevines, modulesOf } from '../modules/sources.ts'
 import { ENDED, type Link, OPENING, respond, setLife } from '../modules/transport/protocol.ts'
 import type { FilesJob } from '../modules/used-files.ts'
@@ -31,6 +32,7 @@ process.on('exit', () => setLife(link, ENDED))
 const random = seededRandom(0, 'files')
 Math.random = () => random.uint32() / 2 ** 32
 
+guardFiles()
 const opened = watchOpened()
 // Register the module as having no action masks, so that no episode is played to detect them.
 const { exported } = await asProgram(file, () => importOwn(file))

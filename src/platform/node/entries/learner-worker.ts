@@ -54,6 +54,7 @@ import { ThreadTempo } from '../learner/thread-tempo.ts'
 import { threadWaiting } from '../learner/waiting.ts'
 import { ACTOR_HANG_MS, LEARNER_NICENESS, PUBLISH_EVERY_MS, PUBLISHED_BYTES_PER_MS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
+import { dedicateThread } from '../modules/records/guard.ts'
 import { lowerPriority } from '../priority.ts'
 import { follow } from '../shards/follower.ts'
 import { SharedLink } from '../shards/shared-link.ts'
@@ -379,6 +380,7 @@ try {
   const build = receiveMessageOnPort(port)!.message as Extract<LearnerMessage, { kind: 'build' }>
   const { settings, before, worked, descriptions, shard } = build
   inheritDescriptions(descriptions)
+  dedicateThread({ ...settings.files, role: settings.observes ? 'check' : 'train' }, settings.environment.options)
   await registerOwn(settings)
   // Only custom environments are watched for hangs here.
   const watch = new RolloutWatch(settings.modules.length === 0 ? null : mailbox)

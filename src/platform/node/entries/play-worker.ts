@@ -14,6 +14,7 @@ import type { Replica } from '../../../ports/replica.ts'
 import { seededRandom } from '../../../util/random.ts'
 import { PLAY_NICENESS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
+import { dedicateThread } from '../modules/records/guard.ts'
 import { lowerPriority } from '../priority.ts'
 import { FeatureImportance } from '../threads/feature-importance.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
@@ -25,11 +26,13 @@ export type PlayCalls = Awaited<ReturnType<typeof prepare>>
 async function prepare(settings: LearnerSettings) {
   lowerPriority(PLAY_NICENESS)
   inheritKernelRanking()
+  const use = { role: 'eval', yields: true } as const
+  dedicateThread(use, settings.environment.options)
   await registerOwn(settings)
   const engine = await createEngine(settings.engine, { backend: settings.backend, deterministic: settings.deterministic })
   const { id, options } = settings.environment
   const { drawn, actionNames } = findEnvironment(id, options)
-  const seen = playedVector(settings, makeVectorEnv(id, 1, usedFor(id, { ...options, ...drawn }, { role: 'eval', yields: true })))
+  const seen = playedVector(settings, makeVectorEnv(id, 1, usedFor(id, { ...options, ...drawn }, use)))
   const player = new Player(seen, settings.network, engine, seededRandom(settings.actorSeed, 'play'))
   const featureImportance = new FeatureImportance(settings, engine)
   return {

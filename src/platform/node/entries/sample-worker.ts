@@ -8,12 +8,14 @@ import { sourceOf } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
 import { registerOwnModule } from '../modules/own-module.ts'
+import { dedicateThread } from '../modules/records/guard.ts'
 import { lowerPriority } from '../priority.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
 
 const calls = {
   async play(modules: readonly OwnModule[], job: SampleJob): Promise<Play> {
     if (sourceOf(job.id).inPython) loadBridgeAhead()
+    dedicateThread(job.use, job.options)
     for (const module of modules) await registerOwnModule(module)
     return playOnce(job, () => performance.now())
   },

@@ -34,16 +34,6 @@ const USES: Readonly<Record<string, Use>> = {
   copyFile: writesSecond,
 }
 
-/** Given the arguments of an `fs` call, whether it empties the file that is its first argument. */
-const EMPTIES: Readonly<Record<string, (...args: unknown[]) => boolean>> = {
-  open: (_, flags) => (typeof flags === 'number' ? (flags & fs.constants.O_TRUNC) !== 0 : /^w\+?$/.test(String(flags))),
-  writeFile: (_, __, options) => /^w\+?$/.test(Object(options).flag ?? 'w'),
-  createWriteStream: (_, options) => /^w\+?$/.test(Object(options).flags ?? 'w'),
-  truncate: () => true,
-  rm: () => true,
-  unlink: () => true,
-}
-
 /** The functions that list a folder. `glob` calls `readdir` out of sight, so the fixed beginning of its pattern counts as the folder. */
 const LISTINGS: Readonly<Record<string, (...args: unknown[]) => readonly unknown[]>> = {
   readdir: (folder) => [folder],
@@ -54,14 +44,13 @@ const LISTINGS: Readonly<Record<string, (...args: unknown[]) => readonly unknown
 
 /**
  * Starts recording. The returned function gives the files that have been read since, except those that were also written or have changed,
- * and the folders that have been listed, except those that were written in, and the older files that were emptied.
+ * and the folders that have been listed, except those that were written in.
  */
-export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed' | 'overwritten' | 'watchedAtMs'>> {
+export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed' | 'watchedAtMs'>> {
   const watchedAtMs = Date.now()
   const listed = new Set<string>()
   const read = new Map<string, string | null>()
   const written = new Set<string>()
-  const overwritten = new Set<string>()
   const note = (file: unknown, isWritten: boolean) => {
     const path = pathOf(file)
     if (path === null) return
@@ -69,16 +58,10 @@ export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed
     else if (!read.has(path)) read.set(path, stateOf(path))
   }
   for (const [name, use] of Object.entries(USES)) beforeCalls(name, (args) => note(...use(...args)))
-  for (const [name, empties] of Object.entries(EMPTIES))
-    beforeCalls(name, (args) => {
-      const path = pathOf(args[0])
-      if (path !== null && !written.has(path) && stateOf(path) !== null && empties(...args)) overwritten.add(path)
-    })
   for (const [name, folders] of Object.entries(LISTINGS))
     beforeCalls(name, (args) => {
       for (const path of folders(...args).flatMap((folder) => pathOf(folder) ?? [])) listed.add(path)
     })
-  nodeModule.syncBuiltinESMExports()
   nodeModule.registerHooks?.({
     resolve(specifier, context, nextResolve) {
       const found = nextResolve(specifier, context)
@@ -91,13 +74,22 @@ export function watchOpened(): () => Required<Pick<UsedFiles, 'opened' | 'listed
   return () => ({
     opened: [...read].filter(([path, state]) => state !== null && !written.has(path) && state === stateOf(path)).map(([path]) => path),
     listed: [...listed].filter(isUnwritten),
-    overwritten: [...overwritten],
     watchedAtMs,
   })
 }
 
+/** `trap` is the function that the caller of `node:fs` has entered. */
+type Listener = (args: unknown[], trap: Trap) => void
+export type Trap = (...args: never[]) => unknown
+
+/** True during a watched call. The calls that `node:fs` and the listeners make meanwhile are not reported. */
+let isInside = false
+const listeners = new Map<string, Listener[]>()
+
 /** Calls `listener` before each call of the `fs` function `name`, in its callback, synchronous and promise forms. */
-function beforeCalls(name: string, listener: (args: unknown[]) => void): void {
+export function beforeCalls(name: string, listener: Listener): void {
+  if (listeners.get(name)?.push(listener)) return
+  listeners.set(name, [listener])
   for (const [owner, key] of [
     [fs, name],
     [fs, `${name}Sync`],
@@ -105,16 +97,23 @@ function beforeCalls(name: string, listener: (args: unknown[]) => void): void {
   ] as const) {
     const original: unknown = Reflect.get(owner, key)
     if (typeof original !== 'function') continue
-    const apply = (target: typeof original, self: unknown, args: unknown[]) => {
-      listener(args)
-      return Reflect.apply(target, self, args)
+    const apply = (target: typeof original, self: unknown, args: unknown[]): unknown => {
+      if (isInside) return Reflect.apply(target, self, args)
+      isInside = true
+      try {
+        for (const one of listeners.get(name)!) one(args, apply)
+        return Reflect.apply(target, self, args)
+      } finally {
+        isInside = false
+      }
     }
     Reflect.set(owner, key, new Proxy(original, { apply }))
   }
+  nodeModule.syncBuiltinESMExports()
 }
 
 /** The absolute path of a file argument, or null for a descriptor or a handle. */
-function pathOf(file: unknown): string | null {
+export function pathOf(file: unknown): string | null {
   if (file instanceof URL) return file.protocol === 'file:' ? fileURLToPath(file) : null
   return typeof file === 'string' || Buffer.isBuffer(file) ? resolve(String(file)) : null
 }

@@ -25,6 +25,7 @@ import { noteStack } from '../notes.ts'
 import { followingAttributes } from './attributes.ts'
 import { watchingDraws } from './import-draws.ts'
 import { keepPrintsApart } from './prints.ts'
+import { guardFiles } from './records/guard.ts'
 import { remoteModule } from './remote/instance.ts'
 import { importFault, importOwn } from './sources.ts'
 import { threadedVector } from './threaded/vector.ts'
@@ -123,6 +124,7 @@ async function exportsOf(file: string, isRemote: boolean): Promise<ReturnType<ty
 /** Imports the module in this thread. Throws `environment_module`. */
 export async function importedModule(file: string): ReturnType<typeof importOwn> {
   keepPrintsApart()
+  guardFiles()
   return asProgram(file, () => importOwn(file)).catch((error: unknown) => {
     noteStack(error)
     throw moduleError(file, importFault(error))

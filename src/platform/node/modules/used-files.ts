@@ -16,13 +16,6 @@ export interface FilesJob {
   readonly isRemote: boolean
 }
 
-let overwritten: readonly string[] = []
-
-/** The files that the module of the latest search emptied. Asking creates no instance. */
-export function overwrittenFiles(): readonly string[] {
-  return overwritten
-}
-
 /**
  * Returns a cached lookup of the files that the module uses with given options. The lookup throws `environment_module` if the thread does
  * not answer.
@@ -32,7 +25,6 @@ export function usedFilesOf(file: string, isRemote: boolean): FileSource['used']
   return (options) => {
     const key = JSON.stringify(options)
     const used = known.get(key) ?? track({ file, options, isRemote })
-    if (!known.has(key)) overwritten = used.overwritten ?? []
     known.set(key, used)
     return used
   }
