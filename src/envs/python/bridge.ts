@@ -45,7 +45,7 @@ import {
   SENT,
   SLOT,
 } from './plan.ts'
-import { actionSpaceOf, isTeam, observationSpaceOf } from './tasks/description.ts'
+import { actionSpaceOf, isTeam, observationSpaceOf } from './tasks/form.ts'
 import { DRAWING } from './tasks/options.ts'
 
 export class Bridge implements Transport {

@@ -7,7 +7,7 @@
 import { product } from '../../util/shapes.ts'
 import { choicesOf } from '../spaces.ts'
 import type { GoalRewards } from '../types.ts'
-import { actionSpaceOf, type Form, isTeam } from './tasks/description.ts'
+import { actionSpaceOf, type Form, isTeam } from './tasks/form.ts'
 
 const MAGIC = 0x31425647
 export const HEADER_BYTES = 16

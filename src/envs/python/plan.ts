@@ -13,7 +13,7 @@ import { sharedWords } from '../../util/threads/shared.ts'
 import type { Picture } from '../picture.ts'
 import { padded, type RowsLayout, rowsLayout } from './frames.ts'
 import { SHARED_BYTES_MAX, TEXT_BYTES_MAX } from './limits.ts'
-import type { Description } from './tasks/description.ts'
+import type { Description } from './tasks/form.ts'
 import type { PythonTask } from './tasks/names.ts'
 import type { BridgeOptions } from './tasks/options.ts'
 

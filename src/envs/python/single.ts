@@ -10,7 +10,7 @@ import type { AgentSteps, BoxSpace, Environment, ResetOptions, ResetResult, Spac
 import type { LaneRows } from '../workers/transport.ts'
 import { Bridge } from './bridge.ts'
 import type { BridgePlan } from './plan.ts'
-import { isTeam } from './tasks/description.ts'
+import { isTeam } from './tasks/form.ts'
 
 export class BridgeSingle implements Environment {
   readonly observationSpace: BoxSpace

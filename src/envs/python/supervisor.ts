@@ -31,7 +31,7 @@ import {
   type RowNotice,
   WRITING,
 } from './plan.ts'
-import { measuredCost } from './tasks/description.ts'
+import { measuredCost } from './tasks/form.ts'
 import { wordsOf } from './tasks/names.ts'
 
 /** The seed offset per restart. It is odd and large, so that the seeds after restarts do not coincide with those of neighbouring rows. */

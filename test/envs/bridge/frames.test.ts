@@ -12,7 +12,7 @@ import {
   rowsLayout,
   setSequence,
 } from '../../../src/envs/python/frames.ts'
-import type { Form } from '../../../src/envs/python/tasks/description.ts'
+import type { Form } from '../../../src/envs/python/tasks/form.ts'
 
 const form = (type: 'u8' | 'f32', shape: number[], mask: Form['mask'] = null): Form => ({
   observation: { type, shape: null, parts: [{ name: 'observation', kind: 'vector', shape, low: 0, high: 1 }] },

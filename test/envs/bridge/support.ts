@@ -4,7 +4,7 @@ import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import type { Description } from '../../../src/envs/python/tasks/description.ts'
+import type { Description } from '../../../src/envs/python/tasks/form.ts'
 import type { VectorBuffers } from '../../../src/envs/types.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 

@@ -4,21 +4,18 @@
  */
 
 import { isMainThread, MessageChannel, type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
-import { GrapevineError, messageOf } from '../../../util/errors.ts'
+import { GrapevineError } from '../../../util/errors.ts'
 import { showPrinted } from '../../../util/prints.ts'
 import { sharedWords } from '../../../util/threads/shared.ts'
 import { untilCtrlC } from '../../life/ctrl-c.ts'
 import { beforeCall } from '../../life/instances.ts'
 import { CLOSE_TIMEOUT_MS, FORK_TIMEOUT_MS } from '../../life/limits.ts'
 import type { CallTimes } from '../../step-cost.ts'
-import { ChildFailure, PythonChild } from '../child.ts'
 import { LEAVE_WATCH_MS, THREAD_START_TIMEOUT_MS, WORKER_GRACE_MS } from '../limits.ts'
 import type { PythonTask } from '../tasks/names.ts'
 import type { BridgeOptions } from '../tasks/options.ts'
 import { noAnswer } from '../tasks/refusals.ts'
 import { isProcessKept, returnBridgeThread, startBridgeThread } from './bridge-thread.ts'
-import { leaveChild, takeKeptChild } from './kept-child.ts'
-import { startWorker } from './start.ts'
 
 export interface DescribeJob {
   /** The user's name for the task, for messages. */
@@ -39,13 +36,15 @@ export interface DescribeThreadData {
   readonly done: Int32Array
 }
 
-interface Described {
+export interface Described {
   readonly description: unknown
   /** Null if timing failed. */
   readonly times?: CallTimes | null
 }
 
-type Reply = (Described | { readonly error: Pick<GrapevineError, 'code' | 'message' | 'data'> }) & { readonly notes: readonly string[] }
+export type Reply = (Described | { readonly error: Pick<GrapevineError, 'code' | 'message' | 'data'> }) & {
+  readonly notes: readonly string[]
+}
 
 /** Blocks until the instance is closed again. Throws the errors of `describe`. */
 export function askPython(job: DescribeJob): Described {
@@ -56,7 +55,7 @@ export function askPython(job: DescribeJob): Described {
   const reply: Reply | undefined = receiveMessageOnPort(port1)?.message
   if (reply !== undefined && data.keepsProcess) returnBridgeThread(worker)
   else void worker.terminate()
-  if (reply === undefined) throw noAnswer(job.id, job.options.python, new ChildFailure('gave no answer'))
+  if (reply === undefined) throw noAnswer(job.id, job.options.python, new Error('gave no answer'))
   for (const note of reply.notes) showPrinted(note)
   if ('error' in reply) throw new GrapevineError(reply.error.code, 'local', reply.error.message, reply.error.data)
   return reply
@@ -73,36 +72,4 @@ function waitFor(done: Int32Array, timeoutMs: number): void {
   }
   if (isMainThread && process.listenerCount('SIGINT') > 0) untilCtrlC(wait, tellAndGoOn)
   else wait()
-}
-
-/** The bridge thread's side of `askPython`. */
-export async function serveDescription({ job, keepsProcess, port, done }: DescribeThreadData): Promise<void> {
-  const notes: string[] = []
-  // Training's instances print what this one prints, so only Grapevine's own lines are shown.
-  const outcome = await described(job, keepsProcess, (line) => line.startsWith('grapevine: ') && notes.push(line)).catch((thrown) => {
-    const { code, data } = thrown instanceof GrapevineError ? thrown : { code: 'bridge_lost', data: {} }
-    return { error: { code, data, message: messageOf(thrown) } }
-  })
-  port.postMessage({ ...outcome, notes } satisfies Reply)
-  Atomics.store(done, 0, 1)
-  Atomics.notify(done, 0)
-}
-
-async function described(job: DescribeJob, keepsProcess: boolean, printed: (line: string) => void): Promise<Described> {
-  const { id, task, options, request, timed } = job
-  // The files that an import reads are seen only in a process that has not made that import.
-  await takeKeptChild(null)
-  const ignored = () => undefined
-  const started = await startWorker({ ...options, separateRandom: true }, null, [])
-  const child = new PythonChild(id, options, started, { lost: ignored, alive: ignored, notice: ignored, printed })
-  try {
-    const description = await child.tell('open', { ...request, task, describes: true }, options.startTimeoutMs)
-    // The description stands even if a step ends the process.
-    const times = timed ? await child.tell('open', 'times', options.startTimeoutMs).catch(() => null) : undefined
-    await leaveChild(child, job, keepsProcess)
-    return { description, ...(timed && { times: times as CallTimes | null }) }
-  } catch (error) {
-    await child.stop(true)
-    throw error instanceof ChildFailure ? noAnswer(id, options.python, error) : error
-  }
 }

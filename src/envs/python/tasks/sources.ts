@@ -5,7 +5,7 @@
 import { earlierDigests, pickleDigests } from '../../files/digest.ts'
 import { DIGEST_DIGITS } from '../../files/limits.ts'
 import type { FileSource } from '../../files/used.ts'
-import type { Description } from './description.ts'
+import type { Description } from './form.ts'
 import { type PythonTask, versionOf } from './names.ts'
 
 export function pythonSources(task: PythonTask, described: (options: Readonly<Record<string, unknown>>) => Description): FileSource {

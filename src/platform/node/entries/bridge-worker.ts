@@ -1,7 +1,8 @@
 /** Entry point of the thread that owns the child processes of one Python environment. The thread ends when the environment is closed, unless it keeps its process for the next one. */
 import { once } from 'node:events'
 import { parentPort } from 'node:worker_threads'
-import { type DescribeThreadData, serveDescription } from '../../../envs/python/life/describing.ts'
+import type { DescribeThreadData } from '../../../envs/python/life/describing.ts'
+import { serveDescription } from '../../../envs/python/life/serve-description.ts'
 import type { BridgeThreadData } from '../../../envs/python/plan.ts'
 import { serveBridge } from '../../../envs/python/serve.ts'
 

@@ -150,7 +150,7 @@ def _state_of(path: str) -> str:
 
 
 def _tell(sentence: str) -> None:
-    """The prefix lets describing.ts pick these lines from the output of a check, whose other lines are not shown."""
+    """The prefix lets serve-description.ts pick these lines from the output of a check, whose other lines are not shown."""
     print(f"grapevine: {sentence}", file=sys.stderr, flush=True)
 
 
