@@ -133,3 +133,9 @@ class Sentences(unittest.TestCase):
         file = "run/environments/0123456789abcdef/Coin-env.py"
         self.assertEqual(with_class_names(f"gym:Coin-env-v0 of {file}: grapevine eval --env {file}"), f"Coin of Coin: grapevine eval --env {file}")
         self.assertEqual(with_class_names(f'name it with env="/data/{file}".'), 'name it with env="Coin".')
+
+
+class IncompletePackage(unittest.TestCase):
+    def test_a_missing_daemon_is_named_with_its_remedy(self):
+        with tempfile.TemporaryDirectory() as folder, mock.patch("grapevine._spaces.BRIDGES", [Path(folder) / "absent"]):
+            self.assertRaisesRegex(FileNotFoundError, "daemon.* is not in .*install the package again with pip", find_bridge)

@@ -20,8 +20,13 @@ BRIDGES = [HERE / "daemon/lib/envs/bridge/python", HERE.parents[1] / "envs/bridg
 
 
 def find_bridge() -> None:
-    """Makes `grapevine_bridge` importable."""
-    folder = str(next(folder for folder in BRIDGES if folder.exists()))
+    """Makes `grapevine_bridge` importable. Raises FileNotFoundError with what to do."""
+    folder = next((str(folder) for folder in BRIDGES if folder.exists()), None)
+    if folder is None:
+        raise FileNotFoundError(
+            f"Grapevine's daemon, whose code converts the spaces of environments, is not in {HERE}, so this copy of the package is incomplete; "
+            "install the package again with pip, or use it from a whole clone."
+        )
     if folder not in sys.path:
         sys.path.append(folder)
 
