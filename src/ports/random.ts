@@ -7,3 +7,8 @@ export interface Random {
   /** Creates an independent source, without changing this source's sequence. */
   fork(name: string): Random
 }
+
+/** A source for sampling a batch of actions. If `rows` is set, each row of the batch draws from its own source there. */
+export interface RowRandom extends Random {
+  readonly rows?: readonly Random[] | undefined
+}

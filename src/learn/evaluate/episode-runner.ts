@@ -23,7 +23,7 @@ import type { VectorBuffers } from '../../envs/types.ts'
 import type { Moments } from '../../envs/wrappers/moments.ts'
 import { noMoments } from '../../envs/wrappers/moments.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
-import type { Random } from '../../ports/random.ts'
+import type { Random, RowRandom } from '../../ports/random.ts'
 import { greedyCategorical } from '../maths/distributions.ts'
 import { forbid } from '../maths/masks.ts'
 import type { ActingHead, Actions } from '../networks/heads/head.ts'
@@ -113,7 +113,7 @@ export class EpisodeRunner {
   }
 
   /** Chooses actions from the last `observe`, and steps all rows. With a null `random`, the actions are greedy. */
-  step(random: Random | null): void {
+  step(random: RowRandom | null): void {
     const { environment, policy, actions } = this
     this.#act(random, actions)
     environment.match?.reply(actions, this.#snapshotActions(random))
@@ -121,12 +121,13 @@ export class EpisodeRunner {
   }
 
   /** Steps all rows with allowed actions that `random` draws, whatever the policy would do. */
-  stepBlindly(random: Pick<Random, 'uniform'>): void {
+  stepBlindly(random: Pick<RowRandom, 'uniform' | 'rows'>): void {
     const { environment, actions } = this
     const { actionSpace, actionMasks, count } = environment
     const [width, choices] = [actions.length / count, choicesOf(actionSpace)]
     for (let row = 0; row < count; row++) {
-      const action = sampleAction(actionSpace, random, actionMasks?.observations.subarray(row * choices, (row + 1) * choices))
+      const mask = actionMasks?.observations.subarray(row * choices, (row + 1) * choices)
+      const action = sampleAction(actionSpace, random.rows?.[row] ?? random, mask)
       actions.set(action instanceof Float32Array ? action : [action], row * width)
     }
     environment.match?.reply(actions, null)

@@ -15,13 +15,15 @@ import { refusal } from '../../envs/grants.ts'
 import { SUCCESS } from '../../envs/infos/read.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
 import { Repeats } from '../../envs/module/repeats.ts'
+import { sourceOf } from '../../envs/source.ts'
 import type { Baseline, EvaluationPlan, EvaluationWarning, EvaluatorFacts, Outcome, Seeding } from '../../ports/evaluator.ts'
 import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
-import type { Random } from '../../ports/random.ts'
+import type { Random, RowRandom } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
-import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
+import { EVALUATION_EPISODE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
+import { keepsSeed, OwnRepeats, type Way } from './kept-seed.ts'
 import type { Played, PlayedVector } from './match.ts'
 import { withMoreRows } from './more-rows.ts'
 import { type GameResults, gameResults } from './results.ts'
@@ -39,7 +41,10 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
   readonly episodes: number
   /** Takes the most probable actions instead of sampling. Policies of the algorithms with a replay buffer act greedily either way. */
   readonly deterministic: boolean
-  /** The seed for environments and actions; environment i gets `seed` + i. Equal seeds give equal evaluations. */
+  /**
+   * The seed for environments and actions; environment i gets `seed` + i. In an environment that keeps its seed (kept-seed.ts), episode k
+   * gets `seed` + k. Equal seeds give equal evaluations.
+   */
   readonly seed: number
   /** In a game: parameters for the same network that play in place of the opponent. */
   readonly snapshot?: Float32Array
@@ -52,7 +57,7 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
 }
 
 export interface Evaluation extends InfoMetrics {
-  /** The raw returns [episodes], ordered by environment and then by time. */
+  /** The raw returns [episodes], ordered by environment and then by time, or by seed if each episode has its own. */
   readonly returns: Float64Array
   /** An entry for each episode that was asked for, or null if it was not played. */
   readonly outcomes: readonly (Outcome | null)[]
@@ -80,6 +85,10 @@ export class Evaluator {
    * makes the check by replaying the evaluation, until `describe` replaces it with the result.
    */
   #seeding: Seeding | (() => Seeding) | null = 'seeded'
+  /** Whether the environment keeps its seed (kept-seed.ts). Null while that is unknown. */
+  #keepsSeed: boolean | null = false
+  /** False if the environment may be a real system, in which no episode is played only to find out whether it keeps its seed. */
+  #mayProbe = false
   /** [rows] 1 once a row has played all its episodes. */
   readonly #isRowDone: Uint8Array
   /** The end-of-episode handler of the evaluation in progress. */
@@ -99,7 +108,7 @@ export class Evaluator {
    * An evaluator in the environments that `open` creates. If a Sequence observation has more rows than it is padded to, the evaluation
    * starts again in new environments with more room.
    */
-  static growing<P extends Played & { readonly inEvalEnv?: boolean | undefined }>(
+  static growing<P extends Played & { readonly inEvalEnv?: boolean | undefined; readonly instances?: number | undefined }>(
     played: P,
     open: (played: P) => PlayedVector,
     engine: Engine,
@@ -118,6 +127,9 @@ export class Evaluator {
     // count their distinct games instead.
     const limits = { options: played.environment.options, instances: played.inEvalEnv ? undefined : count / (team?.agents ?? 1) }
     if (refusal('seeding', limits) === null && match === undefined) evaluator.#seeding = null
+    if (sourceOf(played.environment.id).kind !== 'builtin' && match === undefined) evaluator.#keepsSeed = null
+    // A saved policy states training's instances, of which an evaluation may use fewer.
+    evaluator.#mayProbe = refusal('seeding', { ...limits, instances: played.instances ?? limits.instances }) === null
     return evaluator
   }
 
@@ -160,7 +172,7 @@ export class Evaluator {
     for (;;) {
       try {
         const trace = this.#seeding === null ? [] : null
-        const evaluation = yield* this.#playOnce(replica, options, trace)
+        const evaluation = yield* this.#playDistinct(replica, options, trace)
         if (trace !== null) this.#seeding = () => seedingOf(trace.join(), () => this.#replay(replica, options), this.#renew!)
         return evaluation
       } catch (error) {
@@ -168,6 +180,26 @@ export class Evaluator {
         this.#renew(error)
       }
     }
+  }
+
+  /** Plays one evaluation. If it turns out that the environment keeps its seed, plays it again with a seed for each episode. */
+  *#playDistinct(replica: ActingReplica, options: EvaluationOptions, trace: number[] | null): Generator<undefined, Evaluation> {
+    if (this.#keepsSeed !== null || options.inOrder) return yield* this.#playOnce(replica, options, trace)
+    const { count, team } = this.#runner.environment
+    const { ended: _, progress: __, ...quiet } = options
+    const isSampled = options.baseline === undefined ? !options.deterministic && this.samples : options.baseline === 'random'
+    const repeats = new OwnRepeats(count / (team?.agents ?? 1), isSampled)
+    const evaluation = yield* repeats.untilProven(this.#playOnce(replica, options, trace, { repeats }))
+    const probe = (episodes: number, way: Way) => this.#playOnce(replica, { ...quiet, episodes }, null, { ...way, repeatsDraws: true })
+    try {
+      this.#keepsSeed = yield* keepsSeed(repeats, this.#mayProbe ? probe : null)
+    } catch {
+      // A test set may have run out of entries. The evaluation itself is complete, and a lasting fault recurs in the next one.
+      this.#keepsSeed = false
+    }
+    if (evaluation !== null && !this.#keepsSeed) return evaluation
+    trace?.splice(0)
+    return yield* this.#playOnce(replica, options, trace)
   }
 
   #replay(replica: ActingReplica, { ended: _, progress: __, ...options }: EvaluationOptions): string {
@@ -182,7 +214,12 @@ export class Evaluator {
   }
 
   /** Plays one evaluation. The observations' hashes and the returns of its first TRACED_STEPS steps are appended to `trace`. */
-  *#playOnce(replica: ActingReplica, options: EvaluationOptions, trace: number[] | null): Generator<undefined, Evaluation> {
+  *#playOnce(
+    replica: ActingReplica,
+    options: EvaluationOptions,
+    trace: number[] | null,
+    { repeats, repeatsDraws, seedsEach = this.#keepsSeed === true && !options.inOrder }: Way = {},
+  ): Generator<undefined, Evaluation> {
     const { episodes, deterministic, seed, snapshot, ended, progress, baseline, inOrder, mostLength = EVALUATION_EPISODE_STEPS } = options
     const runner = this.#runner
     const { environment, running } = runner
@@ -194,8 +231,10 @@ export class Evaluator {
     // Environment i plays the episodes from next[i] up to, but not including, end[i].
     const end = Int32Array.from({ length: count }, (_, i) => (inOrder ? episodes : Math.ceil(((i + 1) * episodes) / count)))
     const next = Int32Array.of(0, ...end.subarray(0, count - 1))
-    const random = deterministic ? null : seededRandom(seed, 'evaluation')
-    const blind = baseline === undefined ? null : drawsOf(baseline, seed)
+    // With a stream for each episode, the actions do not depend on the number of copies either.
+    const streams: Random[] | undefined = seedsEach || repeatsDraws ? [] : undefined
+    const random = deterministic ? null : Object.assign(seededRandom(seed, 'evaluation'), { rows: streams })
+    const blind = baseline === undefined ? null : drawsOf(baseline, seed, streams)
     const idle = this.#isRowDone
     let infos = null as InfoTable | null
     const cut = new Set<number>()
@@ -209,6 +248,8 @@ export class Evaluator {
     const begun = (i: number) => {
       began[i] = runner.seen(i * agents, agents)
       starts.add(i, String(began[i]))
+      for (let agent = 0; streams !== undefined && agent < agents; agent++)
+        streams[i * agents + agent] = seededRandom(seed, 'episode', repeatsDraws ? 0 : next[i]!, agent)
     }
     const leave = (i: number) => idle.fill(1, i * agents, (i + 1) * agents)
     const record: EpisodeEnd = (row, episodeReturn, length, info) => {
@@ -225,19 +266,30 @@ export class Evaluator {
       if (idle[row] === 1) return
       const i = row / agents
       record(row, episodeReturn, length, info)
+      repeats?.end(i, began[i]!, episodeReturn, length)
       outcomes.add(i, `${began[i]} ${episodeReturn} ${length}`)
-      begun(i)
+      if (!seedsEach) begun(i)
       if (next[i] === end[i]) leave(i)
     }
-    idle.fill(0)
+    /** The number of episodes that rounds have begun. Without `seedsEach`, one round has all episodes. */
+    let dealt = 0
+    const beginRound = () => {
+      for (let i = 0; seedsEach && i < count; i++) [next[i], end[i]] = [Math.min(dealt + i, episodes), Math.min(dealt + i + 1, episodes)]
+      idle.fill(0)
+      // Simulators such as SUMO take only seeds that fit a signed 32-bit integer.
+      runner.reset(dealt === 0 ? seed : (seed + dealt) % (MAX_ENVIRONMENT_SEED - count))
+      dealt += seedsEach ? count : episodes
+      for (let i = 0; i < count; i++) begun(i)
+      for (let i = 0; i < count; i++) if (next[i] === end[i]) leave(i)
+    }
     runner.load(replica, snapshot)
-    runner.reset(seed)
+    beginRound()
     if (!this.#isUsed) options.started?.()
     this.#isUsed = true
     match?.seats.set(next.map((episode) => episode % 2))
-    for (let i = 0; i < count; i++) begun(i)
-    for (let i = 0; i < count; i++) if (next[i] === end[i]) leave(i)
-    for (let step = 0; idle.includes(0); step++) {
+    for (let step = 0; idle.includes(0) || dealt < episodes; step++) {
+      if (!idle.includes(0)) beginRound()
+      for (let i = 0; repeats?.needsSteps && i < count; i++) if (idle[i * agents] === 0) repeats.see(i, runner.seen(i * agents, agents))
       const traced = step < TRACED_STEPS ? trace : null
       for (let row = 0; traced !== null && row < rows; row += agents)
         if (idle[row] === 0) traced.push(runner.seen(row, agents), running.returnOf(row, agents))
@@ -284,8 +336,8 @@ export class Evaluator {
 }
 
 /** The source of the numbers from which `sampleAction` makes a baseline's actions: random numbers, or constants for a constant action. */
-function drawsOf(baseline: Baseline, seed: number): Pick<Random, 'uniform'> {
-  if (baseline === 'random') return seededRandom(seed, 'baseline')
+function drawsOf(baseline: Baseline, seed: number, rows: RowRandom['rows']): Pick<RowRandom, 'uniform' | 'rows'> {
+  if (baseline === 'random') return Object.assign(seededRandom(seed, 'baseline'), { rows })
   const positions = [baseline].flat()
   let drawn = 0
   return { uniform: () => positions[drawn++ % positions.length]! }

@@ -6,14 +6,14 @@
  * All maths functions are our own, so equal inputs and an equal random stream give equal actions on every machine. Nothing is allocated. A
  * logit of minus infinity marks a forbidden action (masks.ts), which has probability 0 and is never taken.
  */
-import type { Random } from '../../ports/random.ts'
+import type { Random, RowRandom } from '../../ports/random.ts'
 import { exp } from '../../util/maths.ts'
 import { standardNormal } from '../../util/normal.ts'
 import { requireLength } from '../../util/shapes.ts'
 import { possible } from './masks.ts'
 
 /** One action per row of `logits` [n, classes] into `actions` [n], by inverting the cumulative distribution; one uniform number per row. */
-export function sampleCategorical(logits: Float32Array, classes: number, random: Random, actions: Int32Array): void {
+export function sampleCategorical(logits: Float32Array, classes: number, random: RowRandom, actions: Int32Array): void {
   const n = actions.length
   requireLength('logits', logits, n * classes)
   for (let i = 0; i < n; i++) {
@@ -22,7 +22,7 @@ export function sampleCategorical(logits: Float32Array, classes: number, random:
     for (let j = 1; j < classes; j++) if (logits[row + j]! > largest) largest = logits[row + j]!
     let sum = 0
     for (let j = 0; j < classes; j++) sum += exp(logits[row + j]! - largest)
-    let left = random.uniform() * sum
+    let left = (random.rows?.[i] ?? random).uniform() * sum
     let action = 0
     // The last class takes any remainder from rounding. If the logits are NaN, class 0 is chosen.
     for (; action < classes - 1; action++) {

@@ -4,7 +4,7 @@
  * `shape`. A logit of minus infinity marks a forbidden action (masks.ts), whose probability and gradient are 0.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
-import type { Random } from '../../ports/random.ts'
+import type { RowRandom } from '../../ports/random.ts'
 import { requireLength } from '../../util/shapes.ts'
 
 const HALF_LOG_TWO_PI = 0.9189385332046727
@@ -62,8 +62,13 @@ export function categoricalGradient(
 }
 
 /** One action per row of `mean` [n, a] into `actions` [n, a], with log standard deviations `logStd` [a]. */
-export function gaussianActions(mean: Float32Array, logStd: Float32Array, random: Random, actions: Float32Array): void {
+export function gaussianActions(mean: Float32Array, logStd: Float32Array, random: RowRandom, actions: Float32Array): void {
   requireLength('mean', mean, actions.length)
+  if (random.rows !== undefined) {
+    const rowOf = (values: Float32Array, row: number) => values.subarray(row * logStd.length, (row + 1) * logStd.length)
+    for (const [row, own] of random.rows.entries()) gaussianActions(rowOf(mean, row), logStd, own, rowOf(actions, row))
+    return
+  }
   const space = workspace()
   const at = space.noise(random, actions.length)
   space.kernels.gaussianActions(space.put(mean), space.put(logStd), at, actions.length / logStd.length, logStd.length)

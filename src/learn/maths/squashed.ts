@@ -2,7 +2,7 @@
  * Samples actions from a Gaussian that tanh squashes into [-1, 1]: a = tanh(mean + std noise). This uses none of the engine's WebAssembly
  * kernels, because saved policies run without them; learners use squashed-samples.ts. [Haarnoja et al. 2018, arXiv 1801.01290, appendix C]
  */
-import type { Random } from '../../ports/random.ts'
+import type { RowRandom } from '../../ports/random.ts'
 import { exp, tanh } from '../../util/maths.ts'
 import { standardNormal } from '../../util/normal.ts'
 import { requireLength } from '../../util/shapes.ts'
@@ -16,7 +16,7 @@ const [LEAST_LOG_STD, MOST_LOG_STD] = LOG_STD_BOUNDS
 
 /** Draws `actions`; all arrays are [n, width]. `colour` may replace the white noise of each element with correlated noise. */
 export function squashedActions(
-  random: Random,
+  random: RowRandom,
   mean: Float32Array,
   logStd: Float32Array,
   actions: Float32Array,
@@ -26,6 +26,7 @@ export function squashedActions(
   requireLength('logStd', logStd, actions.length)
   for (let i = 0; i < actions.length; i++) {
     const deviation = exp(Math.min(Math.max(logStd[i]!, LEAST_LOG_STD), MOST_LOG_STD))
-    actions[i] = tanh(mean[i]! + deviation * colour(i, Math.fround(standardNormal(random))))
+    const own = random.rows?.[Math.floor((i * random.rows.length) / actions.length)] ?? random
+    actions[i] = tanh(mean[i]! + deviation * colour(i, Math.fround(standardNormal(own))))
   }
 }

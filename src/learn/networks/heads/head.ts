@@ -2,7 +2,7 @@
  * The interface of policy heads: they sample actions from the last forward pass, compute the log-probabilities of given actions, and
  * propagate derivatives back to the outputs.
  */
-import type { Random } from '../../../ports/random.ts'
+import type { RowRandom } from '../../../ports/random.ts'
 
 /** Int32Array [n] for a discrete action space, Float32Array [n, a] for a box or a composite one. */
 export type Actions = Int32Array | Float32Array
@@ -15,7 +15,7 @@ export interface PolicyHead {
   /** An array for `rows` actions. */
   allocate(rows: number): Actions
   /** Samples one action per row of the last forward pass into `actions`. */
-  sample(random: Random, actions: Actions): void
+  sample(random: RowRandom, actions: Actions): void
   /** Writes the most probable action per row of the last forward pass into `actions`. */
   greedy(actions: Actions): void
   /**
