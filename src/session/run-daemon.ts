@@ -6,6 +6,8 @@
  */
 
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
+import { CHECK_SETTLING_MS } from '../envs/life/limits.ts'
+import { hasRunningCheck } from '../envs/life/threads.ts'
 import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import type { Launcher } from '../launch/launcher.ts'
 import { HOSTS_STOP_MS } from '../launch/limits.ts'
@@ -86,6 +88,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
   const daemon = create(settings, { doing, fetchHosts, log: logTo(presenter, options, io), folder: options.folder })
   for (const warning of options.warnings ?? []) presenter.event(warning)
   let errorShown = false
+  let isTraining = false
   const leaving = new AbortController()
   let firstSignalMs: number | null = null
   /** Reports the end and exits, for a daemon that hangs while stopping and cannot report that itself. */
@@ -101,12 +104,17 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
     presenter.event({ event: 'stopped', reason: 'interrupted', steps: statusOf(daemon)?.steps ?? 0 })
     io.exit(errorShown || daemon.owesCheckpoint ? FAILURE : DONE)
   }
+  /** A start that waits for a check of the environment has nothing to save, and the check may be in a long call. */
+  const leaveCheckBehind = (): void => {
+    if (!isTraining && settings.hosts === undefined && hasRunningCheck()) leaveBehind()
+  }
   /** In a hyperparameter search, the JSON `stopped` event is held back here, so that the search's result is printed before it. */
   const search: { status?: PeerStatus; stopped?: Extract<PeerEvent, { event: 'stopped' }> } = {}
   const releases: (() => void)[] = [
     () => presenter.close(),
     daemon.on((event) => {
       if (event.event === 'error') errorShown = true
+      if (event.event === 'listening') isTraining = true
       if (options.detach && !options.json && ['listening', 'peer', 'served'].includes(event.event)) return
       if (event.event === 'stopped' && event.reason === 'detached' && !options.json) {
         const folder = settings.dataDir ?? daemon.dataDir!
@@ -124,6 +132,7 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
         firstSignalMs = clock.now()
         if (why !== 'SIGINT') daemon.detach?.()
         releases.push(clock.after(LEAVE_MS + (why === 'SIGINT' && settings.hosts !== undefined ? HOSTS_STOP_MS : 0), leaveBehind))
+        releases.push(clock.after(CHECK_SETTLING_MS, leaveCheckBehind))
         leaving.abort()
       } else if (why !== 'pipe' && why !== 'SIGHUP' && clock.now() - firstSignalMs > SAME_SIGNAL_MS) {
         daemon.detach?.()

@@ -48,11 +48,11 @@ export function whileIdle(): void {
 
 /**
  * Registers an open instance. Returns a function that calls `close` at most once; the thread's exit calls that function if nothing else
- * did.
+ * did. An idle thread exits when the process does, unless it `exitsItself`, after closing its instances asynchronously.
  */
-export function keepOpen(close: () => unknown): () => unknown {
+export function keepOpen(close: () => unknown, exitsItself = false): () => unknown {
   closeAtExit()
-  if (!isMainThread && !watchesIdle) setInterval(whileIdle, IDLE_EXIT_POLL_MS).unref()
+  if (!isMainThread && !watchesIdle && !exitsItself) setInterval(whileIdle, IDLE_EXIT_POLL_MS).unref()
   watchesIdle = true
   const once = () => {
     if (!open.delete(once)) return undefined

@@ -3,6 +3,15 @@
 /** The time that one instance has for `close`, and for the call in progress when the peer stops. Unity and CARLA need a few seconds. */
 export const CLOSE_TIMEOUT_MS = 10_000
 
+/**
+ * The time that the instances of a check, such as the rehearsal, have to finish a call and close when the user ends the program. Nothing
+ * has been learned in them, and the processes that they leave behind are ended anyway.
+ */
+export const CHECK_CLOSE_MS = 700
+
+/** The part of CHECK_CLOSE_MS in which an asynchronous call may still finish before its instance is closed. */
+export const CHECK_SETTLING_MS = 200
+
 /** The time between SIGTERM and SIGKILL for a process that an environment left behind. */
 export const LEFTOVER_GRACE_MS = 3_000
 

@@ -2,21 +2,26 @@
  * State that the threads of a process share about their environment instances: how many each has open, whether it has been asked to exit,
  * and which values of `{index}` (a placeholder in options that gives each instance its own number) are taken. A thread is terminated only
  * when it has no open instance, or has made no progress for NO_PROGRESS_MS. A thread's counters include the threads that it started, and a
- * request to exit reaches those too.
+ * request to exit reaches those too. The instances of a check, such as the rehearsal, get only CHECK_CLOSE_MS if the thread that started the
+ * check ends first, as it does after Ctrl-C.
  */
 
 import { getEnvironmentData, setEnvironmentData, threadId, type Worker } from 'node:worker_threads'
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { sharedWords } from '../../util/threads/shared.ts'
-import { CLAIMED_FILES_MAX, CLOSE_TIMEOUT_MS, ENDING_POLL_MS, INDICES_MAX, LEFTOVER_GRACE_MS } from './limits.ts'
+import { CHECK_CLOSE_MS, CLAIMED_FILES_MAX, CLOSE_TIMEOUT_MS, ENDING_POLL_MS, INDICES_MAX, LEFTOVER_GRACE_MS } from './limits.ts'
 
 /** Indices into a thread's shared counters. SHOULD_EXIT is 1 once the thread was asked to exit, and OPEN counts its open instances. */
 const SHOULD_EXIT = 0
 const OPEN = 1
 /** The index of a counter that changes whenever an instance makes progress. */
 const PROGRESS = 2
-const WORDS = 3
+/** The index of a counter for those open instances that belong to checks. */
+const OPEN_IN_CHECKS = 3
+/** The index of a flag that is 1 in a thread that runs a check, and in the threads that such a thread starts. */
+const IS_CHECK = 4
+const WORDS = 5
 
 /** How long a closing thread may show no progress: enough for one call or `close`, and then for ending the processes left behind. */
 const NO_PROGRESS_MS = CLOSE_TIMEOUT_MS + 2 * LEFTOVER_GRACE_MS
@@ -24,7 +29,7 @@ const NO_PROGRESS_MS = CLOSE_TIMEOUT_MS + 2 * LEFTOVER_GRACE_MS
 const KEY = 'grapevine: environment instances'
 
 interface Shared {
-  /** This thread's shared counters (SHOULD_EXIT, OPEN and PROGRESS), then those of its ancestors up to the main thread. */
+  /** This thread's shared counters, then those of its ancestors up to the main thread. */
   readonly chain: readonly Int32Array[]
   /** For each index, 1 + the id of the thread that holds it, or 0 if the index is free. */
   readonly owners: Int32Array
@@ -44,9 +49,10 @@ export const fileWords = shared.files
 const own = shared.chain[0]!
 const started = new Map<Worker, Int32Array>()
 
-/** Starts a thread by calling `start`, and tracks that thread's instances from then on. */
-export function withInstances(start: () => Worker): Worker {
+/** Starts a thread by calling `start`, and tracks that thread's instances from then on. `isCheck` says that they are not for training. */
+export function withInstances(start: () => Worker, isCheck = false): Worker {
   const words = sharedWords(WORDS)
+  Atomics.store(words, IS_CHECK, Number(isCheck || isInCheck()))
   setEnvironmentData(KEY, { ...shared, chain: [words, ...shared.chain] } satisfies Shared)
   let worker: Worker
   try {
@@ -59,7 +65,7 @@ export function withInstances(start: () => Worker): Worker {
   started.set(worker, words)
   worker.once('exit', () => {
     started.delete(worker)
-    countOpen(-Atomics.load(words, OPEN))
+    countOpen(-Atomics.load(words, OPEN), -Atomics.load(words, OPEN_IN_CHECKS))
     for (let at = shared.owners.indexOf(owner); at >= 0; at = shared.owners.indexOf(owner, at + 1)) releaseIndex(at)
   })
   return worker
@@ -76,7 +82,7 @@ export async function endThread(worker: Worker, graceMs: number): Promise<void> 
   const words = started.get(worker)
   if (words === undefined) return
   Atomics.store(words, SHOULD_EXIT, 1)
-  const isClosing = closingWatch(words)
+  const isClosing = closingWatch(words, Atomics.load(words, IS_CHECK) === 0)
   const beganMs = performance.now()
   const look = () => {
     if (isClosing() || performance.now() - beganMs < graceMs) return
@@ -98,7 +104,7 @@ export async function endThread(worker: Worker, graceMs: number): Promise<void> 
 export function awaitThreads(waiting: (ms: number) => void, threads: readonly Worker[] = [...started.keys()]): void {
   const all = threads.flatMap((thread) => started.get(thread) ?? [])
   for (const words of all) Atomics.store(words, SHOULD_EXIT, 1)
-  const watches = all.map(closingWatch)
+  const watches = all.map((words) => closingWatch(words, isLeaving()))
   const beganMs = performance.now()
   while (watches.filter((isClosing) => isClosing()).length > 0) {
     waiting(performance.now() - beganMs)
@@ -106,16 +112,31 @@ export function awaitThreads(waiting: (ms: number) => void, threads: readonly Wo
   }
 }
 
-/** Returns a function that is true while a thread has open instances and has made progress within NO_PROGRESS_MS, counted from now. */
-function closingWatch(words: Int32Array): () => boolean {
+/**
+ * Returns a function that is true while a thread has open instances and has made progress within NO_PROGRESS_MS, counted from now. With
+ * `abandonsChecks`, the instances of checks count only for CHECK_CLOSE_MS.
+ */
+function closingWatch(words: Int32Array, abandonsChecks: boolean): () => boolean {
+  const beganMs = performance.now()
   let moves = Atomics.load(words, PROGRESS)
-  let movedAtMs = performance.now()
+  let movedAtMs = beganMs
   return () => {
     const now = Atomics.load(words, PROGRESS)
     if (now !== moves) movedAtMs = performance.now()
     moves = now
-    return Atomics.load(words, OPEN) > 0 && performance.now() - movedAtMs < NO_PROGRESS_MS
+    const abandoned = abandonsChecks && performance.now() - beganMs >= CHECK_CLOSE_MS ? Atomics.load(words, OPEN_IN_CHECKS) : 0
+    return Atomics.load(words, OPEN) > abandoned && performance.now() - movedAtMs < NO_PROGRESS_MS
   }
+}
+
+/** Whether this thread works for a check. */
+export function isInCheck(): boolean {
+  return Atomics.load(own, IS_CHECK) === 1
+}
+
+/** Whether a check that this thread started is still running. */
+export function hasRunningCheck(): boolean {
+  return [...started.values()].some((words) => Atomics.load(words, IS_CHECK) === 1)
 }
 
 /** Whether this thread or one of its ancestors was asked to exit. In the main thread, true only during its exit. */
@@ -137,8 +158,16 @@ export function openInProcess(): number {
   return Atomics.load(shared.chain.at(-1)!, OPEN)
 }
 
-export function countOpen(change: number): void {
-  for (const words of shared.chain) Atomics.add(words, OPEN, change)
+/** Whether any thread of the process has an open instance for a check. */
+export function hasOpenCheck(): boolean {
+  return Atomics.load(shared.chain.at(-1)!, OPEN_IN_CHECKS) > 0
+}
+
+export function countOpen(change: number, inChecks = isInCheck() ? change : 0): void {
+  for (const words of shared.chain) {
+    Atomics.add(words, OPEN, change)
+    Atomics.add(words, OPEN_IN_CHECKS, inChecks)
+  }
   moved()
 }
 

@@ -99,10 +99,13 @@ export class LibraryThread {
     return this.#thrown.get(last.thrownId ?? 0) ?? errorOf(last)
   }
 
-  /** Ends the thread. Resolves when the thread has exited and all environment instances are closed. */
-  async end(): Promise<void> {
+  /**
+   * Ends the thread. Resolves when the thread has exited and all environment instances are closed. `settlingMs` limits the wait for a call
+   * in progress of an instance in the program's thread.
+   */
+  async end(settlingMs?: number): Promise<void> {
     await this.#thread.end()
-    await Promise.all(this.#loans.splice(0).map((loan) => loan.end()))
+    await Promise.all(this.#loans.splice(0).map((loan) => loan.end(settlingMs)))
     this.#port.close()
     process.off('exit', this.#removeNotes)
     this.#removeNotes()

@@ -1,5 +1,7 @@
 /** Follows the daemon of one call of `train`: shows its events, calls the callback, and ends training when the program asks for that. */
 import { join } from 'node:path'
+import { CHECK_SETTLING_MS } from '../../envs/life/limits.ts'
+import { hasOpenCheck } from '../../envs/life/threads.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import { tracebackFor } from '../../platform/node/notes.ts'
 import type { Progress, Ready, SessionEvent } from '../../session/train/events.ts'
@@ -26,7 +28,12 @@ export class Call {
   readonly #interrupts = onInterrupt(() => this.#stop())
   readonly #stop = (): void => {
     this.#isStopping = true
-    this.thread.call('leave').catch(() => undefined)
+    // The thread cannot answer while it waits for a Python environment's first constructor, which may take minutes.
+    const unanswered = setInterval(() => {
+      if (this.#begun === undefined && this.#options.hosts === undefined && hasOpenCheck()) void this.thread.end(CHECK_SETTLING_MS)
+    }, CHECK_SETTLING_MS)
+    const answered = () => clearInterval(unanswered)
+    this.thread.call('leave').then(answered, answered)
   }
   /** The kinds of stack traces that have been printed, so that each kind is printed only once. */
   readonly #shown = new Set<string>()
@@ -54,7 +61,8 @@ export class Call {
     for (const warning of warnings) this.#display.warn(warning)
     const { signal, until } = this.#options
     const trained = await this.thread.call('train', request).catch((error: unknown) => {
-      this.#failure ??= { error }
+      const wasEnded = this.#isStopping && error instanceof GrapevineError && error.code === 'stopped'
+      if (!wasEnded) this.#failure ??= { error }
       return null
     })
     await this.#pendingCallback
@@ -73,7 +81,7 @@ export class Call {
   async end(): Promise<void> {
     this.#display.close()
     this.#options.signal?.removeEventListener('abort', this.#stop)
-    await this.thread.end()
+    await this.thread.end(this.#isStopping && this.#begun === undefined ? CHECK_SETTLING_MS : undefined)
     this.#interrupts.release()
   }
 

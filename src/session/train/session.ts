@@ -49,6 +49,8 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
   if (steps !== request.steps) say({ event: 'steps', steps })
   if (ignored.length > 0) say({ event: 'warning', code: 'settings_kept', message: `The run that is joined decides ${listed(ignored)}.` })
   const doing = (text: string) => say({ event: 'line', text })
+  // Until a daemon exists, only checks of the environment run, and nothing needs to be saved.
+  const releaseEarlyExit = context.io.onLeave(() => context.io.exit(DONE))
   let reporter: Reporter | undefined
   let resolved: PeerSettings | undefined
   const around =
@@ -59,12 +61,15 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
       const moreSteps = continued === null ? undefined : (steps ?? undefined)
       const own: PeerSettings = request.restarts ? settings : { ...settings, endsAtOutage: true }
       const daemon = create(own, { ...overrides, doing, moreSteps, implied, keepsBest: request.keep === 'best' })
+      // The daemon's own listener is added in this turn of the event loop, so that no signal goes unheard.
+      queueMicrotask(releaseEarlyExit)
       resolved = settings
       if (message !== null) daemon.on(({ event }) => event === 'listening' && say({ event: 'warning', code: 'schedule_ended', message }))
       reporter = new Reporter(daemon, settings, () => (request.join === null ? null : namedId(request, daemon.settings ?? settings)), say)
       return daemon
     }
-  const code = await launch(request.join === null ? 'start' : 'join', flags, { ...context, around, doing, concludes: true })
+  const command = request.join === null ? 'start' : 'join'
+  const code = await launch(command, flags, { ...context, around, doing, concludes: true }).finally(releaseEarlyExit)
   if (reporter?.refusal) throw reporter.refusal
   if (!reporter?.folder || (code !== DONE && code !== UNSOLVED)) return code
   const winner = reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null

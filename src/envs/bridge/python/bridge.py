@@ -194,6 +194,7 @@ def serve(pipes):
                 opened = opened or open_task(request)
                 task, _, rows_module, *_ = opened
                 instances.begin()
+                instances.is_check = (request.get("use") or {}).get("role", "check") == "check"
                 if request["separateRandom"]:
                     instances.on_turn = SeparateGlobals(request["seeds"])
                 else:
@@ -219,6 +220,7 @@ def serve(pipes):
 
 def describe(request, answer):
     """Gives `answer` the task's description. Returns what `open_task` does, and a function that times the instance, which stays open."""
+    instances.is_check = True
     watch = FileWatch(request["arguments"], OWN_MODULES)
     task, form, _, timing, rehearsal = opened = open_task(request)
     # A run with a single instance (envs/grants.ts) gets no step here. It states what steps would have shown.

@@ -10,6 +10,7 @@ import { sharedWords } from '../../../util/threads/shared.ts'
 import { untilCtrlC } from '../../life/ctrl-c.ts'
 import { beforeCall } from '../../life/instances.ts'
 import { CLOSE_TIMEOUT_MS, FORK_TIMEOUT_MS } from '../../life/limits.ts'
+import { countOpen } from '../../life/threads.ts'
 import type { CallTimes } from '../../step-cost.ts'
 import { LEAVE_WATCH_MS, THREAD_START_TIMEOUT_MS, WORKER_GRACE_MS } from '../limits.ts'
 import type { PythonTask } from '../tasks/names.ts'
@@ -51,7 +52,10 @@ export function askPython(job: DescribeJob): Described {
   const { port1, port2 } = new MessageChannel()
   const data: DescribeThreadData = { job, keepsProcess: isProcessKept(), port: port2, done: sharedWords(1) }
   const worker = startBridgeThread(data)
+  // The instance counts as one of a check, which gets a moment to close after Ctrl-C.
+  countOpen(1, 1)
   waitFor(data.done, THREAD_START_TIMEOUT_MS + FORK_TIMEOUT_MS + 2 * (job.options.startTimeoutMs + CLOSE_TIMEOUT_MS) + WORKER_GRACE_MS)
+  countOpen(-1, -1)
   const reply: Reply | undefined = receiveMessageOnPort(port1)?.message
   if (reply !== undefined && data.keepsProcess) returnBridgeThread(worker)
   else void worker.terminate()

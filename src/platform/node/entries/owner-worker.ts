@@ -24,7 +24,7 @@ process.on('uncaughtException', (error) =>
   showPrinted(`grapevine: The environment threw outside a call: ${error?.stack ?? messageOf(error)}\n`),
 )
 // Register this thread like an open instance until it exits, so that the client waits for the thread's instances to close.
-keepOpen(() => setLife(link, ENDED))
+keepOpen(() => setLife(link, ENDED), true)
 
 let owner: InstanceOwner | undefined
 const watch = setInterval(async () => {

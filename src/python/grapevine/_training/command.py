@@ -1,4 +1,4 @@
-"""One process of the command line with `--json`, from its start to its end. It never outlives the `with` block, and needs no signals."""
+"""One process of the command line with `--json`, from its start to its end. It never outlives the `with` block, and installs no signal handler."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import logging
 import pickle
 import queue
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -91,6 +92,11 @@ class Command:
         self._deadline = min(self._deadline, time.monotonic() + seconds)
         with contextlib.suppress(OSError):
             self._process.stdin.close()
+
+    def interrupt(self) -> None:
+        """Also reaches a daemon that is blocked while an environment is constructed, and so does not read its input."""
+        if sys.platform != "win32":
+            self._process.send_signal(signal.SIGINT)
 
     def terminate(self) -> None:
         """Stops a daemon and waits for its checkpoint. Touches no pipe, so a signal's handler may call it."""

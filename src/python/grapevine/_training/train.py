@@ -267,6 +267,7 @@ class _Call:
         self._callback = None
         if self._ready is None and "hosts" not in self._keywords:
             self._command.hang_up(EARLY_LEAVING_SECONDS)
+            self._command.interrupt()
         self._command.hang_up()
 
     def _follow_to_end(self) -> None:

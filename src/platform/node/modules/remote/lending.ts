@@ -11,8 +11,8 @@ import type { Greeting } from './protocol.ts'
 export interface Loan {
   /** The name that other threads of this process use in place of a file as the value of `--env`. */
   readonly file: string
-  /** Closes the instances that are still open. Until then, the loan keeps the process alive. */
-  end(): Promise<void>
+  /** Closes the instances that are still open, as `InstanceOwner.close` does. Until then, the loan keeps the process alive. */
+  end(settlingMs?: number): Promise<void>
 }
 
 let loans = 0
@@ -39,10 +39,10 @@ export function lend(source: Source, watching: Watching): Loan {
   process.on('exit', closeAtExit)
   return {
     file,
-    async end() {
+    async end(settlingMs) {
       process.off('exit', closeAtExit)
       lobby.close()
-      await owner.close()
+      await owner.close(settlingMs)
     },
   }
 }

@@ -1,6 +1,7 @@
 /** The owner's side of remote instances (protocol.ts): it creates and calls the instances of one environment for any number of clients. */
 
-import { CLOSE_TIMEOUT_MS } from '../../../../envs/life/limits.ts'
+import { CHECK_SETTLING_MS, CLOSE_TIMEOUT_MS } from '../../../../envs/life/limits.ts'
+import { isInCheck, isLeaving } from '../../../../envs/life/threads.ts'
 import { DATA_MEMBERS, methodsOf } from '../../../../envs/module/members.ts'
 import { type Exported, moduleParts } from '../../../../envs/module/module.ts'
 import { isPromise, refuseUnawaited } from '../../../../envs/module/promises.ts'
@@ -96,11 +97,14 @@ export class InstanceOwner {
     respond(client, { id: OPENING, value: plain(this.#facts) })
   }
 
-  /** Closes all instances concurrently, and then the clients' message ports. The `close` of an idle instance is called synchronously. */
-  async close(): Promise<void> {
+  /**
+   * Closes all instances concurrently, and then the clients' message ports. The `close` of an idle instance is called synchronously.
+   * `settlingMs` replaces the usual time that calls in progress get to finish.
+   */
+  async close(settlingMs?: number): Promise<void> {
     const clients = [...this.#clients]
     this.#clients.clear()
-    await Promise.all(clients.map((client) => this.#closeInstances(client)))
+    await Promise.all(clients.map((client) => this.#closeInstances(client, settlingMs)))
     for (const client of clients) {
       setLife(client, ENDED)
       client.port.close()
@@ -157,16 +161,22 @@ export class InstanceOwner {
     return this.#opponents![opponent]!(observation, mask, seededRandom(seed, 'opponent'))
   }
 
-  async #closeInstances({ instances }: Client): Promise<void> {
+  async #closeInstances({ instances }: Client, settlingMs?: number): Promise<void> {
     const closeOne = async (instance: Instance): Promise<void> => {
-      if (instance.busy !== null) await settling(instance)
-      await within(systemClock, CLOSE_TIMEOUT_MS, Promise.resolve(callInstance(instance, { method: 'close', args: [] })))
+      if (instance.busy !== null) await settling(instance, settlingMs)
+      const close = async () => callInstance(instance, { method: 'close', args: [] })
+      // An instance whose `make` finishes too late is closed then, if this thread still runs.
+      if (instance.own === undefined) void instance.busy?.then(close).catch(tellFailedClose)
+      else await within(systemClock, CLOSE_TIMEOUT_MS, close())
     }
     const all = [...instances.values()]
     instances.clear()
-    for (const outcome of await Promise.allSettled(all.map(closeOne)))
-      if (outcome.status === 'rejected') showPrinted(`grapevine: close() of the environment threw "${messageOf(outcome.reason)}".\n`)
+    await Promise.all(all.map((instance) => closeOne(instance).catch(tellFailedClose)))
   }
+}
+
+function tellFailedClose(error: unknown): void {
+  showPrinted(`grapevine: close() of the environment threw "${messageOf(error)}".\n`)
 }
 
 function isAbandoned({ instances }: Client): boolean {
@@ -175,10 +185,10 @@ function isAbandoned({ instances }: Client): boolean {
 
 /**
  * Waits a limited time for the instance's pending call. A pending `make` or `close` gets more time than a step, because nothing else can
- * release the resources that those calls hold.
+ * release the resources that those calls hold. A check that is ending waits only briefly.
  */
-function settling({ own, busy }: Instance): Promise<unknown> {
-  return within(systemClock, own === undefined ? CLOSE_TIMEOUT_MS : SETTLING_MS, busy!)
+function settling({ own, busy }: Instance, mostMs = isInCheck() && isLeaving() ? CHECK_SETTLING_MS : undefined): Promise<unknown> {
+  return within(systemClock, mostMs ?? (own === undefined ? CLOSE_TIMEOUT_MS : SETTLING_MS), busy!)
 }
 
 /**

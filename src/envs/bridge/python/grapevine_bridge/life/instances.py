@@ -1,6 +1,7 @@
 """The environment instances of this process: each is closed once, however the process ends, and each call of one has its own deadline.
 
-SIGTERM raises `Leave` in whatever call is running, except in a constructor or in `close`, which may finish. Needs neither Gymnasium nor NumPy.
+SIGTERM raises `Leave` in whatever call is running, except in a constructor or in `close`, which may finish. The constructor of a check has only
+CHECK_CLOSE_S for that. Needs neither Gymnasium nor NumPy.
 """
 
 from __future__ import annotations
@@ -19,6 +20,9 @@ from .interrupts import set_alarm
 # Seconds between two signs of life at least: far below any deadline, and rare enough to cost nothing.
 ALIVE_EVERY_S = 0.05
 
+# CHECK_CLOSE_MS in envs/life/limits.ts.
+CHECK_CLOSE_S = 0.7
+
 
 class Leave(BaseException):
     """This process is to end. No Exception, so that nothing takes it for a fault of the environment."""
@@ -32,6 +36,9 @@ class Instances:
         self.on_turn: Callable[[int], None] | None = None
         # The number of the instance whose turn it is.
         self.at = 0
+        # Whether the instances only serve a check, such as the rehearsal.
+        self.is_check = False
+        self._is_making = False
         self._open: dict[int, Any] = {}
         self._alive_at = 0.0
         self._shielded = False
@@ -42,6 +49,12 @@ class Instances:
         """The handler of SIGTERM."""
         first, self._leaving = not self._leaving, True
         if first and not self._shielded:
+            raise Leave
+        if first and self.is_check and self._is_making:
+            set_alarm(CHECK_CLOSE_S, self._abandon)
+
+    def _abandon(self, *_: object) -> None:
+        if self._is_making:
             raise Leave
 
     def begin(self) -> None:
@@ -68,11 +81,12 @@ class Instances:
 
     def make(self, create: Callable[[], Any]) -> Any:
         """What `create` returns, kept until it is closed."""
-        self._shielded = True
+        self._shielded = self._is_making = True
         try:
             env = create()
             self._open[_identity(env)] = env
         finally:
+            self._is_making = False
             self._resume()
         return env
 
