@@ -18,6 +18,9 @@ import { CHECK_STAGE_MS } from './limits.ts'
 /** The number of instances in the check. Most algorithms step this many at once, which spreads the cost of a call to another process. */
 const CHECK_ROWS = 8
 
+/** The other hash seeds with which a Python environment is played. A set of two strings keeps its order with half of all seeds. */
+const HASH_SEEDS = 4
+
 interface Check extends FileChoice {
   /** The value of --env. */
   readonly env: string
@@ -50,7 +53,10 @@ export async function checkedEnvironment(
     const options = newRunOptions(id, check.options)
     stage = new ThreadStage(env, { id, options, module }, CHECK_STAGE_MS)
     const isCompared = sourceOf(id).kind !== 'builtin'
-    const how = rehearsing({ id, options }, { depth: 'thorough', hasSeveral: instances > 1, isCompared, doing: progress.doing })
+    const how = rehearsing(
+      { id, options },
+      { depth: 'thorough', hasSeveral: instances > 1, isCompared, hashSeeds: HASH_SEEDS, doing: progress.doing },
+    )
     // If a single instance fails, the check of the contract says more about that.
     const rehearsal = await rehearse(stage, how).catch(() => null)
     if (rehearsal?.sharing === 'exclusive')

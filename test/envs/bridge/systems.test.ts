@@ -77,7 +77,7 @@ test('what an environment prints arrives as UTF-8 whatever the code page is', { 
     encoding: 'utf8',
   })
   assert.ok(stderr.startsWith('out → ü\nerr → \\udc80\n左\n'), stderr)
-  assert.equal(JSON.parse(stdout.slice(stdout.indexOf('{"'))).action.n, 2)
+  assert.equal(JSON.parse(/\{"observation".*\}/.exec(stdout)![0]).action.n, 2)
 })
 
 test('without signals a hanging call is interrupted', { skip }, () => {

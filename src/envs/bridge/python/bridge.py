@@ -10,6 +10,7 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     OPEN   JSON: describes, task, arguments, use, single; only as the first request                         -> READY, JSON: what the task is like
     OPEN   JSON: "times", after that                                    -> READY, JSON: what the described instance's steps and resets cost
+    OPEN   JSON: "load", which imports Gymnasium and no code of the user's                                  -> READY
     OPEN   JSON: null, which closes the instances                       -> READY, JSON: whether a further OPEN of the same task may follow
     RESET  flags u8[w] padded to 8, seeds u64[w] (all ones: the stream goes on), JSON                       -> ROWS
     STEP   actions i32[n] or f32[n, a]                                                                      -> ROWS
@@ -182,6 +183,10 @@ def serve(pipes):
                     for guard in guards:
                         guard.finish()
                     pipes.write_json(READY, sequence, is_clean)
+                    continue
+                if request == "load":
+                    load_bridge()
+                    pipes.write_json(READY, sequence, None)
                     continue
                 if request == "times":
                     pipes.write_json(READY, sequence, times())

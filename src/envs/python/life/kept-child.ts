@@ -14,6 +14,9 @@ interface Imported {
 
 let kept: { readonly child: PythonChild; readonly key: string } | null = null
 
+/** A process that is importing Gymnasium, and none of the user's code, for a job that is still to come. */
+let spare: { readonly child: Promise<PythonChild | null>; readonly key: string } | null = null
+
 function keyOf({ task, options }: Imported): string {
   return JSON.stringify([options.python, options.hashSeed, task])
 }
@@ -24,11 +27,18 @@ export async function leaveChild(child: PythonChild, imported: Imported, mayStay
   else await child.stop(false)
 }
 
-/** The kept process if it has imported what is `wanted`. Any other is ended first, because its import may hold a port or a licence. */
+export function keepSpare(imported: Imported, child: Promise<PythonChild>): void {
+  spare = { child: child.catch(() => null), key: keyOf(imported) }
+}
+
+/** The kept or the spare process, if it suits what is `wanted`. A kept one that does not is ended first, because its import may hold a port or a licence. */
 export async function takeKeptChild(wanted: Imported | null): Promise<PythonChild | null> {
   const left = kept
   kept = null
   if (wanted !== null && left?.key === keyOf(wanted) && left.child.isIdle) return left.child
   await left?.child.stop(false)
-  return null
+  if (wanted === null || spare?.key !== keyOf(wanted)) return null
+  const { child } = spare
+  spare = null
+  return child
 }

@@ -3,7 +3,8 @@ import type { CallTimes } from '../../step-cost.ts'
 import { ChildFailure, PythonChild } from '../child.ts'
 import { noAnswer } from '../tasks/refusals.ts'
 import type { Described, DescribeJob, DescribeThreadData, Reply } from './describing.ts'
-import { leaveChild, takeKeptChild } from './kept-child.ts'
+import { keepSpare, leaveChild, takeKeptChild } from './kept-child.ts'
+import { otherHashSeeds } from './spawn-options.ts'
 import { startWorker } from './start.ts'
 
 export async function serveDescription({ job, keepsProcess, port, done }: DescribeThreadData): Promise<void> {
@@ -22,9 +23,9 @@ async function described(job: DescribeJob, keepsProcess: boolean, printed: (line
   const { id, task, options, request, timed } = job
   // The files that an import reads are seen only in a process that has not made that import.
   await takeKeptChild(null)
-  const ignored = () => undefined
-  const started = await startWorker({ ...options, separateRandom: true }, null, [])
-  const child = new PythonChild(id, options, started, { lost: ignored, alive: ignored, notice: ignored, printed })
+  const child = await newChild(job, printed)
+  if (keepsProcess && ('file' in task || 'module' in task))
+    for (const hashSeed of otherHashSeeds(1)) startSpare({ ...job, options: { ...options, hashSeed } })
   try {
     const description = await child.tell('open', { ...request, task, describes: true }, options.startTimeoutMs)
     // The description stands even if a step ends the process.
@@ -36,3 +37,17 @@ async function described(job: DescribeJob, keepsProcess: boolean, printed: (line
     throw error instanceof ChildFailure ? noAnswer(id, options.python, error) : error
   }
 }
+
+/** A process with another hash seed cannot be forked, so the one that will repeat the rehearsal's sample starts early. */
+function startSpare(job: DescribeJob): void {
+  const loaded = (child: PythonChild) => child.tell('open', 'load', job.options.startTimeoutMs).then(() => child)
+  keepSpare(job, newChild(job, ignored).then(loaded))
+}
+
+/** The process gets one NumPy thread, as a fork has. */
+async function newChild({ id, options }: DescribeJob, printed: (line: string) => void): Promise<PythonChild> {
+  const started = await startWorker({ ...options, separateRandom: true }, null, [])
+  return new PythonChild(id, options, started, { lost: ignored, alive: ignored, notice: ignored, printed })
+}
+
+function ignored(): void {}

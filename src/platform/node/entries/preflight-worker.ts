@@ -13,7 +13,7 @@ import { inheritDescriptions, knownDescriptions, timeDescribedTasks } from '../.
 import type { Description } from '../../../envs/python/tasks/form.ts'
 import { findEnvironment } from '../../../envs/registry.ts'
 import { type Alone, type Depth, playAgain, playAlone, type Replay } from '../../../envs/rehearsal/plays.ts'
-import { playOnce } from '../../../envs/sample/play-once.ts'
+import { playOnce, type SampleJob } from '../../../envs/sample/play-once.ts'
 import { namedSource, sourceOf } from '../../../envs/source.ts'
 import { awaitingIfNeeded, loadOwnModule } from '../modules/own-module.ts'
 import { controlChance } from '../modules/seeded-chance.ts'
@@ -82,10 +82,10 @@ const calls = {
   /** The rest of the full check, which lists every problem. It creates at most `instances` instances at once. */
   examine: (path: string, options: Options, descriptions: Descriptions, instances: number) =>
     played(path, options, descriptions, (id) => examine(id, { nowMs, path, options, enter: enterStage }, instances)),
-  /** Plays new episodes for a sample. */
-  sample: (path: string, options: Options, descriptions: Descriptions, added: Options) =>
+  /** Plays new episodes for a sample, or those of `job.sample` again. `job.options` are added to the thread's own. */
+  sample: (path: string, options: Options, descriptions: Descriptions, job: Omit<SampleJob, 'id' | 'use'>) =>
     played(path, options, descriptions, (id) =>
-      playOnce({ id, options: { ...options, ...added }, use: { role: 'check' }, sample: null }, nowMs),
+      playOnce({ ...job, id, options: { ...options, ...job.options }, use: { role: 'check' } }, nowMs),
     ),
 }
 

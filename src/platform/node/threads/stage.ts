@@ -31,10 +31,9 @@ export interface Rehearsed {
 interface Asked extends Pick<Rehearsing, 'depth' | 'hasSeveral' | 'doing'> {
   /** Whether other peers will compare their environment with this one. */
   readonly isCompared?: boolean | undefined
+  /** With how many other hash seeds Python repeats the sample. The default is 1. */
+  readonly hashSeeds?: number
 }
-
-/** The other hash seeds with which Python repeats a sample. A set of two strings keeps its order with half of all seeds. */
-const HASH_SEEDS = { brief: 1, thorough: 4 }
 
 /** Rehearses a loaded environment. `say` gets a sentence for each play that takes long. Rejects if a single instance fails. */
 export async function rehearsalOf(environment: Rehearsed, how: Asked, say?: (sentence: string) => void): Promise<Rehearsal> {
@@ -42,7 +41,8 @@ export async function rehearsalOf(environment: Rehearsed, how: Asked, say?: (sen
   const stage = module === undefined && !sourceOf(id).bundled ? stageHere(id, options) : new ThreadStage(module?.file ?? id, environment)
   const progress = slowPlays(id, say)
   const asked = rehearsing(environment, { ...how, doing: progress.doing })
-  const endAhead = asked.forPeers?.refusal === null && stage instanceof ThreadStage ? loadSampleAhead() : undefined
+  const endAhead =
+    asked.forPeers?.refusal === null && module !== undefined && asked.forPeers.hashSeeds.length === 0 ? loadSampleAhead() : undefined
   try {
     return await rehearse(stage, asked)
   } finally {
@@ -51,9 +51,9 @@ export async function rehearsalOf(environment: Rehearsed, how: Asked, say?: (sen
   }
 }
 
-export function rehearsing({ id, options }: Rehearsed, { isCompared, ...how }: Asked): Rehearsing {
+export function rehearsing({ id, options }: Rehearsed, { isCompared, hashSeeds = 1, ...how }: Asked): Rehearsing {
   const why = refusal('sample', { instances: how.hasSeveral ? undefined : 1, options })
-  const forPeers = { refusal: why && ungrantedText(why), hashSeeds: sourceOf(id).inPython ? otherHashSeeds(HASH_SEEDS[how.depth]) : [] }
+  const forPeers = { refusal: why && ungrantedText(why), hashSeeds: sourceOf(id).inPython ? otherHashSeeds(hashSeeds) : [] }
   return { ...how, canIsolate: canIsolate(id, options), ...(isCompared && { forPeers }) }
 }
 
@@ -101,7 +101,7 @@ export class ThreadStage implements Stage {
   readonly #limitMs: number | undefined
   #thread: Thread | null = null
 
-  /** `path` is the value of --env. `limitMs` is the time that one call of a JavaScript environment may take. */
+  /** `path` is the value of --env. `envs --check`, which uses the thread further, gives `limitMs`: the time that one call may take. */
   constructor(path: string, environment: Rehearsed, limitMs?: number) {
     this.#path = path
     this.#environment = environment
@@ -110,9 +110,12 @@ export class ThreadStage implements Stage {
 
   readonly alone: Stage['alone'] = (depth) => this.thread().call('alone', ...this.subject(), depth)
   readonly replay: Stage['replay'] = (alone, replay) => this.thread().call('replay', ...this.subject(), alone, replay)
-  readonly sample: Stage['sample'] = (added) => this.thread().call('sample', ...this.subject(), added)
+  readonly sample: Stage['sample'] = (added) => this.thread().call('sample', ...this.subject(), { options: added, sample: null })
 
   readonly repeatSample: Stage['repeatSample'] = (added, sample, hashSeed) => {
+    // This thread has a spare process with that hash seed (envs/python/life/kept-child.ts), and ends its own for it.
+    if (hashSeed === 1 && this.#limitMs === undefined)
+      return this.thread().call('sample', ...this.subject(), { options: added, sample, hashSeed })
     const { id, options, module } = this.#environment
     const play = samplePlayer(module === undefined ? [] : [module], { id, options: { ...options, ...added }, use: { role: 'check' } })
     return play(sample, hashSeed).finally(closeOnSignals())
