@@ -1,7 +1,8 @@
 /**
  * `node scripts/flags.ts`: writes what is generated from the table of flags: docs/flags.md, and the types of what `createPeer`,
- * `simulate` and `train` take.
+ * `simulate` and `train` take. It also writes the table of findings into docs/troubleshooting.md.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
@@ -12,6 +13,7 @@ import { COMMAND_FLAGS, FLAGS, type Flag, LOCAL_FLAGS, REPEATABLE, RUN_FLAGS } f
 import { settingsSchema } from '../src/settings/flags.ts'
 import { simulationSchema } from '../src/sim/flags.ts'
 import { camelCase, NOT_IN_TRAIN } from '../src/util/advice.ts'
+import { FINDINGS } from '../src/util/findings/table.ts'
 import { trainHyperparameters } from './train-types.ts'
 
 type Fields = Readonly<Record<string, { safeParse(value: unknown): { readonly success: boolean } }>>
@@ -21,6 +23,7 @@ const SHAPES: Readonly<Record<string, string>> = {
   // Nobody wants this list to change with each task.
   env: 'string',
   'eval-env': 'string',
+  accept: 'string | readonly string[]',
   set: 'Readonly<Record<string, unknown>> | readonly string[]',
   search: 'boolean | string | readonly string[] | Readonly<Record<string, string | true | readonly [low: number, high: number]>>',
   // `object` keeps programs compiling whose steps have fields of the type `string`. A `Record` would hide the kinds from an editor.
@@ -165,12 +168,20 @@ ${readFileSync(join(import.meta.dirname, 'flags/snapshots.txt'), 'utf8')}`
 }
 
 /** The text of each file, by its path. */
+function withFindings(page: string): string {
+  const rows = Object.entries(FINDINGS).flatMap(([consequence, own]) =>
+    own.map(([codes, subject]) => `| \`${codes.join('`, `')}\` | ${consequence} | ${subject} |\n`),
+  )
+  return page.replace(/^\| codes \|.*\n(\|.*\n)*/m, () => `| codes | consequence | subject |\n|---|---|---|\n${rows.join('')}`)
+}
+
 export async function generatedFiles(): Promise<ReadonlyMap<string, string>> {
   const at = (path: string) => join(import.meta.dirname, '..', path)
   return new Map([
     [at('src/library/choices.ts'), await choices()],
     [at('src/library/train/hyperparameters.ts'), trainHyperparameters()],
     [at('docs/flags.md'), reference()],
+    [at('docs/troubleshooting.md'), withFindings(readFileSync(at('docs/troubleshooting.md'), 'utf8'))],
   ])
 }
 

@@ -54,7 +54,7 @@ export async function checkedEnvironment(
     stage = new ThreadStage(env, { id, options, module }, CHECK_STAGE_MS)
     const isCompared = sourceOf(id).kind !== 'builtin'
     const how = rehearsing(
-      { id, options },
+      { id, options, module },
       { depth: 'thorough', hasSeveral: instances > 1, isCompared, hashSeeds: HASH_SEEDS, doing: progress.doing },
     )
     // If a single instance fails, the check of the contract says more about that.

@@ -46,6 +46,7 @@ const SECTIONS: Readonly<Record<string, readonly FlagName[]>> = {
     'network',
     'include',
     'exclude',
+    'accept',
   ],
   'Stopping and evaluating': ['until', 'threshold', 'eval-every', 'eval-env'],
   'Saving and resuming': ['name', 'data-dir', 'resume', 'continue', 'checkpoint-replay'],

@@ -64,6 +64,7 @@ import { Demonstrations } from './demonstrations.ts'
 import { EvalEnv } from './eval-env/eval-env.ts'
 import { evaluationOf } from './evaluation-choice.ts'
 import { TrainingFiles } from './files/training-files.ts'
+import { Findings } from './findings.ts'
 import { bestInitialWeights, withInitialPolicy } from './initial-policy.ts'
 import { openControl, writeMetrics } from './interfaces.ts'
 import { kernelsInUse } from './kernels.ts'
@@ -138,12 +139,15 @@ class Daemon implements PeerDaemon {
     const isNamed = event.event === 'warning' && this.#peer !== null
     this.#listeners.tell(isNamed ? { ...event, message: withNames(event.message, this.#peer!.membership.names()) } : event)
   }
-  readonly #warn = (code: string, message: string) => this.#emit({ event: 'warning', code, message })
+  readonly #findings: Findings
+  /** Throws a finding that ends this peer. */
+  readonly #warn = (code: string, message: string) => this.#findings.apply(code, message)
   readonly #record = new RecordKeeper({ clock: systemClock, warn: this.#warn })
 
   constructor(settings: PeerSettings, overrides: DaemonOverrides) {
     this.#settings = settings
     this.#overrides = overrides
+    this.#findings = new Findings(settings.accept, (code, message) => this.#emit({ event: 'warning', code, message }))
     this.#log = publicLog(this.#record.following(overrides.log ?? systemLog({ level: 'warn', json: true })), this.#privateValues)
     this.#end = overrides.end ?? ((reason) => void this.stop(reason))
     this.#listeners = new Listeners(this.#log)
@@ -302,7 +306,8 @@ class Daemon implements PeerDaemon {
       signal,
       warn: this.#warn,
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
-    settings = withArgumentsFile(await keepClosed(settings, storage, folder, run.id), run, folder)
+    await this.#findings.enter(run, storage)
+    settings = withArgumentsFile(await keepClosed({ ...settings, accept: this.#findings.accepted }, storage, folder, run.id), run, folder)
     this.#settings = settings
     this.#environment = run.manifest.environment
     await allowOnly(settings.allow)

@@ -60,6 +60,8 @@ export interface PeerFlags {
   readonly include?: string | readonly string[]
   /** Do not compare this file or folder; repeatable. */
   readonly exclude?: string | readonly string[]
+  /** Train despite the refusal with this code; repeatable. */
+  readonly accept?: string | readonly string[]
   /** Where to keep key and state (~/.grapevine/default). */
   readonly dataDir?: string
   /** What other peers call this one (the host's name and the id's end). */

@@ -1,10 +1,11 @@
 /** The forms in which the library takes an environment, and how each form becomes a value of `--env` with its options. */
+
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isDeepStrictEqual } from 'node:util'
 import type { AnyEnvironment } from '../envs/module/declared.ts'
-import { misspeltOptions, ownOptions, passesOptionsOn } from '../envs/module/misspelt.ts'
+import { ownOptions, passesOptionsOn, unnamedOptions } from '../envs/module/misspelt.ts'
 import { type Exported, moduleParts } from '../envs/module/module.ts'
 import { isModuleLiteral, readArguments } from '../envs/python/tasks/arguments.ts'
 import { registeredEntry } from '../envs/registry.ts'
@@ -12,6 +13,7 @@ import { namedSource } from '../envs/source.ts'
 import type { Source } from '../platform/node/modules/remote/owner.ts'
 import { earlyAssignments } from '../settings/assignments.ts'
 import { usageError } from '../util/errors.ts'
+import { acceptedIn, applyFinding } from '../util/findings/apply.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { writtenSource } from './written-source.ts'
 
@@ -95,18 +97,19 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
   )
 }
 
-/** Warnings about the `kwargs` that a class or function of the program seems not to read. The daemon examines the options of a file. */
-export function misspeltKwargs(env: unknown, kwargs: Kwargs = {}): string[] {
+/** A sentence for each of the `kwargs` that a class or function of the program cannot read. The daemon examines the options of a file. */
+export function unreadKwargs(env: unknown, kwargs: Kwargs = {}): string[] {
   const names = ownOptions(kwargs).filter((name) => kwargs[name] !== undefined)
   if (names.length === 0 || !livesHere(env)) return []
   const { name, exported } = sourceOf(env)
   const texts = [...new Set([env, exported.make].flatMap(ancestry))].map(String)
-  return texts.some(passesOptionsOn) ? [] : misspeltOptions(name, names, texts.join('\n'))
+  return texts.some(passesOptionsOn) ? [] : unnamedOptions(name, names, texts.join('\n'), 'never').map(({ message }) => message)
 }
 
-/** Emits the warnings of `misspeltKwargs` as Node's warnings, for a call that prints nothing itself. */
-export function emitMisspeltKwargs(env: unknown, kwargs?: Kwargs): void {
-  for (const message of misspeltKwargs(env, kwargs)) process.emitWarning(message, { code: 'no_effect' })
+/** Throws `unread_option` for the first of `unreadKwargs`, unless the call's option `accept` has that code. */
+export function requireReadKwargs(env: unknown, kwargs: Kwargs | undefined, accept: unknown): void {
+  const warn = (code: string, message: string) => process.emitWarning(message, { code })
+  for (const message of unreadKwargs(env, kwargs)) applyFinding('unread_option', message, { accepted: acceptedIn(accept) }, warn)
 }
 
 function optionText([name, value]: readonly [string, unknown]): string {

@@ -1,5 +1,7 @@
 /** Exit codes, a contract with scripts: 0 done, 1 failure, 2 bad usage, 3 cannot join, 4 ended unsolved, 75 stopped by a watchdog. */
+
 import { GrapevineError } from '../util/errors.ts'
+import { ACCEPTABLE } from '../util/findings/table.ts'
 
 export const DONE = 0
 export const FAILURE = 1
@@ -46,6 +48,7 @@ const USAGE_CODES = [
   'scenario',
   'no_success',
   'shared_state',
+  ...ACCEPTABLE,
 ]
 
 /** The local error codes that give CANNOT_JOIN. Errors that are the fault of another peer or of the network give it too. */

@@ -113,6 +113,7 @@ export const LOCAL_FLAGS = {
   set: { value: '<key=value>', type: 'set', help: 'a hyperparameter, or env.OPTION; repeatable', inherited: 'adapted', combined: true },
   include: { value: '<path>', type: 'paths', help: "also compare this file or folder with other peers'; repeatable", inherited: 'adapted' },
   exclude: { value: '<path>', type: 'paths', help: 'do not compare this file or folder; repeatable', inherited: 'adapted' },
+  accept: { value: '<code>', type: 'findings', help: 'train despite the refusal with this code; repeatable', inherited: true },
   'data-dir': { value: '<folder>', type: 'folder', help: 'where to keep key and state', otherwise: '~/.grapevine/default' },
   'peer-name': {
     value: '<text>',
@@ -257,10 +258,10 @@ export const COMMAND_FLAGS: Flags = {
 export const FLAGS: Flags = { ...RUN_FLAGS, ...LOCAL_FLAGS, ...COMMAND_FLAGS }
 
 /** Types whose value is a list. */
-const LISTS: readonly Flag['type'][] = ['paths', 'variables', 'listen', 'announce', 'metrics']
+const LISTS: readonly Flag['type'][] = ['paths', 'findings', 'variables', 'listen', 'announce', 'metrics']
 
 /** Types whose flags may be given more than once. */
-export const REPEATABLE: readonly Flag['type'][] = ['paths', 'listen', 'announce', 'set', 'search', 'hosts', 'until']
+export const REPEATABLE: readonly Flag['type'][] = ['paths', 'findings', 'listen', 'announce', 'set', 'search', 'hosts', 'until']
 
 /** A local flag's field in `PeerSettings`. */
 export function settingOf(name: string): string {

@@ -15,6 +15,8 @@ import { METRIC_FILES, type MetricFile } from '../observe/metrics/metric-files.t
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { type AddressUse, multiaddrOf, readAddress, withLoopbackIp } from '../util/addresses/address.ts'
 import { snakeCase } from '../util/advice.ts'
+import { acceptedIn } from '../util/findings/apply.ts'
+import { ACCEPTABLE } from '../util/findings/table.ts'
 import { CODEC_FORMS, readCodecName } from '../wire/codec-names.ts'
 import { MAX_ADDRESSES_GIVEN, MAX_MAX_MEMORY_BYTES, MAX_NAME_LENGTH, MAX_NESTING, MIN_MAX_MEMORY_BYTES } from './limits.ts'
 import { asNumber, oneOf, type Read, separatorFault, shown, unknown, wholeNumber } from './values.ts'
@@ -75,6 +77,13 @@ export function readVariables(value: unknown): Read<readonly string[]> {
   const names = [value].flat().flatMap((one: unknown) => (typeof one === 'string' ? one.split(',').map((name) => name.trim()) : ['']))
   if (names.every((name) => /^[A-Za-z_]\w*$/.test(name))) return { value: [...new Set(names)] }
   return { fault: 'must be names of variables, such as MARKET_FEE,DATA_URL, without their values; set the variables before you start' }
+}
+
+export function readFindings(value: unknown): Read<readonly string[]> {
+  const codes = acceptedIn(value)
+  const unknown = codes.find((code) => !ACCEPTABLE.includes(code))
+  if (unknown === undefined) return { value: [...new Set(codes)] }
+  return { fault: `must be the code that a refusal has printed, not ${shown(unknown)}; the codes are ${ACCEPTABLE.join(', ')}` }
 }
 
 export function readName(value: unknown): Read<string> {

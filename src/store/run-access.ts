@@ -1,6 +1,6 @@
 /**
  * Records in `access/<run id>.json` how this peer has connected to a run's other peers, so that resuming never trusts a peer that was
- * untrusted before.
+ * untrusted before. The file also has what the user has said once for the whole run.
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
@@ -13,6 +13,8 @@ const schema = z.object({
   source: z.nullable(z.string()),
   /** The last `--peer-name` that was given. */
   name: z.optional(z.string()),
+  /** The codes that `--accept` has ever been given in this run. */
+  accepted: z.optional(z.array(z.string())),
 })
 
 export type RunAccess = z.infer<typeof schema>

@@ -1,9 +1,11 @@
 /** A setting that has no effect on a new run gets a warning, and one that has an effect gets none. */
+
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { warnOfIdleSettings } from '../../src/daemon/warnings/idle-settings.ts'
+import { unnamedOptions, unnamedReadsOf } from '../../src/envs/module/misspelt.ts'
 import { findEnvironment } from '../../src/envs/registry.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
@@ -77,4 +79,27 @@ test('a misspelt option of a module, but none that a helper reads, Grapevine han
     'The code of CartPole-v1 never names the option "fees", so it may have no effect; did you mean "fee"?',
   ])
   assert.deepEqual(warnings({}, { fee: 1, fees2: 2, maxEpisodeSteps: 5, gravity: 9.8 }, paths), [])
+})
+
+test('an option is proved unread only where the module has no way to read it', () => {
+  const outcome = (text: string, name = 'fee_rate', importsPackages = false) =>
+    unnamedOptions('Shop', [name], text, unnamedReadsOf(text, text, importsPackages))[0]?.code
+  const shop = 'class Shop { constructor({ feeRate }) { this.fee = feeRate } }\n'
+  for (const text of [
+    'export function make({ feeRate = 0 }) { return {} }',
+    'export const make = (options) => ({ fee: options.feeRate })',
+    `export default ${shop}`,
+  ])
+    assert.deepEqual(
+      [outcome(text, 'fee_rate', true), outcome(text, 'gravity'), outcome(text, 'feeRate')],
+      ['unread_option', 'unread_option', undefined],
+      text,
+    )
+  const passing = `${shop}export function make(options) { return new Shop(options) }`
+  assert.deepEqual(
+    [outcome(passing), outcome(passing, 'fee_rate', true), outcome(passing, 'gravity')],
+    ['unread_option', 'no_effect', undefined],
+  )
+  for (const use of ['Object.entries(options)', 'JSON.stringify(options)', 'build({ ...options })', "options['fee_' + kind]"])
+    assert.equal(outcome(`export function make(options) { const feeRate = ${use} }`), 'no_effect', use)
 })

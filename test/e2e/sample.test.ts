@@ -173,5 +173,5 @@ class Depot(gym.Env):
   for (const { status, stdout } of [checked('./tidy.py'), checked('./depot.py', '5')])
     assert.deepEqual([status, /hash/i.test(stdout)], [0, false])
   const daemon = TestDaemon.spawn(context, ['start', '--env', './depot.py', ...LOCAL], { cwd, env: { PYTHONHASHSEED: undefined } })
-  await daemon.event('warning', DEADLINE_MS, ({ code }) => code === 'hash_order')
+  await daemon.event('warning', DEADLINE_MS, ({ code }) => code === 'hash_seed')
 })

@@ -113,7 +113,7 @@ for (const [name, code, words] of [
 ] as const) {
   test(`${name}: the start says ${code}`, { skip }, async (context) => {
     // With --deterministic the survey does not depend on how fast the machine is.
-    const daemon = await trained(context, name, 100, '--deterministic')
+    const daemon = await trained(context, name, 100, '--deterministic', '--accept', 'statistics_not_saved')
     assert.match(daemon.all('warning').find((warning) => warning.code === code)?.message ?? '', words)
   })
 }

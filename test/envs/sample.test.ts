@@ -47,7 +47,7 @@ function player({ at, length = 10, space, mask, actionSpace = { kind: 'discrete'
   })
   return async (sample, seed = 0) => {
     hashSeed = seed
-    return playOnce({ id, options: {}, use: { role: 'check' }, sample }, nowMs)
+    return playOnce({ id, options: {}, use: { role: 'check' }, sample }, { nowMs })
   }
 }
 

@@ -1,7 +1,7 @@
-/** A misspelt name in `envKwargs` gets a warning, unless code that cannot be seen may read it. */
+/** A misspelt name in `envKwargs` is refused, unless code that cannot be seen may read it. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { misspeltKwargs } from '../../src/library/environments.ts'
+import { unreadKwargs } from '../../src/library/environments.ts'
 
 type Options = Record<string, unknown>
 
@@ -25,16 +25,16 @@ test('a class or function that reads its options itself', () => {
     }
   }
   const make = ({ fee }: Options) => new Shop({ fee })
-  assert.deepEqual(misspeltKwargs(Shop, { fees: 2 }), [
-    'The code of Shop never names the option "fees", so it may have no effect; did you mean "fee"?',
+  assert.deepEqual(unreadKwargs(Shop, { fees: 2 }), [
+    'The code of Shop never names the option "fees", so it has no effect; did you mean "fee"?',
   ])
   for (const env of [Shop, Branch, class extends Shop {}, make, { make }]) {
-    assert.equal(misspeltKwargs(env, { fees: [2] }).length, 1)
-    assert.deepEqual(misspeltKwargs(env, { fee: 2, fees: undefined, maxEpisodeSteps: 5 }), [])
+    assert.equal(unreadKwargs(env, { fees: [2] }).length, 1)
+    assert.deepEqual(unreadKwargs(env, { fee: 2, fees: undefined, maxEpisodeSteps: 5 }), [])
   }
 })
 
-test('no warning where the options go to other code, which may read them', () => {
+test('no finding where the options go to other code, which may read them', () => {
   const car = (options: Options) => options.speed
   class Keeping {
     options: Options
@@ -49,7 +49,8 @@ test('no warning where the options go to other code, which may read them', () =>
     async ($given: Options) => ({ seed: 0, car: car({ ...$given, size: 1 }) }),
     ({ seed, ...rest }: Options) => ({ seed, car: car(rest) }),
     (...all: [Options]) => ({ seed: 0, car: car(...all) }),
+    car.bind(null),
     'CartPole-v1',
   ]
-  for (const env of envs) assert.deepEqual(misspeltKwargs(env, { speed: 2 }), [], String(env))
+  for (const env of envs) assert.deepEqual(unreadKwargs(env, { speed: 2 }), [], String(env))
 })

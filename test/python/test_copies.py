@@ -111,15 +111,16 @@ class Carried(InHome):
 class Reported(InHome):
     def test_a_copy_that_differs(self):
         env = pendulum.PendulumEnv()
-        with mock.patch.object(pendulum, "DEFAULT_X", 0.1), self.assertLogs("grapevine") as logs:
+        with mock.patch.object(pendulum, "DEFAULT_X", 0.1), self.assertRaises(ValueError) as raised:
             grapevine.train(env, **SHORT)
-        self.assertRegex(logs.output[0], r"differs from yours: .* first observation\[0\] in episode 1 is 0.99\d+ here and 0.65\d+ there.*make_env")
+        evidence = r"differs from yours: .* first observation\[0\] in episode 1 is 0.99\d+ here and 0.65\d+ there"
+        self.assertRegex(str(raised.exception), evidence + r'.*make_env.* add accept="copy_differs"\.$')
         self.assertFalse(hasattr(env, "state"))
 
     def test_an_id_whose_class_this_process_changed(self):
         for env_id in ("Pendulum-v1", "gym:Pendulum-v1"):
             with self.subTest(env_id), mock.patch.object(pendulum, "DEFAULT_X", 0.1), self.assertLogs("grapevine") as logs:
-                grapevine.train(env_id, **{**SHORT, "processes": None})
+                grapevine.train(env_id, **{**SHORT, "processes": None}, accept="copy_differs")
                 self.assertRegex(logs.output[0], r"copy of Pendulum-v1 differs from yours: .* first observation\[0\] in episode 1")
 
     def test_an_unchanged_id(self):

@@ -32,7 +32,11 @@ function planned(flags: Flags) {
 function told(created: Flags, again: Flags): string {
   const lines: string[] = []
   const settings = resolved({ ...again, continue: true })
-  tellKeptSettings(planned(created), { settings, emit: (event) => lines.push(`${event.event}: ${'message' in event && event.message}`) })
+  tellKeptSettings(planned(created), {
+    settings,
+    warn: (_, message) => lines.push(`warning: ${message}`),
+    emit: (event) => lines.push(`${event.event}: ${'message' in event && event.message}`),
+  })
   return lines.join('\n')
 }
 
@@ -73,7 +77,7 @@ test('each changed setting of a run gets a warning, and a repeated or shortened 
   }
   assert.equal(
     told({ codec: 'int8', set: ['gamma=0.9'] }, { codec: 'f32', set: ['gamma=0.5'] }),
-    'warning: The run in the data folder continues with its own settings: --codec is int8 there and f32 here, and gamma is 0.9 there and 0.5 here. To train with the given ones, use another --data-dir.',
+    'warning: The run in the data folder can only continue with its own settings: --codec is int8 there and f32 here, and gamma is 0.9 there and 0.5 here. Leave the given ones out, or train with them in another --data-dir.',
   )
   assert.match(told({ outer: 'rounds' }, { cooperation: 'gossip' }), /--cooperation is auto there and gossip here/)
   for (const flags of [{ cooperation: 'gossip' }, { outer: 'none' }, { 'share-experience': 'all' }, { 'share-experience': 'none' }])

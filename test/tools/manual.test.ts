@@ -120,6 +120,8 @@ test('the manual has at most 30 pages, and 30,000 hand-written words', () => {
   const written = pagesUnder('docs')
     .map(read)
     .filter((text) => !/^Made by `node scripts/m.test(text))
+    // The table of findings is generated too.
+    .map((text) => text.replace(/^\| codes \| consequence.*\n(\|.*\n)*/m, ''))
   const words = written.flatMap((text) => text.match(/\S+/g) ?? []).length
   assert.ok(words <= 30_000, `the hand-written pages have ${words} words; remove what is repeated or no longer true`)
 })
@@ -142,7 +144,7 @@ test('every source file and folder that the architecture names exists', () => {
 /** The ways in which the source gives a warning its code. */
 const WARNING_CODES = [
   /event: 'warning',\s+code: ('\w+'|[A-Z_]+)/g,
-  /\bwarn(?:Once)?\(\s*('\w+'|[A-Z_]+),/g,
+  /\b(?:warn|warnOnce|applyFinding)\(\s*('\w+'|[A-Z_]+),/g,
   /emitWarning\(.*code: ('\w+')/g,
   /interface \w*Warning \{\s+readonly code: ('.*')/g,
 ]

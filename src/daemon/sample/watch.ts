@@ -159,7 +159,8 @@ export class SampleWatch {
     try {
       const hashSeeds = sourceOf(id).inPython ? otherHashSeeds(1) : []
       const { play, byHashSeed } = this.#rehearsed ?? (await recordSample(this.#environment.player(this.#isAlone), hashSeeds))
-      if (byHashSeed !== null) warn('hash_order', hashOrderText(id, byHashSeed, play))
+      // The rehearsal's findings were applied before the run began.
+      if (byHashSeed !== null && this.#rehearsed === undefined) warn('hash_seed', hashOrderText(id, byHashSeed, play))
       const sample = { ...play, listed: await this.#environment.listed() }
       if (await this.#save(sample)) return sample
       this.#whyNone = 'a sample of its actions and observations would be too large'

@@ -1,11 +1,13 @@
-/** Warns, when a run starts, about properties of a custom environment that would spoil the run without causing an error. */
+/** Finds, when a run starts, the properties of a custom environment that would spoil the run without causing an error. */
 
 import { withoutMaxRows } from '../../envs/max-rows.ts'
 import { isFar } from '../../envs/module/bounds.ts'
 import { farOutsideText, identicalEpisodesText, seedingHint, unsavedTexts } from '../../envs/module/findings.ts'
-import { oneAgentTexts } from '../../envs/module/one-agent.ts'
+import { hiddenTurnsText, oneAgentTexts } from '../../envs/module/one-agent.ts'
 import { noMoverTexts } from '../../envs/module/turns.ts'
 import { variantKeeping } from '../../envs/registry.ts'
+import { coverage } from '../../envs/sample/compare.ts'
+import { hashOrderText } from '../../envs/sample/texts.ts'
 import { uncomparedFiles } from '../../peer/joining/same-environment.ts'
 import type { Run } from '../../peer/run/run.ts'
 import { drawsAtImport } from '../../platform/node/modules/import-draws.ts'
@@ -14,7 +16,7 @@ import { flag } from '../../util/advice.ts'
 import { listed } from '../../util/listed.ts'
 
 /**
- * Emits the warnings for a run. `repeater` is how the warning about unseeded randomness names what should have made the run reproducible:
+ * Gives the findings about a run to `warn`, which may throw. `repeater` is how the warning about unseeded randomness names what should have made the run reproducible:
  * the flag `--deterministic`, or "a simulation".
  */
 export function warnOfEnvironment(
@@ -24,14 +26,29 @@ export function warnOfEnvironment(
   repeater = flag('deterministic', true),
 ): void {
   if (environment === null || manifest.program) return
-  for (const text of unsavedTexts(environment)) warn('statistics_not_saved', text)
+  const survey = 'newRun' in settings.run ? settings.run.newRun.survey : null
+  const sample = typeof survey?.sample === 'object' ? survey.sample : null
+  for (const text of unsavedTexts(environment, 'observations')) warn('statistics_not_saved', text)
+  for (const text of unsavedTexts(environment, 'rewards')) warn('returns_scaled', text)
+  if (sample?.byHashSeed) {
+    const text = hashOrderText(environment.id, sample.byHashSeed, sample.play)
+    if (sample.changesTask) warn('hash_order', text)
+    else warn('hash_seed', text)
+  }
+  if (environment.hidesTurns && manifest.environment.players === undefined) warn('hidden_turns', hiddenTurnsText(environment.id))
   for (const text of noMoverTexts(environment.id)) warn('no_player', text)
   for (const text of oneAgentTexts(manifest.environment, environment)) warn('no_self_play', text)
-  if (settings.modules.some(({ file }) => drawsAtImport(file)))
-    warn(
-      'draws_at_import',
-      `${environment.id} calls Math.random when it is imported, so each thread, evaluation and peer gets other numbers; if they define the task, draw them from a fixed seed.`,
-    )
+  if (settings.modules.some(({ file }) => drawsAtImport(file))) {
+    const draws = `${environment.id} calls Math.random when it is imported, so each thread, evaluation and peer gets other numbers`
+    // Instances that repeat each other within a thread differ between threads only by what the import drew.
+    const repeats = survey?.sharing === 'independent' || survey?.sharing === 'shared'
+    if (repeats && sample !== null && coverage(sample.play) !== 'all')
+      warn(
+        'task_drawn_at_import',
+        `${draws}, and with the same seed and actions they play different steps. Draw those numbers from a fixed seed.`,
+      )
+    else warn('draws_at_import', `${draws}; if they define the task, draw them from a fixed seed.`)
+  }
   const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
   if (uncompared !== null) warn('files_not_compared', uncompared)
   const given = 'newRun' in settings.run ? settings.run.newRun.environmentOptions : manifest.environment.options
@@ -44,7 +61,6 @@ export function warnOfEnvironment(
   const hindsightWarning =
     'newRun' in settings.run && manifest.algorithm.hyperparameters.hindsight !== true && settings.run.newRun.hindsightWarning
   if (hindsightWarning) warn('no_hindsight', hindsightWarning)
-  const survey = 'newRun' in settings.run ? settings.run.newRun.survey : null
   if (survey === null || survey === undefined) return
   const { outside, randomness, identical } = survey
   const { id } = environment

@@ -1,9 +1,11 @@
-/** Warns of given settings that have no effect. Released programs may give them, so they are not refused. */
+/** Finds given settings that have no effect. Only an option of the environment changes the task by being ignored, so only that is refused. */
+
 import { readFileSync } from 'node:fs'
-import { misspeltOptions, ownOptions } from '../../envs/module/misspelt.ts'
+import { type OptionWarning, ownOptions, unnamedOptions, unnamedReadsOf } from '../../envs/module/misspelt.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { algorithmNamed, isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
 import type { Run } from '../../peer/run/run.ts'
+import { packagesOf } from '../../platform/node/modules/sources.ts'
 import { withoutDefaults } from '../../settings/averaging.ts'
 import { withoutPooling } from '../../settings/cooperation.ts'
 import type { NewRun } from '../../settings/new-run.ts'
@@ -29,7 +31,8 @@ export function warnOfIdleSettings(
 ): void {
   const typed = Object.fromEntries(Object.entries(settings.typed ?? {}).filter(([name]) => !implied.includes(name)))
   const newRun = isNew && 'newRun' in settings.run ? settings.run.newRun : null
-  const ofRun = newRun === null ? [] : [...idleFlags(newRun, typed), ...misspeltInFiles(newRun, run.environment)]
+  for (const { code, message } of newRun === null ? [] : unnamedInFiles(newRun, run.environment)) warn(code, message)
+  const ofRun = newRun === null ? [] : idleFlags(newRun, typed)
   // A launched peer inherits its flags from the launcher, which warns for all its peers.
   const local = settings.indexGroup === undefined ? idleLocalFlags(run, settings, typed) : []
   for (const text of [...ofRun, ...local]) warn('no_effect', text)
@@ -68,10 +71,12 @@ function idleLocalFlags({ environment, manifest }: Described, { observe, hosts, 
 }
 
 /** The daemon has no text of a class in the user's program, so the library examines such a class. */
-function misspeltInFiles({ environment: id, environmentOptions }: NewRun, environment: Run['environment']): string[] {
+function unnamedInFiles({ environment: id, environmentOptions }: NewRun, environment: Run['environment']): OptionWarning[] {
   const names = ownOptions(environmentOptions)
   const used = names.length === 0 || sourceOf(id).inPython ? null : environment?.files?.used(environmentOptions)
-  return used ? misspeltOptions(id, names, [used.named, ...used.modules.map(({ path }) => path)].map(textOf).join('\n')) : []
+  if (!used) return []
+  const whole = [used.named, ...used.modules.map(({ path }) => path)].map(textOf).join('\n')
+  return unnamedOptions(id, names, whole, unnamedReadsOf(textOf(used.named), whole, packagesOf(used.named).length > 0))
 }
 
 function textOf(path: string): string {

@@ -31,10 +31,12 @@ export function farOutsideText(outside: Outside, normalised: boolean): string {
 }
 
 /** One warning for each wrapper inside the environment that keeps running statistics, which Grapevine cannot save. */
-export function unsavedTexts({ unsaved = [] }: EnvironmentSpec): string[] {
-  return unsaved.map(({ name, of }) =>
-    of === 'rewards'
-      ? `${name} keeps running statistics of rewards inside the environment, which are not saved or shared, and the reported returns are its scaled ones. Remove it: PPO and A2C normalise rewards themselves (wrapper normaliseRewards) and report the true returns.`
-      : `${name} keeps running statistics of observations inside the environment, which are not saved or shared: evaluation, a resumed run, other peers and an exported policy see differently scaled observations. Remove it: PPO, A2C and SAC normalise observations themselves (wrapper normaliseObservations) and save the statistics with the policy.`,
-  )
+export function unsavedTexts({ unsaved = [] }: EnvironmentSpec, only?: 'observations' | 'rewards'): string[] {
+  return unsaved
+    .filter(({ of }) => of === (only ?? of))
+    .map(({ name, of }) =>
+      of === 'rewards'
+        ? `${name} keeps running statistics of rewards inside the environment, which are not saved or shared, and the reported returns are its scaled ones. Remove it: PPO and A2C normalise rewards themselves (wrapper normaliseRewards) and report the true returns.`
+        : `${name} keeps running statistics of observations inside the environment, which are not saved or shared: evaluation, a resumed run, other peers and an exported policy see differently scaled observations. Remove it: PPO, A2C and SAC normalise observations themselves (wrapper normaliseObservations) and save the statistics with the policy.`,
+    )
 }

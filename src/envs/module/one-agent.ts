@@ -36,13 +36,20 @@ function isTakenForGame(id: string, options: Options): boolean {
 /** A warning if a run does not treat a turn-based environment as a game, otherwise an empty list. */
 export function oneAgentTexts(stated: StatedEnvironment, environment: EnvironmentSpec): string[] {
   if (sourceOf(stated.id).inPython) {
-    const atOnce = `The agents of ${stated.id} take turns, but its metadata has is_parallelizable, so this run moves them all at once`
-    if (stated.players === undefined && environment.players === 2) return [`${atOnce}. For self-play, start a new run.`]
-    const remedy = 'Self-play needs two players whose rewards sum to zero; otherwise apply all moves at the end of a cycle.'
-    return environment.hidesTurns ? [`${atOnce}, and some moves will be illegal. ${remedy}`] : []
+    const isOneAgent = stated.players === undefined && environment.players === 2
+    return isOneAgent ? [`${atOnceText(stated.id)}. For self-play, start a new run.`] : []
   }
   if (asTrained({ ...stated, spaces: undefined }, stated.options)[ONE_AGENT] === undefined) return []
   return [
     `${stated.id} has players that take turns, but this run was created without self-play, so it goes on training as one agent. For self-play, start a new run.`,
   ]
+}
+
+/** For an environment that `hidesTurns`. */
+export function hiddenTurnsText(id: string): string {
+  return `${atOnceText(id)}, and some moves will be illegal. Self-play needs two players whose rewards sum to zero; otherwise apply all moves at the end of a cycle.`
+}
+
+function atOnceText(id: string): string {
+  return `The agents of ${id} take turns, but its metadata has is_parallelizable, so this run moves them all at once`
 }

@@ -41,7 +41,9 @@ export async function rehearse(stage: Stage, how: Rehearsing): Promise<Rehearsal
   if (found.sharing === 'shared') await stage.clear()
   const added = found.maxRows === undefined ? {} : { [MAX_ROWS_OPTION]: found.maxRows }
   const play: PlayApart = (sample, hashSeed) => (sample === null ? stage.sample(added) : stage.repeatSample(added, sample, hashSeed))
-  const sample = forPeers.refusal ?? (await recordSample(play, forPeers.hashSeeds, found.sharing === 'independent').catch(unplayedText))
+  const sample =
+    forPeers.refusal ??
+    (await recordSample(play, forPeers.hashSeeds, alone.inPython && found.sharing === 'independent').catch(unplayedText))
 
   // 4. The files that an instance reads belong to the run too.
   return { ...found, sample, files: stage.files(added) }

@@ -27,8 +27,8 @@ export interface Rehearsing {
   readonly forPeers?: {
     /** Why the environment may get no actions for a sample, as a clause, or null if it may. */
     readonly refusal: string | null
-    /** The other hash seeds with which Python repeats the sample. */
-    readonly hashSeeds: readonly number[]
+    /** For each repetition of the sample, the other hash seed that Python gets. */
+    readonly hashSeeds: readonly (number | undefined)[]
   }
   /** Called before each play with what it does, as a clause. */
   readonly doing?: (what: string) => void

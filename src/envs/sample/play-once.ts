@@ -1,8 +1,10 @@
 /** Creates one instance of an environment as a check, plays a sample in that instance, and closes the instance. */
+
 import type { InstanceUse } from '../../ports/files.ts'
 import type { Options } from '../options.ts'
 import { HASH_SEED } from '../python/tasks/options.ts'
 import { makeVectorEnv } from '../registry.ts'
+import { madeAlike, type Player } from '../rehearsal/plays.ts'
 import { closing } from '../rehearsal/recording.ts'
 import { usedFor } from '../role.ts'
 import { sourceOf } from '../source.ts'
@@ -20,12 +22,14 @@ export interface SampleJob {
 }
 
 /** Passes on the errors of an environment that cannot be created, or that fails again and again. */
-export function playOnce({ id, options, use, sample, hashSeed }: SampleJob, nowMs: () => number): Play {
+export function playOnce({ id, options, use, sample, hashSeed }: SampleJob, { nowMs, chance }: Player): Play {
   const ofPython = sourceOf(id).inPython && { processes: 1, ...(hashSeed !== undefined && { [HASH_SEED]: hashSeed }) }
   let faults = 0
   const teller = { first: 0, tell: () => void faults++ }
   const playing = { nowMs, faults: () => faults }
-  return closing(makeVectorEnv(id, 1, usedFor(id, { ...withoutTrials(options), ...ofPython }, use), teller), (vector) =>
+  // Where Math.random can be seeded, what an instance draws from it repeats, and can be compared too.
+  const make = () => makeVectorEnv(id, 1, usedFor(id, { ...withoutTrials(options), ...ofPython }, use), teller)
+  return closing(chance ? madeAlike(id, withoutTrials(options), { nowMs, chance }, make) : make(), (vector) =>
     sample === null ? playRandomly(vector, playing) : playAgain(vector, sample, playing),
   )
 }

@@ -4,6 +4,7 @@
  */
 
 import { coverage, type Difference, firstDifference, repeated } from './compare.ts'
+import { changesTask } from './hash-order.ts'
 import { CONFIRMING_PLAYS } from './limits.ts'
 import type { Play } from './play.ts'
 import { differingSum, type Sums } from './sums.ts'
@@ -19,13 +20,15 @@ export interface Recorded {
   readonly play: Play
   /** Set if the environment repeats itself with one hash seed of Python, and differs with another. */
   readonly byHashSeed: Difference | null
+  /** Set if that difference proves that the task itself depends on the hash seed. */
+  readonly changesTask?: true
 }
 
 /**
- * Plays new episodes, and then again with each of `hashSeeds`. Without hash seeds, the episodes are played twice in the usual way. The
+ * Plays new episodes, and then again with each of `hashSeeds`. An undefined one stands for the usual seed, as does an empty list. The
  * repetitions run `atOnce` if instances are known to be independent.
  */
-export async function recordSample(playApart: PlayApart, hashSeeds: readonly number[], atOnce = false): Promise<Recorded> {
+export async function recordSample(playApart: PlayApart, hashSeeds: readonly (number | undefined)[], atOnce = false): Promise<Recorded> {
   const first = await playApart(null)
   const others = atOnce ? await Promise.all(hashSeeds.map((hashSeed) => playApart(first, hashSeed))) : []
   let play = first
@@ -37,9 +40,11 @@ export async function recordSample(playApart: PlayApart, hashSeeds: readonly num
     }
     // Either the hash seed or unseeded randomness made the difference. Only the effect of a hash seed repeats.
     const usual = repeated(play, await playApart(first))
-    const byHashSeed = firstDifference(usual, other) && firstDifference(usual, repeated(other, await playApart(first, hashSeed)))
+    const steady = firstDifference(usual, other) && repeated(other, await playApart(first, hashSeed))
+    const byHashSeed = steady && firstDifference(usual, steady)
+    if (steady === null || byHashSeed === null) return { play: repeated(usual, other), byHashSeed: null }
     // All workers have the usual hash seed, so what depends on it can still be compared between peers.
-    return { play: byHashSeed === null ? repeated(usual, other) : usual, byHashSeed }
+    return { play: usual, byHashSeed, ...(changesTask(usual, steady) && { changesTask: true }) }
   }
   return { play, byHashSeed: null }
 }

@@ -10,7 +10,7 @@ import { leavePrintsAlone } from '../../platform/node/modules/prints.ts'
 import type { OwnModule } from '../../ports/learner-settings.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { usageError } from '../../util/errors.ts'
-import { emitMisspeltKwargs, isId, type Kwargs, livesHere, type Named, named } from '../environments.ts'
+import { isId, type Kwargs, livesHere, type Named, named } from '../environments.ts'
 import { isAsynchronous } from '../placement.ts'
 
 export interface Loaded {
@@ -37,7 +37,6 @@ export function withEnvironment<T>(
 ): Promise<T> {
   const isReady = isId(env) && kwargs === undefined
   const environment: Named = isReady ? { name: env, flag: env, options: [] } : named(env, kwargs)
-  emitMisspeltKwargs(env, kwargs)
   const set = environment.options.map((one) => `env.${one}`)
   const result = (isReady ? registryFree : allEnded).then(async () => {
     const restore = savedRegistry()

@@ -17,6 +17,8 @@ import { type OwnOptions, requestOf } from '../train/options.ts'
 export interface TrainingChoices<Env, Options = never> extends Pick<OwnOptions<NoInfer<KwargsFor<Options>>>, 'envKwargs'>, Hyperparameters {
   /** A class, a function, a file or an id, as for `train`. Only a file may be asynchronous. */
   readonly env?: EnvironmentLike<Env, Options>
+  /** The codes of refusals despite which the simulation runs, as for `train`. */
+  readonly accept?: string | readonly string[]
   /**
    * The environment steps per peer. The hyperparameter schedules end there, and the simulation ends with the round that reaches this count.
    */

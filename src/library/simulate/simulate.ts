@@ -17,8 +17,10 @@ import type { SimulateSettings } from '../../sim/options.ts'
 import { runSimulation, type SimulationHooks, type SimulationResult, type SimulationSummary } from '../../sim/simulate.ts'
 import { withVisibleControls } from '../../util/control-characters.ts'
 import { usageError } from '../../util/errors.ts'
+import { acceptedIn, applyFinding } from '../../util/findings/apply.ts'
 import { requireOwn } from '../../wire/manifest.ts'
 import type { EnvironmentLike } from '../environments.ts'
+import { requireReadKwargs } from '../environments.ts'
 import { printable } from '../printable.ts'
 import { type UsablePolicy, usablePolicy } from '../train/policy.ts'
 import { withEnvironment } from './environment.ts'
@@ -40,10 +42,11 @@ export async function simulateHere<Env>(
     throw usageError(
       `A simulation takes an object of settings, such as { env: MyEnv, nodes: 8 }, not ${typeof choices === 'function' ? 'a function' : shown(choices)}.`,
     )
-  const { env = DEFAULT_ENVIRONMENT, envKwargs, ...others } = choices
+  const { env = DEFAULT_ENVIRONMENT, envKwargs, accept, ...others } = choices
+  requireReadKwargs(env, envKwargs, accept)
   const { result, file } = await withEnvironment(env, envKwargs, choices.set, async ({ id, module, set }) => {
     const settings = settingsOf({ ...others, env: choices.env === undefined ? undefined : id }, set)
-    return runAndKeepPolicy(await surveyedSimulation(settings, module), [hooks, { signal: choices.signal }])
+    return runAndKeepPolicy(await surveyedSimulation(settings, module), [hooks, { signal: choices.signal }], acceptedIn(accept))
   }).catch((error: unknown) => Promise.reject(printable(error)))
   let policy: UsablePolicy | undefined
   const get = (): UsablePolicy => {
@@ -55,15 +58,16 @@ export async function simulateHere<Env>(
   return Object.defineProperty({ ...summary, ...details }, 'policy', { get }) as Simulated<Env>
 }
 
-/** Runs the simulation. Its warnings, and the warnings that `train` would give, are emitted with `process.emitWarning`. */
-async function runAndKeepPolicy(settings: SimulateSettings, hooks: readonly SimulationHooks[]) {
+/** Runs the simulation. Its warnings, and those of `train`, are emitted with `process.emitWarning`. It refuses what `train` does. */
+async function runAndKeepPolicy(settings: SimulateSettings, hooks: readonly SimulationHooks[], accepted: readonly string[]) {
   const warn = (code: string, message: string): void => process.emitWarning(withVisibleControls(message), { code })
   let run: Run
   let file = null as PolicyFile | null
   const own: SimulationHooks = {
     onSwarm([creator]) {
       run = creator!.run!
-      warnOfEnvironment(run, { ...settings.peer, deterministic: true }, warn, 'a simulation')
+      const apply = (code: string, message: string) => applyFinding(code, message, { accepted }, warn)
+      warnOfEnvironment(run, { ...settings.peer, deterministic: true }, apply, 'a simulation')
     },
     onEnd(nodes) {
       file = policyOf(

@@ -56,9 +56,7 @@ export class Call {
     options.signal?.addEventListener('abort', this.#stop)
   }
 
-  /** Prints `warnings` about the call's options, and trains. */
-  async run(request: TrainRequest, warnings: readonly string[]): Promise<Trained> {
-    for (const warning of warnings) this.#display.warn(warning)
+  async run(request: TrainRequest): Promise<Trained> {
     const { signal, until } = this.#options
     const trained = await this.thread.call('train', request).catch((error: unknown) => {
       const wasEnded = this.#isStopping && error instanceof GrapevineError && error.code === 'stopped'

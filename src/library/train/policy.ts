@@ -7,7 +7,7 @@ import type { RunSummary } from '../../ports/summary.ts'
 import { exportPolicy, formatOf } from '../../saved/export-policy.ts'
 import { usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
-import { type EnvironmentLike, emitMisspeltKwargs, type Kwargs, named } from '../environments.ts'
+import { type EnvironmentLike, type Kwargs, named, unreadKwargs } from '../environments.ts'
 import { type EvaluatedPolicy, type EvaluationChoice, withWarningsEmitted } from '../results.ts'
 import { warnOfChoice } from '../saved.ts'
 import { LibraryThread, withNames } from '../thread/thread.ts'
@@ -82,7 +82,7 @@ async function evaluate(policy: PolicyFile, training: Training, options: Evaluat
   }
   const { env, envKwargs, opponent, deterministic = true, ...others } = options
   const played = env === undefined ? named(training.env, { ...training.envKwargs, ...envKwargs }) : named(env, envKwargs)
-  emitMisspeltKwargs(env ?? training.env, envKwargs)
+  for (const message of unreadKwargs(env ?? training.env, envKwargs)) throw usageError(message)
   const thread = new LibraryThread('policy.ts', (notice) => 'remark' in notice && warnOfChoice(withNames(notice.remark)))
   try {
     const against = typeof opponent === 'object' ? join(thread.notes, 'opponent.safetensors') : opponent

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 import type { AnyEnvironment } from '../../envs/module/declared.ts'
 import { namedSource } from '../../envs/source.ts'
 import { usageError } from '../../util/errors.ts'
-import { type EnvironmentLike, type KwargsFor, livesHere, misspeltKwargs, type Named, named, travels } from '../environments.ts'
+import { type EnvironmentLike, type KwargsFor, livesHere, type Named, named, requireReadKwargs, travels } from '../environments.ts'
 import { requireUsableInThread } from '../thread/usable.ts'
 import { Call } from './call.ts'
 import { configFile, pathOf, requestOf, type TrainOptions } from './options.ts'
@@ -41,13 +41,14 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
     const message = `processes is for an environment in Python, which ${trained.name} is not; cores limits the threads.`
     throw usageError(message)
   }
+  requireReadKwargs(env, envKwargs, options.accept)
+  requireReadKwargs(options.evalEnv ?? env, options.evalEnvKwargs, options.accept)
   signal?.throwIfAborted()
   const folder = dataDir === undefined ? newFolder(trained.name) : resolve(pathOf(dataDir))
   const call = new Call(trained, options)
   try {
     const { thread } = call
     const local = processes === undefined ? [] : [`processes=${processes}`]
-    const misspelt = [...misspeltKwargs(env, envKwargs), ...misspeltKwargs(options.evalEnv ?? env, options.evalEnvKwargs)]
     const request = {
       ...asked,
       ...(keep && { keep }),
@@ -57,7 +58,7 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
       config: config === undefined ? null : configFile(config, thread.notes),
       dataDir: folder,
     }
-    return trainedPolicy(await call.run(request, misspelt), { env, envKwargs })
+    return trainedPolicy(await call.run(request), { env, envKwargs })
   } finally {
     await call.end()
     if (dataDir === undefined && !existsSync(join(folder, 'checkpoints'))) rmSync(folder, { recursive: true, force: true })

@@ -39,7 +39,8 @@ export async function rememberAccess(settings: PeerSettings, run: string, storag
   const open = before.open || !addressesOf(settings).every(isLoopback)
   const source = (given.length > 0 ? from : null) ?? before.source
   const name = settings.peerName ?? before.name
-  if (open !== before.open || source !== before.source || name !== before.name) await saveRunAccess(storage, run, { open, source, name })
+  if (open !== before.open || source !== before.source || name !== before.name)
+    await saveRunAccess(storage, run, { ...before, open, source, name })
 }
 
 /**

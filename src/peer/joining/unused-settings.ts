@@ -30,6 +30,8 @@ export type Compared = readonly [name: string, stored: unknown, given: unknown]
 export interface UnusedSettings {
   /** The given settings that the run does not have, each such as "--seed is 1 there and 2 here". */
   readonly differing: readonly string[]
+  /** Says that the run seems to have another preset than the given one. A manifest holds only the values, so that is a guess. */
+  readonly ofPreset?: readonly string[]
   /** The names of the given settings that only shape a new run, and that the manifest cannot be compared with. */
   readonly uncompared: readonly string[]
 }
@@ -59,8 +61,8 @@ export function unusedSettings(manifest: RunManifest, settings: PeerSettings): U
     differing: [
       ...texts([...flags, ...learning.filter(([name]) => name === 'search')], flag),
       ...texts([...learning.filter((one) => !isFlag(one)), ...averagingAssignments(manifest, assigned)], spelled),
-      ...presetTexts(manifest, newRun, Object.keys(assigned)),
     ],
+    ofPreset: presetTexts(manifest, newRun, Object.keys(assigned)),
     uncompared: [...uncomparedFlags(given), ...TASK_ASSIGNMENTS.filter((name) => name in assigned).map(spelled)],
   }
 }

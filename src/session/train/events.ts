@@ -13,6 +13,8 @@ export interface Ready extends Pick<PeerStatus, 'run' | 'environment' | 'algorit
   /** The keywords with which another call joins the run. */
   readonly joining: string | null
   readonly tabLink: string | null
+  /** The codes of `accept`, with those that the run remembers. */
+  readonly accept: readonly string[]
 }
 
 /** Sent every LIVE_PERIOD_MS, and at the end. */

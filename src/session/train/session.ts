@@ -47,7 +47,7 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
   const config = request.config == null ? null : await readTrainConfig(request.config, request.env, beside)
   const { flags, ignored, implied, steps } = callOf(request, continued, config)
   if (steps !== request.steps) say({ event: 'steps', steps })
-  if (ignored.length > 0) say({ event: 'warning', code: 'settings_kept', message: `The run that is joined decides ${listed(ignored)}.` })
+  if (ignored.length > 0) say({ event: 'warning', code: 'no_effect', message: `The run that is joined decides ${listed(ignored)}.` })
   const doing = (text: string) => say({ event: 'line', text })
   // Until a daemon exists, only checks of the environment run, and nothing needs to be saved.
   const releaseEarlyExit = context.io.onLeave(() => context.io.exit(DONE))
@@ -179,6 +179,7 @@ class Reporter {
       invitation,
       joining,
       tabLink,
+      accept: (this.#daemon.settings ?? this.#settings).accept,
     })
     if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
     if (choice?.schedule !== undefined) this.#say({ event: 'line', text: `Schedule: ${choice.schedule}.` })

@@ -41,9 +41,10 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
   await assert.rejects(policy.evaluate({ episods: 1 } as never), { message: /did you mean episodes\?/ })
 
   assert.doesNotMatch(stderr(), /leave out|never names/)
-  const idle = { checkpointReplay: true, evalEnvKwargs: { prizes: 3 } }
+  await assert.rejects(train(Coin, { ...options, steps: 500, evalEnvKwargs: { prizes: 3 } as never }), { code: 'unread_option' })
+  const idle = { checkpointReplay: true }
   const more = await train(Coin, { ...options, ...idle, steps: 500, verbose: true })
-  assert.match(stderr(), /never names the option "prizes".*leave out checkpointReplay.*so expect is not applied again/s)
+  assert.match(stderr(), /leave out checkpointReplay.*so expect is not applied again/s)
   assert.equal(more.facts.run, policy.facts.run)
   assert.ok(more.facts.steps >= policy.facts.steps + 500 && more.facts.steps < policy.facts.steps + 1_000, `${more.facts.steps} steps`)
   const message = /learningRate is 0\.003 there and 0\.1 here\. Give another dataDir; with initFrom: "/

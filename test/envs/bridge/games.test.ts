@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
-import { asTrained, oneAgentTexts } from '../../../src/envs/module/one-agent.ts'
+import { asTrained, hiddenTurnsText, oneAgentTexts } from '../../../src/envs/module/one-agent.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../../src/envs/registry.ts'
 import { BAD_USAGE, exitCodeOf } from '../../../src/session/exit.ts'
@@ -68,7 +68,8 @@ describe('games of PettingZoo', { skip: withoutGymnasium() }, () => {
     ] as const) {
       const options = { parallel: true, cleared: true, restarts: true, toll: 5, players }
       const stated = { id: idOf('sticks.py', options), version: '1', options }
-      assert.match(oneAgentTexts(stated, findEnvironment(stated.id, options)).join(), advice)
+      const spec = findEnvironment(stated.id, options)
+      assert.match(spec.hidesTurns ? hiddenTurnsText(stated.id) : oneAgentTexts(stated, spec).join(), advice)
       const vector = makeVectorEnv(stated.id, 1, asTrained(stated, options))
       context.after(() => vector.close())
       const out = allocateBuffers(vector)

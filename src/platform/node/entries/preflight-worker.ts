@@ -85,7 +85,7 @@ const calls = {
   /** Plays new episodes for a sample, or those of `job.sample` again. `job.options` are added to the thread's own. */
   sample: (path: string, options: Options, descriptions: Descriptions, job: Omit<SampleJob, 'id' | 'use'>) =>
     played(path, options, descriptions, (id) =>
-      playOnce({ ...job, id, options: { ...options, ...job.options }, use: { role: 'check' } }, nowMs),
+      playOnce({ ...job, id, options: { ...options, ...job.options }, use: { role: 'check' } }, player),
     ),
 }
 

@@ -35,7 +35,7 @@ export function samplePlayer(modules: readonly OwnModule[], job: Omit<SampleJob,
   return async (sample, hashSeed) => {
     signal?.throwIfAborted()
     // An environment that the user's program registered exists only in this thread.
-    if (modules.length === 0 && !sourceOf(job.id).bundled) return playOnce({ ...job, sample }, () => performance.now())
+    if (modules.length === 0 && !sourceOf(job.id).bundled) return playOnce({ ...job, sample }, { nowMs: () => performance.now() })
     return inNewThread('play', [modules, { ...job, sample, hashSeed }], signal)
   }
 }

@@ -19,6 +19,7 @@ import { sourceOf } from '../../../envs/source.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { closeOnSignals } from '../interrupts.ts'
 import { SLOW_PLAY_MS } from '../limits.ts'
+import { drawsAtImport } from '../modules/import-draws.ts'
 import { type Thread, takeThread } from './preflight.ts'
 import { loadSampleAhead, samplePlayer } from './sample-thread.ts'
 
@@ -42,7 +43,7 @@ export async function rehearsalOf(environment: Rehearsed, how: Asked, say?: (sen
   const progress = slowPlays(id, say)
   const asked = rehearsing(environment, { ...how, doing: progress.doing })
   const endAhead =
-    asked.forPeers?.refusal === null && module !== undefined && asked.forPeers.hashSeeds.length === 0 ? loadSampleAhead() : undefined
+    asked.forPeers?.refusal === null && module !== undefined && asked.forPeers.hashSeeds[0] === undefined ? loadSampleAhead() : undefined
   try {
     return await rehearse(stage, asked)
   } finally {
@@ -51,9 +52,13 @@ export async function rehearsalOf(environment: Rehearsed, how: Asked, say?: (sen
   }
 }
 
-export function rehearsing({ id, options }: Rehearsed, { isCompared, hashSeeds = 1, ...how }: Asked): Rehearsing {
+/** How often the sample is repeated for a module that draws random numbers at import. One coin toss then goes unnoticed once in 64 starts. */
+const DRAWN_REPETITIONS = 6
+
+export function rehearsing({ id, options, module }: Rehearsed, { isCompared, hashSeeds = 1, ...how }: Asked): Rehearsing {
   const why = refusal('sample', { instances: how.hasSeveral ? undefined : 1, options })
-  const forPeers = { refusal: why && ungrantedText(why), hashSeeds: sourceOf(id).inPython ? otherHashSeeds(hashSeeds) : [] }
+  const ofModule = Array<undefined>(module !== undefined && drawsAtImport(module.file) ? DRAWN_REPETITIONS : 0).fill(undefined)
+  const forPeers = { refusal: why && ungrantedText(why), hashSeeds: sourceOf(id).inPython ? otherHashSeeds(hashSeeds) : ofModule }
   return { ...how, canIsolate: canIsolate(id, options), ...(isCompared && { forPeers }) }
 }
 
@@ -83,7 +88,7 @@ export function slowPlays(id: string, say: ((sentence: string) => void) | undefi
 
 export function stageHere(id: string, options: Options, nowMs = () => performance.now()): Stage {
   const sampled = async (added: Options, sample: Play | null = null) =>
-    playOnce({ id, options: { ...options, ...added }, use: { role: 'check' }, sample }, nowMs)
+    playOnce({ id, options: { ...options, ...added }, use: { role: 'check' }, sample }, { nowMs })
   return {
     alone: async (depth) => playAlone(id, options, depth, { nowMs }),
     replay: async (alone, replay) => playAgain(id, options, alone, replay, { nowMs }),

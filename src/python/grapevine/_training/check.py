@@ -62,7 +62,8 @@ class CopyCheck:
         if not isinstance(self._own, str):
             (self._notes / bridge("caller").ASKED).write_bytes(pickle.dumps((self._lengths(), not self._original.has_instance)))
 
-    def report(self, display: Display, data_dir: Path) -> None:
+    def report(self, display: Display, data_dir: Path, accept: Any) -> None:
+        """Raises ValueError if the copy differs, unless `accept`, the call's keyword, allows that."""
         name, own = self._environment.name.removesuffix("-env"), self._own
         path = self._notes / bridge("caller").ANSWERED
         copy = pickle.loads(path.read_bytes()) if path.exists() else None
@@ -74,15 +75,12 @@ class CopyCheck:
             # The daemon's note (daemon/files/noted.ts). Training has its instances by now.
             is_refused = (data_dir / "emptied-file").exists()
             again = "a further instance would empty a file that training writes" if is_refused else self._play(self._lengths())
-            compared = {} if isinstance(again, str) else _compared(own=own, again=again, copy=copy)
+            facts = {"name": name, "failure": copy.failure, "accept": accept}
+            compared = {} if isinstance(again, str) else _compared(facts, own=own, again=again, copy=copy)
             if not compared.get("repeats"):
                 skipped = again if isinstance(again, str) else "it does not repeat itself with the same seed"
-            elif difference := compared["difference"] or (copy.failure and f"only the copy {copy.failure}"):
-                display.warn(
-                    f"The workers' copy of {name} differs from yours: with the same seed and actions, {difference}. Training and evaluate() use the copy. "
-                    "Something that this process changed did not reach the workers, such as a value in an installed package or an attribute that "
-                    "pickling drops. Make that change in a function that creates the environment, and give that: grapevine.train(make_env)."
-                )
+            elif compared["warning"]:
+                display.warn(compared["warning"])
         if skipped and own:
             display.line(f"The workers' copy of {name} was not compared with yours: {skipped}.")
 
@@ -143,11 +141,11 @@ def _bytes_of(played: Any) -> list[bytes]:
     return [values.tobytes() for step in _all_steps(played) for values in step.values()]
 
 
-def _compared(**plays: Any) -> Message:
+def _compared(facts: Message, **plays: Any) -> Message:
     """Asks the comparison that peers use among themselves (cli/compared-copy.ts)."""
 
     def words(folder: Path) -> list[str]:
-        (folder / "plays").write_text(json.dumps({name: _episodes(played) for name, played in plays.items()}))
+        (folder / "plays").write_text(json.dumps({**facts, **{name: _episodes(played) for name, played in plays.items()}}))
         return ["envs", f"--compare={folder / 'plays'}"]
 
     said, _, _ = answer(words)

@@ -292,7 +292,7 @@ class _Call:
         if event == "ready":
             self._ready, self._began, self._told_steps = message, time.monotonic(), message["steps"]
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
-            self.check.report(self._display, Path(message["dataDir"]))
+            self.check.report(self._display, Path(message["dataDir"]), message["accept"])
             self._display.begin({**message, "name": name})
             self._curriculum = Curriculum(Path(message["dataDir"], message["attributesName"]), self._command.folder)
             if self._curriculum.values:

@@ -1,0 +1,31 @@
+/** Draws the consequence that table.ts gives a finding, for the command line and both libraries. */
+import { flag } from '../advice.ts'
+import { GrapevineError } from '../errors.ts'
+import { codesOf } from './table.ts'
+
+export interface Standing {
+  /** The codes of `--accept`, with those that the run remembers. */
+  readonly accepted: readonly string[]
+  /** Whether another peer has created the run. That peer's user has then decided about the run itself. */
+  readonly hasJoined?: boolean
+}
+
+/** The codes in a value of `accept`, which is a code, several with commas between them, or a list of such. */
+export function acceptedIn(value: unknown): string[] {
+  const codes = [value ?? []].flat().flatMap((one) => String(one).split(','))
+  return codes.map((code) => code.trim().toLowerCase().replaceAll('-', '_'))
+}
+
+/** Whether the finding `code` ends this peer. */
+export function isRefused(code: string, { accepted, hasJoined = false }: Standing): boolean {
+  return !accepted.includes(code) && (codesOf('leave').includes(code) || (!hasJoined && codesOf('refuse').includes(code)))
+}
+
+/**
+ * Throws a GrapevineError with the finding's code if the finding ends this peer, and otherwise calls `warn`. `message` has the evidence
+ * and the remedy, and must be true in both cases.
+ */
+export function applyFinding(code: string, message: string, standing: Standing, warn: (code: string, message: string) => void): void {
+  if (isRefused(code, standing)) throw new GrapevineError(code, 'local', `${message} If you mean it, add ${flag('accept', code)}.`)
+  warn(code, message)
+}
