@@ -36,8 +36,8 @@ export class CurriculumWatch {
     const content = JSON.stringify(
       entries.map(([name, [calls, value]]) => JSON.stringify([name, name.endsWith(METHOD) ? calls : value])).sort(),
     )
-    for (const [name, [calls]] of this.#content === null ? entries : [])
-      if (name.endsWith(METHOD) && calls > 1) this.#warn('curriculum_not_restored', lostCallsText(name, calls))
+    for (const [name, [calls, , earlier = []]] of this.#content === null ? entries : [])
+      if (name.endsWith(METHOD) && calls > earlier.length + 1) this.#warn('curriculum_not_restored', lostCallsText(name, calls))
     if (content !== (this.#content ?? content)) await this.#changed()
     this.#content = content
     this.calls = entries.reduce((sum, [, [calls]]) => sum + calls, 0)

@@ -45,6 +45,19 @@ class SetAttr(unittest.TestCase):
             worker.give(0, one)
             self.assertEqual((repr(one.unwrapped.prizes), one._max_episode_steps), (repr(value), 7))
 
+    def test_a_new_instance_repeats_the_calls_of_a_method_and_a_running_one_gets_those_it_missed(self):
+        curriculum = Curriculum(self.folder / "values", self.folder)
+        (self.folder / bridge("caller").ATTRIBUTES).write_text('["append()"]')
+        worker, running, later = bridge("attributes").Attributes(str(curriculum.path)), mock.Mock(["append"]), mock.Mock(["append"])
+        for levels in ([1], [2, 3]):
+            with curriculum.open():
+                for level in levels:
+                    curriculum.call("append", (level,), {})
+            worker.give(0, running)
+        worker.give(1, later)
+        for env in (running, later):
+            self.assertEqual([call.args for call in env.append.call_args_list], [(1,), (2,), (3,)])
+
     def test_the_maze_of_the_manual_is_solved(self):
         page = (Path(__file__).parents[2] / "docs/sparse-rewards.md").read_text()
         script = page.split("## Curricula")[1].split("```")[1].removeprefix("python")

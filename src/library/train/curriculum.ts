@@ -12,6 +12,12 @@ import { nearest } from '../../util/nearest.ts'
 /** The largest size of all values as JSON, in characters. Every worker and host reads all values again after each change. */
 const MOST_CHARACTERS = 1_048_576
 
+/**
+ * A method's calls are kept, and repeated in new instances, while there are at most `calls` of at most `characters` each. That covers the
+ * levels of a curriculum, and not a chore that every callback does.
+ */
+const KEPT = { calls: 100, characters: 1_000 }
+
 export class Curriculum {
   /** The total number of `setAttr` and `envMethod` calls at the time of the last call that changed the environment. */
   changedAt = 0
@@ -59,10 +65,12 @@ export class Curriculum {
   set(name: string, value: unknown): void {
     if (!this.#isOpen) throw usageError('No callback is running; call setAttr and envMethod inside the callback of train().')
     this.#requireKnown(name)
-    const { [name]: [calls, before] = [0], ...others } = this.#values
+    const { [name]: [calls, before, earlier = []] = [0], ...others } = this.#values
     const plain = plainOf(name, value)
+    const isKept =
+      name.endsWith(METHOD) && calls === earlier.length + 1 && calls < KEPT.calls && JSON.stringify(before).length <= KEPT.characters
     // Move the name to the end, because instances apply the values in the order in which they were last set.
-    const values: Attributes = { ...others, [name]: [calls + 1, plain] }
+    const values: Attributes = { ...others, [name]: isKept ? [calls + 1, plain, [...earlier, before]] : [calls + 1, plain] }
     if (JSON.stringify(values).length > MOST_CHARACTERS)
       throw usageError(`With "${name}", the values of setAttr are larger than 1 MiB; set an index into the environment's own data.`)
     if (name.endsWith(METHOD) || JSON.stringify(before) !== JSON.stringify(plain))

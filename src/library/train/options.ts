@@ -56,8 +56,8 @@ export interface Statistics {
    */
   setAttr(name: string, value: unknown): void
   /**
-   * Calls a method of every training instance before that instance's next reset. If a method is called several times before that reset, the
-   * instance gets only the latest call.
+   * Calls a method of every training instance before that instance's next reset. An instance gets every call that it has missed, or
+   * only the latest once a method has had more than 100.
    */
   envMethod(name: string, ...args: unknown[]): void
 }

@@ -1,7 +1,7 @@
 /**
  * Applies a training callback's `setAttr` and `envMethod` calls to the instances of a JavaScript environment. The calls arrive through a
  * JSON file, in the format that the Python bridge reads too (attributes.py). For each name, the file holds the number of calls so far and
- * the last value. A method's name ends with `()`.
+ * the last value. A method's name ends with `()`, and it also has the values of its earlier calls while those are few.
  */
 import { readFileSync, statSync } from 'node:fs'
 import { DATA_MEMBERS, methodsOf } from '../../../envs/module/members.ts'
@@ -27,7 +27,7 @@ const PATIENCE_STEPS = 1_000
  */
 const LOOK_EVERY_MS = 20
 
-export type Attributes = Readonly<Record<string, readonly [calls: number, value: unknown]>>
+export type Attributes = Readonly<Record<string, readonly [calls: number, value: unknown, earlier?: readonly unknown[]]>>
 
 type Options = Readonly<Record<PropertyKey, unknown>>
 type Instance = Record<string, (...args: unknown[]) => unknown>
@@ -119,9 +119,19 @@ function following(made: unknown, path: string, note: (own: object) => void): un
     steps = 0
     given = values
     if (values === before) return call()
-    const changed = Object.entries(values).filter(([name, [calls]]) => before[name]?.[0] !== calls)
-    const returned = changed.map(([name, [, value]]) => applyAttribute(own, name, decoded(value))).filter(isPromise)
-    return returned.length === 0 ? call() : Promise.all(returned).then(call)
+    const due = Object.entries(values).flatMap(([name, [calls, last, earlier = []]]) => {
+      const missed = calls - (before[name]?.[0] ?? 0)
+      return missed === 0 ? [] : [...earlier, last].slice(-Math.max(1, missed)).map((value) => [name, value] as const)
+    })
+    // Calls may build on each other, so each waits for the one before it.
+    const applyFrom = (first: number): unknown => {
+      for (const [i, [name, value]] of due.slice(first).entries()) {
+        const returned = applyAttribute(own, name, decoded(value))
+        if (isPromise(returned)) return returned.then(() => applyFrom(first + i + 1))
+      }
+      return call()
+    }
+    return applyFrom(0)
   }
   const methods = Object.fromEntries(methodsOf(own).map((name) => [name, own[name]!.bind(own)]))
   const { reset, step } = methods

@@ -16,6 +16,9 @@ from .values import bridge
 # Of all values as JSON, which every worker and host reads again after each change.
 MOST_BYTES = 2**20
 
+# A method's calls are kept, and repeated in new instances, while they are this few and each is this small as JSON.
+KEPT_CALLS, KEPT_BYTES = 100, 1_000
+
 # The ending of a method's name in the file.
 METHOD = "()"
 
@@ -43,13 +46,15 @@ class Curriculum:
         except TypeError as error:
             kinds = "numbers, text, None, NumPy arrays, and lists, tuples, sets and dictionaries of them"
             raise TypeError(f"set_attr takes {kinds}, and the value of {name!r} has a {error}; let the environment build that from plain values.") from None
-        calls = self.values.get(name, [0])[0]
+        calls, before, earlier = [*self.values.get(name, [0, None]), []][:3]
+        is_kept = name.endswith(METHOD) and calls == len(earlier) + 1 and calls < KEPT_CALLS and len(json.dumps(before)) <= KEPT_BYTES
+        entry = [calls + 1, plain, [*earlier, before]] if is_kept else [calls + 1, plain]
         # Setters run in the order of the last calls.
-        values = {**{other: kept for other, kept in self.values.items() if other != name}, name: [calls + 1, plain]}
+        values = {**{other: kept for other, kept in self.values.items() if other != name}, name: entry}
         if len(json.dumps(values)) > MOST_BYTES:
             raise ValueError(f"With {name!r}, the values of set_attr are larger than {MOST_BYTES >> 20} MiB; set an index into the environment's own data.")
         if name.endswith(METHOD) or name not in self.values or json.dumps(self.values[name][1]) != json.dumps(plain):
-            self.changed_at = sum(count for count, _ in values.values())
+            self.changed_at = sum(count for count, *_ in values.values())
         self.values = values
 
     @contextlib.contextmanager

@@ -60,8 +60,8 @@ class Statistics:
 
     def env_method(self, name: str, *args: Any, **kwargs: Any) -> None:
         """
-        Calls a method of every training instance, when `set_attr` would set an attribute. Nothing is returned. An instance gets only the
-        latest call of each method, and so does one that is created later. The arguments must be plain data.
+        Calls a method of every training instance, when `set_attr` would set an attribute. Nothing is returned. An instance gets every
+        call that it has missed, or only the latest once a method has had more than 100. The arguments must be plain data.
         """
         _curriculum("env_method").call(name, args, kwargs)
 

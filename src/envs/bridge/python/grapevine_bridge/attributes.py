@@ -57,7 +57,7 @@ class Attributes:
     def __init__(self, path: str | None) -> None:
         self._path = path
         self._stamp: object = None
-        # By name: the number of the call that set it, and the value.
+        # By name: the number of the call that set it, the value, and for a method perhaps the values of its earlier calls.
         self._values: dict[str, Any] = {}
         # By the number of a world: its instance, and the values that it has got.
         self._given: dict[int, tuple[Any, dict[str, Any]]] = {}
@@ -71,8 +71,9 @@ class Attributes:
         holder, given = self._given.get(at, (None, {}))
         if holder is env and given is self._values:
             return
-        for name, (call, value) in self._values.items():
-            if holder is not env or name not in given or given[name][0] != call:
+        for name, (calls, last, *kept) in self._values.items():
+            missed = calls - (given[name][0] if holder is env and name in given else 0)
+            for value in [*(kept[0] if kept else ()), last][-max(1, missed) :] if missed else ():
                 if setter is None:
                     set_attribute(env, name, decoded(value))
                 else:
@@ -81,7 +82,7 @@ class Attributes:
 
     def have_changed(self) -> bool:
         """Whether the values that `give` read last differ from those at the last call of this method."""
-        before, self._noted = self._noted, {name: value for name, (_, value) in self._values.items()}
+        before, self._noted = self._noted, {name: value for name, (_, value, *_) in self._values.items()}
         return before != self._noted
 
     def overdue(self, steps: int, worlds: Sequence[Any]) -> Sequence[int]:
