@@ -40,6 +40,7 @@ for (const [kind, sharing] of [
   ['exits', 'shared'],
   ['cache', 'independent'],
   ['global', 'independent'],
+  ['early', 'independent'],
 ])
   test(`Python: the instances of the kind ${kind} are ${sharing}`, { skip }, async () => {
     assert.deepEqual(await outcome(PUCK, `env.kind=${kind}`), [sharing, 0, 0])

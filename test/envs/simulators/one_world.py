@@ -3,7 +3,8 @@
 A step that begins in another instance's world pays -1, and any other pays 0. `kind` adds a trait:
 "noisy" has unseeded noise in its observations, "hangs" never returns from such a step, and "exits" ends its process there.
 "stuck" is never created.
-The kinds "cache" and "global" keep the position in the instance, and only look as if they shared it.
+The kinds "cache", "global" and "early", which draws before it seeds, keep the position in the instance, and only
+look as if they shared it.
 """
 
 import os
@@ -29,10 +30,12 @@ class Puck(gym.Env):
         if kind == "stuck":
             time.sleep(1_000)
         self.kind = kind
-        self.world = {} if kind in ("cache", "global") else WORLD
+        self.world = {} if kind in ("cache", "global", "early") else WORLD
         self.stride = CACHE.setdefault("stride", 0.1)
 
     def reset(self, *, seed=None, options=None):
+        if self.kind == "early":
+            self.stride = self.np_random.uniform(0, 0.1)
         super().reset(seed=seed)
         self.steps = 0
         self.left = self.world["x"] = (np.random if self.kind == "global" else self.np_random).uniform(-1, 1)

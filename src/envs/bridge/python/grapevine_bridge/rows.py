@@ -9,7 +9,7 @@ import sys
 
 import numpy
 
-from .life.chance import seed_globals
+from .life.chance import seed_before_reset, seed_globals
 from .agents.games import GameWorld
 from .agents.opponents import move
 from .attributes import Attributes
@@ -311,6 +311,7 @@ class Rows:
         if seed is not None:
             self.faults[at].seed = seed
             seed_globals(seed)
+            seed_before_reset(self.worlds[at].env, seed)
 
     def reset_world(self, at, seed, options):
         self.attributes.give(at, self.worlds[at].env)

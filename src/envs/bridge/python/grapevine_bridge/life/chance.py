@@ -50,6 +50,15 @@ def seed_globals(seed: int) -> None:
     seed_copied()
 
 
+def seed_before_reset(env: Any, seed: int) -> None:
+    """Seeds a Gymnasium generator that does not exist yet. A `reset` that draws before it calls `super().reset` would otherwise never repeat."""
+    import numpy
+
+    inner = getattr(env, "unwrapped", env)
+    if getattr(inner, "_np_random", False) is None:
+        inner._np_random = numpy.random.default_rng([seed, 1])
+
+
 def seed_copied() -> None:
     """Each gets its own stream of the latest seed."""
     for owner in (None, instances.at):
