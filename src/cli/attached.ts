@@ -10,9 +10,13 @@ import { trainSession } from '../session/train/session.ts'
 export async function trainAttached({ io, version }: Context): Promise<number> {
   const input = createInterface({ input: process.stdin })
   const hungUp = new Promise<null>((resolve) => input.once('close', () => resolve(null)))
-  try {
+  const next = async () => {
     const line = await Promise.race([new Promise<string>((resolve) => input.once('line', resolve)), hungUp])
-    return line === null ? DONE : await trainSession(JSON.parse(line), { io: leavingWith(hungUp, io), version })
+    return line === null ? null : JSON.parse(line)
+  }
+  try {
+    const request = await next()
+    return request === null ? DONE : await trainSession(request, { io: leavingWith(hungUp, io), version, copyPlays: next })
   } finally {
     process.stdin.destroy()
   }

@@ -58,6 +58,8 @@ const DETACH_NEEDS_HOSTS =
 interface LaunchContext extends Context, Pick<DaemonOverrides, 'doing'> {
   /** Wraps the creation of the daemon, for a caller that checks the settings or listens to the daemon. */
   readonly around?: (create: CreateDaemon) => CreateDaemon
+  /** Called after the rehearsal, before anything is written. It may refuse the run. */
+  readonly rehearsed?: (settings: PeerSettings) => Promise<void>
   /** True if the caller itself chooses and exports the winner of a hyperparameter search (`--search`). */
   readonly concludes?: true
 }
@@ -77,7 +79,7 @@ async function resolveAndRun(
   command: 'start' | 'join',
   flags: PeerFlags,
   checks: IndexClaim,
-  { io, version, around, concludes, doing = (sentence) => isWatched(flags, io) && io.err.write(`${sentence}\n`) }: LaunchContext,
+  { io, version, around, rehearsed, concludes, doing = (sentence) => isWatched(flags, io) && io.err.write(`${sentence}\n`) }: LaunchContext,
 ): Promise<number> {
   const faults = [...flags.faults]
   const note = graphNote(io, flags)
@@ -159,6 +161,7 @@ async function resolveAndRun(
     withSurvey(resolved, doing, !flags.dryRun && stored === null).finally(endPreflight),
     !flags.dryRun && own !== null && load(own.module),
   ])
+  await rehearsed?.(surveyed)
   if (flags.dryRun || hasHosts) await checkEvalEnv(surveyed).catch(unlessBorrowed)
   const planned = await withOwnNetwork(await withInitialPolicy(surveyed), tryNetwork)
   // With --rendezvous, all machines run the same command, and one of them later becomes the run's creator. Only the creator times the

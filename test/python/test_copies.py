@@ -10,6 +10,7 @@ import sys
 import unittest
 import warnings
 from random import uniform
+from pathlib import Path
 from unittest import mock
 
 import grapevine
@@ -116,6 +117,7 @@ class Reported(InHome):
         evidence = r"differs from yours: .* first observation\[0\] in episode 1 is 0.99\d+ here and 0.65\d+ there"
         self.assertRegex(str(raised.exception), evidence + r'.*make_env.* add accept="copy_differs"\.$')
         self.assertFalse(hasattr(env, "state"))
+        self.assertEqual(list(Path.home().glob(".grapevine/**/checkpoints")), [])
 
     def test_an_id_whose_class_this_process_changed(self):
         for env_id in ("Pendulum-v1", "gym:Pendulum-v1"):

@@ -19,6 +19,7 @@ const LOCAL = Object.entries<Flag>(LOCAL_FLAGS).filter(([, { hidden }]) => !hidd
 const SAMPLES: Readonly<Record<string, unknown>> = {
   ...{ switch: true, number: 1.5, count: 7, size: '512MiB', name: 'left', file: 'a-file', folder: 'a-folder', paths: 'data' },
   ...{ listen: '127.0.0.1:4001', announce: '127.0.0.1:4002', http: '127.0.0.1:4003', metrics: 'csv', until: 'minutes=5' },
+  findings: 'hash_order',
 }
 
 /** They have no effect on loopback. A dry run opens no socket. */

@@ -1,6 +1,5 @@
 /** `grapevine envs`: lists the built-in environments. With `--check`, it reports a custom environment's problems and gives advice. */
 
-import { Option } from 'commander'
 import type { FileChoice } from '../../envs/files/used.ts'
 import { rounded } from '../../envs/module/advice.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
@@ -32,14 +31,8 @@ export const addEnvs: AddCommand = (program, { io }, finish) => {
     .option('--set <env.name=value>', 'an environment option for --check; also environments=N', collected, [])
     .option('--include <path>', "add this file or folder to the environment's files", collected, [])
     .option('--exclude <path>', 'remove this file or folder from that list', collected, [])
-    .addOption(new Option('--compare <file>').hideHelp())
     .addHelpText('after', examples('grapevine envs', 'grapevine envs --json', 'grapevine envs --check ./my-env.ts'))
-  command.action(async ({ json, check, compare, ...given }: Given & { json?: boolean; check?: string; compare?: string }) => {
-    if (compare !== undefined) {
-      const { comparedCopy } = await import('../compared-copy.ts')
-      io.out.write(`${JSON.stringify(comparedCopy(compare))}\n`)
-      return
-    }
+  command.action(async ({ json, check, ...given }: Given & { json?: boolean; check?: string }) => {
     if (check !== undefined) {
       finish(await checkTask(check, given, json === true, io))
       return

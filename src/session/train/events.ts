@@ -13,8 +13,6 @@ export interface Ready extends Pick<PeerStatus, 'run' | 'environment' | 'algorit
   /** The keywords with which another call joins the run. */
   readonly joining: string | null
   readonly tabLink: string | null
-  /** The codes of `accept`, with those that the run remembers. */
-  readonly accept: readonly string[]
 }
 
 /** Sent every LIVE_PERIOD_MS, and at the end. */
@@ -36,6 +34,8 @@ export type SessionEvent =
   | Progress
   /** Sent if the number of steps to train comes from the settings, such as `n_timesteps`, and not from the call's `steps`. */
   | { readonly event: 'steps'; readonly steps: number | null }
+  /** Sent to Python after the rehearsal. Python answers with the plays of its check of the workers' copy, or with null. */
+  | { readonly event: 'rehearsed' }
   /** Sent if the data folder could not take the last checkpoint. The run's results are then in `dataDir`. */
   | { readonly event: 'moved'; readonly dataDir: string }
   /** Text that a terminal would print. */

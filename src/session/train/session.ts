@@ -20,6 +20,7 @@ import { admissionFlags } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { flagsText, inTypeScript } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { applyFinding } from '../../util/findings/apply.ts'
 import { listed } from '../../util/listed.ts'
 import { DONE, UNSOLVED } from '../exit.ts'
 import type { Context, Io } from '../io.ts'
@@ -27,6 +28,7 @@ import { launch } from '../launch.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
 import { programOf } from '../program-words.ts'
 import type { CreateDaemon } from '../run-daemon.ts'
+import { type CopyPlays, compareCopy } from './compared-copy.ts'
 import { readTrainConfig } from './config.ts'
 import { continuedRun, endedSchedule, requireSameRun } from './continued.ts'
 import type { SessionEvent } from './events.ts'
@@ -38,8 +40,17 @@ type Say = (event: SessionEvent | PeerEvent) => void
 /** The events that are also sent as text in a `line` event. */
 const SHOWN: readonly PeerEvent['event'][] = ['joined', 'peer', 'evaluation', 'awake', 'note', 'cloned', 'copy']
 
+interface SessionContext extends Context {
+  /** Waits for Python's answer to the event `rehearsed`. */
+  readonly copyPlays?: () => Promise<CopyPlays | null>
+}
+
 /** Trains, and resolves with the exit code. `onWinner` gets the best candidate of a hyperparameter search. */
-export async function trainSession(request: TrainRequest, context: Context, onWinner?: (policy: SavedPolicy) => void): Promise<number> {
+export async function trainSession(
+  request: TrainRequest,
+  context: SessionContext,
+  onWinner?: (policy: SavedPolicy) => void,
+): Promise<number> {
   const say: Say = (message) => context.io.out.write(`${JSON.stringify(message)}\n`)
   await bringBack(request.dataDir)
   const continued = await continuedRun(request)
@@ -68,8 +79,15 @@ export async function trainSession(request: TrainRequest, context: Context, onWi
       reporter = new Reporter(daemon, settings, () => (request.join === null ? null : namedId(request, daemon.settings ?? settings)), say)
       return daemon
     }
+  const rehearsed = async ({ accept }: PeerSettings) => {
+    if (context.copyPlays === undefined) return
+    say({ event: 'rehearsed' })
+    const plays = await context.copyPlays()
+    const warn = (code: string, message: string) => say({ event: 'warning', code, message })
+    if (plays !== null) compareCopy(plays, (code, message) => applyFinding(code, message, { accepted: accept }, warn), doing)
+  }
   const command = request.join === null ? 'start' : 'join'
-  const code = await launch(command, flags, { ...context, around, doing, concludes: true }).finally(releaseEarlyExit)
+  const code = await launch(command, flags, { ...context, around, rehearsed, doing, concludes: true }).finally(releaseEarlyExit)
   if (reporter?.refusal) throw reporter.refusal
   if (!reporter?.folder || (code !== DONE && code !== UNSOLVED)) return code
   const winner = reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null
@@ -179,7 +197,6 @@ class Reporter {
       invitation,
       joining,
       tabLink,
-      accept: (this.#daemon.settings ?? this.#settings).accept,
     })
     if (choice !== undefined) this.#say({ event: 'line', text: `Using ${choice.algorithm}: ${choice.settings}.` })
     if (choice?.schedule !== undefined) this.#say({ event: 'line', text: `Schedule: ${choice.schedule}.` })

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import pickle
 import re
@@ -13,7 +12,7 @@ from typing import Any
 
 import numpy as np
 
-from .command import Message, answer
+from .command import Message
 from .display import Display
 from .environment import OF_DAEMON, SAME_BUILT_IN, Environment
 from .pickling import Original
@@ -32,12 +31,11 @@ ONE_IN_CONFIG = re.compile(rf"({'|'.join(COUNTS)})['\"]?\s*[:=]\s*1\b".encode())
 def may_play(request: Message, is_new: bool) -> bool:
     """False if the run may have a single instance, which gets no action that training did not choose (envs/grants.ts).
 
-    The check begins before the daemon has read the settings. The count of a run that is joined or continued is not known by then, and that
-    run's sample checks the workers' copy.
+    The check begins before the daemon has read the settings. In a run that is joined or continued, the run's sample checks the workers' copy.
     """
     counts = [request["keywords"][name] for name in COUNTS if request["keywords"].get(name) is not None]
     if counts:
-        return bool(counts[-1] != 1)
+        return is_new and counts[-1] != 1
     config = request["config"]
     # A pipe can be read only once, and the daemon reports a file that cannot be read.
     is_readable = config is not None and os.path.isfile(config) and os.access(config, os.R_OK)
@@ -45,7 +43,7 @@ def may_play(request: Message, is_new: bool) -> bool:
 
 
 class CopyCheck:
-    """`begin` before the daemon hears of the environment, and `report` once it is ready. `notes`: the folder that its workers write to."""
+    """`begin` before the daemon hears of the environment, and `plays` after its rehearsal. `notes`: the folder that its workers write to."""
 
     def __init__(self, environment: Environment, notes: Path) -> None:
         self._environment, self._notes = environment, notes
@@ -62,8 +60,8 @@ class CopyCheck:
         if not isinstance(self._own, str):
             (self._notes / bridge("caller").ASKED).write_bytes(pickle.dumps((self._lengths(), not self._original.has_instance)))
 
-    def report(self, display: Display, data_dir: Path, accept: Any) -> None:
-        """Raises ValueError if the copy differs, unless `accept`, the call's keyword, allows that."""
+    def plays(self, display: Display) -> Message | None:
+        """What the daemon compares (session/train/compared-copy.ts), or None if there is nothing to compare or no value differs."""
         name, own = self._environment.name.removesuffix("-env"), self._own
         path = self._notes / bridge("caller").ANSWERED
         copy = pickle.loads(path.read_bytes()) if path.exists() else None
@@ -72,17 +70,13 @@ class CopyCheck:
             copy = self._play(self._lengths(), unchanged=True)
         skipped = next((one for one in (own, copy) if isinstance(one, str)), None)
         if not skipped and own and copy and _bytes_of(own) != _bytes_of(copy):
-            # The daemon's note (daemon/files/noted.ts). Training has its instances by now.
-            is_refused = (data_dir / "emptied-file").exists()
-            again = "a further instance would empty a file that training writes" if is_refused else self._play(self._lengths())
-            facts = {"name": name, "failure": copy.failure, "accept": accept}
-            compared = {} if isinstance(again, str) else _compared(facts, own=own, again=again, copy=copy)
-            if not compared.get("repeats"):
-                skipped = again if isinstance(again, str) else "it does not repeat itself with the same seed"
-            elif compared["warning"]:
-                display.warn(compared["warning"])
+            again = self._play(self._lengths())
+            if not isinstance(again, str):
+                return {"name": name, "failure": copy.failure, "own": _episodes(own), "again": _episodes(again), "copy": _episodes(copy)}
+            skipped = again
         if skipped and own:
             display.line(f"The workers' copy of {name} was not compared with yours: {skipped}.")
+        return None
 
     def _lengths(self) -> tuple[int, int]:
         return len(self._own.steps), len(self._own.episodes)
@@ -139,14 +133,3 @@ def _all_steps(played: Any) -> Sequence[dict[str, Any]]:
 
 def _bytes_of(played: Any) -> list[bytes]:
     return [values.tobytes() for step in _all_steps(played) for values in step.values()]
-
-
-def _compared(facts: Message, **plays: Any) -> Message:
-    """Asks the comparison that peers use among themselves (cli/compared-copy.ts)."""
-
-    def words(folder: Path) -> list[str]:
-        (folder / "plays").write_text(json.dumps({**facts, **{name: _episodes(played) for name, played in plays.items()}}))
-        return ["envs", f"--compare={folder / 'plays'}"]
-
-    said, _, _ = answer(words)
-    return said

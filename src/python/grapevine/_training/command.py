@@ -58,7 +58,7 @@ class Command:
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            env={**_daemon.environment("train" if words[0] in ("start", "envs") else "policy"), "GRAPEVINE_NOTES": str(self.folder), **copies},
+            env={**_daemon.environment("train" if words[0] == "start" else "policy"), "GRAPEVINE_NOTES": str(self.folder), **copies},
             **_daemon.apart(),
         )
         pipes = (self._process.stdout, self._process.stderr)
@@ -79,10 +79,10 @@ class Command:
             self.kill()
             shutil.rmtree(self.folder, ignore_errors=True)
 
-    def say(self, message: Message) -> None:
+    def say(self, message: Message | None) -> None:
         assert self._process.stdin is not None
-        # A process that has ended says why.
-        with contextlib.suppress(OSError):
+        # A process that has ended says why, and one whose input is closed needs no answer.
+        with contextlib.suppress(OSError, ValueError):
             self._process.stdin.write(json.dumps(message).encode() + b"\n")
             self._process.stdin.flush()
 

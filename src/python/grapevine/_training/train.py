@@ -292,11 +292,12 @@ class _Call:
         if event == "ready":
             self._ready, self._began, self._told_steps = message, time.monotonic(), message["steps"]
             name = self._environment.name.removesuffix("-env") if not isinstance(self._environment.source, str) else message["environment"]
-            self.check.report(self._display, Path(message["dataDir"]), message["accept"])
             self._display.begin({**message, "name": name})
             self._curriculum = Curriculum(Path(message["dataDir"], message["attributesName"]), self._command.folder)
             if self._curriculum.values:
                 self._display.line(f"  set_attr     {', '.join(self._curriculum.values)} as set earlier, in {self._curriculum.path.name}")
+        elif event == "rehearsed":
+            self._command.say(self.check.plays(self._display))
         elif event == "moved" and self._ready is not None:
             self._ready = {**self._ready, "dataDir": message["dataDir"]}
         elif event == "steps":
