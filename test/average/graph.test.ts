@@ -145,6 +145,30 @@ test('a table whose cells could belong to other columns is refused', () => {
   for (const [text, fault] of Object.entries(refused)) assert.match(read(text), fault)
 })
 
+test('a row that has lost a peer is refused, and comments and empty rows are not', () => {
+  const refused = {
+    ',1': 'line 2 has no peer in the column of the source',
+    '"",1': 'line 2 has no peer in the column of the source',
+    '0,': 'line 2 has no peer in the column of the target',
+    '0,,2': 'line 2 has no peer in the column of the target',
+    '#REF!,1': 'line 2 has "#REF!", which is no number of a peer',
+    '#N/A,#N/A': 'line 2 has "#N/A", which is no number of a peer',
+    '0,#DIV/0!': 'line 2 has "#DIV/0!", which is no number of a peer',
+    '#BEZUG! 1': 'line 2 has "#BEZUG!", which is no number of a peer',
+  }
+  for (const [row, fault] of Object.entries(refused))
+    for (const first of ['source,target', '0,2']) assert.equal(read(`${first}\n${row}\n1,2\n2,3\n3,0`), fault)
+  assert.equal(read('source;target;weight\n#NAME?;1;2\n1;2;2'), 'line 2 has "#NAME?", which is no number of a peer')
+  for (const text of [
+    'source,target\n#TODO!\n#2,3\n,\n0,1 #NEW!\n1,2',
+    ',0,1\n,1,2',
+    '0,,\n1,0,2',
+    '0 1\n\t1 2',
+    'id,source,target,weight\n#REF!,0,1,#N/A\n2,1,2,',
+  ])
+    assert.equal(read(text), 'graph:0-1 1-2', text)
+})
+
 test('a very long line is refused in linear time', () => {
   const began = performance.now()
   for (const start of ['', '0 1 ', 'source,target,weight\n0,'])

@@ -11,8 +11,13 @@ export interface Line {
   readonly text: string
 }
 
-/** `hasWeights` is set if a column of weights was left out of the lines. `fault` is a clause to be inserted into an error message. */
-export type ReadLines = { readonly lines: readonly Line[]; readonly hasWeights?: boolean } | { readonly fault: string }
+/**
+ * `hasWeights` is set if a column of weights was left out of the lines. `fault` is a clause to be inserted into an error message, and so is
+ * `gap`, which names a line that has lost a peer of its edge.
+ */
+export type ReadLines =
+  | { readonly lines: readonly Line[]; readonly hasWeights?: boolean; readonly gap?: string | undefined }
+  | { readonly fault: string }
 
 interface Row {
   readonly number: number
@@ -46,6 +51,15 @@ export const DECIMAL_COMMA = /^-?\d[\d.]*,\d+(?:e[+-]?\d+)?$/i
 /** Matches a whole number that is formatted with decimals. Three zeros are left out, because 1.000 may be a thousand. */
 const WHOLE_WITH_DECIMALS = /^(\d+)[.,]00?$/
 
+/** The pattern of what a spreadsheet writes for a failed formula, in any language: `#REF!`, `#NAME?`, `#DIV/0!`, `#N/A` or `#NV`. */
+const ERROR = String.raw`#(?:[¡¿]?\p{Lu}[\p{Lu}\d/_.]{1,15}[!?]|\p{Lu}[/.]\p{Lu}|NV)`
+
+/** Matches such an error where a line has its first peer. Alone on its line, it is a comment. */
+const ERROR_FIRST = new RegExp(String.raw`^[ "]*(${ERROR})"?(?:[,;|\t]| +[\d#])`, 'u')
+
+/** Matches such an error in the place of a line's second peer, or directly after a separator. */
+const ERROR_LATER = new RegExp(String.raw`^(?:[^#]*[,;|\t]| *\d+ +)(${ERROR})(?![^\s,;|])`, 'u')
+
 export function noPeer(line: number, word: string): string {
   return `line ${line} has "${word.slice(0, SHOWN_CELL_LENGTH)}", which is no number of a peer`
 }
@@ -57,13 +71,13 @@ export function edgeLines(text: string): ReadLines {
   const lines = all.map((line, i) => ({ number: i + 1, text: line })).slice(named === undefined ? 0 : 1)
   const separators = named === undefined ? SEPARATORS : [named]
   const header = headerIn(lines, separators)
-  if (header === null) return withoutHeader(lines, separators)
+  if (header === null) return withoutHeader(lines, separators, false)
   const body = lines.filter(({ number }) => number > header.number)
   if (header.pairs.length > 1)
     return { fault: `line ${header.number} names several columns that may hold the peers of an edge; keep one source and one target` }
   // Under the bare header `source,target`, a line may still list several neighbours or a weight.
   const isBare = filled(header.cells).length === 2 && header.pairs[0]![0] === 0
-  return isBare ? withoutHeader(body, separators) : underHeader(body, header)
+  return isBare ? withoutHeader(body, separators, true) : underHeader(body, header)
 }
 
 /** Finds the header among the lines before the first edge. */
@@ -104,7 +118,9 @@ function underHeader(body: readonly Line[], header: Header): ReadLines {
   const columns = header.pairs[0]!
   const last = Math.max(...columns)
   const width = filled(header.cells).length
-  const { rows, unclosed } = rowsOf(body, separator)
+  // An error in the first column is a cell, although it looks like a comment.
+  const quoted = body.map((line) => (ERROR_FIRST.test(line.text) ? { ...line, text: line.text.replace(/^ *(#[^\s,;|]+)/, '"$1"') } : line))
+  const { rows, unclosed } = rowsOf(quoted, separator)
   if (unclosed !== null) return { fault: `line ${unclosed} opens a quote that is never closed` }
   const lines: Line[] = []
   for (const row of rows) {
@@ -135,7 +151,7 @@ function typedPeers({ cells }: Row, separator: string): readonly string[] | null
 }
 
 /** Removes quotes and the separators around each line, and writes a decimal comma in a third cell as a point. */
-function withoutHeader(body: readonly Line[], separators: readonly string[]): ReadLines {
+function withoutHeader(body: readonly Line[], separators: readonly string[], hasHeader: boolean): ReadLines {
   const lines: Line[] = []
   for (const { number, text: written } of body) {
     const text = withoutComment(written).replace(/^[\s,;]+|(?<![\s,;])[\s,;]+$/g, '')
@@ -156,7 +172,36 @@ function withoutHeader(body: readonly Line[], separators: readonly string[]): Re
     if (decimal !== undefined) cells[2] = decimal.replaceAll('.', '').replace(',', '.')
     lines.push({ number, text: cells.join(separator === ',' ? ',' : ';') })
   }
-  return { lines: lines.filter(({ text }) => text !== '') }
+  return { lines: lines.filter(({ text }) => text !== ''), gap: errorIn(body) ?? emptyPeerIn(body, separators, hasHeader) }
+}
+
+function errorIn(body: readonly Line[]): string | undefined {
+  for (const { number, text } of body) {
+    const error = (ERROR_FIRST.exec(text) ?? ERROR_LATER.exec(text))?.[1]
+    if (error !== undefined) return noPeer(number, error)
+  }
+  return undefined
+}
+
+/**
+ * Finds a row whose source or target is an empty cell. A table without a header may begin in any column. If it is a list of neighbours,
+ * which has more than two columns, a peer may also stand alone in its row.
+ */
+function emptyPeerIn(body: readonly Line[], separators: readonly string[], hasHeader: boolean): string | undefined {
+  const rows = body.flatMap(({ number, text }) => {
+    const separator = separators.find((one) => one !== ' ' && withoutComment(text).includes(one))
+    const cells = separator === undefined ? [] : cellsOf(withoutComment(text), separator)
+    const first = cells.findIndex((cell) => cell !== '')
+    return /^\d[\d.,]*$/.test(cells[first] ?? '') ? [{ number, cells, first }] : []
+  })
+  const source = hasHeader ? 0 : rows.reduce((least, { first }) => Math.min(least, first), Number.POSITIVE_INFINITY)
+  const isEdgeList = hasHeader || rows.every(({ cells }) => filled(cells).length <= source + 2)
+  for (const { number, cells, first } of rows) {
+    if (first > source) return `line ${number} has no peer in the column of the source`
+    if (cells[source + 1] === '' && (isEdgeList || filled(cells).length > source + 1))
+      return `line ${number} has no peer in the column of the target`
+  }
+  return undefined
 }
 
 function withoutComment(text: string): string {

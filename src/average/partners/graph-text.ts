@@ -22,8 +22,8 @@ const MATRIX = 'it looks like an adjacency matrix, and a list of edges is expect
 export function readGraph(text: string): ReadGraph {
   const table = edgeLines(text)
   if ('fault' in table) return table
-  const { lines, hasWeights } = table
-  const read = graphInLines(lines)
+  const { lines, hasWeights, gap } = table
+  const read = gap === undefined ? graphInLines(lines) : { fault: gap }
   if ('fault' in read) return isMatrix(lines) ? { fault: MATRIX } : read
   return hasWeights === true ? { ...read, weighted: true } : read
 }
