@@ -50,6 +50,7 @@ from grapevine_bridge.answer_file import open_answer_file  # noqa: E402
 from grapevine_bridge.life.chance import SeparateGlobals, seed_globals  # noqa: E402
 from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.life.interrupts import on_sigint  # noqa: E402
+from grapevine_bridge.life.script import inherited_names  # noqa: E402
 from grapevine_bridge.life.windows import watch_over  # noqa: E402
 from grapevine_bridge.files import FileWatch, installed_modules  # noqa: E402
 from grapevine_bridge.records.guard import guard_files, guards, inherit_guard  # noqa: E402
@@ -321,3 +322,4 @@ if __name__ == "__main__":
     main()
 elif __name__ == "__mp_main__":
     inherit_guard()
+    globals().update(inherited_names())

@@ -16,7 +16,7 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from .life import chance
+from .life import chance, script
 from .life.instances import instances
 from .refusal import Refusal
 
@@ -38,13 +38,20 @@ def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequ
     wanted = [os.path.normpath(os.path.join(root, path)) for path in paths if is_original or not os.path.isabs(path)]
     sys.path[:0] = [path for path in wanted if path not in sys.path]
     generators, shared, surroundings = pickle.loads(base64.b64decode(before)) if before else ({}, set(), None)
+
+    def loaded(data: bytes, generators: dict[int, Any]) -> Any:
+        unpickler = _Unpickler(data, folder, root, generators)
+        value = unpickler.load()
+        script.publish(file, unpickler.memo.copy().values())
+        return value
+
     if surroundings is not None:
-        values, specs = _Unpickler(surroundings, folder, root, generators).load()
+        values, specs = loaded(surroundings, generators)
         for holder, name, value in values:
             setattr(holder, name, value)
         importlib.import_module("gymnasium").registry.update({spec.id: spec for spec in specs})
     data = base64.b64decode(payload)
-    create = _Unpickler(data, folder, root, generators).load()
+    create = loaded(data, generators)
     chance.copied[None] = generators
     chance.seed_copied()
     first, first_at = None, 0
@@ -62,7 +69,7 @@ def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequ
             chance.copied[None] = {number: generators[number] for number in shared}
             chance.copied.setdefault(first_at, of_first)
             chance.copied[instances.at] = own = copy.deepcopy(of_first)
-            return _Unpickler(data, folder, root, {**generators, **own}).load()(*count, **arguments)
+            return loaded(data, {**generators, **own})(*count, **arguments)
         return env
 
     return make
