@@ -146,7 +146,7 @@ export function makeEnv(id: string, options: Options = {}): Environment {
   const { limit, rest } = splitLimit(spec, options)
   const keeping = variantKeeping(id, options)
   const make = (drawn: Options) => spec.make(drawn)
-  const made = hasRanges(rest) ? varied(make, rest, (name) => wholeOption(spec, name), hasTrials(options)) : make(rest)
+  const made = hasRanges(rest) ? varied(id, make, rest, (name) => wholeOption(spec, name), hasTrials(options)) : make(rest)
   const environment = keeping === null ? made : keepingVariant(made, keeping)
   return limit === null ? environment : new TimeLimited(environment, limit)
 }

@@ -181,9 +181,6 @@ export const MAX_REWARD_RATIO = 1_000
  */
 export const MAX_CATCH_UP_MS = 1_000
 
-/** The exclusive upper bound for environment seeds. Seeds are 32-bit words, and each environment adds its index. */
-export const MAX_ENVIRONMENT_SEED = 2_147_483_648
-
 /**
  * How many steps the fast environment workers of an off-policy algorithm may get ahead of a slow worker. More would give a larger policy
  * lag than actor threads have.

@@ -4,6 +4,7 @@
  * if a saved state does not fit, for example with another number of environments or another algorithm.
  */
 
+import { drawSeed } from '../envs/seeds.ts'
 import type { Arena, EngineNetwork, OptimiserState } from '../engines/engine.ts'
 import { packArrays } from '../envs/memory.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
@@ -12,7 +13,6 @@ import type { LearnerDescription } from '../ports/learner.ts'
 import type { LearnerState, Normaliser, Replica, Snapshot, StateArray } from '../ports/replica.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { SeededRandom } from '../util/random.ts'
-import { MAX_ENVIRONMENT_SEED } from './limits.ts'
 
 export interface StateFields {
   /** Whether a saved state is being restored. */
@@ -297,7 +297,7 @@ export function environmentFields(
     if (movers !== undefined) fields.array('movers', movers.observations)
     return true
   }
-  if (fields.restoring) environment.reset(random.below(MAX_ENVIRONMENT_SEED), observations)
+  if (fields.restoring) environment.reset(drawSeed(random), observations)
   return false
 }
 

@@ -5,6 +5,7 @@
  * run's evaluation opponent. This module handles neither timing nor messages.
  */
 
+import { drawSeed } from '../envs/seeds.ts'
 import type { Engine } from '../engines/engine.ts'
 import type { Picture } from '../envs/picture.ts'
 import { sizeOf } from '../envs/spaces.ts'
@@ -31,7 +32,7 @@ export class Player {
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine, random: Random) {
     this.#runner = new EpisodeRunner(environment, network, engine, () => this.#episode++)
     this.#random = random
-    this.#runner.reset(random.uint32())
+    this.#runner.reset(drawSeed(random))
   }
 
   /** Sets the replica that plays from the next step on. */

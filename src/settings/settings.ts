@@ -51,6 +51,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
    * that every peer must give again.
    */
   readonly environmentOptions: Readonly<Record<string, unknown>>
+  /** True for a peer of a simulation. */
+  readonly isSimulated?: boolean
   /** For printed commands, once the run is known: the `--set` names of its private arguments, and the settings file that holds them. */
   readonly privateArguments?: { readonly names?: readonly string[]; readonly file?: string }
   /** The module that builds a custom model. */
@@ -258,6 +260,7 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
       // The default options of a new run are left out, because a run that is resumed with these settings may not have those options.
       environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
       ...evalEnv,
+      ...(sources.isSimulated && { isSimulated: true }),
       networkModule: sources.networkModule ?? null,
       program: sources.program ?? null,
       dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),

@@ -69,7 +69,7 @@ test('one that throws in step ends truncated where it was last seen, is made ane
   assert.deepEqual([...out.finalObservations], [-1, 2])
   assert.deepEqual(told, ['Environment 4 of Test/Brittle-v0 was recreated: no step.'])
   assert.deepEqual([log.makes, log.closes], [3, 1])
-  assert.deepEqual(log.seeds, [7, 8, (8 + 0x9e3779b1) % 2 ** 32])
+  assert.deepEqual(log.seeds, [7, 8, 508_000_697])
   step()
   assert.deepEqual([...out.observations], [0, 1])
   assert.deepEqual(

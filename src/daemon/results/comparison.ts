@@ -4,6 +4,7 @@
  * instead, and why.
  */
 
+import { SEED_LIMIT } from '../../envs/seeds.ts'
 import { join } from 'node:path'
 import { refusal } from '../../envs/grants.ts'
 import { useOf } from '../../envs/indexed.ts'
@@ -13,7 +14,7 @@ import { sourceOf } from '../../envs/source.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
 import { seedingWarnings } from '../../learn/evaluate/warnings.ts'
-import { MAX_ENVIRONMENT_SEED, MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
+import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { normalisersOf } from '../../learn/state.ts'
 import { plural } from '../../observe/format.ts'
 import { type Score, scoreOf } from '../../peer/evaluating/baselines.ts'
@@ -99,7 +100,7 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
       if (systemClock.now() > giveUpAtMs) throw new Error(`their episodes took over ${GIVE_UP_MS / 1_000} s`)
       how.progress?.(now, what)
     }
-    const options = { ...plan!, deterministic: true, seed: seed % MAX_ENVIRONMENT_SEED, progress }
+    const options = { ...plan!, deterministic: true, seed: seed % SEED_LIMIT, progress }
     const played = interruptible(() => evaluator.evaluate(replica, options))
     steps += played.lengths.reduce((sum, length) => sum + length, 0)
     const outcomes = played.outcomes.map((outcome) => (outcome && isEndless ? { ...outcome, isCut: false } : outcome))

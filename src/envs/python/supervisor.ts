@@ -5,6 +5,7 @@
  * "lane" is the worlds of one worker. A direct step is one that the calling thread wrote to the process itself.
  */
 
+import { seedAfter } from '../seeds.ts'
 import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'
 import { showPrinted } from '../../util/prints.ts'
@@ -33,9 +34,6 @@ import {
 } from './plan.ts'
 import { measuredCost } from './tasks/form.ts'
 import { wordsOf } from './tasks/names.ts'
-
-/** The seed offset per restart. It is odd and large, so that the seeds after restarts do not coincide with those of neighbouring rows. */
-const SEED_STRIDE = 0x9e3779b1
 
 /** What a supervisor reports. */
 export interface SupervisorOwner {
@@ -98,7 +96,7 @@ export class Supervisor {
       await this.#ensureChild()
       const fresh = this.#fresh
       const seeds = seed === null && !fresh ? null : this.#seeds(seed === null)
-      await this.#rows(resetFrame(own !== null && !fresh ? own : allOf(this.#worlds), seeds, options))
+      await this.#begin(own !== null && !fresh ? own : allOf(this.#worlds), seeds, options)
       if (own === null) this.#lost = false
       else if (fresh) this.#keepUnflagged(own)
     })
@@ -132,7 +130,7 @@ export class Supervisor {
     if (invalid !== undefined && !this.#lost) this.#child?.reject(invalid)
     await this.#withRestarts(async () => {
       await this.#ensureChild()
-      await this.#rows(this.#lost ? resetFrame(allOf(this.#worlds), this.#fresh ? this.#seeds(true) : null, '') : this.#stepFrame())
+      await (this.#lost ? this.#begin(allOf(this.#worlds), this.#fresh ? this.#seeds(true) : null, '') : this.#rows(this.#stepFrame()))
     })
     this.#answers.completeStep(this.#lost)
     this.#lost = false
@@ -256,6 +254,17 @@ export class Supervisor {
     return frame
   }
 
+  /** Resets the flagged instances. A simulator may end its process over a seed, so such a failure names the seeds. */
+  async #begin(flags: Uint8Array, seeds: readonly number[] | null, options: string): Promise<void> {
+    try {
+      await this.#rows(resetFrame(flags, seeds, options))
+    } catch (error) {
+      if (seeds === null || !(error instanceof ChildFailure)) throw error
+      const named = seeds.length === 1 ? `seed ${seeds[0]}` : `seeds ${seeds[0]} to ${seeds.at(-1)}`
+      throw new ChildFailure(`${error.message} (in reset with the ${named})`, error.advice)
+    }
+  }
+
   /** Sends `frame` to the child, and writes the answer to the lane's spare answer buffer. */
   async #rows(frame: Uint8Array): Promise<void> {
     const answers = this.#answers
@@ -311,7 +320,7 @@ export class Supervisor {
    */
   #seeds(isUnseeded: boolean): number[] {
     const seeds = this.#worlds.map((world) => this.#seed + world)
-    return !isUnseeded || this.#restarts === 0 ? seeds : seeds.map((seed) => (seed + this.#restarts * SEED_STRIDE) % 2 ** 32)
+    return isUnseeded ? seeds.map((seed) => seedAfter(seed, this.#restarts)) : seeds
   }
 
   /**

@@ -68,16 +68,16 @@ class MendedVector implements VectorEnvironment {
 
   reset(seed: number | null, observations: Float32Array): void {
     if (seed !== null) this.#seed = seed
-    this.beginAgain(() => refusePromise(this.inner.reset(seed, observations), 'reset()'), observations)
+    this.beginAgain(() => refusePromise(this.inner.reset(seed, observations), 'reset()'), observations, seed ?? undefined)
   }
 
   /** Runs `work`, which begins episodes. If `work` fails, the vector is recreated and all rows begin a new episode. */
-  beginAgain(work: () => void, observations: Float32Array): void {
+  beginAgain(work: () => void, observations: Float32Array, seed?: number): void {
     try {
       work()
       this.#see(observations)
     } catch (error) {
-      this.#recreate(error, observations)
+      this.#recreate(error, observations, seed)
     }
   }
 
@@ -105,15 +105,17 @@ class MendedVector implements VectorEnvironment {
   }
 
   /** Recreates `inner` and begins new episodes. Throws if the environment has failed too often. */
-  #recreate(error: unknown, observations: Float32Array): void {
-    for (let failure = error; ; ) {
-      const told = this.#patience.failed(failure)
+  #recreate(error: unknown, observations: Float32Array, failedSeed?: number): void {
+    for (let failure = error, seed = failedSeed; ; ) {
+      const told = this.#patience.failed(failure, seed)
+      seed = undefined
       closeBroken(this.inner)
       this.#tell(told)
       try {
         this.inner = this.#make()
         this.isNew = true
-        this.inner.reset(this.#patience.freshSeed(this.#seed), observations)
+        seed = this.#patience.freshSeed(this.#seed)
+        this.inner.reset(seed, observations)
         this.#see(observations)
         return
       } catch (next) {

@@ -51,13 +51,14 @@ export class Mended extends Wrapper implements Environment {
   reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {
     if (options.seed !== undefined) this.#seed = options.seed
     for (;;) {
+      const given = this.#unseeded ? { ...options, seed: this.#patience.freshSeed(this.#seed) } : options
       try {
-        const begun = this.inner.reset(this.#unseeded ? { ...options, seed: this.#patience.freshSeed(this.#seed) } : options)
+        const begun = this.inner.reset(given)
         this.#unseeded = false
         this.#see(begun)
         return begun
       } catch (error) {
-        this.#recreate(error)
+        this.#recreate(error, given.seed)
       }
     }
   }
@@ -83,8 +84,8 @@ export class Mended extends Wrapper implements Environment {
   }
 
   /** Recreates `inner`. Throws if the environment has failed too often. */
-  #recreate(error: unknown): void {
-    const told = this.#patience.failed(error)
+  #recreate(error: unknown, seed?: number): void {
+    const told = this.#patience.failed(error, seed)
     closeBroken(this.inner)
     this.#teller.tell(told)
     try {

@@ -1,13 +1,10 @@
 /** Counts the faults of an environment or a vector environment, and decides when to give up on it. */
+import { seedAfter } from '../seeds.ts'
 import { checking } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 import { isTooManyRows, TOO_MANY_ROWS } from '../max-rows.ts'
 import { isPromiseRefusal } from '../module/promises.ts'
-
-/** The seed offset per fault. It is odd and large, so that the seeds after faults do not coincide with those of neighbouring rows. */
-const SEED_STRIDE = 0x9e3779b1
-const SEEDS = 4_294_967_296
 
 export class Patience {
   readonly #name: string
@@ -31,20 +28,21 @@ export class Patience {
 
   /**
    * Counts a fault, and returns a message that describes the fault. Throws the error `environment_failed` after too many faults. An error
-   * that recreating the instance would not fix is rethrown at once.
+   * that recreating the instance would not fix is rethrown at once. `seed` is that of the `reset` that threw, if it had one.
    */
-  failed(error: unknown): string {
+  failed(error: unknown, seed?: number): string {
     if (isTooManyRows(error) || isPromiseRefusal(error) || (error instanceof GrapevineError && error.data.isFinal === true)) throw error
     const reason = messageOf(error).replace(/\.$/, '')
+    const where = seed === undefined ? '' : ` in reset with the seed ${seed}`
     this.#faults++
     this.#goodSteps = 0
     this.#inARow++
     if (++this.#faultsSinceGoodStep <= ENVIRONMENT_FAULTS_MAX && this.#inARow <= BROKEN_EPISODES_MAX)
-      return `${this.#name} was recreated: ${reason}.`
-    const message = `${this.#name} is given up because it failed ${this.#inARow} times in a row, at last with "${reason}"; ${checking()}.`
+      return `${this.#name} was recreated: ${reason}${where}.`
+    const message = `${this.#name} is given up because it failed ${this.#inARow} times in a row, at last with "${reason}"${where}; ${checking()}.`
     const thrown = !(error instanceof GrapevineError)
     const stillSteps = this.#faultsSinceGoodStep <= ENVIRONMENT_FAULTS_MAX
-    const data = { reason, thrown, stillSteps, lastFault: `it ${thrown ? 'threw' : 'failed with'} "${reason}"` }
+    const data = { reason, thrown, stillSteps, lastFault: `it ${thrown ? 'threw' : 'failed with'} "${reason}"${where}` }
     throw Object.assign(new GrapevineError('environment_failed', 'local', message, data), thrown && { cause: error })
   }
 
@@ -52,11 +50,6 @@ export class Patience {
   freshSeed(seed: number): number {
     return seedAfter(seed, this.#faults)
   }
-}
-
-/** The seed that replaces `seed` after this number of `faults`. */
-export function seedAfter(seed: number, faults: number): number {
-  return (seed + faults * SEED_STRIDE) % SEEDS
 }
 
 /** Whether `error` says that an environment failed or hung too often in a row, or returned too many rows. */

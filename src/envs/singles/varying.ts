@@ -2,6 +2,7 @@
  * Domain randomisation: options given as ranges are sampled again for each episode, so that a policy works for all their values. Each
  * episode gets a new instance with the sampled options. The samples follow from the seed of `reset`.
  */
+import { seedFor } from '../seeds.ts'
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -51,6 +52,7 @@ export function rangesOf(options: Options): Readonly<Record<string, Range>> {
  * no policy could handle that.
  */
 export function varied(
+  id: string,
   make: (options: Options) => Environment,
   options: Options,
   isWhole: (name: string) => boolean | undefined,
@@ -78,7 +80,7 @@ export function varied(
       `What can be seen or done changes with ${names}, so it cannot be sampled again for each episode; give one number.`,
     )
   }
-  const varying = new Varied((random) => make(drawn(() => random.uniform())), first, keeps)
+  const varying = new Varied(id, (random) => make(drawn(() => random.uniform())), first, keeps)
   return Object.assign(
     varying,
     first.computeRewards && {
@@ -93,13 +95,15 @@ function sameActions(a: Space, b: Space): boolean {
 }
 
 class Varied extends Wrapper implements Environment {
+  readonly #id: string
   readonly #draw: (random: Random) => Environment
   readonly #keeps: boolean
   #random = seededRandom(0, 'variation')
   #hasStepped = false
 
-  constructor(draw: (random: Random) => Environment, first: Environment, keeps: boolean) {
+  constructor(id: string, draw: (random: Random) => Environment, first: Environment, keeps: boolean) {
     super(first)
+    this.#id = id
     this.#keeps = keeps
     this.#draw = draw
   }
@@ -115,7 +119,7 @@ class Varied extends Wrapper implements Environment {
     if (seed !== undefined) this.#random = seededRandom(seed, 'variation')
     this.inner.close()
     this.inner = this.#draw(this.#random)
-    return this.inner.reset({ ...rest, seed: this.#random.uint32() })
+    return this.inner.reset({ ...rest, seed: seedFor(this.#id, this.#random.uint32()) })
   }
 
   step(action: number | Float32Array): StepResult {

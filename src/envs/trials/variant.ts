@@ -9,6 +9,7 @@
  * without a reset.
  */
 
+import { fittingSeed } from '../seeds.ts'
 import { seededRandom } from '../../util/random.ts'
 import { mayProbe } from '../grants.ts'
 import { withoutResets } from '../module/members.ts'
@@ -45,8 +46,8 @@ export function keepingVariant(inner: Environment, keeping: Keeping): Environmen
       hasStepped = false
       if (keeps && keeping === 'steps') return first
       if (options.seed !== undefined) random = seededRandom(options.seed, 'trial')
-      if (!keeps) seed = random.uint32()
-      const begun = seededReset(inner, { ...options, seed, stepSeed: random.uint32() })
+      if (!keeps) seed = fittingSeed(random.uint32())
+      const begun = seededReset(inner, { ...options, seed, stepSeed: fittingSeed(random.uint32()) })
       // Copy the observation, because the environment may keep writing into its array.
       first = { ...begun, observation: begun.observation.slice() }
       return first

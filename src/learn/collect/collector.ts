@@ -10,6 +10,7 @@
  * A learner that collects during its update calls `open`, then `advance` as often as it can, and `collect` when it needs the rollout.
  */
 
+import { drawSeed } from '../../envs/seeds.ts'
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
 import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
 import { writeGoalInfo } from '../../envs/goals/infos.ts'
@@ -21,7 +22,7 @@ import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { copy } from '../../util/copy.ts'
 import type { SeededRandom } from '../../util/random.ts'
-import { AHEAD_BYTES, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import { AHEAD_BYTES } from '../limits.ts'
 import { maskSize } from '../maths/masks.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { Remembered } from '../networks/memory.ts'
@@ -248,7 +249,7 @@ export class Collector {
     if (continues && remembered !== null) fields.array('memory', remembered.states)
     this.#options.noise?.state(fields, continues)
     if (!fields.restoring) return continues
-    if (environment.split !== undefined) this.#reset(random.below(MAX_ENVIRONMENT_SEED))
+    if (environment.split !== undefined) this.#reset(drawSeed(random))
     if (!continues) for (const part of this.#parts) part.remembered?.clear()
     this.#fresh = !continues
     return continues

@@ -3,8 +3,8 @@
  * (`n_steps`). A peer that collects only part of a rollout steps fewer environments, rather than making very short fragments. Changing the
  * number of environments restarts their episodes, so that number rises again only after a delay.
  */
+import { drawSeed } from '../../envs/seeds.ts'
 import type { Arena } from '../../engines/engine.ts'
-import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { fragmentWith, type IterationSizes, steppedEnvironments } from '../sizes/sizes.ts'
 import type { EpisodeRecord } from './collector.ts'
 import type { Episodes } from './episodes.ts'
@@ -96,7 +96,7 @@ export class SizedRollouts {
     const { saveState: _, ...unsaved } = made
     const episodes: EpisodeRecord = { signs: all.signs, record: (...step) => all.recordFrom(0, ...step) }
     const environment = count === this.#all ? made : unsaved
-    this.#options = { ...this.#whole, environment, episodes, seed: random.below(MAX_ENVIRONMENT_SEED) }
+    this.#options = { ...this.#whole, environment, episodes, seed: drawSeed(random) }
     this.#count = count
   }
 }

@@ -4,6 +4,7 @@
  * `actOn`.
  */
 
+import { drawSeed } from '../../envs/seeds.ts'
 import type { Arena } from '../../engines/engine.ts'
 import type { WasmNetwork } from '../../engines/wasm/network.ts'
 import type { WasmEngine } from '../../engines/wasm/wasm.ts'
@@ -12,7 +13,6 @@ import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { seededRandom } from '../../util/random.ts'
-import { MAX_ENVIRONMENT_SEED } from '../limits.ts'
 import { type ActorJob, type ActorLife, type ActorThreads, NO_FAULTS, type RunningActors } from './actors.ts'
 import { Collector, type CollectorOptions, type RolloutPolicy } from './collector.ts'
 import { livingEnvironments } from './environments.ts'
@@ -163,7 +163,7 @@ export function actOn(
       const ring = new ExperienceRing(shape, life.index * shape.environments, rings[life.index]!, new Int32Array(arrivals!))
       const key = ['actor', life.index, life.restarts, begun++] as const
       const random = seededRandom(settings.actorSeed, ...key)
-      const seed = random.below(MAX_ENVIRONMENT_SEED)
+      const seed = drawSeed(random)
       const collector = new Collector({ environment, network, random, seed }, (options) => plan.policy(options, life.index))
       const mailbox = new StatisticsMailbox(mailboxes![life.index]!, environment.moments)
       const deliver = () => mailbox.deliver(warnings)

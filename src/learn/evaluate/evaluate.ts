@@ -9,6 +9,7 @@
  * an episode's return is the mean over them. In a game, the policy is player k % 2 in episode k. This module never reads a clock.
  */
 
+import { SEED_LIMIT } from '../../envs/seeds.ts'
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { refusal } from '../../envs/grants.ts'
@@ -21,7 +22,7 @@ import type { InfoMetrics } from '../../ports/info.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { Random, RowRandom } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
-import { EVALUATION_EPISODE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
 import { keepsSeed, OwnRepeats, type Way } from './kept-seed.ts'
 import type { Played, PlayedVector } from './match.ts'
@@ -85,6 +86,8 @@ export class Evaluator {
    * makes the check by replaying the evaluation, until `describe` replaces it with the result.
    */
   #seeding: Seeding | (() => Seeding) | null = 'seeded'
+  /** False if the seeds must stay below SEED_LIMIT. */
+  #takesAnySeed = true
   /** Whether the environment keeps its seed (kept-seed.ts). Null while that is unknown. */
   #keepsSeed: boolean | null = false
   /** False if the environment may be a real system, in which no episode is played only to find out whether it keeps its seed. */
@@ -114,6 +117,7 @@ export class Evaluator {
     engine: Engine,
   ): Evaluator {
     const evaluator = new Evaluator(open(played), played.network, engine)
+    evaluator.#takesAnySeed = sourceOf(played.environment.id).kind === 'builtin'
     let current = played
     evaluator.#renew = (error) => {
       if (error !== undefined) current = withMoreRows(current, error)
@@ -277,7 +281,7 @@ export class Evaluator {
       for (let i = 0; seedsEach && i < count; i++) [next[i], end[i]] = [Math.min(dealt + i, episodes), Math.min(dealt + i + 1, episodes)]
       idle.fill(0)
       // Simulators such as SUMO take only seeds that fit a signed 32-bit integer.
-      runner.reset(dealt === 0 ? seed : (seed + dealt) % (MAX_ENVIRONMENT_SEED - count))
+      runner.reset(dealt === 0 && (this.#takesAnySeed || seed + count <= SEED_LIMIT) ? seed : (seed + dealt) % (SEED_LIMIT - count))
       dealt += seedsEach ? count : episodes
       for (let i = 0; i < count; i++) begun(i)
       for (let i = 0; i < count; i++) if (next[i] === end[i]) leave(i)

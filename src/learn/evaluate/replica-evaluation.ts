@@ -3,13 +3,14 @@
  * sampled actions. It uses separate environments, seeded differently from those of training, and can be run in slices.
  */
 
+import { drawSeed } from '../../envs/seeds.ts'
 import { createEngine } from '../../engines/create.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts, ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { seededRandom } from '../../util/random.ts'
-import { EVALUATION_EPISODES, EVALUATION_SLICE_STEPS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import { EVALUATION_EPISODES, EVALUATION_SLICE_STEPS } from '../limits.ts'
 import { environmentsInWorkers } from './environments.ts'
 import type { ActingReplica } from './episode-runner.ts'
 import { Evaluator } from './evaluate.ts'
@@ -37,7 +38,7 @@ export function* playBoth(
       startMs = clock.now() - beganAtMs
     },
     deterministic: deterministic && !plan?.samples,
-    seed: seededRandom(seed, deterministic ? 'deterministic' : 'stochastic').below(MAX_ENVIRONMENT_SEED),
+    seed: drawSeed(seededRandom(seed, deterministic ? 'deterministic' : 'stochastic')),
   })
   const deterministic = yield* evaluator.play(replica, options(true))
   const stochastic = evaluator.samples && (plan === undefined || plan.alsoSamples) ? yield* evaluator.play(replica, options(false)) : null

@@ -4,6 +4,7 @@
  * are reported, and games against earlier snapshots give the Elo rating. Everything follows from the seeds and the step count, so a resumed
  * learner continues bit-identically.
  */
+import { drawSeed } from '../../envs/seeds.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Algorithm } from '../algorithms/algorithm.ts'
@@ -11,7 +12,7 @@ import type { Evaluation, EvaluationOptions } from '../evaluate/evaluate.ts'
 import { Exploitability } from '../evaluate/exploitability.ts'
 import { requireOpponent } from '../evaluate/opponents.ts'
 import { InnerEvaluator, type LearnerParts } from '../inner-evaluation.ts'
-import { EPISODE_WINDOW, EVALUATION_EPISODES, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import { EPISODE_WINDOW, EVALUATION_EPISODES } from '../limits.ts'
 import { numberField, type StateFields } from '../state.ts'
 import { MOST_SCORED_MOVES, RATED_SHARE, RATING_GAMES, SCORED_SHARE } from './limits.ts'
 import { Pool } from './pool.ts'
@@ -112,7 +113,7 @@ export class SelfPlay {
   /** Plays with sampled actions, as in training. Snapshots see observations normalised with the current statistics. */
   #play(parameters: Float32Array, options: Omit<EvaluationOptions, 'deterministic' | 'seed'>, purpose: string): Evaluation {
     const { settings, core } = this.#parts
-    const seed = seededRandom(settings.actorSeed, purpose, core.steps).below(MAX_ENVIRONMENT_SEED)
+    const seed = drawSeed(seededRandom(settings.actorSeed, purpose, core.steps))
     const replica = { parameters, normalisers: core.normalisers().all }
     return this.#evaluator.use((evaluator) => evaluator.evaluate(replica, { ...options, deterministic: false, seed }))
   }

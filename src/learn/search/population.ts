@@ -6,12 +6,13 @@
  * A candidate's schedules advance by the steps of all candidates that share the learner, so they end at the peer's `horizonSteps`.
  * Everything here is synchronous, and depends only on the seeds and the calls.
  */
+import { SEED_LIMIT } from '../../envs/seeds.ts'
 import type { CandidateState, Copy, Finding, SearchAnswer, SearchCall, SearchEvent, SearchProgress } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { type SeededRandom, seededRandom } from '../../util/random.ts'
 import type { LearnerParts } from '../inner-evaluation.ts'
-import { EVALUATION_ROWS, MAX_ENVIRONMENT_SEED } from '../limits.ts'
+import { EVALUATION_ROWS } from '../limits.ts'
 import type { StateFields } from '../state.ts'
 import { FIRST_SELECTION, KEPT_EVENTS, KEPT_SCORES, LEAST_MEMBERS, MOST_DIVERGENCES, MOST_EPISODES_EACH } from './limits.ts'
 import { finding, meanAndError, membersEach, nominees, turnSteps } from './rule.ts'
@@ -268,7 +269,7 @@ export class Population {
   }
 
   #play(state: CandidateState, episodes: number, seed: number): Float64Array {
-    const { returns, lengths } = this.#trainee.play(state, episodes, seed % MAX_ENVIRONMENT_SEED)
+    const { returns, lengths } = this.#trainee.play(state, episodes, seed % SEED_LIMIT)
     this.#roster.episodeSteps = Math.max(1, lengths.reduce((sum, length) => sum + length, 0) / episodes)
     return returns
   }

@@ -77,13 +77,14 @@ export async function joinRun(
 
 /**
  * Builds a run with a new learner from a manifest. `stored` is true if the manifest comes from this machine's data folder, and `joined` is
- * false if this peer created the run. Throws `cannot_join`, naming the field that this machine cannot satisfy.
+ * false if this peer created the run. `steps` are those of the checkpoint that is resumed. Throws `cannot_join`,
+ * naming the field that this machine cannot satisfy.
  */
 export async function buildRun(
   manifestBytes: Uint8Array,
   given: PeerSettings,
   ports: PeerPorts,
-  { stored, joined }: { readonly stored: boolean; readonly joined: boolean } = { stored: false, joined: true },
+  { stored, joined, steps }: { readonly stored: boolean; readonly joined: boolean; readonly steps?: number } = { stored: false, joined: true },
 ): Promise<Run> {
   const manifest = await openManifest(manifestBytes, given, ports)
   const settings = manifest.program ? given : ((await ports.withEnvironment?.(given, manifest, runId(manifestBytes), stored)) ?? given)
@@ -94,7 +95,7 @@ export async function buildRun(
   // Finding the files takes an instance, which must be closed before training opens its own. `uncomparedFiles` gets the cached result.
   if (joined) environment.files?.used(optionsHere(manifest.environment, settings.environmentOptions))
   const rehearsed = (await ports.withSharing?.(settings, manifest)) ?? manifest
-  const own = learnerSettings(rehearsed, settings, ports.network.id, joined)
+  const own = learnerSettings(rehearsed, settings, ports.network.id, joined, steps)
   const learner = await ports.workers.learner(
     ports.withDemonstrations && !joined ? await ports.withDemonstrations(own, runId(manifestBytes)) : own,
   )

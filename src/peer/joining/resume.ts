@@ -44,6 +44,7 @@ export async function resumeRun(
   const run = await buildRun(manifestBytes, own, ports, {
     stored: true,
     joined: facts.joined === true,
+    steps: facts.steps,
   })
   signal.throwIfAborted()
   // A best checkpoint that an evaluation chose has no training state, so the optimiser and this peer's counters begin again.

@@ -2,6 +2,7 @@
  * A run as one peer holds it: the manifest that all agree on, and the learner built from it.
  */
 
+import { seedFor } from '../../envs/seeds.ts'
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { cooperationOf, experienceOf } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
@@ -130,14 +131,15 @@ export function attributesName({ nonce }: Pick<Manifest, 'nonce'>): string {
 }
 
 /**
- * Combines the manifest and the local settings into the learner's settings. `joined` is false if this peer created the run. Throws
- * `program_learns` if the run is trained by a user's own training loop.
+ * Combines the manifest and the local settings into the learner's settings. `joined` is false if this peer created the run, and
+ * `resumedSteps` has the steps of the checkpoint that it resumes. Throws `program_learns` if the run is trained by a user's own training loop.
  */
 export function learnerSettings(
   run: Omit<Manifest, 'initialDigest'> | ProgramManifest,
   settings: PeerSettings,
   self: PeerId,
   joined: boolean,
+  resumedSteps = 0,
 ): LearnerSettings {
   const manifest = requireOwn(run)
   const { id, opponent } = manifest.environment
@@ -155,9 +157,7 @@ export function learnerSettings(
     network: manifest.network,
     networkModule: settings.networkModule,
     weightsSeed: manifest.seed,
-    // The seed depends on the peer id, so that each peer explores differently. A deterministic creator uses a fixed seed instead, so that
-    // the same command gives the same results in a new data folder. A joiner must not, or it would duplicate the creator's episodes.
-    actorSeed: seededRandom(manifest.seed, 'actor', settings.deterministic && !joined ? 'deterministic' : self).uint32(),
+    actorSeed: seedFor(id, actorSeed(manifest.seed, settings, self, joined, resumedSteps)),
     engine: settings.engine,
     ...(settings.backend && { backend: settings.backend }),
     deterministic: settings.deterministic,
@@ -182,6 +182,19 @@ export function learnerSettings(
     ...(hasGoal(settings.until) && { hasGoal: true }),
     ...(!joined && manifest.search === undefined && { budget: budgetOf(manifest.algorithm, settings.until) }),
   }
+}
+
+/**
+ * The seed of a peer's environments and exploration. A creator's follows from the run's seed alone, so that the same command plays the same
+ * episodes in a new data folder. A joiner's depends on its id, or it would duplicate the creator's episodes. So does that of every
+ * simulated peer, whose id follows from the simulation's seed.
+ *
+ * A resumed peer gets another seed, because actor threads begin from it again. A deterministic peer has no such threads, and continues
+ * exactly.
+ */
+function actorSeed(seed: number, { deterministic, isSimulated }: PeerSettings, self: PeerId, joined: boolean, resumedSteps: number): number {
+  const owner = joined || (isSimulated && !deterministic) ? self : 'deterministic'
+  return seededRandom(seed, 'actor', owner, ...(resumedSteps > 0 && !deterministic ? [resumedSteps] : [])).uint32()
 }
 
 /** Instances that are merely unproven are placed as the user asked, if the user gave a number of workers. */

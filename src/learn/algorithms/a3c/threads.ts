@@ -4,6 +4,7 @@
  * them. Each thread runs `workFreely`.
  */
 
+import { drawSeed } from '../../../envs/seeds.ts'
 import type { OptimiserState } from '../../../engines/engine.ts'
 import { rmspropSpec } from '../../../engines/optimisers.ts'
 import type { WasmNetwork } from '../../../engines/wasm/network.ts'
@@ -17,7 +18,7 @@ import type { Episodes } from '../../collect/episodes.ts'
 import { LagWindow } from '../../collect/policy-lag.ts'
 import { Gate, gateBuffer } from '../../collect/threads/gate.ts'
 import { ReportedEpisodes, reportBuffer, WorkerReport } from '../../collect/threads/worker-report.ts'
-import { FREE_RUN_MS, MAX_ENVIRONMENT_SEED } from '../../limits.ts'
+import { FREE_RUN_MS } from '../../limits.ts'
 import type { StateFields } from '../../state.ts'
 import { namedTerms } from '../actor-critic-loss.ts'
 import { ActorCriticWorker } from '../actor-critic-worker.ts'
@@ -153,7 +154,7 @@ export function workFreely({ settings, addresses, buffers }: ActorJob, engine: W
       network ??= engine.build(settings.network, environment.count * own.rolloutLength)
       const random = seededRandom(settings.actorSeed, 'actor', life.index, life.restarts, begun++)
       const episodes = new ReportedEpisodes(environment.count, report, () => life.stopped)
-      const seed = random.below(MAX_ENVIRONMENT_SEED)
+      const seed = drawSeed(random)
       const worker = ActorCriticWorker.of(own, { environment, network, episodes, random, seed })
       const parameters = network.attach(addresses[0]!)
       const optimiser: OptimiserState = { spec: rmspropSpec(own), moments: [network.attach(addresses[1]!)], count: 0 }

@@ -29,6 +29,8 @@ from .worlds import SharedWorld, SoloWorld
 
 # Odd and far from every small multiple: seeds after a fault do not meet those of neighbours.
 SEED_STRIDE = 0x9E3779B1
+# A seed stays below 2^31 when a vector adds its rows' indices (envs/seeds.ts).
+VECTOR_SEED_LIMIT = 2**31 - 2**20
 # In the place of a flag: the episode ended so, and where it was last seen.
 LOST = 2
 # The info of an episode that a fault of its own world ended (infos/fault-mark.ts).
@@ -61,7 +63,7 @@ class Faults:
         self.at = step
         if self.barren > self.limits["barrenFaults"] or self.in_a_row > self.limits["brokenEpisodes"]:
             raise Refusal("faults", times=self.in_a_row, reason=reason, stillSteps=self.barren <= self.limits["barrenFaults"])
-        self.seed = (self.seed + SEED_STRIDE) % 2**32
+        self.seed = (self.seed + SEED_STRIDE) % VECTOR_SEED_LIMIT
 
 
 class Rows:
@@ -303,7 +305,7 @@ class Rows:
             except TooManyRows:
                 raise
             except Exception as error:
-                self.replace(at, reason_of(error))
+                self.replace(at, reason_of(error) + ("" if seed is None else f" in reset with the seed {seed}"))
                 seed = self.faults[at].seed
 
     def take_turn(self, at, seed):

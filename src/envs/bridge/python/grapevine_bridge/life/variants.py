@@ -18,8 +18,8 @@ from .chance import seed_generator, seed_globals
 
 GENERATORS = (numpy.random.Generator, numpy.random.RandomState, random.Random)
 
-# NumPy's global generator takes no larger seeds.
-SEED_BITS = 32
+# Simulators such as SUMO take a seed as a signed 32-bit integer.
+SEED_BITS = 31
 
 
 class KeptVariant(gymnasium.Wrapper):  # type: ignore[misc,type-arg,unused-ignore]
