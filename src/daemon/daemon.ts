@@ -13,6 +13,7 @@ import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import { nativeObstacle } from '../engines/wasm/kernels/native.ts'
 import { declareSingle } from '../envs/life/single.ts'
 import { withSeals } from '../envs/privacy/arguments.ts'
+import { optionsHere } from '../envs/python/tasks/arguments.ts'
 import { takesAttributes } from '../envs/python/tasks/attributes.ts'
 import { singleOf } from '../learn/instance-limits.ts'
 import type { PeerEvent, PeerStatus } from '../observe/events.ts'
@@ -286,7 +287,7 @@ class Daemon implements PeerDaemon {
       await indices.enter(id, manifest)
       declareSingle(singleOf(manifest))
       const loaded = await withRunEnvironment(own, manifest.environment, stored)
-      files.find(manifest.environment.id, { ...manifest.environment.options, ...own.environmentOptions }, loaded.modules)
+      files.find(manifest.environment.id, optionsHere(manifest.environment, own.environmentOptions), loaded.modules)
       settings = { ...settings, modules: loaded.modules }
       this.#settings = settings
       return loaded

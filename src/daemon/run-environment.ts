@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { withStoredPaths } from '../envs/files/moved.ts'
 import { sameButOffsets } from '../envs/indexed.ts'
 import type { Single } from '../envs/life/single.ts'
 import type { Options } from '../envs/options.ts'
@@ -44,7 +45,7 @@ function optionsToTry(module: OwnModule, run: StatedEnvironment, typed: Options,
   if (inPython !== sourceOf(run.id).inPython) return typed
   if (sealedNames(run.options).length > 0) return null
   if (!inPython) return optionsHere(run, typed)
-  const given = comparableOptions(run.options, run.id, typed)
+  const given = comparableOptions(run.options, run.id, stored ? withStoredPaths(run, typed) : typed)
   const differs = (name: string) => name in run.options && !(name in rangesOf(typed)) && !sameButOffsets(given[name], run.options[name])
   if (untypedOptions(run, typed, stored).length > 0 || Object.keys(given).some(differs)) return null
   // The arguments in another peer's manifest never reach custom Python code.

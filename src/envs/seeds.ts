@@ -25,8 +25,8 @@ export function seedFor(id: string, seed: number): number {
   return sourceOf(id).kind === 'builtin' ? seed : fittingSeed(seed)
 }
 
-export function drawSeed(random: Pick<Random, 'below'>): number {
-  return fittingSeed(random.below(SEED_LIMIT))
+export function drawSeed(random: Pick<Random, 'uint32'>): number {
+  return fittingSeed(random.uint32() % SEED_LIMIT)
 }
 
 /** The seed that replaces `seed` after this number of `faults`. */

@@ -4,9 +4,9 @@
  * if a saved state does not fit, for example with another number of environments or another algorithm.
  */
 
-import { drawSeed } from '../envs/seeds.ts'
 import type { Arena, EngineNetwork, OptimiserState } from '../engines/engine.ts'
 import { packArrays } from '../envs/memory.ts'
+import { drawSeed } from '../envs/seeds.ts'
 import { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { LearnerDescription } from '../ports/learner.ts'

@@ -7,7 +7,8 @@ import { isDeepStrictEqual } from 'node:util'
 import type { AnyEnvironment } from '../envs/module/declared.ts'
 import { ownOptions, passesOptionsOn, unnamedOptions } from '../envs/module/misspelt.ts'
 import { type Exported, moduleParts } from '../envs/module/module.ts'
-import { isModuleLiteral, readArguments } from '../envs/python/tasks/arguments.ts'
+import { readArguments } from '../envs/python/tasks/arguments.ts'
+import { isModuleLiteral } from '../envs/python/tasks/literals.ts'
 import { registeredEntry } from '../envs/registry.ts'
 import { namedSource } from '../envs/source.ts'
 import type { Source } from '../platform/node/modules/remote/owner.ts'
@@ -93,7 +94,7 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
   const [stuck] = given.find((option) => !travels(option)) ?? []
   if (stuck === undefined) return { name, flag, options: given.map(optionText) }
   throw usageError(
-    `${keyword}.${stuck} cannot reach ${basename(flag)}, whose options are numbers, true, false, null, and text that looks like none of those; let the file load the value itself, or give the environment's class.`,
+    `${keyword}.${stuck} cannot reach ${basename(flag)}, whose options are numbers, true, false, null, and text; let the file load the value itself, or give the environment's class.`,
   )
 }
 

@@ -107,7 +107,7 @@ export async function resultOf(job: Job, warn?: Warn): Promise<JobResult<Job>> {
 /** Loads the run's environments and any environment that the job names, and then runs the job. */
 export async function loadedResult({ env, evalEnv, set = {} }: Loading, job: Job, warn: Warn): Promise<JobResult<Job>> {
   const load = async (flag: string | undefined, sets: readonly unknown[], suffix?: string): Promise<string | undefined> =>
-    flag === undefined || namedSource(flag) === null ? flag : loadPlayedModule(flag, earlyOptions(sets), suffix)
+    flag === undefined || namedSource(flag) === null ? flag : loadPlayedModule(flag, earlyOptions(sets, flag), suffix)
   await load(env, [set])
   await load(evalEnv, [evalEnvSet(set)], EVAL_ID_SUFFIX)
   const other = job.kind === 'evaluate' ? await load(job.choice.env, [job.choice.set]) : undefined

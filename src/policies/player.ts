@@ -5,9 +5,9 @@
  * run's evaluation opponent. This module handles neither timing nor messages.
  */
 
-import { drawSeed } from '../envs/seeds.ts'
 import type { Engine } from '../engines/engine.ts'
 import type { Picture } from '../envs/picture.ts'
+import { drawSeed } from '../envs/seeds.ts'
 import { sizeOf } from '../envs/spaces.ts'
 import type { BoxSpace } from '../envs/types.ts'
 import { type ActingReplica, EpisodeRunner } from '../learn/evaluate/episode-runner.ts'

@@ -6,7 +6,7 @@ import type { Origin } from '../settings/asked.ts'
 import type { Assigned } from '../settings/assignments.ts'
 import { FLAGS } from '../settings/flag-table.ts'
 import { scaledIn, settingsIn } from '../settings/printed.ts'
-import { isCount, isRoundedInteger } from '../settings/readers.ts'
+import { isCount } from '../settings/readers.ts'
 import { fromZoo } from '../settings/sb3/zoo-file.ts'
 import { separatorFault } from '../settings/values.ts'
 import { flag, snakeCase } from '../util/advice.ts'
@@ -14,6 +14,7 @@ import { GrapevineError, messageOf } from '../util/errors.ts'
 import { parseBounded } from './bounded-yaml.ts'
 import { type GraphNote, withPartnerGraph } from './partner-graph.ts'
 import { meantPath, TAKES_PATH } from './typed-path.ts'
+import { valuesOf } from './yaml-values.ts'
 
 /** Accepts `!!float 20000`, which rl-zoo3 uses and PyYAML accepts. */
 const WHOLE_FLOAT = { tag: 'tag:yaml.org,2002:float', default: true, test: /^[-+]?\d+$/, resolve: Number }
@@ -50,7 +51,7 @@ export async function readConfigFile(
     const document = parseBounded(withIndentedDicts(await readTextFile(path)), { lineCounter, merge: true, customTags: [WHOLE_FLOAT] })
     if (document.errors.length > 0) throw document.errors[0]
     visit(document, { Pair: (_, pair) => keepAmbiguousText(pair) })
-    const parsed: unknown = document.toJS({ maxAliasCount: -1 })
+    const parsed: unknown = valuesOf(document)
     const { values, entry } = fromZoo(parsed, path, beside)
     const maps = [entry && document.get(entry.id, true), document.contents, isMap(document.contents) && document.get('set', true)]
     return {
@@ -86,11 +87,9 @@ function withHome(values: unknown): unknown {
 
 /**
  * Keeps the text of numbers that YAML would change. YAML reads 100.000 as 100, so a flag or a count gets the text instead, as on the
- * command line, and its reader can refuse it. An environment option keeps all digits of a very long integer in the same way.
+ * command line, and its reader can refuse it.
  */
 function keepAmbiguousText({ key, value }: Pair): void {
-  if (isScalar(value) && /^(env|evalEnv)\./.test(String(key)) && isRoundedInteger(value.source))
-    value.value = typeof value.value === 'string' ? `'${value.source}'` : value.source
   if (!isScalar(value) || separatorFault(value.source) === null) return
   if (isCount(String(key)) || Object.hasOwn(FLAGS, snakeCase(String(key)).replaceAll('_', '-'))) value.value = value.source
 }

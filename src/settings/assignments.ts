@@ -1,6 +1,7 @@
 /** Reads the values of `--set`. A reader that finds an invalid value adds a fault, and returns undefined or the default. */
 
 import { readArguments } from '../envs/python/tasks/arguments.ts'
+import { withoutKinds } from '../envs/python/tasks/kinds.ts'
 import { type Range, readRange } from '../envs/singles/varying.ts'
 import { namedSource } from '../envs/source.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
@@ -96,9 +97,12 @@ export function environmentOptions(assigned: Assigned, inPython: boolean): Reado
 /**
  * The environment's options before the settings are validated, for checks that play single episodes. The option that joins several episodes
  * into a meta-learning trial is left out. If `env` names a JavaScript module, the values are read as that module's run will read them.
+ * They keep Python's kinds only if `env` names a Python environment.
  */
 export function earlyOptions(sets: readonly unknown[], env?: unknown): Readonly<Record<string, unknown>> {
-  return withoutTrials(environmentOptions(earlyAssignments(sets), typeof env !== 'string' || namedSource(env)?.kind !== 'module'))
+  const source = typeof env === 'string' ? namedSource(env) : null
+  const options = withoutTrials(environmentOptions(earlyAssignments(sets), source?.kind !== 'module'))
+  return source?.inPython ? options : withoutKinds(options)
 }
 
 /** Whether the user gave `n_envs=1`, under any of its names, before the settings are validated. */

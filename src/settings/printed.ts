@@ -5,7 +5,8 @@
  * effect.
  */
 
-import { isModuleLiteral } from '../envs/python/tasks/arguments.ts'
+import { withoutKinds } from '../envs/python/tasks/kinds.ts'
+import { assignedText, inSettingsFile, literalOf } from '../envs/python/tasks/literals.ts'
 import { isRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
@@ -15,7 +16,7 @@ import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparam
 import { CLASSIC_PRESET, DEFAULT_PRESET, forHindsight, MODERN_PRESET, preset, presetNames } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { ruleOf } from '../wire/rule.ts'
-import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions } from './assignments.ts'
+import { type Assigned, ENVIRONMENT_PREFIX } from './assignments.ts'
 import { prefixed } from './eval-env.ts'
 import { type Flag, LOCAL_FLAGS, settingOf } from './flag-table.ts'
 import { underOurNames } from './hyperparameters.ts'
@@ -258,7 +259,7 @@ export function localOf(settings: Map, inPython: boolean) {
     set: {
       ...without(null, { averageGradients, minPeriodMs, maxStepsPerSecond, checkpointSeconds }),
       ...environmentSet(environmentOptions, inPython),
-      ...prefixed(mapOf(settings.evalEnvOptions)),
+      ...Object.fromEntries(Object.entries(prefixed(mapOf(settings.evalEnvOptions))).map(([name, one]) => [name, inSettingsFile(one)])),
     },
   }
 }
@@ -268,24 +269,18 @@ function isInPython({ environment }: Map): boolean {
 }
 
 /**
- * Environment options in the form that `--set env.NAME=VALUE` accepts. With `inPython`, a value that would not read back unchanged is
- * written as a literal.
+ * Environment options in the form that `--set env.NAME=VALUE` and a settings file accept. A value that would not read back
+ * unchanged is written as a literal.
  */
 export function environmentSet(options: unknown, inPython: boolean, prefix = ENVIRONMENT_PREFIX): Map {
   const typed = (value: unknown): unknown => {
     if (isRange(value))
       return [value.drawnFrom, value.drawnTo].map((end) => (value.whole || !/^-?\d+$/.test(String(end)) ? end : `${end}.0`)).join('..')
-    const isReadBack = () => earlyOptions([{ 'env.option': value }]).option === value
-    return (inPython || isModuleLiteral(value)) && !isReadBack() ? literalOf(value) : value
+    if (typeof value === 'string') return assignedText(value, inPython)
+    if (!inPython) return withoutKinds(value)
+    return typeof value === 'object' && value !== null ? inSettingsFile(literalOf(value)) : value
   }
   return Object.fromEntries(Object.entries(mapOf(options)).map(([name, value]) => [prefix + name, typed(value)]))
-}
-
-/** The literal that `readLiteral` parses to `value`. */
-function literalOf(value: unknown): string {
-  if (Array.isArray(value)) return `[${value.map(literalOf)}]`
-  if (isMap(value)) return `{${Object.entries(value).map((entry) => entry.map(literalOf).join(':'))}}`
-  return typeof value === 'string' ? `"${value.replace(/["\\]/g, '\\$&')}"` : String(value)
 }
 
 function without(nothing: null | undefined, values: Map): Map {

@@ -6,7 +6,8 @@ import { readGraph } from '../average/partners/graph-text.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { isSeal } from '../envs/privacy/arguments.ts'
-import { readKeywords } from '../envs/python/tasks/literals.ts'
+import { isMap, withoutKinds } from '../envs/python/tasks/kinds.ts'
+import { assignedText, isWholeFloat, readKeywordArguments } from '../envs/python/tasks/literals.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { ALGORITHMS, algorithmNamed } from '../learn/algorithms/registry.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
@@ -199,8 +200,8 @@ export function flatValue(value: HyperValue | object): HyperValue {
 }
 
 /**
- * Reads KEY=VALUE texts (from flags) or a map (from a file). Numbers, true, false and null are parsed even if quoted, and everything else
- * stays text.
+ * Reads KEY=VALUE texts (from flags) or a map (from a file). Numbers, true, false and null are parsed, and everything else stays text.
+ * So does a whole float for an environment, which `readArguments` parses once the environment's language is known.
  */
 export function readAssignments(value: unknown): Read<Readonly<Record<string, HyperValue>>> {
   const pairs = Array.isArray(value)
@@ -228,7 +229,8 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
     // Python's True, False and None are translated here, except in environment options, which have their own rules.
     const word = /^(env|evalEnv)\./.test(key) ? undefined : (PYTHON_WORDS.get(written) ?? withoutSuffix(written))
-    const given = typeof written === 'string' ? plainValue(word ?? written) : isNested ? flatValue(written) : written
+    const isFloat = /^(env|evalEnv)\./.test(key) && isWholeFloat(written)
+    const given = typeof written === 'string' && !isFloat ? plainValue(word ?? written) : isNested ? flatValue(written) : written
     if (
       (given !== null && !['string', 'number', 'boolean'].includes(typeof given)) ||
       (typeof given === 'number' && !Number.isFinite(given))
@@ -262,9 +264,13 @@ function isTooDeep(value: unknown, levels: number): boolean {
 /** Expands rl-zoo3's `env_kwargs` into one `env.NAME` pair for each option. Any other pair is returned unchanged. */
 function withEnvKwargs(pair: unknown): unknown[] {
   if (!Array.isArray(pair) || pair[0] !== 'env_kwargs') return [pair]
-  const options = readKeywords(String(flatValue(pair[1])))
-  if (typeof options !== 'object' || Array.isArray(options)) return [pair]
-  return Object.entries(options ?? {}).map(([name, value]) => [`env.${name}`, flatValue(value)])
+  const isText = typeof pair[1] === 'string'
+  const options = isText ? readKeywordArguments(pair[1]) : pair[1]
+  if (options !== null && !isMap(withoutKinds(options))) return [pair]
+  return Object.entries(options ?? {}).map(([name, value]) => [
+    `env.${name}`,
+    isText ? assignedText(value, true) : flatValue(value as HyperValue),
+  ])
 }
 
 /** Splits KEY=VALUE into a pair. Anything else is returned unchanged. */

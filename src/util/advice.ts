@@ -158,9 +158,27 @@ function assignmentKeywords(assigned: readonly (readonly [name: string, value: u
   return [...own.map(([name, value]) => keyword(spelled(name), value)), ...kwargs]
 }
 
+/** A literal that is printed as it was typed, because JSON would change it. */
+class PythonLiteral {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text.replace(/"(?:[^"\\]|\\.)*"|\b(true|false|null)\b/g, (all, word) => (word ? literal(JSON.parse(word)) : all))
+  }
+}
+
+/** Whether `text` is a Python literal that has a tuple or a float. */
+function hasPythonKinds(text: string): boolean {
+  const unquoted = text.replace(/"(?:[^"\\]|\\.)*"/g, '')
+  const words = unquoted.split(/[\s,:()[\]{}]/)
+  const isLiteral = words.every((word) => /^(|true|false|null|-?\d+(\.\d+)?(e[+-]?\d+)?)$/.test(word))
+  return isLiteral && (words.length === 1 || /^[[({]/.test(text)) && /\(|\d[.e]/.test(unquoted)
+}
+
 /** Splits NAME=VALUE. The value is parsed as JSON if possible, and is otherwise kept as text. */
 function assignmentIn(text: string): [name: string, value: unknown] {
   const [name = '', value = ''] = text.split(/=(.*)/s)
+  if (!inTypeScript() && optionIn(name)[0] !== undefined && hasPythonKinds(value)) return [name, new PythonLiteral(value)]
   try {
     return [name, JSON.parse(value)]
   } catch {
@@ -171,6 +189,7 @@ function assignmentIn(text: string): [name: string, value: unknown] {
 /** Formats a value as a literal of the caller's language. */
 function literal(value: unknown): string {
   if (value === undefined) return ''
+  if (value instanceof PythonLiteral) return value.text
   if ((value === null || typeof value === 'boolean') && inTypeScript()) return String(value)
   if (value === null) return 'None'
   if (typeof value === 'boolean') return value ? 'True' : 'False'

@@ -48,7 +48,7 @@ test("a creator's seed follows from the run's alone, and joiners and resumed pee
 
 test('a seed leaves room for the index of every row, and only a built-in environment takes any', () => {
   assert.deepEqual([seedFor(ID, 5), seedFor(ID, 2 ** 31 - 1), seedFor('CartPole-v1', 2 ** 32 - 1)], [5, 2 ** 20 - 1, 2 ** 32 - 1])
-  assert.equal(drawSeed({ below: (n) => n - 1 }), 2 ** 20 - 1)
+  assert.equal(drawSeed({ uint32: () => 2 ** 32 - 1 }), 2 ** 20 - 1)
   for (let faults = 1; faults < 20; faults++) assert.ok(seedAfter(7, faults) + 2 ** 20 <= 2 ** 31)
 })
 

@@ -38,6 +38,8 @@ test('a setting is written for the shell, for train and for a training loop', ()
     [() => assignment('env.fee', 0.1), '--set env.fee=0.1', 'env_kwargs={"fee": 0.1}'],
     [() => assignment('env.processes', 8), '--set env.processes=8', 'processes=8'],
     [() => assignedName('environments or rolloutLength'), 'environments or rolloutLength (--set)', 'n_envs or rollout_length'],
+    [() => flagsText({ set: ['env.a=100.0'] }), '--set env.a=100.0', 'env_kwargs={"a": 100.0}'],
+    [() => flagsText({ set: ['env.a=1.2.3'] }), '--set env.a=1.2.3', 'env_kwargs={"a": "1.2.3"}'],
     [() => flagsText({ set: ['env.a=true', 'env.b=x'] }), '--set env.a=true --set env.b=x', 'env_kwargs={"a": True, "b": "x"}'],
     [() => flagsText({ include: ['a', 'b'], lan: false }), '--include a --include b', 'include=["a", "b"]'],
   ]

@@ -40,5 +40,5 @@ export async function baselinesHere(cells: readonly Cell[]): Promise<Baselines> 
 async function environmentOf({ env, flags }: Cell): Promise<{ readonly id: string; readonly module?: OwnModule }> {
   if (namedSource(env) === null) return { id: env }
   const set = Object.entries(flags).flatMap(([name, value]) => (name.startsWith('set.') ? `${name.slice(4)}=${value}` : []))
-  return loadOwnModule(env, earlyOptions([set]))
+  return loadOwnModule(env, earlyOptions([set], env))
 }

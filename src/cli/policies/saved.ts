@@ -75,7 +75,7 @@ export async function environmentChoice(
   const options = typedOptions(assigned)
   if (env === undefined) return { options }
   const { loadPlayedModule } = await import('../../platform/node/modules/own-module.ts')
-  return { id: namedSource(env) !== null ? await loadPlayedModule(env, earlyOptions([set])) : env, options }
+  return { id: namedSource(env) !== null ? await loadPlayedModule(env, earlyOptions([set], env)) : env, options }
 }
 
 /**

@@ -4,12 +4,12 @@
  * instead, and why.
  */
 
-import { SEED_LIMIT } from '../../envs/seeds.ts'
 import { join } from 'node:path'
 import { refusal } from '../../envs/grants.ts'
 import { useOf } from '../../envs/indexed.ts'
 import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
 import { usedFor } from '../../envs/role.ts'
+import { SEED_LIMIT } from '../../envs/seeds.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'

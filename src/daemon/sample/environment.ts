@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import type { UsedFiles } from '../../envs/files/used.ts'
 import { refusal } from '../../envs/grants.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
-import { optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { optionsHere, pathOptions } from '../../envs/python/tasks/arguments.ts'
 import { COPIES_FOLDER } from '../../envs/role.ts'
 import type { RunSample } from '../../envs/sample/format.ts'
 import { causesText } from '../../envs/sample/texts.ts'
@@ -35,7 +35,8 @@ export class SampledEnvironment {
     const { settings, dataDir, files } = this.#running
     const { id } = this
     // A range for domain randomisation is each peer's own choice, so the sample is played with the run's ranges.
-    const options = asTrained(this.#stated, optionsHere(this.#stated, sourceOf(id).inPython ? settings.environmentOptions : {}))
+    const typed = sourceOf(id).inPython ? settings.environmentOptions : pathOptions(settings.environmentOptions)
+    const options = asTrained(this.#stated, optionsHere(this.#stated, typed))
     const use = { role: 'check', yields: isAlone || 'emptying', copies: resolve(dataDir, COPIES_FOLDER) } as const
     const play = samplePlayer(settings.modules, { id, options, use }, this.#signal)
     return async (...given) => {

@@ -1,10 +1,12 @@
 /** Finds, when a run starts, the properties of a custom environment that would spoil the run without causing an error. */
 
+import { sameButOffsets } from '../../envs/indexed.ts'
 import { withoutMaxRows } from '../../envs/max-rows.ts'
 import { isFar } from '../../envs/module/bounds.ts'
 import { farOutsideText, identicalEpisodesText, seedingHint, unsavedTexts } from '../../envs/module/findings.ts'
 import { hiddenTurnsText, oneAgentTexts } from '../../envs/module/one-agent.ts'
 import { noMoverTexts } from '../../envs/module/turns.ts'
+import { asStoredRead } from '../../envs/python/tasks/arguments.ts'
 import { variantKeeping } from '../../envs/registry.ts'
 import { coverage } from '../../envs/sample/compare.ts'
 import { hashOrderText } from '../../envs/sample/texts.ts'
@@ -52,11 +54,13 @@ export function warnOfEnvironment(
   const uncompared = joined ? uncomparedFiles(manifest, environment, settings) : null
   if (uncompared !== null) warn('files_not_compared', uncompared)
   const given = 'newRun' in settings.run ? settings.run.newRun.environmentOptions : manifest.environment.options
-  const kept = Object.keys(withoutMaxRows(manifest.environment.options)).filter((name) => !(name in given))
+  const asStored = asStoredRead(manifest.environment.options, given)
+  const isKept = (name: string) => !(name in given) || !sameButOffsets(given[name], asStored[name])
+  const kept = Object.keys(withoutMaxRows(manifest.environment.options)).filter(isKept)
   if (kept.length > 0)
     warn(
       'arguments_kept',
-      `This run continues with the ${listed(kept)} that its environment was created with. For the defaults, begin a new run with ${flag('init-from')}.`,
+      `This run continues with the ${listed(kept)} that its environment was created with. For other values, begin a new run with ${flag('init-from')}.`,
     )
   const hindsightWarning =
     'newRun' in settings.run && manifest.algorithm.hyperparameters.hindsight !== true && settings.run.newRun.hindsightWarning

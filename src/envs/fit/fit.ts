@@ -4,12 +4,14 @@
  * `load_policy` runs without Node, so grapevine/_fit.py repeats the rules for the parts of spaces; test/vectors/fit.json checks both
  * implementations.
  */
+
 import type { SpacePart, StatedEnvironment, StatedSpaces } from '../../ports/files.ts'
 import { byCaller, spelled } from '../../util/advice.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
 import { codeClauses } from '../files/difference.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../max-rows.ts'
 import { isSameArgument, isSeal, privateOptions } from '../privacy/arguments.ts'
+import { literalOf } from '../python/tasks/literals.ts'
 
 export interface Difference {
   /**
@@ -57,7 +59,11 @@ const HIDDEN = 'private text'
 /** The value of an option as a message may show it. */
 function shownOption(name: string, environment: StatedEnvironment, hidden: string): string {
   const value = environment.options[name]
-  return isSeal(value) || name in privateOptions(environment) ? hidden : (sortedJson(value) ?? 'not set')
+  return isSeal(value) || name in privateOptions(environment)
+    ? hidden
+    : value === undefined
+      ? 'not set'
+      : literalOf(JSON.parse(sortedJson(value)))
 }
 
 function ofOption(name: string, ofTraining: StatedEnvironment, ofHere: StatedEnvironment): Difference {

@@ -3,11 +3,12 @@
  * processes and threads, and the failed call blocks until a new vector works (trial.ts). Each row's next step then truncates the episode
  * that was running, at its last observation and with reward 0. A lane is the adjacent rows that one worker steps at its own pace.
  */
-import { seedAfter } from '../seeds.ts'
+
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { allocateActions } from '../buffers.ts'
 import { ENVIRONMENT_FAULTS_MAX } from '../limits.ts'
+import { seedAfter } from '../seeds.ts'
 import { KeptRows, type RowRange } from '../singles/kept-rows.ts'
 import { closeBroken } from '../singles/patience.ts'
 import type { FaultTeller, VectorBuffers, VectorEnvironment } from '../types.ts'

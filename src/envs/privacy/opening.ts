@@ -1,6 +1,8 @@
 /** Puts the plain arguments that this machine has in the place of a manifest's seals (arguments.ts). */
+
 import type { Options } from '../options.ts'
 import { manifestOptions, readArguments } from '../python/tasks/arguments.ts'
+import { withoutKinds } from '../python/tasks/kinds.ts'
 import { sourceOf } from '../source.ts'
 import { isSameArgument, type Stated, sealedNames } from './arguments.ts'
 
@@ -19,7 +21,8 @@ export function withSealsOpened<Holder extends { readonly environment?: Stated |
   const opened = sealedNames(options).flatMap((name) => {
     const kept = readArguments({ [name]: stored[`env.${name}`] }, sourceOf(id).inPython)[name]
     // A path counts as it was typed too, because a file that the environment writes did not exist when the run was created.
-    const forms = [kept, typed[name]].flatMap((value) => [manifestOptions(id, { [name]: value })[name], value])
+    const given = sourceOf(id).inPython ? typed[name] : withoutKinds(typed[name])
+    const forms = [kept, given].flatMap((value) => [manifestOptions(id, { [name]: value })[name], value])
     const value = forms.find((form) => isSameArgument(name, options[name], form))
     return value === undefined ? [] : [[name, value]]
   })

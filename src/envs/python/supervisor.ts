@@ -5,12 +5,12 @@
  * "lane" is the worlds of one worker. A direct step is one that the calling thread wrote to the process itself.
  */
 
-import { seedAfter } from '../seeds.ts'
 import { resolve } from 'node:path'
 import { GrapevineError } from '../../util/errors.ts'
 import { showPrinted } from '../../util/prints.ts'
 import { indexedOptions, withIndex, withRole } from '../indexed.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
+import { seedAfter } from '../seeds.ts'
 import type { AnswerFile } from './answer-file.ts'
 import { ChildFailure, PythonChild } from './child.ts'
 import { withCopiesFolder } from './file-copies.ts'

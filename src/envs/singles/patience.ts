@@ -1,10 +1,11 @@
 /** Counts the faults of an environment or a vector environment, and decides when to give up on it. */
-import { seedAfter } from '../seeds.ts'
+
 import { checking } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 import { isTooManyRows, TOO_MANY_ROWS } from '../max-rows.ts'
 import { isPromiseRefusal } from '../module/promises.ts'
+import { seedAfter } from '../seeds.ts'
 
 export class Patience {
   readonly #name: string

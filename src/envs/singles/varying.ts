@@ -2,12 +2,13 @@
  * Domain randomisation: options given as ranges are sampled again for each episode, so that a policy works for all their values. Each
  * episode gets a new instance with the sampled options. The samples follow from the seed of `reset`.
  */
-import { seedFor } from '../seeds.ts'
+
 import type { Random } from '../../ports/random.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { withoutResets } from '../module/members.ts'
 import type { Options } from '../options.ts'
+import { seedFor } from '../seeds.ts'
 import { sizeOf } from '../spaces.ts'
 import type { Ahead, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 import { Wrapper } from './wrapper.ts'

@@ -9,11 +9,11 @@
  * without a reset.
  */
 
-import { fittingSeed } from '../seeds.ts'
 import { seededRandom } from '../../util/random.ts'
 import { mayProbe } from '../grants.ts'
 import { withoutResets } from '../module/members.ts'
 import { isPromiseRefusal } from '../module/promises.ts'
+import { fittingSeed } from '../seeds.ts'
 import { randomActions } from '../spaces.ts'
 import type { Environment, ResetOptions, ResetResult, StepResult } from '../types.ts'
 

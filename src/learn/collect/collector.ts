@@ -10,11 +10,11 @@
  * A learner that collects during its update calls `open`, then `advance` as often as it can, and `collect` when it needs the rollout.
  */
 
-import { drawSeed } from '../../envs/seeds.ts'
 import type { Arena, EngineNetwork } from '../../engines/engine.ts'
 import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
 import { writeGoalInfo } from '../../envs/goals/infos.ts'
 import { readInfo } from '../../envs/infos/read.ts'
+import { drawSeed } from '../../envs/seeds.ts'
 import { sizeOf } from '../../envs/spaces.ts'
 import type { Movers, TeamStep, VectorBuffers } from '../../envs/types.ts'
 import type { FaultAccount, Screen } from '../../envs/wrappers/layer.ts'

@@ -3,8 +3,9 @@
  * (`n_steps`). A peer that collects only part of a rollout steps fewer environments, rather than making very short fragments. Changing the
  * number of environments restarts their episodes, so that number rises again only after a delay.
  */
-import { drawSeed } from '../../envs/seeds.ts'
+
 import type { Arena } from '../../engines/engine.ts'
+import { drawSeed } from '../../envs/seeds.ts'
 import { fragmentWith, type IterationSizes, steppedEnvironments } from '../sizes/sizes.ts'
 import type { EpisodeRecord } from './collector.ts'
 import type { Episodes } from './episodes.ts'

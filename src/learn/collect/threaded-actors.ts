@@ -4,10 +4,10 @@
  * `actOn`.
  */
 
-import { drawSeed } from '../../envs/seeds.ts'
 import type { Arena } from '../../engines/engine.ts'
 import type { WasmNetwork } from '../../engines/wasm/network.ts'
 import type { WasmEngine } from '../../engines/wasm/wasm.ts'
+import { drawSeed } from '../../envs/seeds.ts'
 import type { Warn } from '../../envs/types.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { Progress } from '../../ports/learner.ts'

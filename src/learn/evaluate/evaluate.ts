@@ -9,13 +9,13 @@
  * an episode's return is the mean over them. In a game, the policy is player k % 2 in episode k. This module never reads a clock.
  */
 
-import { SEED_LIMIT } from '../../envs/seeds.ts'
 import type { Engine } from '../../engines/engine.ts'
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
 import { refusal } from '../../envs/grants.ts'
 import { SUCCESS } from '../../envs/infos/read.ts'
 import { InfoTable } from '../../envs/infos/table.ts'
 import { Repeats } from '../../envs/module/repeats.ts'
+import { SEED_LIMIT } from '../../envs/seeds.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { Baseline, EvaluationPlan, EvaluationWarning, EvaluatorFacts, Outcome, Seeding } from '../../ports/evaluator.ts'
 import type { InfoMetrics } from '../../ports/info.ts'

@@ -3,9 +3,9 @@
  * sampled actions. It uses separate environments, seeded differently from those of training, and can be run in slices.
  */
 
-import { drawSeed } from '../../envs/seeds.ts'
 import { createEngine } from '../../engines/create.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
+import { drawSeed } from '../../envs/seeds.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { EvaluationPlan, EvaluationReturns, EvaluatorFacts, ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'

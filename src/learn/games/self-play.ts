@@ -4,8 +4,9 @@
  * are reported, and games against earlier snapshots give the Elo rating. Everything follows from the seeds and the step count, so a resumed
  * learner continues bit-identically.
  */
-import { drawSeed } from '../../envs/seeds.ts'
+
 import type { EpisodeEnd } from '../../envs/agents/running-episodes.ts'
+import { drawSeed } from '../../envs/seeds.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Algorithm } from '../algorithms/algorithm.ts'
 import type { Evaluation, EvaluationOptions } from '../evaluate/evaluate.ts'

@@ -84,7 +84,10 @@ export async function buildRun(
   manifestBytes: Uint8Array,
   given: PeerSettings,
   ports: PeerPorts,
-  { stored, joined, steps }: { readonly stored: boolean; readonly joined: boolean; readonly steps?: number } = { stored: false, joined: true },
+  { stored, joined, steps }: { readonly stored: boolean; readonly joined: boolean; readonly steps?: number } = {
+    stored: false,
+    joined: true,
+  },
 ): Promise<Run> {
   const manifest = await openManifest(manifestBytes, given, ports)
   const settings = manifest.program ? given : ((await ports.withEnvironment?.(given, manifest, runId(manifestBytes), stored)) ?? given)

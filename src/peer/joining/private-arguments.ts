@@ -1,6 +1,8 @@
 /** Keeps the private arguments of a run's environment (envs/privacy) in the data folder. */
+import { sameButOffsets } from '../../envs/indexed.ts'
 import type { Options } from '../../envs/options.ts'
 import { privateOptions } from '../../envs/privacy/arguments.ts'
+import { comparableOptions } from '../../envs/python/tasks/arguments.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { environmentSet } from '../../settings/printed.ts'
@@ -17,8 +19,11 @@ export async function keepPrivateArguments({ id, manifest }: Run, typed: Options
   if (manifest.program || own.length === 0) return
   const stored = await loadPrivateArguments(storage, id)
   const setOf = (options: Options) => environmentSet(options, sourceOf(manifest.environment.id).inPython)
-  // What was typed comes last, because the manifest has a digest in place of each file within an argument.
-  const given = own.filter(([name]) => name in typed).map(([name]) => [name, typed[name]])
+  // What was typed comes last, because the manifest has a digest in place of each file within an argument. The new path
+  // of a moved project is left out, because it would not open the seal.
+  const { id: environment, options } = manifest.environment
+  const comparable = comparableOptions(options, environment, typed)
+  const given = own.filter(([name, value]) => sameButOffsets(comparable[name], value)).map(([name]) => [name, typed[name]])
   const set = { ...setOf(Object.fromEntries(own)), ...stored, ...setOf(Object.fromEntries(given)) }
   if (sortedJson(set) !== sortedJson(stored)) await savePrivateArguments(storage, id, set)
 }

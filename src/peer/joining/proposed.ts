@@ -6,6 +6,7 @@
  */
 
 import { experienceOf, needsTrust, pooling } from '../../cooperation/manifest.ts'
+import { asStoredRead } from '../../envs/python/tasks/arguments.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import { privateNames } from '../../settings/machines/private-flags.ts'
 import type { ProposedRun } from '../../settings/run-choice.ts'
@@ -47,7 +48,7 @@ export function requireProposed(manifest: RunManifest, proposed: ProposedRun, se
  */
 function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own): string[] {
   const theirs = settingsOf(manifest)
-  const plan = planOf(proposed, manifest, settings)
+  const plan = asReadIn(manifest, planOf(proposed, manifest, settings))
   const ours = settingsOf(plan)
   const hidden = [manifest, plan].flatMap(({ environment }) => (environment === undefined ? [] : privateNames(environment, {})))
   const open = leftOpen(proposed, manifest, settings)
@@ -59,6 +60,12 @@ function differences(manifest: RunManifest, proposed: ProposedRun, settings: Own
     const isShown = Math.max(there.length, here.length) <= SHOWN_CHARACTERS && !hidden.includes(name)
     return isShown ? `${name} is ${there} there and ${here} here` : `${name} differs`
   })
+}
+
+/** `plan` with its environment's arguments as the run of `manifest` has read them. */
+function asReadIn({ environment: stored }: RunManifest, plan: Plan): Plan {
+  if (plan.program || stored === undefined) return plan
+  return { ...plan, environment: { ...plan.environment, options: asStoredRead(stored.options, plan.environment.options) } }
 }
 
 /** The plan of the run that this peer would have created. */

@@ -2,15 +2,17 @@
 
 import { type FileDifference, fileClauses, fileDifference, shownNames } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
+import { asBeforeMove } from '../../envs/files/moved.ts'
 import { withCurrentDigest } from '../../envs/files/pickled.ts'
 import { clausesOf, type Difference, differencesOf } from '../../envs/fit/fit.ts'
 import { probeSpaces } from '../../envs/fit/spaces.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import { hasVersion } from '../../envs/module/version.ts'
 import { isDigest, sealedNames } from '../../envs/privacy/arguments.ts'
-import { comparableOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { asStoredRead, comparableOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
+import { withoutKinds } from '../../envs/python/tasks/kinds.ts'
 import { rangesOf } from '../../envs/singles/varying.ts'
-import { lentName } from '../../envs/source.ts'
+import { lentName, sourceOf } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
@@ -47,11 +49,13 @@ export function environmentFault(
       : `${[...clauses, ...fileClauses({ changed: files, missing: [], extra: [] })].join('; ')}; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
   }
   // The environment's arguments as this machine's user gave them.
-  const typed = settings.environmentOptions
+  const typed = sourceOf(run.id).inPython ? settings.environmentOptions : withoutKinds(settings.environmentOptions)
   // Two kinds of argument are not compared: ranges to sample from, which each peer may choose, and defaults that the run does not list.
-  const isDefault = (name: string) => typed[name] === (name === 'maxEpisodeSteps' ? here.maxEpisodeSteps : here.options?.[name]?.initial)
+  const isDefault = (name: string) =>
+    withoutKinds(typed[name]) === (name === 'maxEpisodeSteps' ? here.maxEpisodeSteps : here.options?.[name]?.initial)
   const compared = Object.entries(typed).filter(([name]) => !(name in rangesOf(typed)) && (name in run.options || !isDefault(name)))
-  const given = comparableOptions(run.options, run.id, Object.fromEntries(compared))
+  const own = asStoredRead(run.options, Object.fromEntries(compared))
+  const given = comparableOptions(run.options, run.id, stored ? asBeforeMove(run, own, here, optionsHere(run, typed)) : own)
   const files = Object.keys(given).flatMap((name) => (isDigest(given[name]) && given[name] !== run.options[name] ? `${typed[name]}` : []))
   const found = (reason: string | null, isInFiles: boolean) => (reason === null ? null : { reason, isInFiles })
   return (

@@ -2,7 +2,6 @@
  * A run as one peer holds it: the manifest that all agree on, and the learner built from it.
  */
 
-import { seedFor } from '../../envs/seeds.ts'
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { cooperationOf, experienceOf } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
@@ -11,6 +10,7 @@ import type { Options } from '../../envs/options.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { thresholdOf } from '../../envs/registry.ts'
 import { COPIES_FOLDER } from '../../envs/role.ts'
+import { seedFor } from '../../envs/seeds.ts'
 import { sourceOf } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import { sharingOf } from '../../learn/instance-sharing.ts'
@@ -192,7 +192,13 @@ export function learnerSettings(
  * A resumed peer gets another seed, because actor threads begin from it again. A deterministic peer has no such threads, and continues
  * exactly.
  */
-function actorSeed(seed: number, { deterministic, isSimulated }: PeerSettings, self: PeerId, joined: boolean, resumedSteps: number): number {
+function actorSeed(
+  seed: number,
+  { deterministic, isSimulated }: PeerSettings,
+  self: PeerId,
+  joined: boolean,
+  resumedSteps: number,
+): number {
   const owner = joined || (isSimulated && !deterministic) ? self : 'deterministic'
   return seededRandom(seed, 'actor', owner, ...(resumedSteps > 0 && !deterministic ? [resumedSteps] : [])).uint32()
 }

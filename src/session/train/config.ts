@@ -4,7 +4,7 @@ import { type Assigned, ENVIRONMENT_PREFIX, earlyAssignments } from '../../setti
 import type { Fault } from '../../settings/faults.ts'
 import { flagsOf } from '../../settings/given.ts'
 import type { Beside } from '../../settings/sb3/zoo-file.ts'
-import { assignment, keyword, NOT_IN_TRAIN } from '../../util/advice.ts'
+import { flagsText, keyword, NOT_IN_TRAIN } from '../../util/advice.ts'
 
 export interface TrainConfig {
   readonly path: string
@@ -34,7 +34,7 @@ export function configFaults({ path, flags, set }: TrainConfig, options: readonl
     ...(flags['data-dir'] && !hasFolder ? [['data-dir', `give ${keyword('data_dir')}`]] : []),
     ...Object.keys(set)
       .filter(isMissing)
-      .map((name) => [name, `give ${assignment(name, set[name] ?? undefined)}`]),
+      .map((name) => [name, `give ${flagsText({ set: [`${name}=${set[name]}`] })}`]),
   ]
   return refused.map(([name, advice]) => ({ code: 'usage', message: `train() does not take "${name}" from ${path}; ${advice}` }))
 }

@@ -6,9 +6,9 @@
 
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
 import { isSameArgument, type Stated, textsIn } from '../../envs/privacy/arguments.ts'
-import { manifestOptions, setsOfOptions } from '../../envs/python/tasks/arguments.ts'
+import { manifestOptions, readArguments, setsOfOptions } from '../../envs/python/tasks/arguments.ts'
 import { GYMNASIUM_VERSION } from '../../envs/python/tasks/names.ts'
-import { sourceOf } from '../../envs/source.ts'
+import { namedSource, sourceOf } from '../../envs/source.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
@@ -122,7 +122,10 @@ export function continueWithRows(settings: CommandSettings, manifest: Manifest, 
   const set = [`${MAX_ROWS}=${maxRows}`]
   if (caller() === 'train') return `call train with \`${successorCommand(settings, manifest, folder, { set })}\``
   if ('join' in settings.run) return `create a new run with \`${flagWords({ set, 'init-from': folder }).join(' ')}\``
-  const all = withSets(settings, setsOfOptions(manifest.environment.options, !('newRun' in settings.run)))
+  const all = withSets(
+    settings,
+    setsOfOptions(manifest.environment.options, !('newRun' in settings.run), sourceOf(manifest.environment.id).inPython),
+  )
   const kept = all.filter((given) => ![MAX_ROWS, `env.${MAX_ROWS_OPTION}`].includes(given.split('=')[0]!))
   return `run \`${successorCommand(settings, manifest, folder, { set: [...kept, ...set] })}\``
 }
@@ -161,7 +164,7 @@ function similarRun(settings: CommandSettings, { environment, algorithm }: Task,
     ...ownAccessFlags(settings),
     ...typed,
     // A peer that joined or resumed was not given the environment's options on its command line, so take them from the manifest.
-    set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run))),
+    set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run), sourceOf(environment.id).inPython)),
     ...more,
   }
   const file = Object.keys(given).every(isOfRun) ? settings.privateArguments?.file : undefined
@@ -206,7 +209,7 @@ function environmentFlags(settings: CommandSettings, id: string): Flags {
   const { modules, networkModule, environmentOptions, include, exclude, typed } = settings
   const network = networkModule === null ? undefined : (typed?.network ?? networkModule.file)
   if (modules.length === 0) return { network, include, exclude }
-  const set = sourceOf(id).inPython ? setsOfOptions(environmentOptions, false) : []
+  const set = sourceOf(id).inPython ? setsOfOptions(environmentOptions, false, true) : []
   const flags = { env: typed?.env ?? modules.map(({ file }) => file), set, network, include, exclude }
   return withoutSets(flags, privateNames(givenEnvironment(settings, id), environmentOptions))
 }
@@ -220,7 +223,8 @@ export function choosingFlags(settings: CommandSettings, id: string): Flags {
   const flags = environmentFlags(settings, id)
   if (evalEnv === flags.env || !hasCustomEvalEnv(settings)) return flags
   const hidden = privateEvalNames(settings, givenEnvironment(settings, id)).map((name) => name.replace(EVAL_ENV_PREFIX, 'env.'))
-  return withPlaceholders({ ...flags, env: evalEnv, set: setsOfOptions(evalEnvOptions, false) }, hidden)
+  const { inPython } = namedSource(evalEnv!)!
+  return withPlaceholders({ ...flags, env: evalEnv, set: setsOfOptions(readArguments(evalEnvOptions, inPython), false, inPython) }, hidden)
 }
 
 /** The flags that decide who can reach a peer, and whom the peer admits and trusts. */

@@ -46,7 +46,7 @@ export function fromZoo(values: unknown, path: string, beside: Beside): { readon
   return { values: settingsOf(settings, path, beside), entry }
 }
 
-function hasZooNames(value: unknown): value is object {
+export function hasZooNames(value: unknown): value is object {
   return typeof value === 'object' && value !== null && ('policy' in value || 'n_timesteps' in value)
 }
 

@@ -17,7 +17,8 @@ test('literals as Python spells them; everything else is text', () => {
     ["'3'", '3'],
     ['"a \\"b\\""', 'a "b"'],
     ['[1, -2.5, 1_000,]', [1, -2.5, 1000]],
-    ["(1, 'two', None)", [1, 'two', null]],
+    ["(1, 'two', None)", { 'python tuple': [1, 'two', null] }],
+    ['[1e3, 2]', [{ 'python float': 1000 }, 2]],
     [
       '{"lanes": 3, "observation": {"type": "Kinematics", "absolute": False}}',
       { lanes: 3, observation: { type: 'Kinematics', absolute: false } },

@@ -47,6 +47,7 @@ if not sys.path or os.path.realpath(sys.path[0]) != HERE:
     sys.path.insert(0, HERE)
 import grapevine_bridge.tasks as tasks  # noqa: E402
 from grapevine_bridge.answer_file import open_answer_file  # noqa: E402
+from grapevine_bridge.kinds import with_kinds  # noqa: E402
 from grapevine_bridge.life.chance import SeparateGlobals, seed_globals  # noqa: E402
 from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.life.interrupts import on_sigint  # noqa: E402
@@ -177,7 +178,7 @@ def serve(pipes):
                 pipes.write_json(MOVED, sequence, rows.move(json.loads(payload)))
                 continue
             else:
-                request = json.loads(payload)
+                request = json.loads(payload, object_hook=with_kinds)
                 if request is None:
                     rows = times = None
                     is_clean = instances.release(close_seconds())

@@ -31,7 +31,8 @@ import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
 import { TRIAL_EPISODES } from '../../trials/option.ts'
 import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
-import { readLiteral } from './literals.ts'
+import { floatIn, isMap, itemsIn, mapBeside, withoutKinds } from './kinds.ts'
+import { assignedText, booleanWord, isModuleLiteral, isScalarText, readLiteral } from './literals.ts'
 import { GYMNASIUM_VERSION, isOwnTask, taskOf, wordsOfVersion } from './names.ts'
 import type { Argument } from './options.ts'
 
@@ -39,21 +40,32 @@ import type { Argument } from './options.ts'
 export const GRAPEVINE_OPTIONS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
 
 /**
- * Whether a value for a custom JavaScript environment is parsed as a Python literal. That holds for True, False, None, lists and maps, with
- * or without quotes, and for an integer of 16 or more digits. A quoted value loses its quotes but stays text, and the long integer stays
- * text too.
- */
-export function isModuleLiteral(value: unknown): value is string {
-  return typeof value === 'string' && /^(["']?)(True|False|None|-?\d{16,}|\[.*\]|\{.*:.*\})\1$/s.test(value)
-}
-
-/**
  * Parses the option values that the user typed as Python literals. If `inPython` is false, only the values that `isModuleLiteral` accepts
- * are parsed.
+ * are parsed. Only the arguments that reach Python keep their kinds.
  */
 export function readArguments(options: Options, inPython = true): Options {
   const read = (value: unknown) => (typeof value === 'string' && (inPython || isModuleLiteral(value)) ? readLiteral(value) : value)
-  return Object.fromEntries(Object.entries(options).map(([name, value]) => [name, read(value)]))
+  const keepsKinds = (name: string) => inPython && ![...GRAPEVINE_OPTIONS, ...LOCAL_OPTIONS, 'max_episode_steps'].includes(name)
+  const entries = Object.entries(options).map(([name, value]) => {
+    const parsed = read(value)
+    return [name, keepsKinds(name) || parsed === value ? parsed : withoutKinds(parsed)]
+  })
+  return Object.fromEntries(entries)
+}
+
+/**
+ * Returns `typed` as the run with the options `stored` has read it. Version 0.9.0 and earlier stored `100.0` as an integer, a tuple as a
+ * list, a settings file's `"007"` as a number and its `no` as text. Such a run continues with its command, on the task that it had.
+ */
+export function asStoredRead(stored: Options, typed: Options): Options {
+  return mapBeside(typed, stored, (value, before) => {
+    if (floatIn(value) !== undefined && floatIn(value) === before) return before
+    if (Array.isArray(before) && itemsIn(value) !== undefined) return itemsIn(value)
+    if (typeof before === 'string') return typeof value === 'boolean' && booleanWord(before) === value ? before : value
+    if (typeof value !== 'string' || before === undefined) return value
+    const unquoted = isScalarText(value) ? (readLiteral(`[${value}]`) as readonly Argument[])[0] : readLiteral(value)
+    return sameButOffsets(withoutKinds(unquoted), before) ? before : value
+  }) as Options
 }
 
 /** The options as a run's manifest stores them: without machine-specific options, and with digests in place of file paths. */
@@ -67,7 +79,8 @@ export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, 
  * path, or as a digest that depends on line endings, and stored a JavaScript environment's `False` as text. An option that matches in such
  * an old form gets the value from `trained`. So does the path of a file that the environment writes, whose digest earlier releases stored.
  */
-export function comparableOptions(trained: Options, id: string, options: Options): Options {
+export function comparableOptions(trained: Options, id: string, typed: Options): Options {
+  const options = asStoredRead(trained, typed)
   const entries = Object.entries(manifestOptions(id, options)).map(([name, value]) => {
     const isTheirs = (form: unknown) => isSameArgument(name, form, trained[name])
     const isEarlier = (_: unknown, form: number) => isTheirs(withDigests(options[name] as Argument, form))
@@ -96,24 +109,36 @@ export function needsTyping(options: Options): boolean {
  * The `--set` values that give the same options on another machine. If `foreign` (the options came from another peer), any value that could
  * name something on a machine is replaced by a placeholder.
  */
-export function setsOfOptions(options: Options, foreign: boolean): string[] {
+export function setsOfOptions(options: Options, foreign: boolean, inPython: boolean): string[] {
   const names = Object.entries(withoutLocalOptions(options)).filter(
     ([name]) => /^\w+$/.test(name) && (!GRAPEVINE_OPTIONS.includes(name) || !foreign),
   )
   return names.map(([name, value]) => {
-    const open = foreign && !isIndex(value) && !(isHarmless(value as Argument) && /^\S*$/.test(String(value)))
-    return `env.${name}=${open ? (isDigest(value) ? 'FILE' : 'VALUE') : typeof value === 'string' ? value : JSON.stringify(value)}`
+    const open = foreign && !isIndex(value) && !(isHarmless(value as Argument) && /^\S*$/.test(String(withoutKinds(value))))
+    return `env.${name}=${open ? (isDigest(value) ? 'FILE' : 'VALUE') : assignedText(value, inPython)}`
   })
 }
 
 /**
  * The options for creating a manifest's environment on this machine. `typed` has the options that the user gave, which the caller has
- * already compared with the manifest. A non-Python environment gets the manifest's options, plus two kinds that each peer may choose
- * itself: ranges for domain randomisation, and the offsets N in `{index+N}`, which number the instances.
+ * already compared with the manifest. A non-Python environment gets the manifest's options, plus three kinds that may differ from
+ * them: ranges for domain randomisation, the offsets N in `{index+N}`, which number the instances, and the paths of a moved project.
  */
 export function optionsHere({ id, options }: Stated, typed: Options): Options {
-  if (sourceOf(id).inPython) return { ...withoutLocalOptions(options), ...typed }
-  return { ...options, ...rangesOf(typed), ...indexedOptions(typed) }
+  if (sourceOf(id).inPython) return { ...withoutLocalOptions(options), ...asStoredRead(options, typed) }
+  return { ...options, ...rangesOf(typed), ...asStoredRead(options, { ...indexedOptions(typed), ...pathOptions(typed) }) }
+}
+
+/** Whether `value` is an absolute path, on Windows or elsewhere. */
+export function isAbsolutePath(value: unknown): value is string {
+  return typeof value === 'string' && /^([A-Za-z]:)?[/\\]/.test(value)
+}
+
+/** The options that hold an absolute path. */
+export function pathOptions(options: Options): Options {
+  const hasPath = (value: unknown): boolean =>
+    isAbsolutePath(value) || ((Array.isArray(value) || isMap(value)) && Object.values(value).some(hasPath))
+  return Object.fromEntries(Object.entries(options).filter(([, value]) => hasPath(value)))
 }
 
 /**
@@ -128,7 +153,7 @@ export function requireNamed({ id, version, options }: Stated, typed: Options, s
     const kept = stored ? privateOptions({ id, version, options }) : {}
     const names = inPython ? Object.keys(options).filter((name) => !(name in kept)) : sealedNames(options)
     const needed = Object.fromEntries(names.map((name) => [name, options[name]]))
-    const flags = { env: own ? wordsOfVersion(version) : inPython ? id : undefined, set: setsOfOptions(needed, true) }
+    const flags = { env: own ? wordsOfVersion(version) : inPython ? id : undefined, set: setsOfOptions(needed, true, inPython) }
     return new GrapevineError('unnamed', 'local', why, { id, version, flags })
   }
   if (own && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) {

@@ -1,5 +1,9 @@
-/** Parses arguments typed as Python literals: `True`, `None`, `'4x4'`, `[1, 2]`, `{"lanes_count": 3}`. Nothing is evaluated as code. */
+/**
+ * Reads and writes arguments as Python literals: `True`, `None`, `'4x4'`, `100.0`, `(3, 4)`, `[1, 2]`, `{"lanes_count": 3}`. Nothing is
+ * evaluated as code. Whole floats and tuples keep their kind (kinds.ts).
+ */
 import { INDEX_PATTERN } from '../../indexed.ts'
+import { floatIn, floatOf, isMap, itemsIn, tupleOf, withoutKinds } from './kinds.ts'
 import type { Argument } from './options.ts'
 
 const WORDS: Readonly<Record<string, Argument>> = { True: true, False: false, None: null, true: true, false: false, null: null }
@@ -11,20 +15,81 @@ const SEPARATORS: Readonly<Record<string, string>> = { '{': ':', 'dict(': '=' }
  * overflow the stack by nesting.
  */
 const MAX_KEYWORDS_LENGTH = 2_000
+const NUMBER = /^[+-]?(?:\d[\d_]*\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i
+/** Matches the form of a whole float in files that Grapevine writes, where `"100.0"` would be text. */
+const FLOAT_CALL = /^float\((.*)\)$/
 const INDEX = new RegExp(`^\\s*(${INDEX_PATTERN}|\\{role\\})`)
 const TOKEN = /\s*(?:([[\](){},:=]|dict\()|'((?:[^'\\]|\\.)*)'|"((?:[^"\\]|\\.)*)"|([^\s[\](){},:='"]+))/y
 
-/**
- * The value of `text` as a Python literal, if JSON can represent that value. Any other text, such as a plain word, is returned unchanged.
- */
+/** The value of `text` as a Python literal. Any other text, such as a plain word, is returned unchanged. */
 export function readLiteral(text: string): Argument {
+  const float = FLOAT_CALL.exec(text)?.[1] ?? text
+  if (isWholeFloat(float)) return numberOf(float)
   if (!/^\s*(?:[[({'"]|(?:True|False|None)\s*$)/.test(text)) return text
   return parsed(text, false)
 }
 
 /** Like `readLiteral`, but also accepts `dict(name=value)`, and reads names such as `nn.ReLU` as strings. */
-export function readKeywords(text: string): Argument {
+export function readKeywordArguments(text: string): Argument {
   return text.length > MAX_KEYWORDS_LENGTH ? text : parsed(text, true)
+}
+
+/** Like `readKeywordArguments`, for settings that Grapevine reads itself, which have plain numbers and lists. */
+export function readKeywords(text: string): Argument {
+  return withoutKinds(readKeywordArguments(text))
+}
+
+/** Whether `text` is a float for Python and would be an integer in JSON, as `100.0` and `1e3` are. */
+export function isWholeFloat(text: unknown): boolean {
+  return typeof text === 'string' && NUMBER.test(text) && floatIn(numberOf(text)) !== undefined
+}
+
+/** Whether `value` is a text that `--set` would read as a number, a boolean or None. */
+export function isScalarText(value: unknown): value is string {
+  return typeof value === 'string' && (Object.hasOwn(WORDS, value) || NUMBER.test(value))
+}
+
+/** The boolean that PyYAML reads for a word such as `no` or `On`. */
+export function booleanWord(word: string): boolean | undefined {
+  return /^(yes|Yes|YES|on|On|ON)$/.test(word) ? true : /^(no|No|NO|off|Off|OFF)$/.test(word) ? false : undefined
+}
+
+/**
+ * Whether a value for a custom JavaScript environment is parsed as a Python literal. That holds for numbers, True, False, None, lists and
+ * maps, with or without quotes. A quoted value loses its quotes but stays text.
+ */
+export function isModuleLiteral(value: unknown): value is string {
+  if (typeof value !== 'string') return false
+  const inner = /^(["'])(.*)\1$/s.exec(value)?.[2] ?? FLOAT_CALL.exec(value)?.[1] ?? value
+  return isScalarText(inner) || /^(\[.*\]|\{.*:.*\})$/s.test(inner)
+}
+
+/** The literal that `readLiteral` parses to `value`. */
+export function literalOf(value: unknown): string {
+  const [float, items] = [floatIn(value), itemsIn(value)]
+  if (float !== undefined) return String(float).replace(/^-?\d+$/, '$&.0')
+  if (items !== undefined) return `(${items.map(literalOf)}${items.length === 1 ? ',' : ''})`
+  if (Array.isArray(value)) return `[${value.map(literalOf)}]`
+  if (isMap(value)) return `{${Object.entries(value).map((entry) => entry.map(literalOf).join(':'))}}`
+  // A number that is not finite must stay such a number, so that it is refused.
+  if (typeof value === 'number' && !Number.isFinite(value)) return '1e999'
+  return typeof value === 'string' ? `"${value.replace(/["\\]/g, '\\$&')}"` : String(value)
+}
+
+/** The VALUE of `--set env.NAME=VALUE` that gives an environment `value`. A text has quotes only if it would be read as something else. */
+export function assignedText(value: unknown, inPython: boolean): string {
+  if (typeof value !== 'string') return literalOf(inPython ? value : withoutKinds(value))
+  return isScalarText(value) || ((inPython || isModuleLiteral(value)) && readLiteral(value) !== value) ? literalOf(value) : value
+}
+
+/** The form of a value of `--set env.NAME` for a settings file, in which a number in quotes is text. */
+export function inSettingsFile<Value>(assigned: Value): Value | string {
+  return isWholeFloat(assigned) ? `float(${assigned})` : assigned
+}
+
+function numberOf(word: string): Argument {
+  const number = Number(word.replaceAll('_', ''))
+  return /[.e]/i.test(word) ? floatOf(number) : number
 }
 
 function parsed(text: string, hasNames: boolean): Argument {
@@ -54,7 +119,7 @@ function tokensOf(text: string, hasNames: boolean): readonly Token[] | null {
     if (mark !== undefined) tokens.push({ mark })
     else if (quoted !== undefined) tokens.push({ value: quoted.replace(/\\(.)/g, '$1') })
     else if (Object.hasOwn(WORDS, word!)) tokens.push({ value: WORDS[word!]! })
-    else if (/^[+-]?(?:\d[\d_]*\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(word!)) tokens.push({ value: Number(word!.replaceAll('_', '')) })
+    else if (NUMBER.test(word!)) tokens.push({ value: numberOf(word!) })
     else if (hasNames && /^[a-z_][\w.]*$/i.test(word!)) tokens.push({ value: word! })
     else return null
   }
@@ -92,7 +157,10 @@ class Reader {
       if (value === undefined) return undefined
       entries.push([name, value])
     }
-    return separator ? Object.fromEntries(entries) : entries.map(([, value]) => value)
+    if (separator) return Object.fromEntries(entries)
+    const items = entries.map(([, value]) => value)
+    // Python reads `(3)` as 3, but whoever writes that for an argument means a tuple.
+    return token.mark === '(' ? tupleOf(items) : items
   }
 
   #takes(mark: string): boolean {

@@ -4,11 +4,11 @@
  * them. Each thread runs `workFreely`.
  */
 
-import { drawSeed } from '../../../envs/seeds.ts'
 import type { OptimiserState } from '../../../engines/engine.ts'
 import { rmspropSpec } from '../../../engines/optimisers.ts'
 import type { WasmNetwork } from '../../../engines/wasm/network.ts'
 import type { WasmEngine } from '../../../engines/wasm/wasm.ts'
+import { drawSeed } from '../../../envs/seeds.ts'
 import type { Progress } from '../../../ports/learner.ts'
 import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import { seededRandom } from '../../../util/random.ts'

@@ -210,7 +210,6 @@ def _of_id(typed: str, arguments: Mapping[str, Any]) -> Environment:
     if is_usual and typed in SAME_BUILT_IN and not arguments:
         return Environment(typed, typed, {})
     is_known = is_usual or (isinstance(spec.entry_point, str) and re.split(r"[.:]", spec.entry_point)[0] in dict(packages))
-    # These take 1 for 1.0.
     if is_known and all(_travels(key, value, whole_floats=True) for key, value in options.items()):
         return Environment(_file_name(found), f"gym:{found}", options)
     made = _of_function(functools.partial(gymnasium.make, portable(spec), disable_env_checker=True), arguments, found)
@@ -248,7 +247,7 @@ def _of_unregistered(gymnasium: Any, plain: str, options: Mapping[str, Any], of_
 
 
 def _travels(name: str, value: Any, whole_floats: bool = False) -> bool:
-    """Whether the environment gets an argument unchanged through the daemon, which has neither tuples nor two kinds of numbers."""
+    """Whether an argument goes through the daemon. Custom code gets tuples and whole floats in its pickle, whose digest stored runs have."""
 
     def is_kept(one: Any) -> bool:
         if type(one) is float:

@@ -186,7 +186,8 @@ def found_mask(world, form, single=None):
             raise
         except Exception as error:
             if attempt == BEGINNINGS_MAX - 1:
-                raise Refusal("begin", reason=f"{reason_of(error)} with the seed {attempt}") from None
+                seed = "" if isinstance(error, Trouble) else f" with the seed {attempt}"
+                raise Refusal("begin", reason=reason_of(error) + seed) from None
     if choices == 0:
         return None
     if all(role.has_flat_mask for role in form.roles):

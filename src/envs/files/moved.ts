@@ -1,0 +1,41 @@
+/**
+ * Recognises the path arguments of a project that has moved. Such an argument is compared as if the project had stayed: by its place within
+ * the project. What the environment reads there is compared as for any run, by its list of files and by its sample.
+ */
+import { existsSync } from 'node:fs'
+import type { StatedEnvironment } from '../../ports/files.ts'
+import type { Options } from '../options.ts'
+import { isAbsolutePath } from '../python/tasks/arguments.ts'
+import { mapBeside } from '../python/tasks/kinds.ts'
+import { wordsOfVersion } from '../python/tasks/names.ts'
+import type { EnvironmentSpec } from '../types.ts'
+
+/**
+ * Returns `typed` with the path that `run` stores in the place of each absolute path that has moved with the environment `here`, which gets
+ * `options`. `run` must come from this machine's data folder, because its paths are looked up.
+ */
+export function asBeforeMove(run: StatedEnvironment, typed: Options, here: EnvironmentSpec, options: Options): Options {
+  return withStoredPaths(run, typed, (before, now) => hasMoved(before, now, here.files?.used(options)?.folder ?? process.cwd(), run))
+}
+
+/** Like `asBeforeMove`, for an environment that is not loaded yet, of which any absolute path may have moved. */
+export function withStoredPaths(run: StatedEnvironment, typed: Options, isSame = (_before: string, _now: string) => true): Options {
+  const stored = (now: unknown, before: unknown) =>
+    isAbsolutePath(now) && isAbsolutePath(before) && now !== before && isSame(before, now) ? before : now
+  return mapBeside(typed, run.options, stored) as Options
+}
+
+/** `folder` is where the environment's code is now. The project is the deepest folder that holds both that code and the path `now`. */
+function hasMoved(before: string, now: string, folder: string, { files, version }: StatedEnvironment): boolean {
+  const [old, path, code] = [before, now, folder].map((one) =>
+    one.split(/[/\\]+/).filter((name, i) => name !== '' || i === 0),
+  ) as string[][]
+  const differing = code!.findIndex((name, i) => name !== path![i])
+  const depth = differing < 0 ? code!.length : differing
+  const within = path!.slice(depth)
+  const oldProject = old!.slice(0, Math.max(0, old!.length - within.length))
+  if (depth < 2 || oldProject.length === 0 || [...oldProject, ...within].join('/') !== old!.join('/')) return false
+  // A path that still exists may hold other data under the same name, unless the environment's files show that its project was copied.
+  const names = [wordsOfVersion(version), ...(files?.digests ?? []).map(([name]) => name)]
+  return !existsSync(before) || names.some((name) => existsSync([...oldProject, ...code!.slice(depth), name].join('/')))
+}
