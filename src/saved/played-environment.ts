@@ -4,7 +4,6 @@
  */
 
 import { listFiles } from '../envs/files/listing.ts'
-import { asBeforeMove } from '../envs/files/moved.ts'
 import { withCurrentDigest } from '../envs/files/pickled.ts'
 import { statedBounds, withinBounds } from '../envs/fit/bounds.ts'
 import { clausesOf, differencesOf } from '../envs/fit/fit.ts'
@@ -86,7 +85,7 @@ export function playedHere<Policy extends PolicyFile>(
   const { environment } = policy.facts
   const played = playedEnvironment(policy.facts, choice, stored)
   const trained = withCurrentDigest(trainedEnvironment(policy.facts), findEnvironment(played.id, played.options))
-  const differences = clausesOf(differencesOf(trained, statedHere(trained, played, stored)))
+  const differences = clausesOf(differencesOf(trained, statedHere(trained, played)))
   const { maxEpisodeSteps: keptLimit } = played.options
   const options = usedFor(played.id, played.options, { role: 'eval', keeps: differences.length > 0 ? 'new files' : 'new folders' })
   // The rehearsal of training says nothing about an environment that differs from it.
@@ -130,11 +129,10 @@ export function playedWrappers(
  * Describes the local environment as a run's manifest (the settings that all its peers share) would, as far as the description can be
  * compared with `trained`.
  */
-function statedHere(trained: StatedEnvironment, { id, options }: { id: string; options: Options }, stored: boolean): StatedEnvironment {
+function statedHere(trained: StatedEnvironment, { id, options }: { id: string; options: Options }): StatedEnvironment {
   const spec = findEnvironment(id, options)
   const version = hasVersion(spec, trained.version) ? trained.version : spec.version
-  const given = stored ? asBeforeMove(trained, options, spec, options) : options
-  const here = { id, version, options: comparableOptions(trained.options, id, given), ...probeSpaces(id, options) }
+  const here = { id, version, options: comparableOptions(trained.options, id, options), ...probeSpaces(id, options) }
   if (trained.files === undefined && here.version === trained.version) return here
   const listing = listFiles(spec, options, { include: [], exclude: [] }, trained.files?.excluded)
   if (listing === null) return here

@@ -6,6 +6,7 @@
 import { stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { layout } from '../engines/layout/layout.ts'
+import { afterMove } from '../envs/files/moved.ts'
 import { asSingle } from '../envs/life/single.ts'
 import { withSealsOpened } from '../envs/privacy/opening.ts'
 import { trainedInstances } from '../learn/collect/instances.ts'
@@ -229,7 +230,7 @@ export function policyOfState(manifest: Manifest, state: Checkpoint['state'], or
   })
   return {
     // Use the manifest's environment: options that are local to this machine do not belong in a policy.
-    facts: { ...described, environment },
+    facts: { ...described, environment: afterMove(environment, played) },
     // The critics' parameters follow those of the acting network, and are cut off here.
     parameters: parameters.slice(0, layout(described.network).parameterCount),
     ...criticsOf(network, parameters, savedCriticStatistics(state)),

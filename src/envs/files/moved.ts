@@ -2,12 +2,14 @@
  * Recognises the path arguments of a project that has moved. Such an argument is compared as if the project had stayed: by its place within
  * the project. What the environment reads there is compared as for any run, by its list of files and by its sample.
  */
+
 import { existsSync } from 'node:fs'
 import type { StatedEnvironment } from '../../ports/files.ts'
 import type { Options } from '../options.ts'
 import { isAbsolutePath } from '../python/tasks/arguments.ts'
 import { mapBeside } from '../python/tasks/kinds.ts'
 import { wordsOfVersion } from '../python/tasks/names.ts'
+import { findEnvironment } from '../registry.ts'
 import type { EnvironmentSpec } from '../types.ts'
 
 /**
@@ -15,14 +17,31 @@ import type { EnvironmentSpec } from '../types.ts'
  * `options`. `run` must come from this machine's data folder, because its paths are looked up.
  */
 export function asBeforeMove(run: StatedEnvironment, typed: Options, here: EnvironmentSpec, options: Options): Options {
-  return withStoredPaths(run, typed, (before, now) => hasMoved(before, now, here.files?.used(options)?.folder ?? process.cwd(), run))
+  return withStoredPaths(run, typed, (before, now) => hasMoved(before, now, folderOf(here, options), run))
+}
+
+/** `run` with the paths that have moved as `played` has them. A policy that states these is at home in the moved project. */
+export function afterMove<Stated extends StatedEnvironment>(run: Stated, played: Pick<StatedEnvironment, 'id' | 'options'>): Stated {
+  const { id, options } = played
+  if (id !== run.id) return run
+  const current = (before: unknown, now: unknown) =>
+    arePaths(before, now) && hasMoved(String(before), String(now), folderOf(findEnvironment(id, options), options), run) ? now : before
+  return { ...run, options: mapBeside(run.options, options, current) as Options }
 }
 
 /** Like `asBeforeMove`, for an environment that is not loaded yet, of which any absolute path may have moved. */
 export function withStoredPaths(run: StatedEnvironment, typed: Options, isSame = (_before: string, _now: string) => true): Options {
-  const stored = (now: unknown, before: unknown) =>
-    isAbsolutePath(now) && isAbsolutePath(before) && now !== before && isSame(before, now) ? before : now
+  const stored = (now: unknown, before: unknown) => (arePaths(before, now) && isSame(String(before), String(now)) ? before : now)
   return mapBeside(typed, run.options, stored) as Options
+}
+
+/** Whether these are two different absolute paths. */
+function arePaths(before: unknown, now: unknown): boolean {
+  return isAbsolutePath(before) && isAbsolutePath(now) && before !== now
+}
+
+function folderOf({ files }: EnvironmentSpec, options: Options): string {
+  return files?.used(options)?.folder ?? process.cwd()
 }
 
 /** `folder` is where the environment's code is now. The project is the deepest folder that holds both that code and the path `now`. */

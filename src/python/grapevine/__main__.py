@@ -12,7 +12,7 @@ def main() -> None:
     # The variable may name this very command, which would then start itself without end.
     os.environ.pop("GRAPEVINE", None)
     if os.name != "nt":
-        os.execve(line[0], line, environment())
+        os.execvpe(line[0], line, environment())
     # Windows cannot put another program in a process's place; Ctrl-C reaches both.
     daemon = subprocess.Popen(line, env=environment())
     while True:

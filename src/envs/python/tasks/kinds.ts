@@ -28,7 +28,7 @@ export function itemsIn(value: unknown): readonly Argument[] | undefined {
 
 /** Whether `value` is a plain object. A program may pass any other object as an option, and that is never looked into. */
 export function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+  return typeof value === 'object' && value !== null && [Object.prototype, null].includes(Object.getPrototypeOf(value))
 }
 
 /** `value` with numbers for its whole floats, and lists for its tuples. */
