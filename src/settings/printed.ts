@@ -7,7 +7,7 @@
 
 import { withoutKinds } from '../envs/python/tasks/kinds.ts'
 import { assignedText, inSettingsFile, literalOf } from '../envs/python/tasks/literals.ts'
-import { isRange } from '../envs/singles/varying.ts'
+import { isRange, readRange } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
 import { scaledFinals, schedulesOf } from '../learn/algorithms/finals.ts'
@@ -276,7 +276,7 @@ export function environmentSet(options: unknown, inPython: boolean, prefix = ENV
   const typed = (value: unknown): unknown => {
     if (isRange(value))
       return [value.drawnFrom, value.drawnTo].map((end) => (value.whole || !/^-?\d+$/.test(String(end)) ? end : `${end}.0`)).join('..')
-    if (typeof value === 'string') return assignedText(value, inPython)
+    if (typeof value === 'string') return inPython && readRange(value) !== null ? literalOf(value) : assignedText(value, inPython)
     if (!inPython) return withoutKinds(value)
     return typeof value === 'object' && value !== null ? inSettingsFile(literalOf(value)) : value
   }

@@ -16,6 +16,7 @@ import { toySettings } from '../learn/toy.ts'
 
 const ID = 'Test/Licensed-v0'
 const CAUSE = 'it threw "no licence"'
+const withoutSeeds = (told: readonly (string | null)[]) => told.map((one) => one?.replace(/ in reset with the seed \d+$/, '') ?? null)
 const SPACES = {
   observationSpace: { kind: 'box', shape: [1], low: Float32Array.of(0), high: Float32Array.of(100) },
   actionSpace: { kind: 'discrete', n: 2 },
@@ -94,14 +95,15 @@ for (const failing of [['reset'], ['step'], ['make', 'step']])
     step(3)
     isAway = true
     while (log.pauses.length === 0) step()
-    assert.deepEqual(log.told, [CAUSE, null])
+    assert.deepEqual(withoutSeeds(log.told), [CAUSE, null])
+    assert.equal(/ in reset with the seed \d+$/.test(log.told[0]!), failing[0] === 'reset')
     assert.ok(log.nowMs >= 600_000 && log.nowMs <= 660_000, `back after ${log.nowMs} ms`)
     assert.deepEqual([...out.truncated, ...out.terminated, ...out.rewards, ...out.observations], [1, 1, 0, 0, 0, 0, 0, 0])
     assert.deepEqual([...out.finalObservations], failing[0] === 'step' ? [0, 0] : [3, 3])
     assert.equal(episodes.ended, failing[0] === 'step' ? 6 : 1)
     step()
     assert.deepEqual(
-      [log.told, [...out.observations], [...out.rewards]],
+      [withoutSeeds(log.told), [...out.observations], [...out.rewards]],
       [
         [CAUSE, null],
         [1, 1],
@@ -161,7 +163,7 @@ test('an environment that works for a moment after each pause is given up too, a
     untilMs = log.nowMs + 600_000
   }
   step(8)
-  assert.deepEqual(log.told, [CAUSE, null, CAUSE, null, CAUSE, null])
+  assert.deepEqual(withoutSeeds(log.told), [CAUSE, null, CAUSE, null, CAUSE, null])
 })
 
 test('a further vector that is created during an outage is waited for', () => {

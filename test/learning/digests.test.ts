@@ -21,6 +21,9 @@ import { filesOf } from '../support/tiers.ts'
 for (const [name, { make, maxEpisodeSteps = null }] of Object.entries(TASKS)) registerEnv(`Small/${name}`, { make, maxEpisodeSteps })
 registerEnv('Small/Lottery', () => lottery({ usual: -1, rare: 1_000 }))
 
+/** The seed of the environments and of exploration, with which every release has recorded its digests. */
+const ACTOR_SEED = 2_885_900_973
+
 const OF_PPO = 'learning/collapse training/delayed training/invariance python/defaults'
 
 /** The algorithm, the environment, the steps, the digest, and the learning tests that stand behind that digest. */
@@ -46,7 +49,7 @@ async function digestOf(algo: string, env: string, steps: number, stored?: { pre
   const { experience: _, ...plan } = planRun((peer.run as { newRun: NewRun }).newRun, seededRandom(1), 'digests')
   // No release has stored the length of an episode.
   if (stored?.set) Reflect.deleteProperty(plan.algorithm!, 'episodeSteps')
-  const learner = await createLearner(learnerSettings(plan, peer, 'digests', false))
+  const learner = await createLearner({ ...learnerSettings(plan, peer, 'digests', false), actorSeed: ACTOR_SEED })
   while (learner.steps < steps) learner.update()
   assert.ok(learner.updates > 0, 'the run is too short to learn')
   const { parameters } = replicaOf(learner)
