@@ -9,8 +9,8 @@ import subprocess
 import sys
 import unittest
 import warnings
-from random import uniform
 from pathlib import Path
+from random import uniform
 from unittest import mock
 
 import grapevine

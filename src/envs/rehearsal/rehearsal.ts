@@ -37,7 +37,7 @@ export async function rehearse(stage: Stage, how: Rehearsing): Promise<Rehearsal
   if (forPeers === undefined || found.sharing === 'exclusive') return found
 
   // 3. A few episodes are played in two processes, and what repeats is the run's sample.
-  doing?.('a few episodes are repeated in another process')
+  doing?.('a few episodes are played twice, for other peers to compare')
   if (found.sharing === 'shared') await stage.clear()
   const added = found.maxRows === undefined ? {} : { [MAX_ROWS_OPTION]: found.maxRows }
   const play: PlayApart = (sample, hashSeed) => (sample === null ? stage.sample(added) : stage.repeatSample(added, sample, hashSeed))

@@ -28,7 +28,7 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
   assert.deepEqual([policy.summary.mean, policy.summary.reason, policy.dataDir], [3, 'steps', options.dataDir])
   assert.match(
     stderr(),
-    /^Loading and checking the environment\.\nGrapevine: training Coin with ppo\n.*given as a file, it would use all cores\n.*100% \|█{20}\| 3,000 steps/s,
+    /^Loading and checking the environment\.\n(?:Checking [^\n]*\n)*Grapevine: training Coin with ppo\n.*given as a file, it would use all cores\n.*100% \|█{20}\| 3,000 steps/s,
   )
   assert.deepEqual(policy.summary.peerSteps, [policy.summary.steps])
   assert.ok(stderr().endsWith(`${policy.summary.text}\n`))
@@ -270,16 +270,18 @@ test('createPeer takes a class, a file and a registered asynchronous environment
 test('a peer prints warnings unless the program listens for them', async (context) => {
   const stderr = printed(context)
   for (const listens of [true, false]) {
-    let steps = 0
+    // Steps count only once training has begun.
+    let steps = Number.NaN
     registerEnv('Shop-v0', () => {
       const coin = new Coin()
-      const step = (action: number) => (++steps === 1_000 ? assert.fail('the shelf is empty') : coin.step(action))
+      const step = (action: number) => (++steps === 500 ? assert.fail('the shelf is empty') : coin.step(action))
       return { observationSpace: coin.observationSpace, actionSpace: coin.actionSpace, reset: (how) => coin.reset(how), step }
     })
     const peer = createPeer({ env: 'Shop-v0', dataDir: quiet().dataDir, until: 'steps=1500', evalEvery: 0 })
     const heard: string[] = []
     if (listens) peer.on('warning', ({ message }) => heard.push(message))
     await peer.start()
+    steps = 0
     await peer.finished
     assert.deepEqual([/the shelf is empty/.test(String(heard)), /the shelf is empty/.test(stderr())], [listens, !listens])
   }
