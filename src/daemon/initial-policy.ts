@@ -1,8 +1,7 @@
 /** Reads the policy that `--init-from` names, and adapts a new run to its network and wrappers before that run is planned. */
 
 import { ENGINES } from '../engines/capabilities.ts'
-import { INTEGER_FORMS } from '../envs/fit/integers.ts'
-import { PART_ORDER } from '../envs/fit/order.ts'
+import { FIT_OPTIONS } from '../envs/fit/options.ts'
 import { inOrderOf } from '../envs/fit/spaces.ts'
 import { takesTurns } from '../envs/registry.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
@@ -64,8 +63,7 @@ async function inOrder(newRun: NewRun, trained: StatedSpaces | undefined, settin
   // An integer action with one network output per value keeps the new environment's bounds, and the initial weights are moved to match.
   const integers = trained?.integers?.filter(({ firstOutput }) => firstOutput === undefined) ?? []
   const environmentOptions = inOrderOf(trained && { ...trained, integers }, newRun.environment, newRun.environmentOptions)
-  const isSame = sortedJson(environmentOptions[INTEGER_FORMS]) === sortedJson(newRun.environmentOptions[INTEGER_FORMS])
-  if (!(PART_ORDER in environmentOptions) && isSame) return newRun
+  if (FIT_OPTIONS.every((name) => sortedJson(environmentOptions[name]) === sortedJson(newRun.environmentOptions[name]))) return newRun
   const { survey: _, ...ordered } = { ...newRun, environmentOptions }
   const { run } = await withSurvey({ ...settings, run: { newRun: ordered as NewRun } }, undefined, newRun.survey?.sample !== undefined)
   return { ...ordered, survey: run.newRun.survey ?? null }

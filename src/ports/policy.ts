@@ -174,6 +174,8 @@ export type StoredSpace =
       readonly dtype?: string
       /** Set if the policy treats these integers as continuous actions, however few values they have. */
       readonly rounded?: true
+      /** Set if the environment declares infinite bounds, and Gymnasium's ClipAction clips its actions to these. */
+      readonly clipped?: true
       readonly low?: readonly string[]
       readonly high?: readonly string[]
     }

@@ -3,6 +3,7 @@
  * so the policy keeps acting within the bounds that it was trained with.
  */
 import type { StatedSpaces } from '../../ports/files.ts'
+import type { StoredSpace } from '../../ports/policy.ts'
 import type { ActionBounds } from '../wrappers/actions.ts'
 import type { WrapperUse } from '../wrappers/wrap.ts'
 
@@ -22,6 +23,11 @@ export function statedBounds(
     Number.isFinite(Number(low) + Number(high)) ? ([Number(low), Number(high)] as const) : null,
   )
   return runs.length === count ? runs : runs.length === 1 ? Array(count).fill(runs[0]) : undefined
+}
+
+/** Whether the environment takes any action, and clips it to the bounds of this space. */
+export function isClipped(action: StoredSpace | undefined): boolean {
+  return action?.kind === 'Box' && action.clipped === true
 }
 
 /**

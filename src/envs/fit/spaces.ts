@@ -11,9 +11,10 @@ import { sourceOf } from '../source.ts'
 import { withoutTrials } from '../trials/option.ts'
 import type { Space } from '../types.ts'
 import { actionBounds } from '../wrappers/actions.ts'
-import { statedBounds } from './bounds.ts'
+import { isClipped, statedBounds } from './bounds.ts'
 import { describedVector } from './described.ts'
-import { formsOf, INTEGER_FORMS, integerParts } from './integers.ts'
+import { formsOf, integerParts } from './integers.ts'
+import { DECLARED_BOUNDS, withoutFitOptions } from './options.ts'
 import { PART_ORDER } from './order.ts'
 
 /** Bounds beyond this count as infinite, because Gymnasium's versions write either infinity or the largest float. */
@@ -63,7 +64,7 @@ export function trainedEnvironment(facts: Pick<PolicyFacts, 'environment' | 'spa
  * read in the same way. Masked actions keep their order, because a flat action mask has no names.
  */
 export function inOrderOf(trained: StatedSpaces | undefined, id: string, given: Options): Options {
-  const { [PART_ORDER]: _, [INTEGER_FORMS]: __, ...options } = given
+  const options = withTrainedBounds(trained, id, withoutFitOptions(given))
   if (trained === undefined || !(hasParts(trained) || trained.integers) || sourceOf(id).kind === 'program') return options
   const here = probeSpaces(id, options).spaces
   const order = (['observation', 'action'] as const).flatMap((side) => {
@@ -72,6 +73,12 @@ export function inOrderOf(trained: StatedSpaces | undefined, id: string, given: 
     return isShuffled && !(side === 'action' && here.masked) ? wanted.map((name) => name.replace(/ of role \d+$/, '')) : []
   })
   return { ...options, ...formsOf(trained.integers ?? [], here), ...(order.length > 0 && { [PART_ORDER]: order }) }
+}
+
+/** A policy that was trained on the infinite bounds that ClipAction declares keeps them. */
+function withTrainedBounds(trained: StatedSpaces | undefined, id: string, options: Options): Options {
+  if (trained?.actionRange !== '-inf to inf' || !sourceOf(id).inPython) return options
+  return isClipped(findEnvironment(id, options).storedSpaces?.[0]?.action) ? { ...options, [DECLARED_BOUNDS]: true } : options
 }
 
 export function hasParts({ observation, action }: StatedSpaces): boolean {

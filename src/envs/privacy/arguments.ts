@@ -6,6 +6,7 @@
  * Inside a process the arguments are plain. Whatever passes them to the outside calls `withSeals` first, and free text goes through text.ts.
  */
 
+import { FIT_OPTIONS } from '../fit/options.ts'
 import { sha256Hex, slowDigestHex } from '../../util/sha256.ts'
 import { BUILTIN } from '../builtin/catalogue.ts'
 import { INTEGER_FORMS } from '../fit/integers.ts'
@@ -58,7 +59,7 @@ export function privateOptions({ id, version, options }: Stated): Options {
   // A custom environment may have the id of a built-in one, which a process that only reads the run cannot know from that id.
   if (kind === 'builtin' && BUILTIN.some((spec) => spec.id === id && spec.version === version)) return {}
   const isCustom = !inPython || isOwnTask(id, version)
-  const isOfGrapevine = (name: string) => name === PART_ORDER || name === INTEGER_FORMS || (inPython && LOCAL_OPTIONS.includes(name))
+  const isOfGrapevine = (name: string) => FIT_OPTIONS.includes(name) || (inPython && LOCAL_OPTIONS.includes(name))
   const isPrivate = (value: unknown) => textsIn(value).some((text) => isCustom || !isPlainText(text))
   return Object.fromEntries(Object.entries(options).filter(([name, value]) => !isOfGrapevine(name) && isPrivate(value)))
 }

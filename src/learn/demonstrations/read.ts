@@ -2,6 +2,7 @@
  * Converts the arrays of a demonstration file (docs/sparse-rewards.md) to episodes that fit an environment, without any I/O. Errors name
  * the episode and step, both counted from 0, and their messages continue "Cannot learn from ...: ".
  */
+import { isClipped } from '../../envs/fit/bounds.ts'
 import { NUMBER_MAX } from '../../envs/limits.ts'
 import { MAX_ROWS, roomFor } from '../../envs/max-rows.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
@@ -81,6 +82,7 @@ export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: numbe
       terminated: span.terminated,
       ...(reward === null && { lacksRewards: true as const }),
     }
+    if (actionSpace.kind === 'box' && isClipped(stored?.action)) clip(episode.actions, actionSpace)
     for (let step = 0; step < span.steps; step++) {
       const problem = actionProblem(episode, step, actionSpace)
       if (problem !== null) throw badStep(span, step, problem)
@@ -165,6 +167,10 @@ class Table {
     const finals = rows.length > 1 ? `, or ${rows[1]} with the end of each episode` : ''
     throw new Error(`${quoted} has ${length} rows; give one for each of the ${this.steps} actions${finals}`)
   }
+}
+
+function clip(actions: Float32Array, { low, high }: BoxSpace): void {
+  for (const [i, value] of actions.entries()) actions[i] = Math.max(low[i % low.length]!, Math.min(high[i % low.length]!, value))
 }
 
 function noEpisode(): Error {

@@ -14,8 +14,10 @@ from ._training.values import bridge
 SIDES = ("observation", "action")
 
 
-def fitted(both: tuple[Any, Any], trained: Mapping[str, Any], masked: bool) -> tuple[Any, Any]:
+def fitted(both: tuple[Any, Any], trained: Mapping[str, Any], masked: bool, env: Any = None) -> tuple[Any, Any]:
     """An environment's two spaces in the order of `trained`, which a policy's file stores. Raises ValueError with the parts that do not fit."""
+    if (trained.get("action") or {}).get("clipped"):
+        both = both[0], bridge("clipped").enforced_space(env, both[1])
     try:
         here = {side: bridge("stored_spaces").stored(space, side == "action") for side, space in zip(SIDES, both)}
     except TypeError:

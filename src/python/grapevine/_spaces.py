@@ -64,7 +64,7 @@ class Spaces:
             agent = env.possible_agents[0] if agent is None else agent
             space, actions = space(agent), actions(agent)
         if fit is not None:
-            space, actions = fit((space, actions))
+            space, actions = fit((space, actions), env=env)
         self.observation_space, self.action_space = space, actions
         try:
             self._actions = Actions(actions)

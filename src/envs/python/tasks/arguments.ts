@@ -11,8 +11,7 @@ import { statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
 import { EARLIER_FORMS } from '../../files/limits.ts'
 import { argumentDigest, isOutput } from '../../files/listing.ts'
-import { INTEGER_FORMS } from '../../fit/integers.ts'
-import { PART_ORDER } from '../../fit/order.ts'
+import { withoutFitOptions } from '../../fit/options.ts'
 import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
 import { MAX_ROWS_OPTION } from '../../max-rows.ts'
 import { ONE_AGENT } from '../../module/turns.ts'
@@ -69,7 +68,8 @@ export function asStoredRead(stored: Options, typed: Options): Options {
 }
 
 /** The options as a run's manifest stores them: without machine-specific options, and with digests in place of file paths. */
-export function manifestOptions(id: string, { [PART_ORDER]: _, [ONE_AGENT]: __, [INTEGER_FORMS]: ___, ...options }: Options): Options {
+export function manifestOptions(id: string, { [ONE_AGENT]: _, ...given }: Options): Options {
+  const options = withoutFitOptions(given)
   if (!sourceOf(id).inPython) return options
   return Object.fromEntries(Object.entries(withoutLocalOptions(options)).map(([name, value]) => [name, withDigests(value as Argument)]))
 }

@@ -18,6 +18,7 @@ from .agents.padding import PaddedActions, PaddedObservations, described_roles
 from .agents.roles import roles_of
 from .agents.turns import TurnTrial
 from .caller import note_spaces
+from .clipped import DECLARED_BOUNDS, enforced_space
 from .goals import check_goals
 from .integers import INTEGER_FORMS, in_forms
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
@@ -44,6 +45,7 @@ def make_world(task, arguments, limit, in_turns=False):
     max_rows = arguments.pop(MAX_ROWS, None)
     order = arguments.pop(PART_ORDER, ())
     forms = arguments.pop(INTEGER_FORMS, {})
+    keeps_declared = arguments.pop(DECLARED_BOUNDS, False)
     if arguments.pop(ATARI, False):
         from . import atari
 
@@ -78,6 +80,8 @@ def make_world(task, arguments, limit, in_turns=False):
     except AttributeError as error:
         raise Refusal("make", reason=reason_of(error)) from None
     world.lives, world.max_rows = episodic, max_rows
+    if not keeps_declared:
+        world.spaces = [(seen, enforced_space(env, done)) for seen, done in world.spaces]
     world.spaces = [spaces_in_order((seen, in_forms(done, forms)), order) for seen, done in world.spaces]
     return world
 

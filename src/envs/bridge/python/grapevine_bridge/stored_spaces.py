@@ -45,8 +45,7 @@ def stored(space: Any, bounded: bool) -> dict[str, Any]:
     if not isinstance(space, spaces.Box):
         raise TypeError(f"{space} is of no known kind")
     box: dict[str, Any] = {"kind": "Box", "shape": list(space.shape), "dtype": str(space.dtype)}
-    if getattr(space, "rounded", False):
-        box["rounded"] = True
+    box.update({mark: True for mark in ("rounded", "clipped") if getattr(space, mark, False)})
     return {**box, "low": _texts(space.low), "high": _texts(space.high)} if bounded else {**box, "image": picture_axes(space) is not None}
 
 
