@@ -81,6 +81,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'reported-ends': ({ wrappers = [] }) => wrappers.some(({ id, options }) => id === 'normaliseValues' && 'keepsEnds' in options),
   'novelty-bonus': ({ algorithm }) => algorithm?.hyperparameters?.noveltyBonus !== undefined,
   'policy-lag': ({ algorithm }) => algorithm?.hyperparameters?.policyLag !== undefined,
+  'open-bounds': ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'openBounds'),
   grids: ({ wrappers = [] }) => wrappers.some(({ id }) => id === 'grid'),
   tables: ({ wrappers = [], network }) =>
     wrappers.some(({ id }) => id === 'table') || network?.parts?.some(({ table }) => table !== undefined) === true,

@@ -2,6 +2,7 @@
  * The plays of a rehearsal (rehearsal.ts). One instance plays random steps alone. A new instance then repeats those steps, alone or beside
  * a second one. Each play closes its instances, and passes on the environment's errors.
  */
+import { type NarrowPart, narrowParts } from './narrow.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { SURVEY_REPEAT_MS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
 import { hasSequence, MAX_ROWS_OPTION, maxRowsIn } from '../max-rows.ts'
@@ -29,6 +30,8 @@ export interface Findings {
   readonly outside: Outside | null
   /** One entry per observation part; null for a one-dimensional part. */
   readonly contents?: readonly (Contents | null)[]
+  /** The observation parts with a signal that a network would hardly notice without a normaliser. Absent if there are none. */
+  readonly narrow?: readonly NarrowPart[]
   /** The `maxRows` with which the other findings were made. Set only if the observation has a Sequence and the options gave none. */
   readonly maxRows?: number
   /**
@@ -145,8 +148,9 @@ export function aloneOf(
   depth: Depth,
 ): Alone {
   const { outside, contents, stepMs, sample, actions, digests, rows } = recording
+  const narrow = narrowParts(recording.levels)
   return {
-    findings: { outside, contents, stepMs, ...(sample.lengths.length > 0 && { endsSoon: true }) },
+    findings: { outside, contents, stepMs, ...(narrow.length > 0 && { narrow }), ...(sample.lengths.length > 0 && { endsSoon: true }) },
     recording: { actions, digests, rows },
     tookMs: play.tookMs,
     hadFaults: play.hadFaults,

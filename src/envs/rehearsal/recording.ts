@@ -2,6 +2,8 @@
  * Records seeded random steps of an environment. Three things use such a recording before a run starts: the environment check, the timing
  * of steps, and the rehearsal's plays (plays.ts).
  */
+import { type Levels, LevelWatch } from './levels.ts'
+import { isUndecided } from './narrow.ts'
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../limits.ts'
@@ -15,6 +17,9 @@ type Actions = Int32Array | Float32Array
 
 export const SEED = 7
 
+/** The further resets that show how an input varies if it is drawn once in an episode. They must fit into PREFLIGHT_STEPS_MS. */
+const MORE_RESETS = 8
+
 export interface Recording {
   readonly sample: Sample
   readonly actions: readonly Actions[]
@@ -24,6 +29,7 @@ export interface Recording {
   readonly digests: readonly number[]
   readonly contents: readonly (Contents | null)[]
   readonly outside: Outside | null
+  readonly levels: Levels
   /** The median duration of a vector step divided by the number of rows, in milliseconds. */
   readonly stepMs: number
   /** True if the recording has as many steps as it would have had without the option `Recorder.steps`. */
@@ -60,14 +66,20 @@ export function record(
   const digests: number[] = []
   const bounds = new BoundsWatch(vector)
   const watch = new ContentsWatch(space)
+  const inputs = new LevelWatch(vector)
   const choose = (chosen: Actions) => {
     if (repeats) chosen.set(repeats.actions[actions.length]!)
     actions.push(chosen.slice())
     chance?.seed(actions.length)
   }
   const beganMs = nowMs()
+  let resetMs = 0
   const hear = (out: VectorBuffers) => {
-    if (digests.length === 0) begun?.(vector, out.observations, nowMs() - beganMs)
+    if (digests.length === 0) {
+      resetMs = nowMs() - beganMs
+      begun?.(vector, out.observations, resetMs)
+      inputs.hearReset(out.observations)
+    } else inputs.hearStep(out)
     bounds.hear(out)
     if (!repeats) watch.hear(out)
     const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
@@ -79,13 +91,21 @@ export function record(
   const steps = repeats?.actions.length ?? most ?? usual
   const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
   const isWatching = () => most === undefined && watch.wantsMore && (isPatient || inLongerTime())
-  const continues = () => [repeats, isWatching(), inTime(), inLongerTime() && actions.length < leastSteps].some(Boolean)
+  const continues = () => [repeats, isPatient && trusted, isWatching(), inTime(), inLongerTime() && actions.length < leastSteps].some(Boolean)
   const random = seededRandom(SEED, 'survey', vector.count)
   chance?.seed(0)
   const sample = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })
+  const hasTime = !repeats && (isPatient || MORE_RESETS * resetMs < PREFLIGHT_STEPS_MS)
+  if (hasTime && trusted && inputs.levels.inputs.some(isUndecided)) {
+    const observations = new Float32Array(vector.count * space.low.length)
+    for (let seed = SEED + 1; seed <= SEED + MORE_RESETS; seed++) {
+      vector.reset(seed, observations)
+      inputs.hearReset(observations)
+    }
+  }
   const isUsual = !watch.wantsMore && (steps === usual || actions.length < Math.min(steps, usual))
   const stepMs = sample.stepMs / vector.count
-  return { sample, actions, rows, digests, contents: watch.contents, outside: bounds.outside, stepMs, isUsual }
+  return { sample, actions, rows, digests, contents: watch.contents, outside: bounds.outside, levels: inputs.levels, stepMs, isUsual }
 }
 
 /** Returns the result of `use(vector)`, and closes the vector even if `use` throws. */

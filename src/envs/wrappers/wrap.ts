@@ -4,6 +4,7 @@
  *
  *     const env = wrapVector(makeVectorEnv('Pendulum-v1', 16), [{ id: 'normaliseObservations', options: {} }])
  */
+import { openBounds } from './open-bounds.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
@@ -47,6 +48,7 @@ const wrappers: Readonly<Record<string, Wrap>> = {
   grid: asGrid,
   table: asTable,
   copyPart,
+  openBounds,
   clipAction: clipActions,
   boundAction: boundActions,
   rescaleAction: rescaleActions,

@@ -13,7 +13,7 @@ import { leastLogStd } from '../networks/heads/movable.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
 
-const OF_OBSERVATIONS = ['table', 'copyPart', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
+const OF_OBSERVATIONS = ['openBounds', 'table', 'copyPart', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
 const OF_ACTIONS = ['boundAction', 'rescaleAction', 'clipAction']
 
 /**

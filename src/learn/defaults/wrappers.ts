@@ -6,7 +6,7 @@ import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
 import { actionBounds } from '../../envs/wrappers/actions.ts'
 import { sampleSize } from '../../envs/wrappers/columns.ts'
 import { brightnesses } from '../../envs/wrappers/pictures.ts'
-import { normalisedSpans, openVectors } from '../../envs/wrappers/spans.ts'
+import { normalisedSpans, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
 import { type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Architecture } from '../../ports/tensors.ts'
@@ -41,18 +41,51 @@ export function planWrappers(task: Task, { preset, isTuned, source }: Basis, inn
   const normalisation = normalisationOf(algorithm, task.hyperparameters)
   // `tables` mark parts of the observation as rows, and `views` append flat or transposed copies of those parts.
   const { tables, views } = tableWrappers(task, inner, isTuned)
-  const tabled = tables.length + views.length === 0 ? inner : wrapVector(inner, [...tables, ...views])
   // Only the presets that normalise values are meant for any units, so only they look for tiny bounds.
   const misscaled = isFar(task.survey?.outside) || (preset.normalisesValues === true && hasNarrowBounds(inner.observationSpace))
   const readsLayout = preset.adapts || task.observationLayout === 'grid'
-  const forSpaces = (readsLayout && layoutWrappers(task, tabled, misscaled)) || plainWrappers(normalisation, tabled, misscaled)
-  const usual = [...tables, ...(isTuned ? tunedWrappers(task, preset, inner) : withRewardWrappers([...views, ...forSpaces], task, preset))]
+  const defaultsAfter = (opened: readonly WrapperUse[]): Defaults => {
+    const first = [...opened, ...tables, ...views]
+    const tabled = first.length === 0 ? inner : wrapVector(inner, first)
+    const forSpaces = (readsLayout && layoutWrappers(task, tabled, misscaled)) || plainWrappers(normalisation, tabled, misscaled)
+    return { opened, tabled, forSpaces }
+  }
+  const declared = defaultsAfter([])
+  const measured = isTuned ? declared : defaultsAfter(openedParts(task, declared))
+  const { opened, tabled, forSpaces } = normalises(measured.forSpaces) ? measured : declared
+  const own = isTuned ? tunedWrappers(task, preset, inner) : withRewardWrappers([...views, ...forSpaces], task, preset)
+  const usual = [...opened, ...tables, ...own]
 
   const inherited = source && withActionRanges(inheritedWrappers(source, usual, inner), usual, source, inner.actionSpace)
   const outer = (task.wrappers ?? inherited ?? usual).filter(({ id }) => !innerWrappers.some((wrapper) => wrapper.id === id))
   const framed = withFrames(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task.frameStack)
   requireJoinable(framed, tabled.observationSpace)
   return normalisation === 'deferred' ? scaledLate(framed) : framed
+}
+
+/** The default wrappers `forSpaces`, which follow from the environment `tabled` with its parts `opened` and its tables marked. */
+interface Defaults {
+  readonly opened: readonly WrapperUse[]
+  readonly tabled: VectorEnvironment
+  readonly forSpaces: readonly WrapperUse[]
+}
+
+function normalises(wrappers: readonly WrapperUse[]): boolean {
+  return wrappers.some(({ id }) => id === 'normaliseObservations')
+}
+
+/**
+ * Opens the bounds of the parts in which the rehearsal has measured a narrow signal, and which the declared bounds would leave without a
+ * normaliser. One quiet cell of a grid is no reason to do that.
+ */
+function openedParts({ survey }: Task, { tabled: { observationSpace: space }, forSpaces }: Defaults): WrapperUse[] {
+  const covered = normalises(forSpaces) ? normalisedSpans(space) : []
+  return (survey?.narrow ?? []).flatMap(({ part, isWhole }) => {
+    const { from } = spansOf(space)[part]!
+    const isCovered = covered.some((span) => from >= span.from && from < span.from + span.size)
+    const isGrid = forSpaces.some(({ id, options }) => id === 'grid' && options.part === part)
+    return isCovered || (isGrid && !isWhole) ? [] : { id: 'openBounds', options: { part } }
+  })
 }
 
 function tunedWrappers(task: Task, { wrappers = [] }: Preset, { observationSpace }: VectorEnvironment): readonly WrapperUse[] {
@@ -90,8 +123,8 @@ function plainWrappers(
   spaces: VectorEnvironment,
   misscaled: boolean,
 ): readonly WrapperUse[] {
-  const normalises = (id: string) => normalisation === 'running' || (normalisation === 'deferred' && id === 'normaliseObservations')
-  return WRAPPERS.filter(({ id }) => (normalises(id) || !id.startsWith('normalise')) && suits(id, spaces, misscaled))
+  const isAllowed = (id: string) => normalisation === 'running' || (normalisation === 'deferred' && id === 'normaliseObservations')
+  return WRAPPERS.filter(({ id }) => (isAllowed(id) || !id.startsWith('normalise')) && suits(id, spaces, misscaled))
 }
 
 /**
@@ -161,7 +194,7 @@ function normalised(space: BoxSpace): number {
  */
 function requireJoinable(wrappers: readonly WrapperUse[], space: BoxSpace): void {
   const values = normalised(space)
-  if (values <= NORMALISER_VALUES_MAX || !wrappers.some(({ id }) => id === 'normaliseObservations')) return
+  if (values <= NORMALISER_VALUES_MAX || !normalises(wrappers)) return
   const limit = NORMALISER_VALUES_MAX.toLocaleString('en-US')
   const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use scalePictures for image observations, or leave it out (${assignment('wrappers', '...')}).`
   throw new GrapevineError('usage', 'local', message, { values })
