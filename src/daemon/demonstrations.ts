@@ -6,6 +6,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describedVector } from '../envs/fit/described.ts'
+import { offsetsIn } from '../envs/fit/offsets.ts'
 import { refusal } from '../envs/grants.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import { sourceOf } from '../envs/source.ts'
@@ -77,7 +78,12 @@ export class Demonstrations {
       const warn = (text: string) => this.#context.warn('demonstrations', `In the demonstrations, ${text}.`)
       // An existing run has no limit on episodes, because version 0.3.0 accepted more of them than a new run does.
       const options = run === null ? { warn, isReplayed: replays } : { maxEpisodes: Number.POSITIVE_INFINITY }
-      const episodes = readEpisodes(decodeNpz(bytes, MAX_FILE_BYTES), spaces, product(settings.network.input), options)
+      const episodes = readEpisodes(
+        decodeNpz(bytes, MAX_FILE_BYTES, spaces.offsets !== undefined),
+        spaces,
+        product(settings.network.input),
+        options,
+      )
       const { lacksRewards } = episodes[0]!
       const imitates = Number(settings.algorithm.hyperparameters.imitationUpdates) > 0
       if (run === null && replays && lacksRewards)
@@ -187,10 +193,18 @@ export function spacesOf({ environment: { id, options }, wrappers }: LearnerSett
     )
   const { observationSpace, actionSpace, actionMasks } = one
   const { storedSpaces, maxEpisodeSteps } = findEnvironment(id, options)
+  const offsets = offsetsIn(options)
   const ofWrapper = wrappers.find((wrapper) => wrapper.id === 'timeLimit')?.options.steps
   const limits = [options.maxEpisodeSteps ?? maxEpisodeSteps, ofWrapper].filter((limit) => typeof limit === 'number')
   const timeLimit = limits.length === 0 ? null : Math.min(...limits)
-  return { observationSpace, actionSpace, masked: actionMasks !== undefined, stored: storedSpaces?.[0], timeLimit }
+  return {
+    observationSpace,
+    actionSpace,
+    masked: actionMasks !== undefined,
+    stored: storedSpaces?.[0],
+    timeLimit,
+    ...(offsets.length > 0 && { offsets }),
+  }
 }
 
 /** Adds the demonstrations to an off-policy learner's settings, so that it includes them in its batches. */

@@ -1,8 +1,9 @@
 /** Reads the policy that `--init-from` names, and adapts a new run to its network and wrappers before that run is planned. */
 
 import { ENGINES } from '../engines/capabilities.ts'
+import { OFFSETS } from '../envs/fit/offsets.ts'
 import { FIT_OPTIONS } from '../envs/fit/options.ts'
-import { inOrderOf } from '../envs/fit/spaces.ts'
+import { inOrderOf, probeSpaces } from '../envs/fit/spaces.ts'
 import { takesTurns } from '../envs/registry.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
 import type { StatedSpaces } from '../ports/files.ts'
@@ -62,7 +63,13 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
 async function inOrder(newRun: NewRun, trained: StatedSpaces | undefined, settings: PeerSettings): Promise<NewRun> {
   // An integer action with one network output per value keeps the new environment's bounds, and the initial weights are moved to match.
   const integers = trained?.integers?.filter(({ firstOutput }) => firstOutput === undefined) ?? []
-  const environmentOptions = inOrderOf(trained && { ...trained, integers }, newRun.environment, newRun.environmentOptions)
+  const { environment: id, environmentOptions: own, survey: found } = newRun
+  const fitted = inOrderOf(trained && { ...trained, integers }, id, own)
+  const { [OFFSETS]: __, ...rest } = fitted
+  // The policy's statistics describe values less its own offsets, so those apply unless the observation has other parts.
+  const seesAlike = () => !trained || String(trained.observation.toSorted()) === String(probeSpaces(id, own).spaces.observation.toSorted())
+  const offsets = (trained?.offsets ?? found?.offsets) && seesAlike() ? (trained?.offsets ?? []) : found?.offsets
+  const environmentOptions = offsets ? { ...rest, [OFFSETS]: offsets } : rest
   if (FIT_OPTIONS.every((name) => sortedJson(environmentOptions[name]) === sortedJson(newRun.environmentOptions[name]))) return newRun
   const { survey: _, ...ordered } = { ...newRun, environmentOptions }
   const { run } = await withSurvey({ ...settings, run: { newRun: ordered as NewRun } }, undefined, newRun.survey?.sample !== undefined)

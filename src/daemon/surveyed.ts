@@ -12,6 +12,7 @@ import { PROCESSES_MAX } from '../envs/python/limits.ts'
 import { optionsHere } from '../envs/python/tasks/arguments.ts'
 import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
 import { canIsolate, isIsolated } from '../envs/rehearsal/instances.ts'
+import { addedOptions } from '../envs/rehearsal/plays.ts'
 import type { Rehearsal } from '../envs/rehearsal/rehearsal.ts'
 import { exclusiveError, isolationText, tooManyProcessesError } from '../envs/rehearsal/texts.ts'
 import { sourceOf } from '../envs/source.ts'
@@ -109,7 +110,8 @@ export async function withSurvey<S extends Settings>(settings: S, say?: Say, isC
   const { cost } = mayWiden ? await measuredModule(module.file, withoutTrials(options)) : {}
   const environments = cost && mostlyWaits(cost) ? instancesFor(newRun, cost) : instances
   const survey: Survey = environments > instances ? { ...rehearsal, environments } : rehearsal
-  const surveyed = { ...withMaxRows(sized, rehearsal.maxRows), survey }
+  const padded = withMaxRows(sized, rehearsal.maxRows)
+  const surveyed = { ...padded, environmentOptions: { ...padded.environmentOptions, ...addedOptions(rehearsal) }, survey }
   const fitted = isApart && !settings.deterministic ? await withinMemory(surveyed, module) : surveyed
   return { ...settings, run: { newRun: withinBudget(fitted, settings.plannedPeers) } }
 }

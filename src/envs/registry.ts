@@ -10,6 +10,7 @@ import { nearest } from '../util/nearest.ts'
 import { sortedJson } from '../util/sorted-json.ts'
 import { withTeam } from './agents/team-rows.ts'
 import { BUILTIN } from './builtin/catalogue.ts'
+import { offsetsIn } from './fit/offsets.ts'
 import { PART_ORDER } from './fit/order.ts'
 import { hasIndex, USE } from './indexed.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
@@ -174,8 +175,9 @@ function keepsByReset(id: string, options: Options): boolean {
 
 /** Whether the entry has a `makeVector` that can be used with these options. */
 function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
-  // A custom JavaScript `makeVector` writes observations that are already flat, so the parts of a Dict cannot be reordered.
-  if (PART_ORDER in options && !sourceOf(spec.id).inPython) return false
+  // A custom JavaScript `makeVector` writes observations that are already flat, so the parts of a Dict cannot be reordered,
+  // and no offset can be subtracted before they are rounded.
+  if ((PART_ORDER in options || offsetsIn(options).length > 0) && !sourceOf(spec.id).inPython) return false
   return spec.makeVector !== undefined && !hasRanges(options) && !keepsByReset(spec.id, options)
 }
 

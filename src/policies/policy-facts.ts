@@ -5,6 +5,7 @@
 
 import { actingPart } from '../engines/layout/layout.ts'
 import { describedVector } from '../envs/fit/described.ts'
+import { offsetsIn } from '../envs/fit/offsets.ts'
 import { declaredSpacesOf } from '../envs/module/stored-spaces.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import { hasTrials, TRIAL_EPISODES, withoutTrials } from '../envs/trials/option.ts'
@@ -17,7 +18,7 @@ import { gridOf, type Planes } from '../envs/wrappers/grid.ts'
 import { type Moments, noMoments } from '../envs/wrappers/moments.ts'
 import { MOST_MEAN_RETURN } from '../envs/wrappers/normalise.ts'
 import { brightnesses } from '../envs/wrappers/pictures.ts'
-import { normalisedSpans, type Span, spansOf } from '../envs/wrappers/spans.ts'
+import { normalisedSpans, type Span, sequencesIn, spansOf } from '../envs/wrappers/spans.ts'
 import { tableOf } from '../envs/wrappers/table.ts'
 import { stackedRuns } from '../envs/wrappers/time.ts'
 import { valueFacts } from '../envs/wrappers/values/units.ts'
@@ -25,7 +26,7 @@ import { readValueOptions } from '../envs/wrappers/values/wrapper.ts'
 import { normalisersByWrapper, type WrapperUse } from '../envs/wrappers/wrap.ts'
 import { LOG_STD_BOUNDS } from '../learn/maths/squashed.ts'
 import type { NetworkSpec } from '../ports/model.ts'
-import type { ActionStage, ObservationStage, PolicyFacts, SequenceFacts } from '../ports/policy.ts'
+import type { ActionStage, ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import type { Normaliser } from '../ports/replica.ts'
 
 export interface TrainedReplica {
@@ -82,6 +83,7 @@ export function policyFacts(replica: TrainedReplica): PolicyFacts {
     network: actingPart(replica.network),
     observationShape: inner.observationSpace.shape,
     ...(sequences.length > 0 && { sequences }),
+    ...(offsetsIn(options).length > 0 && { offsets: offsetsIn(options) }),
     ...(channelsFirst.length > 0 && { channelsFirst }),
     ...(hasTrials(options) ? { trialEpisodes: Number(options[TRIAL_EPISODES]) } : {}),
     observe,
@@ -107,12 +109,6 @@ function spacesWith(id: string, options: Readonly<Record<string, unknown>>, wrap
 function channelsFirstImages(space: BoxSpace): Planes[] {
   if (space.shape.length > 1) return []
   return spansOf(space).flatMap(({ from, size, shape }, i) => (space.parts?.[i]?.channelsFirst ? { from, size, channels: shape[2]! } : []))
-}
-
-function sequencesIn(space: BoxSpace): SequenceFacts[] {
-  return spansOf(space).flatMap(({ from, rows }, i) =>
-    rows?.isSequence ? { name: space.parts![i]!.name, from, rows: rows.most, columns: rows.columns } : [],
-  )
 }
 
 /**

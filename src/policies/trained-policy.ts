@@ -3,10 +3,12 @@
  * rescales actions, as the wrappers did in training.
  */
 
+import { subtractOffsets } from '../envs/fit/offsets.ts'
 import { OUTCOME_SIZE, writeAction } from '../envs/trials/feedback.ts'
 import { greedyCategorical, sampleCategorical, sampleGaussian } from '../learn/maths/distributions.ts'
 import { forbid } from '../learn/maths/masks.ts'
 import { ForwardPass } from '../learn/networks/forward.ts'
+import type { Offsets } from '../ports/files.ts'
 import type { ActionStage, PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { withVisibleControls } from '../util/control-characters.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -47,14 +49,17 @@ interface Acting {
   readonly random?: SeededRandom
   /** An earlier policy of the same run that has played the episode so far. Its stacked frames and recurrent state are copied. */
   readonly after?: TrainedPolicy | null
+  /** Set if observations come from the user's own environment. Grapevine's instances have already subtracted `facts.offsets`. */
+  readonly subtractsOffsets?: boolean
 }
 
 /** Creates a policy from a decoded policy file. */
-export function policyOf(file: PolicyFile, { pass, random, after }: Acting = {}): TrainedPolicy {
+export function policyOf(file: PolicyFile, { pass, random, after, subtractsOffsets }: Acting = {}): TrainedPolicy {
   const made = new NetworkPolicy(
     file,
     pass ?? new ForwardPass(file.facts, file.parameters, ACTING_OUTPUTS),
     random ?? seededRandom(0, 'policy'),
+    subtractsOffsets ? file.facts.offsets : undefined,
   )
   if (after instanceof NetworkPolicy) made.continueFrom(after)
   return made
@@ -111,6 +116,7 @@ class NetworkPolicy implements TrainedPolicy {
   /** The number of episodes in which the policy has acted since the last reset. */
   #episodes = 0
   readonly #file: PolicyFile
+  readonly #offsets: Offsets | undefined
   /** A scratch copy of this policy that computes all outputs, including the value, without advancing this policy's state. */
   #probe: NetworkPolicy | undefined
   #critics: ForwardPass | undefined
@@ -126,8 +132,9 @@ class NetworkPolicy implements TrainedPolicy {
 
   readonly meanAndStd = batched((observation: ArrayLike<number>, options) => gaussianIn(this.#peek(observation, options)))
 
-  constructor(file: PolicyFile, forward: Pass, random: SeededRandom) {
+  constructor(file: PolicyFile, forward: Pass, random: SeededRandom, offsets: Offsets | undefined) {
     const { facts } = file
+    this.#offsets = offsets
     this.#file = file
     this.facts = facts
     this.#random = random
@@ -167,7 +174,7 @@ class NetworkPolicy implements TrainedPolicy {
   #peek(observation: ArrayLike<number>, options: FlatOptions): Seen {
     const { facts, parameters, critics } = this.#file
     this.#critics ??= critics && new ForwardPass(critics, critics.parameters)
-    this.#probe ??= new NetworkPolicy({ facts, parameters }, new ForwardPass(facts, parameters), this.#random)
+    this.#probe ??= new NetworkPolicy({ facts, parameters }, new ForwardPass(facts, parameters), this.#random, this.#offsets)
     const probe = this.#probe
     probe.continueFrom(this)
     probe.#observed.set(this.#observed)
@@ -188,6 +195,8 @@ class NetworkPolicy implements TrainedPolicy {
       if (!Number.isFinite(value))
         throw new GrapevineError('observation', 'local', `Element ${i} of the observation is ${value}, not a finite number.`)
     }
+    const seen = this.#offsets && subtractOffsets(Float64Array.from(observation), this.#offsets, this.facts.sequences ?? [], beyond)
+    if (seen) this.#observed.set(seen)
     if (actionMask !== undefined) this.#readMask(actionMask ?? this.#mask.fill(1))
     const { trialEpisodes = 0 } = this.facts
     if (episodeStart && this.#episodes >= trialEpisodes) this.reset()
@@ -199,7 +208,7 @@ class NetworkPolicy implements TrainedPolicy {
     let x = this.#observed
     for (const stage of this.#stages) x = stage.apply(x, beyond)
     this.#forward.run(x, beyond)
-    return { observation, input: x, beyond }
+    return { observation: seen ?? observation, input: x, beyond }
   }
 
   get sampled(): Float32Array {

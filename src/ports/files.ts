@@ -35,7 +35,14 @@ export interface StatedSpaces {
   readonly integers?: readonly IntegerPart[]
   /** Set if an integer Box is treated as a rounded continuous action, although versions up to 0.6.0 would treat it as a discrete action. */
   readonly rounded?: true
+  readonly offsets?: Offsets
 }
+
+/**
+ * What is subtracted from some inputs of an observation before they are rounded to float32 (envs/fit/offsets.ts). Inputs are numbered like
+ * the values of a flat observation, in which each Sequence counts as one row without its flag.
+ */
+export type Offsets = readonly (readonly [input: number, offset: number])[]
 
 export interface IntegerPart {
   readonly name: string

@@ -1,5 +1,5 @@
 /** A trained policy as plain values: everything needed to act, and where the policy came from. Apart from the typed arrays, it is JSON. */
-import type { StatedEnvironment } from './files.ts'
+import type { Offsets, StatedEnvironment } from './files.ts'
 import type { Activation, NetworkSpec, Slice } from './model.ts'
 
 /**
@@ -226,6 +226,8 @@ export interface PolicyFacts {
   readonly observationShape: readonly number[]
   /** The Sequences of an observation, in order. Absent if it has none. */
   readonly sequences?: readonly SequenceFacts[]
+  /** Subtracted in float64 from an observation as the environment returns it, before `observe`. Absent if there are none. */
+  readonly offsets?: Offsets
   /**
    * The image parts of a multi-part observation that the environment returns channels-first. `observe` expects them channels-last; an ONNX
    * export transposes them itself.

@@ -44,7 +44,7 @@ export interface EnvironmentChoice {
  */
 const ALWAYS_KEPT = [TRIAL_EPISODES, MAX_ROWS_OPTION]
 
-type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network' | 'spaces' | 'declaredSpaces' | 'masked' | 'instances'>
+type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network' | 'spaces' | 'declaredSpaces' | 'masked' | 'instances' | 'offsets'>
 
 /**
  * Returns the id and options of the environment to create. `stored` is true if the policy comes from this machine's own data folder, whose

@@ -3,6 +3,7 @@
  * hindsight replay, and earlier releases had other defaults. This file derives those alternative runs.
  */
 
+import { OFFSETS } from '../envs/fit/offsets.ts'
 import { ALGORITHM_OF_HEAD, algorithmNamed, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { CLASSIC_PRESET, FIRST_MODERN_PRESET, MODERN_PRESET, preset } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
@@ -95,7 +96,8 @@ export function fewestDifferences(newRun: NewRun, algorithm: string, differences
 function proposedWith({ asked, seed, survey, network }: NewRun, flags: GivenSettings): NewRun | null {
   const faults = new Faults([])
   const { newRun } = proposeRun({ ...asked, given: { ...asked.given, ...flags } }, seed, faults)
-  const other = { ...newRun, asked, ...(survey === undefined ? {} : { survey }) }
+  const environmentOptions = { ...newRun.environmentOptions, ...(survey?.offsets && { [OFFSETS]: survey.offsets }) }
+  const other = { ...newRun, environmentOptions, asked, ...(survey === undefined ? {} : { survey }) }
   const like = faults.count === 0 ? faults.try(() => planTask(other).network) : undefined
   if (like === undefined) return null
   if (network?.own === undefined) return other

@@ -19,6 +19,7 @@ export function malformedField(facts: unknown): string | null {
   const { sequences } = facts
   const width = observationShape.reduce((total, size) => total * size, 1)
   if (!areSequences(sequences, width, network.parts)) return 'sequences'
+  if (!isListOf(facts.offsets ?? [], (pair) => isOffset(pair, width))) return 'offsets'
   if (!isListOf(observe, isObservationStage) || !observe.every((stage) => fitsItsSequence(stage, sequences))) return 'observe'
   if (!isListOf(facts.channelsFirst ?? [], (planes) => isObservationStage({ ...Object(planes), kind: 'transpose' }))) return 'channelsFirst'
   if (!isObject(action)) return 'action'
@@ -41,6 +42,10 @@ function areSequences(sequences: unknown, width: number, parts: unknown): boolea
     end = from + rows * (columns + 1)
   }
   return end <= width
+}
+
+function isOffset(pair: unknown, width: number): boolean {
+  return Array.isArray(pair) && (pair[0] === 0 || isSize(pair[0])) && pair[0] < width && isNumber(pair[1])
 }
 
 function fitsItsSequence(stage: object, sequences: unknown): boolean {

@@ -47,6 +47,7 @@ const ABILITIES: Readonly<Record<string, (plan: Plan) => boolean>> = {
   'isolated-instances': ({ environment: { sharing = 'independent' } = {} }) => sharing !== 'independent',
   'part-order': ({ environment }) => environment?.spaces?.reordered === true,
   'rounded-integers': ({ environment }) => environment?.spaces?.rounded === true,
+  'observation-offsets': ({ environment }) => environment?.spaces?.offsets !== undefined,
   games: ({ environment }) => environment?.players !== undefined,
   'unconventional-games': ({ environment }) => environment?.unconventional === true,
   'environment-data': ({ environment }) => environment?.coversData === 'more',

@@ -277,6 +277,7 @@ export const spacesSchema = z.strictObject({
     ),
   ),
   rounded: z.exactOptional(z.literal(true)),
+  offsets: z.exactOptional(z.array(z.tuple([whole, z.number()]))),
 })
 
 const searchRange = z.strictObject({

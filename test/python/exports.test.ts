@@ -9,3 +9,5 @@ const skip =
     : 'python3 cannot import gymnasium and onnxruntime; install them with: pip install gymnasium onnxruntime'
 
 test('the engine, predict, the saved file and ONNX take the same action', { skip }, () => runPython('test_exports'))
+
+test('hidden action bounds and large offsets arrive as they were meant', { skip }, () => runPython('test_signals'))

@@ -8,6 +8,7 @@ import { hiddenTurnsText, oneAgentTexts } from '../../envs/module/one-agent.ts'
 import { noMoverTexts } from '../../envs/module/turns.ts'
 import { asStoredRead } from '../../envs/python/tasks/arguments.ts'
 import { variantKeeping } from '../../envs/registry.ts'
+import { roundedText } from '../../envs/rehearsal/texts.ts'
 import { coverage } from '../../envs/sample/compare.ts'
 import { hashOrderText } from '../../envs/sample/texts.ts'
 import { uncomparedFiles } from '../../peer/joining/same-environment.ts'
@@ -73,6 +74,7 @@ export function warnOfEnvironment(
       'noise_repeats',
       `Every episode of a trial resets ${id} with the same seed, and its steps draw from that stream, so their noise repeats and returns will be too high; seed the noise with stepSeed, as in reset({ seed, stepSeed }).`,
     )
+  if (survey.rounded) warn('precision_lost', roundedText(id, survey.rounded))
   if (outside !== null && isFar(outside)) {
     const normalised = outside.normalisable && manifest.wrappers.some((wrapper) => wrapper.id === 'normaliseObservations')
     warn('outside_bounds', farOutsideText(outside, normalised))

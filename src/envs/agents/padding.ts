@@ -45,8 +45,8 @@ export function agentForms(own: OwnSpaces, agents: number, maxRows?: number): Ag
   return forms
 }
 
-function sharedForms({ observationSpace, actionSpace }: OwnSpaces, agents: number, maxRows: number | undefined): AgentForms {
-  const seen = formOfEach('observationSpace', observationSpace, agents, (declared) => observationForm(declared, maxRows))
+function sharedForms({ observationSpace, actionSpace, offsets }: OwnSpaces, agents: number, maxRows: number | undefined): AgentForms {
+  const seen = formOfEach('observationSpace', observationSpace, agents, (declared) => observationForm(declared, maxRows, offsets))
   const acted = formOfEach('actionSpace', actionSpace, agents, actionForm)
   const own = seen.map((form, i) => ({ seen: form, acted: acted[i]! }))
   if (!Array.isArray(observationSpace) && !Array.isArray(actionSpace)) return { each: own, needsMasks: false }

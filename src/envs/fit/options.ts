@@ -5,12 +5,13 @@
  */
 import type { Options } from '../options.ts'
 import { INTEGER_FORMS } from './integers.ts'
+import { OFFSETS } from './offsets.ts'
 import { PART_ORDER } from './order.ts'
 
 /** Keeps the infinite action bounds that Gymnasium's ClipAction declares, with which versions up to 0.9.0 trained (clipped.py). */
 export const DECLARED_BOUNDS = 'declared bounds'
 
-export const FIT_OPTIONS: readonly string[] = [PART_ORDER, INTEGER_FORMS, DECLARED_BOUNDS]
+export const FIT_OPTIONS: readonly string[] = [PART_ORDER, INTEGER_FORMS, DECLARED_BOUNDS, OFFSETS]
 
 export function withoutFitOptions(options: Options): Options {
   const rest = { ...options }

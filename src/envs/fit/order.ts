@@ -1,4 +1,5 @@
 /** Flattens the parts of a Dict in the order that a policy was trained with. grapevine_bridge/order.py does the same. */
+import type { Offsets } from '../../ports/files.ts'
 import type { DeclaredSpace, OwnEnvironment } from '../module/declared.ts'
 
 /**
@@ -7,7 +8,7 @@ import type { DeclaredSpace, OwnEnvironment } from '../module/declared.ts'
  */
 export const PART_ORDER = 'part order'
 
-export type OwnSpaces = Pick<OwnEnvironment, 'observationSpace' | 'actionSpace'>
+export type OwnSpaces = Pick<OwnEnvironment, 'observationSpace' | 'actionSpace'> & { readonly offsets?: Offsets }
 
 /**
  * Sorts the keys of the Dict spaces in `own` by `order`, a list of part names. If `order` is given, the spaces must already have been

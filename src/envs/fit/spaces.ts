@@ -14,6 +14,7 @@ import { actionBounds } from '../wrappers/actions.ts'
 import { isClipped, statedBounds } from './bounds.ts'
 import { describedVector } from './described.ts'
 import { formsOf, integerParts } from './integers.ts'
+import { OFFSETS, offsetsIn } from './offsets.ts'
 import { DECLARED_BOUNDS, withoutFitOptions } from './options.ts'
 import { PART_ORDER } from './order.ts'
 
@@ -44,6 +45,7 @@ export function probeSpaces(id: string, options: Options): Pick<StatedEnvironmen
       // Each distinct range is listed once, so that the text does not depend on the padded length of a Sequence.
       observationRange: shortened([...new Set(rangesIn(vector.observationSpace))]),
       actionRange: shortened(rangesIn(vector.actionSpace)),
+      ...(offsetsIn(options).length > 0 && { offsets: offsetsIn(options) }),
     }
     const bounds = actionBounds(vector.actionSpace)
     const isListed = bounds.length > 0 && bounds.length <= LISTED_ACTIONS && statedBounds(spaces, bounds.length) === undefined
@@ -54,17 +56,21 @@ export function probeSpaces(id: string, options: Options): Pick<StatedEnvironmen
 /**
  * Describes the environment that a policy was trained in. If the policy's run stated no spaces, the spaces in the policy's file are used.
  */
-export function trainedEnvironment(facts: Pick<PolicyFacts, 'environment' | 'spaces' | 'declaredSpaces' | 'masked'>): StatedEnvironment {
-  const { environment, spaces = facts.declaredSpaces, masked = false } = facts
-  return spaces === undefined ? environment : { ...environment, spaces: { ...partsOfRoles(spaces), masked, ...environment.spaces } }
+export function trainedEnvironment(
+  facts: Pick<PolicyFacts, 'environment' | 'spaces' | 'declaredSpaces' | 'masked' | 'offsets'>,
+): StatedEnvironment {
+  const { environment, spaces = facts.declaredSpaces, masked = false, offsets } = facts
+  return spaces === undefined
+    ? environment
+    : { ...environment, spaces: { ...partsOfRoles(spaces), masked, ...(offsets && { offsets }), ...environment.spaces } }
 }
 
 /**
- * Adds to `given` the options that make `id` match the spaces `trained`: its Dict keys come in the same order, and its integer actions are
- * read in the same way. Masked actions keep their order, because a flat action mask has no names.
+ * Adds to `given` the options that make `id` match the spaces `trained`: its Dict keys come in the same order, its observations get the
+ * same offsets, and its actions are read in the same way. Masked actions keep their order, because a flat action mask has no names.
  */
 export function inOrderOf(trained: StatedSpaces | undefined, id: string, given: Options): Options {
-  const options = withTrainedBounds(trained, id, withoutFitOptions(given))
+  const options = withTrainedBounds(trained, id, { ...withoutFitOptions(given), ...(trained?.offsets && { [OFFSETS]: trained.offsets }) })
   if (trained === undefined || !(hasParts(trained) || trained.integers) || sourceOf(id).kind === 'program') return options
   const here = probeSpaces(id, options).spaces
   const order = (['observation', 'action'] as const).flatMap((side) => {

@@ -3,13 +3,16 @@
  * checks them against `step`. The Python counterpart is the bridge's goals.py.
  */
 
+import type { Offsets } from '../../ports/files.ts'
 import type { Goals } from '../../ports/goals.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
+import { flatOffsets } from '../fit/offsets.ts'
 import { mayProbe } from '../grants.ts'
 import { type Leaf, leavesOf, type OwnEnvironment } from '../module/declared.ts'
 import { randomActions } from '../spaces.ts'
 import type { BoxSpace, ComputeRewards, Environment } from '../types.ts'
+import { sequencesIn } from '../wrappers/spans.ts'
 import { decodeGoalInfo } from './infos.ts'
 import { ACHIEVED_KEYS, DESIRED_KEYS, goalLayout } from './layout.ts'
 
@@ -39,20 +42,23 @@ export function isSameReward(computed: number, real: number): boolean {
  * Returns the batched reward function of the custom environment `own`, whose flat observation space is `space`. Returns undefined unless
  * `own` has an achieved goal, a desired goal and `computeReward`.
  */
-export function rewardsOf(own: OwnEnvironment, space: BoxSpace): ComputeRewards | undefined {
+export function rewardsOf(own: OwnEnvironment, space: BoxSpace, offsets: Offsets = []): ComputeRewards | undefined {
   const { computeReward = Reflect.get(own, 'compute_reward'), computeTerminated = Reflect.get(own, 'compute_terminated') } = own
   if (typeof computeReward !== 'function') return undefined
   const leaves = leavesOf(own.observationSpace, 'observationSpace')
   const [achievedLeaf, desiredLeaf] = [ACHIEVED_KEYS, DESIRED_KEYS].map((keys) => leaves.find(({ path }) => keys.includes(path[0])))
   if (achievedLeaf === undefined || desiredLeaf === undefined) return undefined
+  const all = flatOffsets(offsets, sequencesIn(space), space.low.length)
+  const restored = (goal: Float32Array, from: number) =>
+    offsets.length === 0 ? goal : Float64Array.from(goal, (value, i) => value + all[from + i]!)
   return (pairs, infos) => {
-    const { size } = goalLayout(space)!
+    const { size, ...first } = goalLayout(space)!
     const rewards = new Float32Array(pairs.length / (2 * size))
     const terminated = typeof computeTerminated === 'function' ? new Uint8Array(rewards.length) : null
     try {
       for (let i = 0, at = 0; i < rewards.length; i++, at += 2 * size) {
-        const achieved = unflattened(achievedLeaf, pairs.subarray(at, at + size))
-        const desired = unflattened(desiredLeaf, pairs.subarray(at + size, at + 2 * size))
+        const achieved = unflattened(achievedLeaf, restored(pairs.subarray(at, at + size), first.achieved))
+        const desired = unflattened(desiredLeaf, restored(pairs.subarray(at + size, at + 2 * size), first.desired))
         const info = decodeGoalInfo(infos[i])
         rewards[i] = computeReward.call(own, achieved, desired, info)
         if (terminated !== null) terminated[i] = computeTerminated.call(own, achieved, desired, info) ? 1 : 0
@@ -70,7 +76,7 @@ export function rewardFailure(reason: string): GrapevineError {
 }
 
 /** Converts a flat goal back to the form of its declared space: one-hot values become integers again. */
-function unflattened(leaf: Leaf, values: Float32Array): number | ArrayLike<number> {
+function unflattened(leaf: Leaf, values: Float32Array | Float64Array): number | ArrayLike<number> {
   if (leaf.kind !== 'choices' || leaf.form === 'bits') return values
   let end = 0
   const chosen = leaf.counts.map((count, i) => {

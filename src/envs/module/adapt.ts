@@ -4,6 +4,7 @@
  * what to fix.
  */
 
+import type { Offsets } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { Team } from '../agents/team.ts'
 import { type OwnSpaces, spacesInOrder } from '../fit/order.ts'
@@ -34,11 +35,13 @@ export function adaptEnvironment(
   players?: number | null,
   maxRows?: number,
   order?: readonly string[],
+  offsets: Offsets = [],
 ): Environment {
   const own = requireEnvironment(made, id)
   const { agents = 1, saveState, restoreState, render } = own
   const declared = players === null || (players ?? 1) > 1 ? players : own.players
-  const spaces = spacesInOrder(own, order)
+  const { observationSpace, actionSpace } = spacesInOrder(own, order)
+  const spaces = { observationSpace, actionSpace, offsets }
   const adapted =
     agents === 1
       ? new Adapted(own, spaces, declared === 2 && !namesMovers(own, id) ? 1 : declared, maxRows)
@@ -83,7 +86,7 @@ class Adapted implements Environment {
   #mover = 0
 
   constructor(own: OwnEnvironment, spaces: OwnSpaces, players: unknown, maxRows: number | undefined) {
-    const [seen, acted] = [observationForm(spaces.observationSpace, maxRows), actionForm(spaces.actionSpace)]
+    const [seen, acted] = [observationForm(spaces.observationSpace, maxRows, spaces.offsets), actionForm(spaces.actionSpace)]
     this.players = players === 2 ? 2 : 1
     this.#players = players
     this.#own = own
@@ -91,7 +94,7 @@ class Adapted implements Environment {
     this.#actionForm = acted
     this.observationSpace = seen.space
     this.actionSpace = acted.space
-    this.computeRewards = players === 2 ? undefined : rewardsOf(own, seen.space)
+    this.computeRewards = players === 2 ? undefined : rewardsOf(own, seen.space, spaces.offsets)
     this.ahead = aheadOf(own, (action) => acted.native(action))
   }
 

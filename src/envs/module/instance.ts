@@ -2,8 +2,11 @@
  * Creates the instances of a registered environment. The placeholder `{index}` in an instance's options is replaced by a number that no
  * other instance has. Each instance is closed exactly once, even if it turns out to be unusable.
  */
+
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { noteThrown } from '../../util/thrown.ts'
+import { offsetsIn } from '../fit/offsets.ts'
+import { withoutFitOptions } from '../fit/options.ts'
 import { PART_ORDER } from '../fit/order.ts'
 import { besideOthers } from '../indexed.ts'
 import { callInstance, openInstance } from '../life/instances.ts'
@@ -38,7 +41,7 @@ export function isEnvironmentClass(value: unknown): boolean {
  * `make` and `adaptEnvironment` are passed on.
  */
 export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
-  const { [ONE_AGENT]: isOneAgent, [PART_ORDER]: order, ...own } = withoutMaxRows(options)
+  const { [ONE_AGENT]: isOneAgent, ...own } = withoutFitOptions(withoutMaxRows(options))
   const maxRows = maxRowsIn(options)
   const opened = openInstance(own, (given) => notingErrors(make, given))
   const { made } = opened
@@ -49,7 +52,14 @@ export function ownInstance(id: string, options: Options, make: (options: Option
     if (isPromise(returned)) notePromise(returned)
   }
   const environment = closingOnError([{ close }], () =>
-    adaptEnvironment(made, id, isOneAgent === true ? null : players, maxRows, order as string[] | undefined),
+    adaptEnvironment(
+      made,
+      id,
+      isOneAgent === true ? null : players,
+      maxRows,
+      options[PART_ORDER] as string[] | undefined,
+      offsetsIn(options),
+    ),
   )
   const [reset, step] = [environment.reset.bind(environment), environment.step.bind(environment)]
   return Object.assign(environment, {
@@ -69,7 +79,7 @@ function notingErrors<Given, Result>(call: (given: Given) => Result, given: Give
 
 /** Opens the user's own vector environment, which counts as one instance. The user's object is wrapped in a proxy and never modified. */
 export function ownVector(options: Options, make: (options: Options) => VectorEnvironment): VectorEnvironment {
-  const { [ONE_AGENT]: _, [ATTRIBUTES_FILE]: __, ...own }: Options = withoutMaxRows(options)
+  const { [ONE_AGENT]: _, [ATTRIBUTES_FILE]: __, ...own }: Options = withoutFitOptions(withoutMaxRows(options))
   const { made, close } = openInstance(own, make)
   if (typeof made !== 'object' || made === null) return made
   const methods = new Map<PropertyKey, unknown>([['close', close]])

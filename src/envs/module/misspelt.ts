@@ -2,7 +2,9 @@
  * Finds misspelt options of a JavaScript environment, which accepts an option that nothing reads. Only the source text is examined, because
  * an object that records its reads would behave differently from the user's own.
  */
+
 import { nearest } from '../../util/nearest.ts'
+import { FIT_OPTIONS } from '../fit/options.ts'
 import { GRAPEVINE_OPTIONS } from '../python/tasks/arguments.ts'
 
 /** Matches the first parameter of a class's constructor or of a function, unless that parameter is destructured. */
@@ -21,7 +23,7 @@ const LISTS_MEMBERS =
 
 /** The names of the `options` that are meant for the environment's own code. */
 export function ownOptions(options: object): string[] {
-  return Object.keys(options).filter((name) => !GRAPEVINE_OPTIONS.includes(name))
+  return Object.keys(options).filter((name) => !GRAPEVINE_OPTIONS.includes(name) && !FIT_OPTIONS.includes(name))
 }
 
 export interface OptionWarning {

@@ -3,10 +3,13 @@
  * are laid out as [height, width, channels], even if the environment gives them channels-first. A sequence is a padded table (sequences.ts).
  */
 
+import type { Offsets } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { subtractOffsets, withOpenOffsets } from '../fit/offsets.ts'
 import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
 import { requireRoom, tooManyRows } from '../max-rows.ts'
 import type { BoxSpace, ObservationPart } from '../types.ts'
+import { sequencesIn } from '../wrappers/spans.ts'
 import { noteDeclaration } from './declarations.ts'
 import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf, refused } from './declared.ts'
 import { type Cell, type Piece, type RowsError, sequencePiece, unsetRows, widthOf } from './sequences.ts'
@@ -23,6 +26,11 @@ export interface ObservationForm {
   row(observation: unknown, beyond?: number[][]): Float32Array
 }
 
+interface ExactForm extends ObservationForm {
+  /** Like `row`, but in float64. */
+  exact(observation: unknown, beyond?: number[][]): Float64Array
+}
+
 type Write = Piece['write']
 
 const BYTE_MAX = 255
@@ -37,19 +45,25 @@ const ROW = 'row'
  * Builds the flat space and the conversion for the observation space that an environment declares. `maxRows` is the number of rows that
  * each sequence holds; the default leaves room for very many. Throws the error `space` if `declared` is not a valid observation space.
  */
-export function observationForm(declared: unknown, maxRows?: number): ObservationForm {
-  return formOf(declared, maxRows, (...overflow) => tooManyRows('The environment', ...overflow))
+export function observationForm(declared: unknown, maxRows?: number, offsets: Offsets = []): ObservationForm {
+  const form = formOf(declared, maxRows, (...overflow) => tooManyRows('The environment', ...overflow))
+  if (offsets.length === 0) return form
+  const sequences = sequencesIn(form.space)
+  return {
+    space: noteDeclaration(withOpenOffsets(form.space, offsets), declared),
+    row: (observation) => new Float32Array(subtractOffsets(form.exact(observation), offsets, sequences)),
+  }
 }
 
 /**
  * Like `observationForm`, but for a trained policy, which always passes `beyond` to `row`. The error for too many rows has no advice on
  * training settings here, which keeps that code out of the policy's browser bundle.
  */
-export function policyObservationForm(declared: unknown, maxRows?: number): ObservationForm {
+export function policyObservationForm(declared: unknown, maxRows?: number): ExactForm {
   return formOf(declared, maxRows, (name) => new RangeError(`"${name}" has too many rows.`))
 }
 
-function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsError): ObservationForm {
+function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsError): ExactForm {
   const leaves = leavesOf(declared, 'observationSpace')
   const pieces = piecesOf(leaves, maxRows, tooMany)
   const size = pieces.reduce((sum, piece) => sum + piece.size, 0)
@@ -71,21 +85,25 @@ function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsErr
       : { parts: pieces.map(({ part }) => part) }),
   }
   const simple = alone && only.asItIs && leaves[0]!.path.length === 0
+  const filled = <Row extends Float32Array | Float64Array>(row: Row, observation: unknown, beyond?: number[][]): Row => {
+    if (row !== observation) {
+      let at = 0
+      for (const [i, piece] of pieces.entries()) {
+        piece.write(valueAt(observation, leaves[i]!.path), row, at, beyond)
+        at += piece.size
+      }
+    }
+    requireNumbers(row)
+    beyond?.forEach(requireNumbers)
+    return row
+  }
   return {
     space: noteDeclaration(space, declared),
     row(observation, beyond) {
-      const row = simple && observation instanceof Float32Array && observation.length === size ? observation : new Float32Array(size)
-      if (row !== observation) {
-        let at = 0
-        for (const [i, piece] of pieces.entries()) {
-          piece.write(valueAt(observation, leaves[i]!.path), row, at, beyond)
-          at += piece.size
-        }
-      }
-      requireNumbers(row)
-      beyond?.forEach(requireNumbers)
-      return row
+      const isRow = simple && observation instanceof Float32Array && observation.length === size
+      return filled(isRow ? observation : new Float32Array(size), observation, beyond)
     },
+    exact: (observation, beyond) => filled(new Float64Array(size), observation, beyond),
   }
 }
 
@@ -168,7 +186,7 @@ function numbersPiece(name: string, leaf: NumbersLeaf): Piece {
   const part: ObservationPart = { name, kind: 'picture', shape }
   if (!turned) return { part, size, low, high, write, asItIs: true }
   const [height, width, channels] = shape
-  const turn = (from: ArrayLike<number>, out: Float32Array, at: number): void => {
+  const turn = (from: ArrayLike<number>, out: Float32Array | Float64Array, at: number): void => {
     let next = at
     for (let pixel = 0; pixel < height * width; pixel++)
       for (let channel = 0; channel < channels; channel++) out[next++] = from[channel * height * width + pixel]!
@@ -215,7 +233,7 @@ export function pictureOf({ shape, low, high, picture }: NumbersLeaf): ReturnTyp
 }
 
 /** Copies the numbers of `value` to `out` from index `at` on. Throws the error `observation` unless `value` consists of `size` numbers. */
-function writeNumbers(value: unknown, out: Float32Array, at: number, size: number, name: string): void {
+function writeNumbers(value: unknown, out: Float32Array | Float64Array, at: number, size: number, name: string): void {
   const count = copyNumbers(value, out, at, at + size) - at
   if (count === size) return
   const what = name === WHOLE ? 'an observation' : name === ROW ? 'a row' : `"${name}"`

@@ -15,7 +15,7 @@ export interface Piece {
   readonly low: Float32Array
   readonly high: Float32Array
   /** Writes the leaf's value over the zeros of `out` from `at` on. A sequence appends the rows that do not fit to `beyond`, if given. */
-  readonly write: (value: unknown, out: Float32Array, at: number, beyond?: number[][]) => void
+  readonly write: (value: unknown, out: Float32Array | Float64Array, at: number, beyond?: number[][]) => void
   /** True if `write` would copy a Float32Array of `size` values unchanged. */
   readonly asItIs: boolean
 }
@@ -59,7 +59,7 @@ export function sequencePiece(name: string, cells: readonly Cell[], maxRows: num
     }
     const overflows = rows.length > maxRows
     if (overflows && beyond === undefined) throw tooMany(name, rows.length, maxRows)
-    const table = overflows ? new Float32Array(rows.length * width) : out
+    const table = overflows ? new (out instanceof Float64Array ? Float64Array : Float32Array)(rows.length * width) : out
     let row = 0
     try {
       for (let next = overflows ? 0 : at; row < rows.length; row++) {

@@ -20,7 +20,7 @@ export function valueAt(value: unknown, path: readonly (string | number)[]): unk
  * Copies the numbers of `value` into `out` from index `at`, without writing at or beyond `end`. Returns the next index, which exceeds `end`
  * if there are too many numbers, or NaN if a value is not a number.
  */
-export function copyNumbers(value: unknown, out: Float32Array | Uint8Array, at: number, end: number): number {
+export function copyNumbers(value: unknown, out: Float32Array | Float64Array | Uint8Array, at: number, end: number): number {
   if (isScalar(value)) {
     if (at < end) out[at] = Number(value)
     return at + 1

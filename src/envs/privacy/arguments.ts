@@ -6,11 +6,9 @@
  * Inside a process the arguments are plain. Whatever passes them to the outside calls `withSeals` first, and free text goes through text.ts.
  */
 
-import { FIT_OPTIONS } from '../fit/options.ts'
 import { sha256Hex, slowDigestHex } from '../../util/sha256.ts'
 import { BUILTIN } from '../builtin/catalogue.ts'
-import { INTEGER_FORMS } from '../fit/integers.ts'
-import { PART_ORDER } from '../fit/order.ts'
+import { FIT_OPTIONS } from '../fit/options.ts'
 import { isIndex, sameButOffsets, withoutOffsets } from '../indexed.ts'
 import type { Options } from '../options.ts'
 import { isOwnTask } from '../python/tasks/names.ts'

@@ -11,6 +11,7 @@ import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } f
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { episodeOver } from '../builtin/rows.ts'
+import { offsetsIn, withOpenOffsets } from '../fit/offsets.ts'
 import { goalLayout } from '../goals/layout.ts'
 import { rewardFailure } from '../goals/module.ts'
 import { besideOthers, hasIndex } from '../indexed.ts'
@@ -86,7 +87,7 @@ export class Bridge implements Transport {
     const { lanes, shared, description, options, actionBytesPerRow } = plan
     this.#plan = plan
     this.#report = report
-    this.observationSpace = observationSpaceOf(description)
+    this.observationSpace = withOpenOffsets(observationSpaceOf(description), offsetsIn(options.arguments))
     this.actionSpace = actionSpaceOf(description)
     this.lanes = lanes.length
     this.infos = Array(plan.count).fill(undefined)

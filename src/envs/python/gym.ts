@@ -5,6 +5,7 @@
 
 import { assignment } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { OFFSETS } from '../fit/offsets.ts'
 import type { Options } from '../options.ts'
 import { isPettingZooId } from '../pettingzoo-names.ts'
 import { gymnasiumId, sourceOf } from '../source.ts'
@@ -40,7 +41,10 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
   // The description has the spaces and other facts that Python reports. The render mode does not change these, so the description without a
   // render mode is tried first, because it may already be cached. An environment that cannot be created without a render mode is described
   // with the mode.
-  const described = (own: BridgeOptions): Description => {
+  const described = (given: BridgeOptions): Description => {
+    // Offsets change no space that Python reports, and each further description would import the environment again.
+    const { [OFFSETS]: _offsets, ...kept } = given.arguments
+    const own = { ...given, arguments: kept }
     const { render_mode: mode, ...others } = own.arguments
     if (mode !== DRAWING || isDescribed(known.task, own)) return describePadded(known.task, own)
     try {

@@ -14,6 +14,8 @@ export interface Level {
   readonly part: number
   /** The index of the element or column within its part. */
   readonly index: number
+  /** The input's number in the whole observation, as `Offsets` count. */
+  readonly input: number
   low: number
   high: number
   first: number
@@ -42,10 +44,12 @@ export class LevelWatch {
 
   constructor(vector: VectorEnvironment) {
     this.#vector = vector
+    let next = 0
     this.#parts = spansOf(vector.observationSpace).flatMap(({ kind, from, size, rows }, part) => {
       const length = rows?.isSequence ? rows.columns : size
+      next += length
       if (kind !== 'vector' || length > MOST_INPUTS) return []
-      const inputs = Array.from({ length }, (_, index) => unseen(part, index))
+      const inputs = Array.from({ length }, (_, index) => unseen(part, index, next - length + index))
       return { from, sequence: rows?.isSequence ? rows : null, inputs, last: new Float32Array(length).fill(Number.NaN) }
     })
   }
@@ -91,9 +95,21 @@ export class LevelWatch {
   }
 }
 
-function unseen(part: number, index: number): Level {
+function unseen(part: number, index: number, input: number): Level {
   const far = Number.POSITIVE_INFINITY
-  return { part, index, low: far, high: -far, first: Number.NaN, changes: 0, moves: 0, leastMove: far, mostMove: 0, beginsAlike: true }
+  return {
+    part,
+    index,
+    input,
+    low: far,
+    high: -far,
+    first: Number.NaN,
+    changes: 0,
+    moves: 0,
+    leastMove: far,
+    mostMove: 0,
+    beginsAlike: true,
+  }
 }
 
 function follow(input: Level, before: number, value: number, begins: boolean): void {

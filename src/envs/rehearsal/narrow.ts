@@ -2,6 +2,7 @@
  * Finds the observation parts with a signal so narrow that a network hardly notices it without a normaliser, such as a price of
  * 0.6 ± 0.002. Flags, constants, and counters that random actions have moved only a little are no such signals.
  */
+import { pow } from '../../util/maths.ts'
 import type { Level, Levels } from './levels.ts'
 
 export interface NarrowPart {
@@ -17,7 +18,7 @@ const NARROW_SPREAD = 0.05
 const MOST_CHANCE = 0.01
 
 /** Values that differ by less than this share of their size differ by float32's rounding alone. */
-const ROUNDING = 2 ** -21
+const ROUNDING = 5e-7
 
 /** The moves of a counter differ by less than this factor. */
 const EQUAL_MOVES = 1.05
@@ -30,14 +31,14 @@ export function narrowParts({ inputs, episodeSteps }: Levels): NarrowPart[] {
   })
 }
 
-/** Whether further episodes might show a narrow signal in an input that has so far been drawn too seldom. */
-export function isUndecided({ low, high, changes }: Level): boolean {
-  return changes < 3 && high - low < NARROW_SPREAD && low > 0 && high < 1
+/** Whether further episodes should show how an input varies: it looks narrow, or constant without being a flag. */
+export function isUndecided({ low, high }: Level): boolean {
+  return high - low < NARROW_SPREAD && low >= 0 && high <= 1 && (high > low || !Number.isInteger(low))
 }
 
 function isNarrow({ low, high, changes }: Level): boolean {
   const spread = high - low
-  return spread < NARROW_SPREAD && spread > ROUNDING * Math.abs(high) && (changes + 1) * spread ** changes < MOST_CHANCE
+  return spread < NARROW_SPREAD && spread > ROUNDING * Math.abs(high) && (changes + 1) * pow(spread, changes) < MOST_CHANCE
 }
 
 /**

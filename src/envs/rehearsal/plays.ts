@@ -2,8 +2,9 @@
  * The plays of a rehearsal (rehearsal.ts). One instance plays random steps alone. A new instance then repeats those steps, alone or beside
  * a second one. Each play closes its instances, and passes on the environment's errors.
  */
-import { type NarrowPart, narrowParts } from './narrow.ts'
+import type { Offsets } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { OFFSETS, offsetsIn } from '../fit/offsets.ts'
 import { SURVEY_REPEAT_MS, SURVEY_STEPS_MIN, TWIN_EPISODE_MAX_MS } from '../limits.ts'
 import { hasSequence, MAX_ROWS_OPTION, maxRowsIn } from '../max-rows.ts'
 import type { Outside } from '../module/bounds.ts'
@@ -14,9 +15,12 @@ import type { Options } from '../options.ts'
 import { readBridgeOptions, SEPARATE_RANDOM } from '../python/tasks/options.ts'
 import { findEnvironment, makeVectorEnv, takesTurns } from '../registry.ts'
 import { sourceOf } from '../source.ts'
-import type { FaultTeller, VectorEnvironment } from '../types.ts'
+import type { BoxSpace, FaultTeller, VectorEnvironment } from '../types.ts'
 import type { Reach } from '../wrappers/actions.ts'
+import { doubtedInputs, OFFSETS_MAX, offsetsFor, type Rounded, roundedInput, sortedInputs } from './coarse.ts'
 import { isOwnVector, makeInstances } from './instances.ts'
+import type { Levels } from './levels.ts'
+import { type NarrowPart, narrowParts } from './narrow.ts'
 import { closing, type Recorder, type Recording, record, SEED } from './recording.ts'
 import { surveyedMaxRows } from './rows.ts'
 import { areTwins, halvesAgree } from './twins.ts'
@@ -32,6 +36,10 @@ export interface Findings {
   readonly contents?: readonly (Contents | null)[]
   /** The observation parts with a signal that a network would hardly notice without a normaliser. Absent if there are none. */
   readonly narrow?: readonly NarrowPart[]
+  /** The offsets with which the other findings were made. Set only if float32 would round a signal away, and the options gave none. */
+  readonly offsets?: Offsets
+  /** An input whose signal float32 rounds away although offsets were tried. */
+  readonly rounded?: Rounded
   /** The `maxRows` with which the other findings were made. Set only if the observation has a Sequence and the options gave none. */
   readonly maxRows?: number
   /**
@@ -106,7 +114,8 @@ const PROVING_STEPS = 10
 
 /** Whether the quick check's `recording` of `vector` can stand for the play of one instance. */
 export function servesRehearsal(recording: Recording, { observationSpace, actionSpace }: VectorEnvironment): boolean {
-  return recording.isUsual && !hasSequence(observationSpace) && !hasWideActions(actionSpace)
+  const isDoubted = doubtedInputs(recording.levels).length > 0
+  return recording.isUsual && !isDoubted && !hasSequence(observationSpace) && !hasWideActions(actionSpace)
 }
 
 /** Calls `make` with the same global random numbers in every play. */
@@ -117,7 +126,49 @@ export function madeAlike(id: string, options: Options, { chance }: Player, make
   return make()
 }
 
-export function playAlone(id: string, options: Options, depth: Depth, player: Player): Alone {
+/** The options that the environment must get beside its given ones to play as it did for these findings. */
+export function addedOptions({ maxRows, offsets }: Findings): Options {
+  return { ...(maxRows !== undefined && { [MAX_ROWS_OPTION]: maxRows }), ...(offsets && { [OFFSETS]: offsets }) }
+}
+
+export function playAlone(id: string, given: Options, depth: Depth, player: Player): Alone {
+  const { alone, levels, space } = playRounded(id, given, depth, player)
+  const options = { ...given, ...addedOptions(alone.findings) }
+  const { offsets, rounded } = playExact(id, options, levels, space, { ...player, isPatient: depth === 'thorough' })
+  if (offsets === undefined) return rounded ? { ...alone, findings: { ...alone.findings, rounded } } : alone
+  const shifted = playRounded(id, { ...options, [OFFSETS]: offsets }, depth, player).alone
+  const { maxRows } = alone.findings
+  return { ...shifted, findings: { ...shifted.findings, offsets, ...(maxRows !== undefined && { maxRows }) } }
+}
+
+/** Finds out, in a further instance if `levels` give a reason, whether float32 rounds a signal away (coarse.ts). */
+function playExact(
+  id: string,
+  options: Options,
+  levels: Levels,
+  space: BoxSpace,
+  player: Player & { readonly isPatient: boolean },
+): Pick<Findings, 'offsets' | 'rounded'> {
+  const { storedSpaces, makeVector } = findEnvironment(id, options)
+  // A TypeScript vector environment writes float32 itself.
+  if (makeVector !== undefined && !sourceOf(id).inPython) return {}
+  const declaredCoarse =
+    storedSpaces !== undefined && !/float64|int32|int64/.test(JSON.stringify(storedSpaces.map((role) => role.observation)))
+  const doubted = doubtedInputs(levels, declaredCoarse)
+  if (doubted.length === 0) return {}
+  const tried = new Map(offsetsIn(options))
+  for (const { input, first } of doubted) tried.set(input, (tried.get(input) ?? 0) + first)
+  const make = () => makeVectorEnv(id, 1, { ...options, [OFFSETS]: [...tried] }, { first: 0, tell: () => {} })
+  const fine = closing(madeAlike(id, options, player, make), (vector) => record(vector, { ...player, resetsMore: true }))
+  const { mended, lost } = sortedInputs(doubted, fine.levels)
+  if (lost[0] !== undefined) return { rounded: roundedInput(lost[0], space, 'far apart') }
+  if (mended[0] === undefined) return {}
+  const offsets = offsetsFor(mended, levels, space)
+  const why = OFFSETS in options ? 'inherited' : space.roles ? 'roles' : offsets.length > OFFSETS_MAX ? 'too many' : null
+  return why === null ? { offsets } : { rounded: roundedInput(mended[0], space, why) }
+}
+
+function playRounded(id: string, options: Options, depth: Depth, player: Player): { alone: Alone; levels: Levels; space: BoxSpace } {
   const { nowMs } = player
   const [beganMs, isPatient] = [nowMs(), depth === 'thorough']
   let hadFaults = false
@@ -127,8 +178,8 @@ export function playAlone(id: string, options: Options, depth: Depth, player: Pl
   const first = madeAlike(id, options, player, () => makeVectorEnv(id, 1, options, { first: 0, tell }))
   if (hasSequence(first.observationSpace) && maxRowsIn(options) === undefined) {
     const maxRows = surveyedMaxRows(first, { seed: SEED, nowMs, continues: isPatient ? () => true : forMs(SURVEY_REPEAT_MS, nowMs) })
-    const padded = playAlone(id, { ...options, [MAX_ROWS_OPTION]: maxRows }, depth, player)
-    return { ...padded, findings: { ...padded.findings, maxRows } }
+    const { alone, ...seen } = playRounded(id, { ...options, [MAX_ROWS_OPTION]: maxRows }, depth, player)
+    return { ...seen, alone: { ...alone, findings: { ...alone.findings, maxRows } } }
   }
   return closing(first, () => {
     // Asynchronous instances gain most from sharing a thread, in which many can wait at once, so a slow one gets the time for a proof.
@@ -136,7 +187,8 @@ export function playAlone(id: string, options: Options, depth: Depth, player: Pl
     const alone = aloneOf(id, options, recording, { ...player, tookMs: nowMs() - beganMs, hadFaults }, depth)
     const hasTime = isPatient || REACH_STEPS * recording.sample.stepMs < REACH_MS
     const reach = hasTime && usefulReach(first, { seed: SEED, nowMs, ...(!isPatient && { continues: forMs(2 * REACH_MS, nowMs) }) })
-    return reach ? { ...alone, findings: { ...alone.findings, reach } } : alone
+    const seen = { levels: recording.levels, space: first.observationSpace }
+    return { ...seen, alone: reach ? { ...alone, findings: { ...alone.findings, reach } } : alone }
   })
 }
 
@@ -165,8 +217,8 @@ export function aloneOf(
 export function playAgain(id: string, given: Options, alone: Alone, replay: Replay, player: Player): Replayed {
   const { beside, sharesChance, seeksTwins } = replay
   const { nowMs, chance } = sharesChance ? { ...player, chance: undefined } : player
-  const { stepMs, maxRows } = alone.findings
-  const own = maxRows === undefined ? given : { ...given, [MAX_ROWS_OPTION]: maxRows }
+  const { stepMs } = alone.findings
+  const own = { ...given, ...addedOptions(alone.findings) }
   const options = alone.inPython ? { ...own, ...inPython(id, own, alone, replay) } : own
   const environment = { id, sharing: beside === 'apart' ? 'shared' : 'independent' } as const
   const repeats = (begun?: Recorder['begun']): boolean => {

@@ -2,8 +2,7 @@
  * Records seeded random steps of an environment. Three things use such a recording before a run starts: the environment check, the timing
  * of steps, and the rehearsal's plays (plays.ts).
  */
-import { type Levels, LevelWatch } from './levels.ts'
-import { isUndecided } from './narrow.ts'
+
 import { digestOf } from '../../util/digest.ts'
 import { seededRandom } from '../../util/random.ts'
 import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SURVEY_STEPS_MIN } from '../limits.ts'
@@ -12,6 +11,8 @@ import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from '../module/co
 import { forMs, type Sample, sampleVector } from '../module/sample.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
+import { type Levels, LevelWatch } from './levels.ts'
+import { isUndecided } from './narrow.ts'
 
 type Actions = Int32Array | Float32Array
 
@@ -51,6 +52,8 @@ export interface Recorder {
   readonly isPatient?: boolean
   /** An earlier recording. The vector's first rows repeat that recording's actions. */
   readonly repeats?: Pick<Recording, 'actions' | 'rows'>
+  /** If set, further resets follow the steps, as they otherwise do only where an input calls for them. */
+  readonly resetsMore?: true
   /** Called after the first reset. */
   readonly begun?: ((vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void) | undefined
 }
@@ -58,7 +61,7 @@ export interface Recorder {
 /** Resets `vector` with a fixed seed and records random steps. Leaves `vector` open, and passes on its errors. */
 export function record(
   vector: VectorEnvironment,
-  { nowMs, chance, steps: most, leastSteps = SURVEY_STEPS_MIN, isPatient, repeats, begun }: Recorder,
+  { nowMs, chance, steps: most, leastSteps = SURVEY_STEPS_MIN, isPatient, repeats, resetsMore, begun }: Recorder,
 ): Recording {
   const { observationSpace: space } = vector
   const rows = repeats?.rows ?? vector.count
@@ -91,12 +94,13 @@ export function record(
   const steps = repeats?.actions.length ?? most ?? usual
   const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
   const isWatching = () => most === undefined && watch.wantsMore && (isPatient || inLongerTime())
-  const continues = () => [repeats, isPatient && trusted, isWatching(), inTime(), inLongerTime() && actions.length < leastSteps].some(Boolean)
+  const continues = () =>
+    [repeats, isPatient && trusted, isWatching(), inTime(), inLongerTime() && actions.length < leastSteps].some(Boolean)
   const random = seededRandom(SEED, 'survey', vector.count)
   chance?.seed(0)
   const sample = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })
   const hasTime = !repeats && (isPatient || MORE_RESETS * resetMs < PREFLIGHT_STEPS_MS)
-  if (hasTime && trusted && inputs.levels.inputs.some(isUndecided)) {
+  if (hasTime && (resetsMore || (trusted && inputs.levels.inputs.some(isUndecided)))) {
     const observations = new Float32Array(vector.count * space.low.length)
     for (let seed = SEED + 1; seed <= SEED + MORE_RESETS; seed++) {
       vector.reset(seed, observations)

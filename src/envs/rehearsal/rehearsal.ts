@@ -7,11 +7,10 @@
  */
 import { GrapevineError } from '../../util/errors.ts'
 import type { UsedFiles } from '../files/used.ts'
-import { MAX_ROWS_OPTION } from '../max-rows.ts'
 import { unplayedText } from '../sample/texts.ts'
 import { type PlayApart, type Recorded, recordSample } from '../sample/trials.ts'
 import { type Independence, independenceOf } from './independence.ts'
-import type { Findings } from './plays.ts'
+import { addedOptions, type Findings } from './plays.ts'
 import type { Rehearsing, Stage } from './stage.ts'
 
 export interface Rehearsal extends Findings, Independence {
@@ -39,7 +38,7 @@ export async function rehearse(stage: Stage, how: Rehearsing): Promise<Rehearsal
   // 3. A few episodes are played in two processes, and what repeats is the run's sample.
   doing?.('a few episodes are played twice, for other peers to compare')
   if (found.sharing === 'shared') await stage.clear()
-  const added = found.maxRows === undefined ? {} : { [MAX_ROWS_OPTION]: found.maxRows }
+  const added = addedOptions(found)
   const play: PlayApart = (sample, hashSeed) => (sample === null ? stage.sample(added) : stage.repeatSample(added, sample, hashSeed))
   const sample =
     forPeers.refusal ??

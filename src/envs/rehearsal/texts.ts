@@ -5,6 +5,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { oneInstanceHint } from '../indexed.ts'
 import { PROCESSES_MAX } from '../python/limits.ts'
 import { sourceOf } from '../source.ts'
+import { OFFSETS_MAX, type Rounded } from './coarse.ts'
 import type { Rehearsal } from './rehearsal.ts'
 
 function unitOf(id: string): string {
@@ -38,4 +39,16 @@ export function tooFewWorkersError(id: string, workers: number, instances: numbe
 export function tooManyProcessesError(why: string): GrapevineError {
   const remedy = `use ${assignment('environments', PROCESSES_MAX)}, or if they may share a process, ${assignment('env.processes', PROCESSES_MAX)}`
   return new GrapevineError('shared_state', 'local', `${why} A peer has at most ${PROCESSES_MAX} processes; ${remedy}.`)
+}
+
+/** For the finding `precision_lost`. */
+export function roundedText(id: string, { name, value, why }: Rounded): string {
+  const cause = {
+    'far apart': 'Its values lie too far apart for one offset to mend that',
+    'too many': `More than ${OFFSETS_MAX} inputs would need an offset`,
+    roles: 'Agents whose spaces differ cannot be given an offset',
+    inherited: `The policy of ${flag('init-from')} was trained on values that are far from these`,
+  }[why]
+  const other = why === 'inherited' ? `, or leave ${flag('init-from')} out` : ''
+  return `In ${id}, ${name} is about ${Number(value.toPrecision(7))} and changes by so little that float32, in which networks compute, rounds the changes away. ${cause}. Observe it relative to a nearby point, such as the start of the episode${other}.`
 }

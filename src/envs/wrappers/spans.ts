@@ -1,4 +1,5 @@
 /** Locates the parts of a flat observation, for wrappers that treat images and vectors differently. */
+import type { SequenceFacts } from '../../ports/policy.ts'
 import type { BoxSpace } from '../types.ts'
 
 /** The shape of a table that is normalised by column: all rows share one mean and variance for each column. */
@@ -32,6 +33,13 @@ export function spansOf({ shape, low, parts }: BoxSpace): readonly Span[] {
     from += size
     return span
   })
+}
+
+/** The Sequences of an observation, in order. */
+export function sequencesIn(space: BoxSpace): SequenceFacts[] {
+  return spansOf(space).flatMap(({ from, rows }, i) =>
+    rows?.isSequence ? { name: space.parts![i]!.name, from, rows: rows.most, columns: rows.columns } : [],
+  )
 }
 
 /** The shape of a part before it was flattened. */

@@ -4,7 +4,7 @@
  *
  *     const env = wrapVector(makeVectorEnv('Pendulum-v1', 16), [{ id: 'normaliseObservations', options: {} }])
  */
-import { openBounds } from './open-bounds.ts'
+
 import { GrapevineError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
@@ -17,6 +17,7 @@ import { asGrid } from './grid.ts'
 import { type FaultAccount, type Layer, overlay, type Scaling, type Screen, type Training, type WrapContext } from './layer.ts'
 import { type Moments, noMoments, type RunningMoments } from './moments.ts'
 import { normaliseObservations, normaliseRewards } from './normalise.ts'
+import { openBounds } from './open-bounds.ts'
 import { screenOutliers } from './outliers.ts'
 import { scalePictures } from './pictures.ts'
 import { asTable } from './table.ts'

@@ -2,12 +2,16 @@
  * Converts the arrays of a demonstration file (docs/sparse-rewards.md) to episodes that fit an environment, without any I/O. Errors name
  * the episode and step, both counted from 0, and their messages continue "Cannot learn from ...: ".
  */
+
 import { isClipped } from '../../envs/fit/bounds.ts'
+import { subtractOffsets } from '../../envs/fit/offsets.ts'
 import { NUMBER_MAX } from '../../envs/limits.ts'
 import { MAX_ROWS, roomFor } from '../../envs/max-rows.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
+import { sequencesIn } from '../../envs/wrappers/spans.ts'
 import type { Demonstration, NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
+import type { Offsets } from '../../ports/files.ts'
 import type { StoredSpaces } from '../../ports/policy.ts'
 import { assignment } from '../../util/advice.ts'
 import { byteSize } from '../../util/byte-size.ts'
@@ -26,6 +30,8 @@ export interface Spaces {
   readonly stored?: StoredSpaces | undefined
   /** The steps after which episodes are truncated. Null or absent if no limit is known. */
   readonly timeLimit?: number | null
+  /** What the environment subtracts from its observations. A file has the values from before that. */
+  readonly offsets?: Offsets
 }
 
 const MASKS = ['action_masks', 'observations/action_mask']
@@ -42,7 +48,7 @@ export interface ReadOptions {
 }
 
 /** Writes the values of one step of an episode, or of its final state, into a row. */
-type Writer = (span: Span, step: number, row: Float32Array) => void
+type Writer = (span: Span, step: number, row: Float32Array | Float64Array) => void
 
 /** `inputSize` is the number of floats in the network's input. */
 export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: number, options: ReadOptions = {}): Demonstration[] {
@@ -63,7 +69,7 @@ export function readEpisodes(file: NamedArrays, spaces: Spaces, inputSize: numbe
     throw new Error(
       `the observations take ${byteSize(bytes)} as float32, over the limit of ${byteSize(MAX_INPUT_BYTES)}; give fewer episodes`,
     )
-  const observe = table.writer('observations', seen, 'state')
+  const observe = lessOffsets(table.writer('observations', seen, 'state'), spaces)
   const act = table.writer('actions', acted, 'step')
   const reward = arrays.has('rewards') ? table.writer('rewards', [{ path: '', shape: [] }], 'step') : null
   const maskName = masked ? MASKS.find((name) => arrays.has(name)) : undefined
@@ -166,6 +172,15 @@ class Table {
     if (rows.includes(length)) return array
     const finals = rows.length > 1 ? `, or ${rows[1]} with the end of each episode` : ''
     throw new Error(`${quoted} has ${length} rows; give one for each of the ${this.steps} actions${finals}`)
+  }
+}
+
+function lessOffsets(write: Writer, { observationSpace, offsets }: Spaces): Writer {
+  if (offsets === undefined) return write
+  const [exact, sequences] = [new Float64Array(sizeOf(observationSpace)), sequencesIn(observationSpace)]
+  return (span, step, row) => {
+    write(span, step, exact.fill(0))
+    row.set(subtractOffsets(exact, offsets, sequences))
   }
 }
 

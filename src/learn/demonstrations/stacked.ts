@@ -44,7 +44,7 @@ export function unstack(arrays: FileArrays, seen: Column, acted: Column, maxEpis
 
   const flattened = ({ shape: [, width = 1, ...shape], data }: NumericArray, ahead: number): NumericArray => {
     const size = product(shape)
-    const flat = new (data instanceof Uint8Array ? Uint8Array : Float32Array)(steps * size)
+    const flat = new (data instanceof Uint8Array ? Uint8Array : data instanceof Float64Array ? Float64Array : Float32Array)(steps * size)
     let to = 0
     for (const [recording, length] of lengths.entries())
       for (let step = 0; step < length; step++)

@@ -11,6 +11,7 @@ import { dataCovered } from '../../envs/files/pickled.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
 import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
 import { INTEGER_FORMS } from '../../envs/fit/integers.ts'
+import { DECLARED_BOUNDS } from '../../envs/fit/options.ts'
 import { PART_ORDER } from '../../envs/fit/order.ts'
 import { hasParts, probeSpaces } from '../../envs/fit/spaces.ts'
 import { withSeals } from '../../envs/privacy/arguments.ts'
@@ -150,7 +151,8 @@ function withSpaces(plan: RunPlan, { environment: id, environmentOptions: option
   }
   const isWanted = hasParts(spaces) || spaces.integers || skipsUnknownFields(withProtocol(plan).protocol[1])
   const isStorable = JSON.stringify(spaces).length <= MAX_MANIFEST_SPACES && spacesSchema.safeParse(spaces).success
-  return spaces.reordered || spaces.rounded || (isWanted && isStorable) ? { ...plan, environment: { ...plan.environment, spaces } } : plan
+  const isNeeded = spaces.reordered || spaces.rounded || spaces.offsets || DECLARED_BOUNDS in options
+  return isNeeded || (isWanted && isStorable) ? { ...plan, environment: { ...plan.environment, spaces } } : plan
 }
 
 /** The number of samples times the passes over them between two averaging steps. `Facts.periodWork` is this times the parameter count. */

@@ -6,6 +6,7 @@
 
 import { consensusLevels } from '../../average/period.ts'
 import { layout } from '../../engines/layout/layout.ts'
+import { asTrained } from '../../envs/module/one-agent.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import { createLearner } from '../../learn/learner.ts'
 import { createNetwork } from '../../network/host.ts'
@@ -172,10 +173,13 @@ async function begin({ invitation, place, share }: Beginning): Promise<void> {
   /** Returns the policy in the file format of `grapevine export`. */
   const policy = async (): Promise<Uint8Array> => {
     const { parameters, normalisers, version, steps } = await run.learner.snapshot()
-    const { environment, wrappers, algorithm, network: shape } = manifest
+    const { wrappers, algorithm, network: shape } = manifest
     const { returnMean } = run.learner.progress()
+    const environment = { ...manifest.environment, options: asTrained(manifest.environment, manifest.environment.options) }
     const replica = { environment, wrappers, algorithm: algorithm.id, network: shape, normalisers, run: run.id, version, steps, returnMean }
-    return sealTensors(policyTensors({ facts: policyFacts(replica), parameters }, layout(shape).slices))
+    return sealTensors(
+      policyTensors({ facts: { ...policyFacts(replica), environment: manifest.environment }, parameters }, layout(shape).slices),
+    )
   }
   const page = { size: 0, send: (name: string, data: unknown) => tell({ stream: 'peer', name, data }) }
   const recorder = new Recorder(observed, page)

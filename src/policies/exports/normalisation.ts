@@ -1,4 +1,5 @@
 /** The normalisation of a policy's input, laid out like the network's input, for export formats that hold only a graph. */
+import { flatOffsets } from '../../envs/fit/offsets.ts'
 import { interleave, type Planes } from '../../envs/wrappers/grid.ts'
 import { type StackedRun, stackedConstants } from '../../envs/wrappers/time.ts'
 import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
@@ -21,15 +22,27 @@ export function inputNormalisations(facts: PolicyFacts): InputNormalisation[] {
   let found: InputNormalisation[] = []
   for (const stage of facts.observe) {
     if (stage.kind === 'stack' || stage.kind === 'transpose' || stage.kind === 'append') {
-      const each = (values: readonly number[]) => {
-        if (stage.kind === 'append') return values.concat(values.slice(stage.from, stage.from + stage.size))
-        return stage.kind === 'stack' ? repeated(values, stage) : transposed(values, stage)
-      }
+      const each = (values: readonly number[]) => rearranged(values, stage)
       found = found.map(({ mean, scale, clip }) => ({ mean: each(mean), scale: each(scale), clip: each(clip) }))
       width = each(new Array<number>(width).fill(0)).length
     } else if (stage.kind !== 'normaliseRows') found.push(stage.kind === 'scale' ? scaling(stage, width) : normalisation(stage, width))
   }
   return found
+}
+
+/** The policy's offsets for each value of the network's input, and for the columns of each Sequence. Null if it has none. */
+export function inputOffsets(facts: PolicyFacts): { readonly input: readonly number[]; readonly rows: readonly number[][] } | null {
+  const { offsets, sequences = [], observe } = facts
+  if (offsets === undefined) return null
+  const flat = [...flatOffsets(offsets, sequences, observedWidth(facts))]
+  return { input: observe.reduce(rearranged, flat), rows: sequences.map(({ from, columns }) => flat.slice(from, from + columns)) }
+}
+
+/** Moves one constant for each input value to where `stage` moves that value. */
+function rearranged(values: readonly number[], stage: ObservationStage): readonly number[] {
+  if (stage.kind === 'append') return values.concat(values.slice(stage.from, stage.from + stage.size))
+  if (stage.kind === 'stack') return repeated(values, stage)
+  return stage.kind === 'transpose' ? transposed(values, stage) : values
 }
 
 /** The normalisations of each row of the Sequence with the index `sequence`. */

@@ -8,6 +8,7 @@ import { Message } from '../../util/protobuf.ts'
 export const FLOAT = 1
 export const INT64 = 7
 export const BOOL = 9
+export const DOUBLE = 11
 
 export class Graph {
   readonly #parameters: Float32Array
@@ -37,11 +38,11 @@ export class Graph {
     return name
   }
 
-  constant(values: Float32Array | BigInt64Array, shape: Shape): string {
+  constant(values: Float32Array | Float64Array | BigInt64Array, shape: Shape): string {
     const name = `c${this.#count++}`
     const tensor = new Message()
     for (const size of shape) tensor.varint(1, size)
-    tensor.varint(2, values instanceof Float32Array ? FLOAT : INT64).text(8, name)
+    tensor.varint(2, values instanceof Float32Array ? FLOAT : values instanceof Float64Array ? DOUBLE : INT64).text(8, name)
     this.#initialisers.push(tensor.bytes(9, new Uint8Array(values.buffer, values.byteOffset, values.byteLength)))
     return name
   }

@@ -8,6 +8,8 @@
  * A Sequence is left out of `observation`, and is an input [batch, rows, columns] without flags or padding. That input is named
  * `observation` if there is no other part, and otherwise `observation.NAME`.
  *
+ * A policy with `offsets` takes its observations as float64, and the graph subtracts them.
+ *
  * The graph normalises the observation and transposes the images in a flat input to channels-last. The caller stacks frames, and carries
  * the recurrent state from the output `next_memory` to the input `memory` (both [batch, units], zeros at the start of an episode).
  */
@@ -21,12 +23,13 @@ import {
   type InputNormalisation,
   inputCopies,
   inputNormalisations,
+  inputOffsets,
   inputPlanes,
   inputSequences,
   rowNormalisations,
 } from './normalisation.ts'
 import { addAction } from './onnx-action.ts'
-import { BOOL, FLOAT, Graph, int, ints } from './onnx-graph.ts'
+import { BOOL, DOUBLE, FLOAT, Graph, int, ints } from './onnx-graph.ts'
 import { OnnxTables, padded, paddedSize, withoutSequences } from './onnx-tables.ts'
 
 const LARGEST_FLOAT = 3.4028234663852886e38
@@ -86,11 +89,17 @@ function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLay
   const sequences = inputSequences(facts)
   const width = network.input[0]!
   const shape = [withoutSequences(width, sequences), ...network.input.slice(1)]
+  const offsets = inputOffsets(facts)
+  const type = offsets === null ? FLOAT : DOUBLE
+  const lessOffsets = (x: string, values: readonly number[] | undefined, axes: Shape) =>
+    values === undefined
+      ? x
+      : graph.node('Cast', [graph.node('Sub', [x, graph.constant(Float64Array.from(values), axes)])], [int('to', FLOAT)])
   let rest = ''
   if (shape[0]! > 0) {
     const copies = inputCopies(facts).map(({ from, size }) => ({ from: withoutSequences(from, sequences), size }))
     const given = copies.reduce((left, { size }) => left - size, shape[0]!)
-    graph.input('observation', FLOAT, shape.with(0, given))
+    graph.input('observation', type, shape.with(0, given))
     const whole = copies.reduce(
       (x, { from, size }) => graph.node('Concat', [x, graph.cut(x, from, from + size)], [int('axis', 1)]),
       'observation',
@@ -99,12 +108,17 @@ function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLay
     const kept = (all: readonly number[]) =>
       all.filter((_, i) => !sequences.some((each) => i >= each.from && i < each.from + paddedSize(each)))
     const all = inputNormalisations(facts).map(({ mean, scale, clip }) => ({ mean: kept(mean), scale: kept(scale), clip: kept(clip) }))
-    rest = normalised(graph, graph.withChannelsLast(whole, shape[0]!, planes), shape, all)
+    rest = normalised(
+      graph,
+      lessOffsets(graph.withChannelsLast(whole, shape[0]!, planes), offsets ? kept(offsets.input) : undefined, shape),
+      shape,
+      all,
+    )
   }
   const rows = sequences.map(({ name, columns }, i) => {
     const suffix = rest === '' && sequences.length === 1 ? '' : `.${name}`
-    graph.input(`observation${suffix}`, FLOAT, [`rows${suffix}`, columns])
-    return normalised(graph, `observation${suffix}`, [columns], rowNormalisations(facts, i))
+    graph.input(`observation${suffix}`, type, [`rows${suffix}`, columns])
+    return normalised(graph, lessOffsets(`observation${suffix}`, offsets?.rows[i], [columns]), [columns], rowNormalisations(facts, i))
   })
   const isPadded = sequences.length > 0 && sequencesOf(network).length === 0
   const values = [isPadded ? padded(graph, width, rest, sequences, rows) : rest]

@@ -5,7 +5,7 @@
 import { OBSERVATION_NUMBERS_MAX } from '../../envs/limits.ts'
 import { actionForm } from '../../envs/module/acting.ts'
 import type { DeclaredSpace } from '../../envs/module/declared.ts'
-import { type ObservationForm, policyObservationForm } from '../../envs/module/observing.ts'
+import { policyObservationForm } from '../../envs/module/observing.ts'
 import { maskIn } from '../../envs/module/results.ts'
 import { isList } from '../../envs/module/values.ts'
 import type { DeclaredSpaces, PolicyFacts, StoredSpace, StoredSpaces } from '../../ports/policy.ts'
@@ -30,7 +30,7 @@ export interface Conversions {
   /** Whether the actions that the environment takes differ from the policy's flat actions. */
   readonly changesActions: boolean
   /** Flattens an observation. `beyond` has the rows of each Sequence that `flat` has no room for. Throws `shape` or `observation`. */
-  flatten(observation: unknown): { readonly flat: Float32Array; readonly beyond: number[][] }
+  flatten(observation: unknown): { readonly flat: ArrayLike<number>; readonly beyond: number[][] }
   /** The action mask that an observation contains, or undefined if it has none. */
   maskIn(observation: unknown): unknown
   /** Flattens a mask to one flag for each discrete action. Throws `action_mask` if the mask is invalid. */
@@ -70,7 +70,7 @@ function conversions(facts: PolicyFacts, spaces: StoredSpaces | DeclaredSpaces, 
     flatten(observation) {
       if (read.kind === 'Box' && isList(observation) && typeof observation[0] === 'number') requireLength('observation', observation, width)
       const beyond: number[][] = []
-      const flat = row(seen, read, observation, beyond)
+      const flat = reworded(() => (facts.offsets ? seen.exact : seen.row)(observation, beyond), read, observation, width)
       requireRoom(facts, beyond)
       return { flat, beyond }
     },
@@ -82,12 +82,12 @@ function conversions(facts: PolicyFacts, spaces: StoredSpaces | DeclaredSpaces, 
 }
 
 /** Flattens as in training. The errors of training blame the environment, so they are reworded for the caller of a policy. */
-function row(seen: ObservationForm, space: StoredSpace, observation: unknown, beyond: number[][]): Float32Array {
+function reworded(flatten: () => ArrayLike<number>, space: StoredSpace, observation: unknown, width: number): ArrayLike<number> {
   try {
-    return seen.row(observation, beyond)
+    return flatten()
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
-    const advice = `; give an observation as the environment returns it, or flattened to ${seen.space.low.length} numbers.`
+    const advice = `; give an observation as the environment returns it, or flattened to ${width} numbers.`
     const message = error.message.replace('environment returned', 'policy got').replace(/; correct .*$/, advice)
     throw new GrapevineError(isNestedLike(space, observation) ? 'observation' : 'shape', 'local', message, error.data)
   }

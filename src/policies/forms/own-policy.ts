@@ -38,7 +38,7 @@ export function usersPolicy<Env = unknown>(file: PolicyFile, { forms = file.fact
   if (forms !== undefined && forms !== 'own' && forms !== 'flat')
     throw usageError(`forms is 'own' or 'flat', not ${JSON.stringify(forms)}.`)
   const facts = forms === undefined ? file.facts : { ...file.facts, forms }
-  const flat = policyOf({ ...file, facts })
+  const flat = policyOf({ ...file, facts }, { subtractsOffsets: true })
   const all = facts.declaredSpaces ?? facts.spaces
   // If the agents' spaces differ, `forAgent` does the conversions.
   const spaces = facts.roles === undefined && all?.length === 1 ? all[0] : undefined

@@ -83,7 +83,7 @@ class Spaces:
             return None
         return [_row(masks, i) for i in range(_length(masks))] if self._is_batch(observation) else [masks]
 
-    def rows(self, observation: Any) -> tuple[np.ndarray, bool]:
+    def rows(self, observation: Any, dtype: type = np.float32) -> tuple[np.ndarray, bool]:
         """Observations [batch, width], and whether it was one alone. They are wider than `width` if a Sequence needs more room. Raises ValueError."""
         from grapevine_bridge.observations import Observations
         from grapevine_bridge.refusal import Refusal
@@ -93,7 +93,7 @@ class Spaces:
         observations = self._observations
         while True:
             try:
-                return self._written(observations, several, is_batch), not is_batch
+                return self._written(observations, several, is_batch, dtype), not is_batch
             except Refusal as refusal:
                 needed = refusal.json["rows"]
             try:
@@ -102,10 +102,10 @@ class Spaces:
                 raise ValueError(f"With {needed} rows, the observation has more than the {refusal.json['limit']} numbers allowed; give fewer.") from None
 
     @staticmethod
-    def _written(observations: Any, several: list[Any], is_batch: bool) -> np.ndarray:
+    def _written(observations: Any, several: list[Any], is_batch: bool, dtype: type) -> np.ndarray:
         from grapevine_bridge.refusal import Trouble
 
-        rows = np.zeros((len(several), observations.width), np.float32)
+        rows = np.zeros((len(several), observations.width), dtype)
         write = observations.writer(rows)
         for i, each in enumerate(several):
             try:

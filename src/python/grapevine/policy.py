@@ -26,6 +26,7 @@ from ._inputs import is_plain, without_tables
 from ._inside import BEYOND, INPUT, OBSERVED, gaussian_of, probabilities_of, q_values_of, values_of
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
+from ._offsets import dtype_of, less_offsets
 from ._roles import Role, counts_of, roles_by_agent
 from ._spaces import Spaces, spaces_in_file
 from ._tables import NormaliseRows, cut_to_capacity
@@ -235,11 +236,11 @@ class Policy:
         spaces = self._spaces_for(observation, role)
         if spaces is not None:
             observation = without_tables(observation, spaces.observation_space)
-        x, single = self._rows(observation, role) if spaces is None else spaces.rows(observation)
+        x, single = self._rows(observation, role) if spaces is None else spaces.rows(observation, dtype_of(self.facts))
         if not np.isfinite(x).all():
             row, i = np.argwhere(~np.isfinite(x))[0]
             raise ValueError(f"Element {i} of the observation{'' if single else f' in row {row}'} is {x[row, i]}, not a finite number.")
-        x, beyond = cut_to_capacity(x, self.facts) if role is None else (x, [])
+        x, beyond = less_offsets(*cut_to_capacity(x, self.facts), self.facts) if role is None else (x, [])
         allowed = self._flags(observation, action_masks, len(x), single, role, spaces, warns)
         if role is not None:
             x, allowed = role.padded(x), role.allowed(allowed, len(x))
@@ -329,7 +330,7 @@ class Policy:
     def _rows(self, observation: Any, role: Role | None) -> tuple[np.ndarray, bool]:
         """Observations [batch, width], and whether it was one alone."""
         try:
-            x = np.asarray(observation, np.float32)
+            x = np.asarray(observation, dtype_of(self.facts))
         except TypeError as error:
             hint = self._how_to_name() if role is None else ""
             other = "" if self._file_spaces else " For observations of other spaces, give the environment: load_policy(path, env)."

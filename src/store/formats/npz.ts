@@ -22,14 +22,14 @@ interface Entry {
 
 /**
  * Lists the arrays of an .npz file, each as a function that unpacks it. `maxBytes` limits the total unpacked size, and is checked before
- * any array is unpacked.
+ * any array is unpacked. Numbers are rounded to float32, unless `isExact`.
  */
-export function decodeNpz(bytes: Uint8Array, maxBytes: number): NamedArrays {
+export function decodeNpz(bytes: Uint8Array, maxBytes: number, isExact = false): NamedArrays {
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const entries = attempt(() => entriesOf(file), 'it is no .npz file, or it is cut short; write one with numpy.savez')
   const size = entries.reduce((sum, entry) => sum + entry.size, 0)
   if (size > maxBytes) throw new Error(`its arrays have ${byteSize(size)} when unpacked, over the limit of ${byteSize(maxBytes)}`)
-  return new Map(entries.map((entry) => [entry.name, () => arrayOf(entry.name, unpacked(file, entry))]))
+  return new Map(entries.map((entry) => [entry.name, () => arrayOf(entry.name, unpacked(file, entry), isExact)]))
 }
 
 function attempt<T>(read: () => T, problem: string): T {
@@ -82,7 +82,7 @@ const ELEMENTS: Readonly<Record<string, (view: DataView, at: number, little: boo
   f8: (view, at, little) => view.getFloat64(at, little),
 }
 
-function arrayOf(name: string, bytes: Buffer): NumericArray {
+function arrayOf(name: string, bytes: Buffer, isExact: boolean): NumericArray {
   if (bytes.length < 12 || bytes.toString('latin1', 0, 6) !== '\x93NUMPY') throw new Error(damaged(name))
   const start = bytes[6] === 1 ? 10 + bytes.readUInt16LE(8) : 12 + bytes.readUInt32LE(8)
   const header = bytes.toString('latin1', 10, start)
@@ -99,7 +99,7 @@ function arrayOf(name: string, bytes: Buffer): NumericArray {
   const isColumnMajor = /'fortran_order': *True/.test(header)
   const isBytes = type === 'u1' || type === 'b1'
   if (isBytes && !isColumnMajor) return { shape, data: new Uint8Array(view.buffer, view.byteOffset, length) }
-  const data = new (isBytes ? Uint8Array : Float32Array)(length)
+  const data = new (isBytes ? Uint8Array : isExact && type !== 'f4' ? Float64Array : Float32Array)(length)
   for (let i = 0; i < length; i++) data[i] = element(view, width * (isColumnMajor ? columnMajor(i, shape) : i), order !== '>')
   return { shape, data }
 }

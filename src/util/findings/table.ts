@@ -21,6 +21,7 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
     [['copy_differs'], "the workers' [copy of a Python environment](python.md) plays differently from yours"],
     [['unread_option'], 'nothing in a TypeScript environment can read a given option'],
     [['settings_kept'], 'a given setting differs from that of [the run that is continued](policies.md#resume)'],
+    [['precision_lost'], 'float32 rounds an observation\'s changes away, and no [offset](networks.md#default-settings) keeps them'],
     [['noise_repeats'], 'the episodes of a [trial](networks.md#meta-learning) have the same noise'],
     [['hidden_turns'], 'the agents of a [game](games.md#games-in-turns) take turns, and would be moved all at once'],
   ],

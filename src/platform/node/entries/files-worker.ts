@@ -8,7 +8,7 @@ import { dirname } from 'node:path'
 import { workerData } from 'node:worker_threads'
 import { TRACKING_ATTEMPTS } from '../../../envs/files/limits.ts'
 import type { UsedFiles } from '../../../envs/files/used.ts'
-import { PART_ORDER } from '../../../envs/fit/order.ts'
+import { withoutFitOptions } from '../../../envs/fit/options.ts'
 import { withIndex, withRole } from '../../../envs/indexed.ts'
 import { asProgram } from '../../../envs/life/instances.ts'
 import { claimIndex } from '../../../envs/life/threads.ts'
@@ -68,7 +68,7 @@ function createsAndResets(seed: number): boolean {
  * would not be recorded.
  */
 function createsAndResetsAsync(seed: number): Promise<boolean> {
-  const { maxEpisodeSteps: _, [PART_ORDER]: __, ...own } = withIndex(withoutMaxRows(withoutTrials(withRole(options))), claimIndex())
+  const { maxEpisodeSteps: _, ...own } = withIndex(withoutFitOptions(withoutMaxRows(withoutTrials(withRole(options)))), claimIndex())
   return asProgram(file, async () => {
     const made = (await moduleParts(file, exported).make(own)) as AsyncEnvironment
     try {

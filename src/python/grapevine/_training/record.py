@@ -143,7 +143,7 @@ class _Recorder:
         for path, part in self._form.observations.parts:
             if part in self._form.observations.sequences:
                 table = part.table_of(functools.reduce(operator.getitem, path, observation))
-                bridge("observations").require_numbers(table.reshape(-1))
+                bridge("observations").require_numbers(table.reshape(-1).astype(np.float32))
                 self.arrays.add_table("/".join(map(str, ("observations", *path))), table)
         mask = self._form.allowed(self._world, 0, observation, info, over)
         if self._form.mask is not None:

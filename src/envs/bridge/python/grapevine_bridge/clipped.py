@@ -65,15 +65,11 @@ def _in_processes(vector: Any) -> Any:
 
 def _hands_on(wrapper: Any) -> bool:
     """Whether the inner environment gets only actions that the wrapper got. False in doubt."""
-    if _is_gymnasiums(wrapper, "StickyAction"):
-        return True
-    methods = [vars(base)[name] for base in type(wrapper).__mro__ for name in STEPS if name in vars(base) and not _is_interface(base)]
-    return all(map(_passes_argument, methods))
-
-
-def _is_interface(base: type) -> bool:
-    """Whether the class only declares the methods that its wrappers implement."""
-    return base.__name__ in ("Env", "VectorEnv", "VecEnv")
+    if has_base(type(wrapper), "ActionWrapper", "VectorActionWrapper") and not has_base(type(wrapper), "StickyAction", "RepeatAction"):
+        return False
+    # Gymnasium's other wrappers are known to, and VecEnv only declares its methods.
+    unknown = [base for base in type(wrapper).__mro__ if not base.__module__.startswith("gymnasium.") and base.__name__ != "VecEnv"]
+    return all(_passes_argument(vars(base)[name]) for base in unknown for name in STEPS if name in vars(base))
 
 
 def _passes_argument(method: Any) -> bool:

@@ -50,9 +50,10 @@ class Arrays:
 
 def _padded(tables: list[NDArray[Any]]) -> NDArray[Any]:
     shape = (len(tables), max(1, *(table.shape[1] for table in tables)), tables[0].shape[2])
-    if numpy.prod(shape) * tables[0].itemsize > BYTES_MAX:
+    dtype = numpy.result_type(*{table.dtype for table in tables})
+    if numpy.prod(shape) * dtype.itemsize > BYTES_MAX:
         raise ValueError(TOO_LARGE)
-    padded = numpy.zeros(shape, tables[0].dtype)
+    padded = numpy.zeros(shape, dtype)
     for step, (table,) in enumerate(tables):
         padded[step, : len(table)] = table
     return padded

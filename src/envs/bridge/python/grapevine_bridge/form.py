@@ -22,7 +22,7 @@ from .clipped import DECLARED_BOUNDS, enforced_space
 from .goals import check_goals
 from .integers import INTEGER_FORMS, in_forms
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
-from .observations import require_numbers
+from .observations import OFFSETS, require_numbers
 from .order import PART_ORDER, spaces_in_order
 from .refusal import Refusal, Trouble, reason_of
 from .sequences import MAX_ROWS, TooManyRows
@@ -46,6 +46,7 @@ def make_world(task, arguments, limit, in_turns=False):
     order = arguments.pop(PART_ORDER, ())
     forms = arguments.pop(INTEGER_FORMS, {})
     keeps_declared = arguments.pop(DECLARED_BOUNDS, False)
+    offsets = arguments.pop(OFFSETS, ())
     if arguments.pop(ATARI, False):
         from . import atari
 
@@ -79,7 +80,7 @@ def make_world(task, arguments, limit, in_turns=False):
         world = world_of(env, limit, in_turns)
     except AttributeError as error:
         raise Refusal("make", reason=reason_of(error)) from None
-    world.lives, world.max_rows = episodic, max_rows
+    world.lives, world.max_rows, world.offsets = episodic, max_rows, offsets
     if not keeps_declared:
         world.spaces = [(seen, enforced_space(env, done)) for seen, done in world.spaces]
     world.spaces = [spaces_in_order((seen, in_forms(done, forms)), order) for seen, done in world.spaces]
@@ -135,6 +136,8 @@ class Form:
         self.role_of = roles_of(world.names, world.spaces, mask, getattr(world, "max_rows", None))
         self.roles = roles = list(dict.fromkeys(self.role_of))
         self.is_padded = len(roles) > 1
+        for role in roles:
+            role.observations.subtract(getattr(world, "offsets", ()))
         self.observations = PaddedObservations(roles) if self.is_padded else roles[0].observations
         self.actions = PaddedActions(roles) if self.is_padded else roles[0].actions
         self.choices = sum(self.actions.choices)
@@ -237,7 +240,7 @@ def as_played(world, single):
     if not isinstance(world.env, Cycles) or (single is not None and single.get("players") != 2):
         return world, False
     game = GameWorld(world.env.aec_env, None)
-    game.max_rows, game.spaces = world.max_rows, world.spaces
+    game.max_rows, game.spaces, game.offsets = world.max_rows, world.spaces, world.offsets
     if single is not None:
         return game, False
     try:

@@ -144,6 +144,8 @@ def _method(env: Any, name: str) -> Any:
 def _unflattened(part: Any, rows: NDArray[Any]) -> NDArray[Any]:
     if isinstance(part, OneHotPart):
         rows = numpy.stack([flags.argmax(1) for flags in numpy.split(rows, part.counts.cumsum()[:-1], 1)], 1) + part.start
+    elif part.offset is not None:
+        return numpy.reshape(rows + part.offset.reshape(-1), (len(rows), *part.space.shape))
     return rows.astype(getattr(part, "native", part.space.dtype)).reshape(len(rows), *part.space.shape)
 
 

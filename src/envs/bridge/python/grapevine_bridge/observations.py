@@ -24,6 +24,8 @@ BOUNDS_MAX = 32_768
 DOT_MAX = 10_000
 # Characters of a space in a message.
 SPACE_SHOWN = 200
+# As in envs/fit/offsets.ts: an argument that is Grapevine's own.
+OFFSETS = "observation offsets"
 
 
 def refuse(which, space, why="kind", **sizes):
@@ -90,6 +92,9 @@ def rows_without(flags):
 class BoxPart:
     """A box as numbers, or as a picture."""
 
+    # What is subtracted in float64 before a value is written, in the shape of the space.
+    offset = None
+
     def __init__(self, space, native=None):
         if space.dtype.kind not in "buif":
             raise refuse("observation", space)
@@ -111,7 +116,7 @@ class BoxPart:
 
     def writer(self, array):
         """`array`: [rows, size]."""
-        shape, space, native = self.shape, self.space, self.native
+        shape, space, native, offset = self.shape, self.space, self.native, self.offset
         axes = self.axes or tuple(range(len(shape)))
         # Seen through this, what the environment has in its own order lands where ours says.
         view = array.reshape((len(array), *(shape[axis] for axis in axes)))
@@ -123,7 +128,7 @@ class BoxPart:
                 value = numpy.asarray(value)
                 if value.shape != shape:
                     raise Trouble(f"returned an observation of shape {list(value.shape)} where its space says {list(shape)}")
-            view[row] = value
+            view[row] = value if offset is None else numpy.asarray(value, numpy.float64) - offset
             if exact and value.dtype != native and not numpy.array_equal(view[row], value):
                 raise wrong(space, value)
 
@@ -131,6 +136,8 @@ class BoxPart:
 
     def write_all(self, values, out):
         """Writes `values` [rows, *shape] to `out` [rows, size]. Returns the rows whose value is not in the space."""
+        if self.offset is not None:
+            values = values - self.offset
         if self.axes is not None:
             values = values.transpose(0, *(axis + 1 for axis in self.axes))
         view = out.reshape(values.shape)
@@ -248,6 +255,17 @@ class Observations:
         if self.width > NUMBERS_MAX:
             raise refuse("observation", space, "rows" if self.sequences else "large", size=self.width, limit=NUMBERS_MAX)
         self.is_byte = all(part.is_byte for _, part in self.parts)
+
+    def subtract(self, offsets):
+        """From now on, each input among the pairs `offsets` is written less its offset. Inputs are numbered as in envs/fit/offsets.ts."""
+        first = 0
+        for _, part in self.parts:
+            for _, leaf in part.leaves if isinstance(part, SequencePart) else [((), part)]:
+                own = {at - first: offset for at, offset in offsets if 0 <= at - first < leaf.size}
+                if own and isinstance(leaf, BoxPart) and not leaf.is_byte:
+                    leaf.offset = numpy.zeros(leaf.shape)
+                    leaf.offset.put(list(own), list(own.values()))
+                first += leaf.size
 
     def described(self):
         parts = [{"name": ".".join(map(str, name)) or "observation", **part.described()} for name, part in self.parts]

@@ -30,7 +30,7 @@ class PlainSteps:
         # Each discrete action as the NumPy integer that the space would sample.
         self._choices = [actions.dtype.type(choice) + actions.start for choice in range(actions.n)] if is_small else None
         # A view of each row while the observations come as flat arrays of the frame's own type.
-        is_flat = isinstance(observations, spaces.Box) and len(observations.shape) == 1
+        is_flat = isinstance(observations, spaces.Box) and len(observations.shape) == 1 and not rows.worlds[0].offsets
         self._views = [memoryview(row) for row in rows.observations] if is_flat else None
 
     def advance(self, payload: bytes, ignored: bytes | None = None) -> None:

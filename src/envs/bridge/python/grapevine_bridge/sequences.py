@@ -81,11 +81,13 @@ class SequencePart:
         return write
 
     def table_of(self, value: Any) -> Array:
-        """[rows, width], without padding."""
+        """[rows, width], without padding. It is float64 if float32 would round a value."""
         leaves = self.leaves_of(value)
-        table = numpy.empty((len(leaves[0]), self.width), numpy.float32)
+        table = numpy.empty((len(leaves[0]), self.width))
         self._fill(table, leaves)
-        return table
+        with numpy.errstate(over="ignore"):
+            rounded = table.astype(numpy.float32)
+        return rounded if numpy.array_equal(rounded, table) else table
 
     def _fill(self, table: Array, leaves: Sequence[Array]) -> None:
         if len(table) == 0:
