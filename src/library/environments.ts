@@ -8,7 +8,7 @@ import type { AnyEnvironment } from '../envs/module/declared.ts'
 import { ownOptions, passesOptionsOn, unnamedOptions } from '../envs/module/misspelt.ts'
 import { type Exported, moduleParts } from '../envs/module/module.ts'
 import { readArguments } from '../envs/python/tasks/arguments.ts'
-import { isModuleLiteral } from '../envs/python/tasks/literals.ts'
+import { isModuleLiteral, isScalarText } from '../envs/python/tasks/literals.ts'
 import { registeredEntry } from '../envs/registry.ts'
 import { namedSource } from '../envs/source.ts'
 import type { Source } from '../platform/node/modules/remote/owner.ts'
@@ -94,7 +94,7 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
   const [stuck] = given.find((option) => !travels(option)) ?? []
   if (stuck === undefined) return { name, flag, options: given.map(optionText) }
   throw usageError(
-    `${keyword}.${stuck} cannot reach ${basename(flag)}, whose options are numbers, true, false, null, and text; let the file load the value itself, or give the environment's class.`,
+    `${keyword}.${stuck} cannot reach ${basename(flag)}, whose options are numbers, true, false, null, and text that looks like none of those; let the file load the value itself, or give the environment's class.`,
   )
 }
 
@@ -114,7 +114,9 @@ export function requireReadKwargs(env: unknown, kwargs: Kwargs | undefined, acce
 }
 
 function optionText([name, value]: readonly [string, unknown]): string {
-  return `${name}=${typeof value === 'object' && value !== null ? '' : isModuleLiteral(value) ? JSON.stringify(value) : String(value)}`
+  // A text such as "007" or "true" gets no quotes, so a class gets it directly. The versions of stored runs depend on that.
+  const isQuoted = isModuleLiteral(value) && (!isScalarText(value) || /^(True|False|None|-?\d{16,})$/.test(value))
+  return `${name}=${typeof value === 'object' && value !== null ? '' : isQuoted ? JSON.stringify(value) : String(value)}`
 }
 
 /** Whether the option keeps its value when it is written as `--set env.NAME=VALUE` and parsed again. */
