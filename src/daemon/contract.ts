@@ -72,6 +72,8 @@ export interface DaemonOverrides {
   readonly link?: ProgramLink | undefined
   /** Called instead of `stop` when a goal is reached or a command asks to stop. `all` is true if launched peers should stop too. */
   readonly end?: (reason: string, all: boolean) => void
+  /** For a launcher: the id of the stored run, if the launcher has found that its environment behaves as the run's sample does. */
+  readonly comparedRun?: string | undefined
   /** For a launcher: each launched peer makes this many steps beyond its own checkpoint, in place of the launcher's limit of steps. */
   readonly moreSteps?: number | undefined
   /** Called with a sentence for the user when the daemon begins slow work other than training, such as the final evaluation. */

@@ -12,7 +12,6 @@ import { ENGINES } from '../engines/capabilities.ts'
 import type { KernelBuild } from '../engines/wasm/kernels/load.ts'
 import { nativeObstacle } from '../engines/wasm/kernels/native.ts'
 import { declareSingle } from '../envs/life/single.ts'
-import { withSeals } from '../envs/privacy/arguments.ts'
 import { optionsHere } from '../envs/python/tasks/arguments.ts'
 import { takesAttributes } from '../envs/python/tasks/attributes.ts'
 import { singleOf } from '../learn/instance-limits.ts'
@@ -37,7 +36,6 @@ import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { HostRow } from '../ports/hosts.ts'
 import type { Log } from '../ports/log.ts'
-import type { Storage } from '../ports/storage.ts'
 import { requireClearRun } from '../saved/meant-run.ts'
 import { resumeCommand, takingAdvice, verdictAdvice } from '../settings/machines/commands.ts'
 import type { PeerSettings } from '../settings/settings.ts'
@@ -49,10 +47,12 @@ import { launchedRows } from '../store/hosts.ts'
 import { nextIncarnation } from '../store/incarnation.ts'
 import { openLedger } from '../store/ledger.ts'
 import { digitsOf } from '../store/numbered-files.ts'
+import { savePort } from '../store/port.ts'
 import { loadRunAccess } from '../store/run-access.ts'
 import { caller, flagsText } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { configureNative } from '../util/tensorflow-installation.ts'
+import { beginRecord } from './begin-record.ts'
 import type { DaemonOverrides, PeerDaemon } from './contract.ts'
 import { swarmKeyOf } from './control/access-files.ts'
 import { Bans } from './control/bans.ts'
@@ -72,7 +72,7 @@ import { kernelsInUse } from './kernels.ts'
 import { unsavedError } from './last-save.ts'
 import { Listeners } from './listeners.ts'
 import { PeerIndices, whileChecking } from './peer-indices.ts'
-import { givenEnvironment, privateValues, publicEvent, publicLog, shownSettings, withArgumentsFile } from './private-values.ts'
+import { givenEnvironment, privateValues, publicEvent, publicLog, withArgumentsFile } from './private-values.ts'
 import { Life } from './process/life.ts'
 import { type Opened, type Opener, openFolder, openPorts } from './process/opening.ts'
 import {
@@ -88,6 +88,7 @@ import { meetAtRendezvous } from './process/rendezvous.ts'
 import { RecordKeeper } from './record-keeper.ts'
 import { withRunEnvironment } from './run-environment.ts'
 import type { Running } from './running.ts'
+import { type Passed, passGate } from './sample/gate.ts'
 import { type SampleWatch, watchSample } from './sample/watch.ts'
 import { keepSnapshots } from './snapshot-keeper.ts'
 import { Summariser } from './summary/summary.ts'
@@ -287,10 +288,15 @@ class Daemon implements PeerDaemon {
       await indices.enter(id, manifest)
       declareSingle(singleOf(manifest))
       const loaded = await withRunEnvironment(own, manifest.environment, stored)
-      files.find(manifest.environment.id, optionsHere(manifest.environment, own.environmentOptions), loaded.modules)
       settings = { ...settings, modules: loaded.modules }
       this.#settings = settings
       return loaded
+    }
+    let passed: Passed | null = null
+    const compare: PeerPorts['compare'] = async (entered, own) => {
+      passed = await passGate(entered, own, { ...this.#overrides, ports, dataDir: folder, findings: this.#findings, signal })
+      const { environment } = entered.manifest
+      files.find(environment.id, optionsHere(environment, own.environmentOptions), own.modules)
     }
     const { run, joined, secret, isNew } = await obtainRun({
       settings,
@@ -299,6 +305,7 @@ class Daemon implements PeerDaemon {
         workers,
         withDemonstrations: demonstrations.forLearner,
         withEnvironment,
+        compare,
         withSharing: (own, manifest) => withSharing(own, manifest, this.#overrides.doing),
       },
       folder,
@@ -308,6 +315,7 @@ class Daemon implements PeerDaemon {
       warn: this.#warn,
     }).catch((error: unknown) => Promise.reject(withSystemAdvice(error)))
     await this.#findings.enter(run, storage)
+    if (settings.announce.length === 0) await savePort(storage, network.addresses())
     settings = withArgumentsFile(await keepClosed({ ...settings, accept: this.#findings.accepted }, storage, folder, run.id), run, folder)
     this.#settings = settings
     this.#environment = run.manifest.environment
@@ -372,6 +380,7 @@ class Daemon implements PeerDaemon {
       ? verdictAdvice(settings, settings.dataDir ?? folder, run.manifest, digits)
       : undefined
     this.#summariser = new Summariser(peer, unevaluated, exportAdvice, evaluationAdvice, this.#warn)
+    this.#summariser.leftOut = () => this.#sample?.leftOut() ?? []
     const { machine, kernels } = run.learner.describe()
     if (kernels !== undefined) this.#kernels = { kernels: kernelsInUse(kernels as KernelBuild, nativeObstacle(), settings.deterministic) }
     this.#life.closers.push(storeOnceConfirmed(settings.run, run.id, peer.trusted, storage, this.#warn))
@@ -401,7 +410,8 @@ class Daemon implements PeerDaemon {
     this.#life.closers.push(async () => {
       await Promise.all([keeper.end(isWell()), policies.stop(), peer.stop()])
     })
-    await this.#beginRecord(peer, storage, incarnation)
+    await beginRecord(this.#record, { peer, ports, settings, status: () => this.status() }, incarnation)
+    this.#life.closers.push(() => this.#record.end(this.#life.reason))
     const end: Running['end'] = (reason, all) => void concludeBriefly(peer, keeper, systemClock).then(() => this.#end(reason, all))
     const running: Running = { ...common, end, peer, network, bans, ports, keeper, files, dataDir: folder, status: () => this.status() }
     this.#invite = () => invitation(running, settings.swarmKey !== null && 'hex' in settings.swarmKey, swarmKey, secret)
@@ -446,7 +456,8 @@ class Daemon implements PeerDaemon {
     await peer.evaluations?.keepBaselinesIn(baselinesStore(storage, run.id))
     signal.throwIfAborted()
     peer.evaluations?.keepBestIn(keeper)
-    this.#sample = watchSample(running, isNew && 'newRun' in planned.run ? planned.run.newRun.survey?.sample : undefined)
+    const rehearsed = isNew && 'newRun' in planned.run ? planned.run.newRun.survey?.sample : undefined
+    this.#sample = watchSample(running, { rehearsed, passed, fail: (error) => this.#fail(error, 'failed') })
     this.#sample?.start()
     await peer.start()
     keeper.start()
@@ -466,30 +477,6 @@ class Daemon implements PeerDaemon {
     }
     const ends = { concluding, stop, fail: (error: unknown) => this.#fail(error, 'failed') }
     this.#life.closers.push(watchUntil(settings.until, systemClock, peer, keeper, { ...ends, warn: this.#warn }, deadline))
-  }
-
-  /** Starts recording the run for `grapevine report`. */
-  async #beginRecord(own: Peer, storage: Storage, incarnation: number): Promise<void> {
-    const { run } = own
-    const { peer, version } = this.status()
-    await this.#record.begin({
-      storage,
-      run: {
-        peer,
-        run: run.id,
-        version,
-        manifest: withSeals(run.manifest, run.manifest.nonce),
-        settings: shownSettings(this.#settings, run.manifest.environment),
-      },
-      incarnation,
-      steps: run.learner.progress().steps,
-      status: () => this.status(),
-      onProgress: (listener) => run.learner.onProgress(({ steps, returnMean }) => listener(steps, returnMean)),
-      statistics: () => own.statistics(),
-    })
-    const seconds = this.#record.earlierSeconds(!run.joined)
-    if (seconds !== undefined) own.ledger.own.noteRunSeconds(seconds)
-    this.#life.closers.push(() => this.#record.end(this.#life.reason))
   }
 
   #fail(cause: unknown, reason: string): void {

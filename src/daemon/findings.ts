@@ -3,6 +3,11 @@ import type { Storage } from '../ports/storage.ts'
 import { loadRunAccess, saveRunAccess } from '../store/run-access.ts'
 import { applyFinding, type Standing } from '../util/findings/apply.ts'
 
+interface KnownRun {
+  readonly id: string
+  readonly joined: boolean
+}
+
 export class Findings implements Standing {
   accepted: readonly string[]
   hasJoined = false
@@ -16,12 +21,22 @@ export class Findings implements Standing {
   /** Throws if the finding ends this peer. */
   readonly apply = (code: string, message: string): void => applyFinding(code, message, this, this.#warn)
 
-  /** Call this once the run is known, before any finding about it. */
-  async enter(run: { readonly id: string; readonly joined: boolean }, storage: Storage): Promise<void> {
-    const access = await loadRunAccess(storage, run.id)
-    const { accepted: remembered = [] } = access
-    const accepted = [...new Set([...remembered, ...this.accepted])]
-    ;[this.accepted, this.hasJoined] = [accepted, run.joined]
-    if (accepted.length > remembered.length) await saveRunAccess(storage, run.id, { ...access, accepted })
+  /** Adds the codes that the run remembers, and writes nothing. */
+  async recall(run: KnownRun, storage: Storage): Promise<void> {
+    this.accepted = await acceptedInRun(this.accepted, storage, run.id)
+    this.hasJoined = run.joined
   }
+
+  /** Call this once the run is obtained, before any further finding about it. */
+  async enter(run: KnownRun, storage: Storage): Promise<void> {
+    await this.recall(run, storage)
+    const [access, accepted] = [await loadRunAccess(storage, run.id), [...this.accepted]]
+    if (accepted.length > (access.accepted?.length ?? 0)) await saveRunAccess(storage, run.id, { ...access, accepted })
+  }
+}
+
+/** The codes that the user has `given`, with those that the data folder remembers for `run`. */
+export async function acceptedInRun(given: readonly string[], storage: Storage, run: string): Promise<string[]> {
+  const { accepted: remembered = [] } = await loadRunAccess(storage, run)
+  return [...new Set([...remembered, ...given])]
 }

@@ -17,6 +17,7 @@ import { rangesOf } from '../envs/singles/varying.ts'
 import { namedSource, sourceOf } from '../envs/source.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
 import { singleOf } from '../learn/instance-limits.ts'
+import { expectedRun } from '../peer/joining/obtain.ts'
 import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
@@ -56,6 +57,12 @@ interface StoredRun {
   readonly id: string
   readonly environment: StatedEnvironment
   readonly single: Single | null
+}
+
+/** The id of the stored run that `settings` resume in the data folder `folder`, or null if they resume none. */
+export async function resumedRun(settings: PeerSettings, folder: string): Promise<string | null> {
+  const expected = await expectedRun(settings, folderStorage(folder), folder)
+  return expected?.isResumed ? expected.id : null
 }
 
 /** The run in the data folder `folder`, or null if there is none. `digits` is a prefix of the run's id. */

@@ -19,6 +19,7 @@ import { coresOfEach, type Host, isLocal } from '../settings/machines/hosts.ts'
 import { loadDeadline } from '../store/deadline.ts'
 import { isLoopback, peerOf } from '../util/addresses/address.ts'
 import { messageOf } from '../util/errors.ts'
+import { leavingCodeIn } from '../util/findings/apply.ts'
 import { inTime } from './asking/in-time.ts'
 import type { HostsWatch } from './asking/watch.ts'
 import type { HostAgent, HostNews, Started } from './host/host.ts'
@@ -219,6 +220,11 @@ export class LaunchedHost {
     return this.#context.givenBack?.().includes(this.host.name) ?? false
   }
 
+  /** The code of the finding for which this host's peers have left, if any have. */
+  get leavingCode(): string | undefined {
+    return this.#peers.map(({ cause }) => leavingCodeIn(cause)).find(Boolean)
+  }
+
   get isConnected(): boolean {
     return this.#link !== null
   }
@@ -379,7 +385,9 @@ export class LaunchedHost {
     if (causes.length === 0) return
     const what = adoptsOnly
       ? `failed: ${causes[0]}; ${this.#restartCommandText} restarts the host`
-      : `failed to start: ${withPythonHint(causes[0]!, this.#requirements)}`
+      : leavingCodeIn(causes[0])
+        ? `left the run: ${causes[0]}`
+        : `failed to start: ${withPythonHint(causes[0]!, this.#requirements)}`
     this.#tell('failed', `${plural(causes.length, 'peer')} ${what}`)
   }
 
@@ -390,7 +398,11 @@ export class LaunchedHost {
     const who =
       cause !== null && WAS_KILLED.test(cause) && this.#context.restart?.(this, 'killed') ? 'this launcher' : this.#restartCommandText
     const what =
-      cause === null ? 'has stopped' : this.isGivenBack ? `failed: ${cause}` : `failed: ${cause.replace(/\.?$/m, `; ${who} restarts it`)}`
+      cause === null
+        ? 'has stopped'
+        : this.isGivenBack || leavingCodeIn(cause)
+          ? `failed: ${cause}`
+          : `failed: ${cause.replace(/\.?$/m, `; ${who} restarts it`)}`
     this.#tell(peer.state, `peer ${peer.name} ${what}`)
     this.#forgetIfIdle().catch(() => undefined)
   }

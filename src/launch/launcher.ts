@@ -5,6 +5,7 @@
  *    `no_hosts`.
  * 2. Once the first host is ready, it stops any earlier launcher of the data folder, and its daemon creates or resumes the run.
  * 3. Each host that is ready stops this folder's peers of other runs, and starts the peers that are missing.
+ *    A peer whose environment differs leaves at once. If all do, the launcher trains alone.
  * 4. It restarts the peers of a host that died or rebooted (restarts.ts).
  *
  * The launched peers are stopped along with the launcher by the method `stop`, by the command `stop --all`, and when the run reaches its
@@ -17,11 +18,13 @@ import { resolve } from 'node:path'
 import type { DaemonOverrides, PeerDaemon } from '../daemon/contract.ts'
 import { withRememberedAccess } from '../daemon/control/closed-run.ts'
 import { createPeer } from '../daemon/daemon.ts'
+import { acceptedInRun } from '../daemon/findings.ts'
 import { whileChecking } from '../daemon/peer-indices.ts'
 import { DaemonProxy } from '../daemon/proxy.ts'
 import { requireStartable } from '../daemon/refusals.ts'
 import { fetchSwarmPolicies } from '../daemon/results/swarm-policies.ts'
-import { storedEnvironment, withRunEnvironment } from '../daemon/run-environment.ts'
+import { resumedRun, storedEnvironment, withRunEnvironment } from '../daemon/run-environment.ts'
+import { requireSameBehaviour } from '../daemon/sample/gate.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { askDaemon, stopDaemon } from '../platform/node/control.ts'
@@ -41,6 +44,7 @@ import { loadLedger } from '../store/ledger.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
+import { applyFinding } from '../util/findings/apply.ts'
 import { ledgerText } from '../wire/ledger/encoding.ts'
 import { RunHosts } from './asking/run-hosts.ts'
 import { HostsWatch } from './asking/watch.ts'
@@ -83,6 +87,8 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
   #steps = 0
   /** Settles once the launched peers have said whether their environments are this one's, or have taken too long for that. */
   #compared: Promise<void> | undefined
+  /** The id of the stored run, if its sample has been played here and was the same. */
+  #comparedRun: string | undefined
   /** Adds an event to the run's record. */
   #record: (event: PeerEvent) => void = () => undefined
   #starting: Promise<void> | null = null
@@ -181,13 +187,20 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     const before = await HostRecord.load(folder)
     const { program, run: choice, modules } = this.#settings
     const stored = 'resume' in choice && modules.length > 0 ? await storedEnvironment(folder, choice.runDigits) : null
+    const resumed = await resumedRun(this.#settings, folder)
+    // Hosts inherit the codes that the run remembers.
+    if (resumed !== null)
+      this.#settings = { ...this.#settings, accept: await acceptedInRun(this.#settings.accept, folderStorage(folder), resumed) }
     const task = await whileChecking({ ...this.#settings, dataDir: folder }, async () => {
       if (stored !== null) this.#settings = await withRunEnvironment(this.#settings, stored.environment, true)
       const made = await (program?.script ? scriptTask(this.#settings, program.script) : taskOf(this.#settings, folder))
       if (program !== null) await this.#follow(program)
       if (held === null) await requireStartable(this.#settings, folder)
+      if (resumed !== null && (await requireSameBehaviour(resumed, this.#settings, folder, signal))) this.#comparedRun = resumed
       return made
     })
+    const warn = (code: string, message: string) => this.#emit({ event: 'warning', code, message })
+    for (const path of task.tooLarge) applyFinding('folder_not_copied', tooLargeText(path), { accepted: this.#settings.accept }, warn)
     signal.throwIfAborted()
     const context: HostContext = {
       ...{ folder, record: before, ssh: this.#ssh, emit: this.#emit, watch: this.#watch, observes: this.#settings.observe },
@@ -214,7 +227,6 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
 
     this.#ownsPeers = true
     for (const warning of warnings) this.#emit(warning)
-    for (const path of task.tooLarge) this.#emit({ event: 'warning', code: 'folder_not_copied', message: tooLargeText(path) })
     if (held === null && (await lockHolder(folder)) !== null) await stopDaemon(folder)
     const joining = await this.#startDaemon(folder)
     await this.#watch.open(
@@ -251,7 +263,8 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     const replacing = isNewRun && this.#ownsPeers ? this.#former.map((host) => host.stop()) : []
     const started = await Promise.all(this.#hosts.map(start))
     await Promise.all(replacing)
-    if (!started.includes(true) && this.#stopping === null) throw this.#noHosts()
+    const goesOnAlone = !this.#settings.observe && this.#hosts.some(({ leavingCode }) => leavingCode !== undefined)
+    if (!started.includes(true) && !goesOnAlone && this.#stopping === null) throw this.#noHosts()
     this.#link?.say({ launched: true })
     const fresh = this.#hosts.flatMap(({ rows, wasAdopted }) => (wasAdopted ? [] : rows.flatMap(({ id }) => id ?? [])))
     if (fresh.length > 0) this.#compared = this.daemon?.untilCompared?.(fresh)
@@ -291,7 +304,7 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     }
     const daemon = createPeer(
       { ...this.#settings, dataDir: this.#settings.dataDir ?? folder },
-      { ...this.#overrides, end, shown, link: this.#link, folder: this.#held, launched: () => this.rows },
+      { ...this.#overrides, end, shown, link: this.#link, folder: this.#held, launched: () => this.rows, comparedRun: this.#comparedRun },
     )
     this.daemon = daemon
     daemon.on((event) => {
@@ -375,7 +388,9 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
 
   #noHosts(): GrapevineError {
     const message = `No host can be used; fix what was reported for each, or leave ${flag('hosts')} out to train here alone.`
-    return new GrapevineError('no_hosts', 'network', message, { hosts: Object.fromEntries(this.#failures) })
+    const codes = this.#hosts.map(({ leavingCode }) => leavingCode)
+    const [code = 'no_hosts'] = codes.includes(undefined) ? [] : codes
+    return new GrapevineError(code, code === 'no_hosts' ? 'network' : 'local', message, { hosts: Object.fromEntries(this.#failures) })
   }
 }
 

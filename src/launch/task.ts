@@ -4,7 +4,7 @@
  */
 
 import { realpathSync } from 'node:fs'
-import { dirname, isAbsolute, relative, resolve } from 'node:path'
+import { dirname, isAbsolute, relative, resolve, sep } from 'node:path'
 import { type Environment, evalEnvBeside, loadEvalEnv } from '../daemon/eval-env/load.ts'
 import { withRememberedEvalEnv } from '../daemon/eval-env/remembered.ts'
 import { indexGroupOf } from '../daemon/index-claim.ts'
@@ -45,7 +45,7 @@ export interface Task {
   readonly layout: Layout
   /** The values of `--env-vars`, and the other variables that the sources among `paths` name. */
   readonly variables: TaskVariables
-  /** The listed folders that are not copied, because they are too large. */
+  /** The folders that only the evaluation environment lists, and that are too large to be copied. `layout` has those of training. */
   readonly tooLarge: readonly string[]
   /** Whether hosts must check the environment first, because they may lack something that it needs. */
   readonly needsCheck: boolean
@@ -100,6 +100,9 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   // explicitly.
   const sizes = 'newRun' in settings.run ? changedByMoreEnvironments(settings.run.newRun.algorithm) : (['environments'] as const)
   const kept = sizes.some((name) => settings.chosen.includes(name)) ? { addEnvironments: false } : {}
+  // A host that has a large folder already reads its own, so its copies of the run's files from that folder count only if they are included.
+  const ofLarge = [...(listing?.paths ?? [])].filter(([, path]) => trained.tooLarge.some((large) => path.startsWith(large + sep)))
+  const included = [...(listing?.included ?? []), ...ofLarge.map(([name]) => name)]
   const shared = {
     ...inheritedFlags(settings, local),
     'index-group': indexGroupOf({ ...settings, dataDir: folder }),
@@ -107,7 +110,7 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
     actors: settings.chosen.includes('actors') ? settings.actors : settings.actors > 0 ? 'auto' : undefined,
     threads: settings.chosen.includes('threads') ? settings.threads : undefined,
     ...(network === null ? {} : { network: fromCwd(network) }),
-    ...(settings.include.length === 0 ? {} : { include: listing!.included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
+    ...(included.length === 0 ? {} : { include: included.map((name) => fromCwd(resolve(listing!.folder, name))) }),
   }
   const given = both.map((one) => one.inPython && one.options.python).find((python) => typeof python === 'string') ?? null
   // A peer takes the options of an environment that is not in Python from the run's manifest. That lacks the private options, and the
@@ -117,9 +120,14 @@ export async function taskOf(asked: PeerSettings, folder: string): Promise<Task>
   const modules = imported.length === 0 ? undefined : [...new Set(imported.flat())]
   return {
     paths: new Map([...places].map(([place, path]) => [nameOf(place), path])),
-    layout: { cwd: nameOf(cwd), importRoots: both.flatMap((one) => one.importRoots.map(nameOf)), caller: namedCaller() },
+    layout: {
+      cwd: nameOf(cwd),
+      importRoots: both.flatMap((one) => one.importRoots.map(nameOf)),
+      uncopied: trained.tooLarge.map(nameOf),
+      caller: namedCaller(),
+    },
     variables: taskVariables(settings.envVars, places.values()),
-    tooLarge: hasRemote(settings.hosts) ? [...new Set(both.flatMap((one) => one.tooLarge))] : [],
+    tooLarge: hasRemote(settings.hosts) ? (evaluated?.tooLarge.filter((path) => !trained.tooLarge.includes(path)) ?? []) : [],
     needsCheck: both.some((one) => one.name(true) !== undefined) || network !== null,
     ...(!inPython && { runOptions: options }),
     python: given ?? ownPython(),

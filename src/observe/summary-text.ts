@@ -63,7 +63,7 @@ export function withLines(figures: SummaryFigures, result: string, taking: strin
     ? `This peer has left, because ${why}. The run continues on ${plural(continuingPeers, 'other peer')}, and has ${plural(steps, 'step')} so far`
     : `The run ended after ${plural(steps, 'step')}, because ${why}`
   const ending = reason && [
-    `${end}${trend}.${sharesText(peerSteps, ENDS[reason] === undefined)}${timeText(figures, peerSteps.length)}${findingsText(figures)}`,
+    `${end}${trend}.${sharesText(peerSteps, ENDS[reason] === undefined)}${timeText(figures, peerSteps.length)}${leftOutText(figures)}${findingsText(figures)}`,
     `Next: ${nextStep(figures, taking, wasSolved)}`,
   ]
   return { ...figures, peerSteps, lines: [result, ...(ending || [])] }
@@ -76,6 +76,15 @@ function sharesText(peerSteps: readonly number[], wasStopped: boolean): string {
   return shares.length < 2
     ? ''
     : ` Its ${plural(shares.length, 'peer')} made ${made}${wasStopped ? ', as far as this peer has heard' : ''}.`
+}
+
+/** A sentence that names the peers whose environments differ. It begins with a space, or is empty. */
+function leftOutText({ leftOut = [] }: SummaryFigures): string {
+  if (leftOut.length === 0) return ''
+  const more = leftOut.length > LISTED_PEERS ? [`${leftOut.length - LISTED_PEERS} more`] : []
+  const [peers, were, differ] =
+    leftOut.length === 1 ? ['Peer', 'was', 'its environment differs'] : ['Peers', 'were', 'their environments differ']
+  return ` ${peers} ${listed([...leftOut.slice(0, LISTED_PEERS), ...more])} ${were} left out, because ${differ} from the run's.`
 }
 
 /** A sentence on how long the run took on several `peers`, compared with the fastest peer alone. It begins with a space, or is empty. */

@@ -2,6 +2,7 @@
 import { type HostRow, hasEnded } from '../ports/hosts.ts'
 import type { RunDescription } from '../ports/ledger.ts'
 import type { Contribution, RunSummary } from '../ports/summary.ts'
+import { leavingCodeIn } from '../util/findings/apply.ts'
 import type { PeerStatus } from './events.ts'
 import { withLines } from './summary-text.ts'
 
@@ -44,6 +45,19 @@ export function runFigures(run: RunDescription): Pick<RunSummary, 'steps' | 'pee
   return { steps, peerSteps, ...(seconds > 0 && { seconds }), ...(aloneStepsPerSecond !== null && { aloneStepsPerSecond }) }
 }
 
+/** A launched peer with what its host says about it. */
+type Launched = Pick<HostRow, 'state' | 'givenBack' | 'steps' | 'summary'> & {
+  readonly name?: string
+  readonly cause?: string | null | undefined
+}
+
+/** The field of a summary that names the `launched` peers whose environments differ, and the peers that have `reported` that themselves. */
+export function leftOutOf(launched: readonly Launched[], reported: readonly string[] = []): Pick<RunSummary, 'leftOut'> {
+  const ofHosts = launched.flatMap(({ name, state, cause }) => (name && state === 'failed' && leavingCodeIn(cause) ? name : []))
+  const leftOut = [...new Set([...ofHosts, ...reported])].sort()
+  return leftOut.length > 0 ? { leftOut } : {}
+}
+
 /** Whether a peer launched with `--hosts` has made so many more steps than its launcher that its results are shown as those of the run. */
 export function isFarAhead(hostSteps: number, launcherSteps: number): boolean {
   return hostSteps > 2 * launcherSteps
@@ -54,12 +68,7 @@ export function isFarAhead(hostSteps: number, launcherSteps: number): boolean {
  * while there are any, with the figures of the whole `run`. It says why the run ended only if `isOver`. `taking` tells the user how to get
  * the best policy. Undefined if no such peer has a summary.
  */
-export function summaryOfHosts(
-  peers: readonly Pick<HostRow, 'state' | 'givenBack' | 'steps' | 'summary'>[],
-  run: RunDescription,
-  isOver: boolean,
-  taking: string,
-): RunSummary | undefined {
+export function summaryOfHosts(peers: readonly Launched[], run: RunDescription, isOver: boolean, taking: string): RunSummary | undefined {
   const running = peers.filter(({ state }) => state === 'running')
   const ranked = (running.length > 0 ? running : peers).filter(({ summary }) => summary).sort((a, b) => b.steps! - a.steps!)
   const [furthest] = ranked
@@ -70,7 +79,7 @@ export function summaryOfHosts(
     // A command in a host's summary has that host's paths.
     const result = (lines[0] ?? '').replace(/ For a verdict\b.*$/, '')
     return withLines(
-      { ...theirs, ...(last && { last: widened(last) }), ...runFigures(run), reason: isOver ? reason : null },
+      { ...theirs, ...(last && { last: widened(last) }), ...runFigures(run), ...leftOutOf(peers), reason: isOver ? reason : null },
       result,
       taking,
     )

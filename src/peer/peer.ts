@@ -66,6 +66,8 @@ export class Peer {
   readonly stats: Stats
   readonly gain: GainMeter
   readonly #stopping = new AbortController()
+  /** The peers that came for this run and may not take part. */
+  readonly #excused = new Set<PeerId>()
   #loops: Promise<unknown>[] = []
   #releases: (() => void)[] = []
 
@@ -151,7 +153,7 @@ export class Peer {
       if (isLearning) this.ledger.noteTraining(true)
       options.onLearning?.(isLearning)
     }
-    this.training = new Training({ ...context, isReady: () => this.alive >= options.waitForPeers, onLearning })
+    this.training = new Training({ ...context, isReady: () => this.#arrived() >= options.waitForPeers, onLearning })
     this.#observer = observing ? new Observer(context) : null
     this.#stateServer = new StateServer({
       ...context,
@@ -199,6 +201,17 @@ export class Peer {
     const source = this.#options.adopted?.source.from
     await Promise.all([...this.ways.flatMap((way) => way.arrive?.(source) ?? []), !isLockStep && source && this.#takeLedgerOf(source)])
     await this.training.begin()
+  }
+
+  /** Counts a peer that may not take part among the peers of `waitForPeers`, so that this one does not wait for it. */
+  excuse(id: PeerId): void {
+    this.#excused.add(id)
+    // Errors are ignored, because a failed learner reports its own failure.
+    if (this.#options.waitForPeers > 0) this.training.begin().catch(() => undefined)
+  }
+
+  #arrived(): number {
+    return this.alive + [...this.#excused].filter((id) => this.remotes.get(id)?.state !== 'alive').length
   }
 
   /** The source must know whether this peer is trusted before it decides what to show of its ledger. */

@@ -48,6 +48,8 @@ export interface RunSummary {
   readonly aloneStepsPerSecond?: number | undefined
   /** The other peers that continue the run. Absent unless this peer has ended without them. */
   readonly continuingPeers?: number | undefined
+  /** The names of the peers that took no part, because their environments differ from the run's. Absent if there are none. */
+  readonly leftOut?: readonly string[] | undefined
   /** The end that was reached: `steps`, `minutes`, `plateau`, `solved`, `success`, `stopped` or `failed`. Null while the run continues. */
   readonly reason: string | null
   /** This summary in sentences for the user. Once the run has ended, the last sentence suggests what to do next. */

@@ -13,8 +13,10 @@ const index = z.int().check(z.nonnegative())
 const schema = z.object({
   /** False if the peer could not play the sample. */
   played: z.boolean(),
-  /** Set while the peer plays the sample again, to confirm a difference. A further report follows. */
-  isConfirming: z.optional(z.literal(true)),
+  /** Set if the peer takes no part in the run because of what it reports. */
+  leaves: z.optional(z.literal(true)),
+  /** Set by a host that lacks a folder which was too large to be copied. */
+  uncopied: z.optional(z.literal(true)),
   /** The first difference. `field` counts the fields of the sample's frame, and only a trusted receiver gets `actual`, the sender's value. */
   difference: z.optional(
     z.object({ episode: index, step: index, field: index, element: z.nullable(index), actual: z.optional(z.number()) }),

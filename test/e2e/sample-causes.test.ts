@@ -1,11 +1,11 @@
-/** Ten ways in which a machine can differ, of which the sources know none. Each is named on the joiner and on the run's creator. */
+/** Ten ways in which a machine can differ, of which the sources know none. Each is named on the joiner, which leaves, and on the run's creator. */
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
-import { eventually, program } from '../support/hosts.ts'
+import { program } from '../support/hosts.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const DEADLINE_MS = 120_000
@@ -73,8 +73,8 @@ test('each cause is named by its element, and an equal joiner is not accused', {
   const local = ['--env', './plant.py', '--listen', '127.0.0.1:0', '--no-http', '--cores', '1', '--eval-every', '0']
   const creator = TestDaemon.spawn(context, ['start', ...local], { cwd, env, stepsPerSecond: 100, ...afterShell('umask 022') })
   const { addresses } = await creator.event('listening', DEADLINE_MS)
-  const differences = async (name: string, other: (typeof CAUSES)[string][1], heard?: () => Promise<unknown>) => {
-    const args = ['join', addresses[0]!, ...local, '--peer-name', name]
+  const joined = async (name: string, other: (typeof CAUSES)[string][1]) => {
+    const args = ['join', addresses[0]!, ...local, '--peer-name', name, '--until', 'steps=1']
     const joiner = TestDaemon.spawn(context, args, {
       cwd,
       stepsPerSecond: 100,
@@ -82,17 +82,16 @@ test('each cause is named by its element, and an equal joiner is not accused', {
       ...other,
       env: { ...env, ...other.env },
     })
-    // A joiner stores the sample once it has played it. One that ended at a step limit would wait only a few seconds for that.
-    await eventually(`${name} has played the sample`, DEADLINE_MS, () => existsSync(join(joiner.dataDir, 'samples')))
-    await heard?.()
-    assert.equal(await joiner.terminate(), 0, joiner.log.join('\n'))
-    return joiner.all('warning').flatMap(({ code, message }) => (code === 'environment_differs' ? message : []))
+    const { code } = await joiner.ended
+    return { code, said: JSON.stringify([joiner.all('error'), joiner.log]) }
   }
-  assert.deepEqual(await differences('equal', {}), [])
+  const equal = await joined('equal', {})
+  assert.equal(equal.code, 0, equal.said)
   for (const [element, [cause, [, other]]] of Object.entries(CAUSES).entries()) {
-    const named = new RegExp(`joiner-${element}\\b.* first observation\\[${element}\\] in episode 1 is \\d+ t?here and \\d+ where`)
-    const heard = () => creator.event('warning', DEADLINE_MS, ({ message }) => named.test(message))
-    assert.match((await differences(`joiner-${element}`, other, heard)).join(), named, cause)
+    const value = `first observation\\[${element}\\] in episode 1 is \\d+ t?here and \\d+ where`
+    const { code, said } = await joined(`joiner-${element}`, other)
+    assert.match(`${code} ${said}`, new RegExp(`^2 .*on this peer .* ${value}`), cause)
+    await creator.event('warning', DEADLINE_MS, ({ message }) => new RegExp(`joiner-${element}\\b.* ${value}`).test(message))
   }
-  assert.equal(creator.all('warning').filter(({ code }) => code === 'environment_differs').length, 10)
+  assert.equal(creator.all('warning').filter(({ code }) => code === 'peer_differs').length, 10)
 })

@@ -8,20 +8,23 @@ import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { BUILT_LAUNCHER } from '../support/built.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { writeShop } from '../support/days.ts'
-import { FakeHosts, peersIn, processesIn } from '../support/hosts.ts'
+import { FakeHosts, processesIn } from '../support/hosts.ts'
+import { DEADLINE_MS, ended, LOCAL, MARKET, market, warnings } from '../support/market.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
-const DEADLINE_MS = 120_000
 const skip = withoutGymnasium()
-const LOCAL = ['--listen', '127.0.0.1:0', '--no-http', '--cores', '1']
-
-const warnings = (daemon: TestDaemon, code: string) => daemon.all('warning').flatMap((event) => (event.code === code ? event.message : []))
-
-async function ended(context: TestContext, args: readonly string[], options: Parameters<typeof TestDaemon.spawn>[2]) {
+/** The error of a daemon that must exit with code 2 before it listens. */
+async function refused(context: TestContext, args: readonly string[], options: Parameters<typeof TestDaemon.spawn>[2]): Promise<string> {
   const daemon = TestDaemon.spawn(context, [...args, ...LOCAL], options)
-  assert.equal((await daemon.ended).code, 0, daemon.log.join('\n'))
-  return daemon
+  const { code } = await daemon.ended
+  const said = [...daemon.all('error').map(({ message }) => message), ...daemon.log].join('\n')
+  assert.deepEqual([code, daemon.all('listening')], [2, []], said)
+  return said
 }
+
+const filesIn = (folder: string) => readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name))
+const contentsOf = (folder: string) =>
+  Object.fromEntries(filesIn(folder).flatMap((path) => (statSync(path).isFile() ? [[path, readFileSync(path, 'base64')]] : [])))
 
 test('a host gets a listed folder, and a variable is named or forwarded', { skip }, async (context) => {
   const hosts = new FakeHosts(context)
@@ -33,16 +36,15 @@ test('a host gets a listed folder, and a variable is named or forwarded', { skip
   const start = ['start', '--env', './shop.py', '--hosts', 'a']
 
   const first = TestDaemon.spawn(context, [...start, ...LOCAL], options)
-  const { message } = await first.event('warning', DEADLINE_MS, ({ code }) => code === 'environment_differs')
+  const { message } = await first.event('warning', DEADLINE_MS, ({ code }) => code === 'peer_differs')
   assert.match(message, /on peer a .* reward in step 1 of episode 1 is [01] there and (-0.25|0.75) where .* \(its source names SHOP_FEE\)/)
   assert.match(warnings(first, 'host_variables').join(), /^Host a .* SHOP_FEE is set only here\. .* --env-vars SHOP_FEE\.$/)
-  const filesIn = (folder: string) => readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name))
   assert.equal(filesIn(home).filter((path) => /days.\d\.txt$/.test(path)).length, 8)
   first.signal('SIGINT')
   await first.ended
 
   const second = await ended(context, [...start, '--continue', '--env-vars', 'SHOP_FEE', '--detach'], options)
-  assert.deepEqual([...warnings(second, 'environment_differs'), ...warnings(second, 'host_variables')], [])
+  assert.deepEqual([...warnings(second, 'peer_differs'), ...warnings(second, 'host_variables')], [])
   const peer = processesIn(home).find(({ words }) => words.includes('join'))!
   assert.ok(readFileSync(`/proc/${peer.pid}/environ`, 'utf8').includes(`SHOP_FEE=${fee}`))
   const stored = filesIn(hosts.root).filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
@@ -53,67 +55,89 @@ test('a host gets a listed folder, and a variable is named or forwarded', { skip
   assert.ok(!JSON.stringify([processesIn(hosts.root), first.events, second.events, second.log]).includes(fee))
 })
 
-const MARKET = `import { readdirSync, readFileSync } from 'node:fs'
-export default class Market {
-  observationSpace = { kind: 'discrete', n: 2 }
-  actionSpace = { kind: 'discrete', n: 2 }
-  reset() { return { observation: Number(readFileSync(new URL('days/' + readdirSync(new URL('days', import.meta.url))[0], import.meta.url))) } }
-  step() { return { observation: 0, reward: 1 - Number(process.env.MARKET_FEE ?? 0), terminated: true, truncated: false } }
-}`
-
-function market(): string {
-  const cwd = scratchFolder()
-  writeShop(cwd)
-  writeFileSync(join(cwd, 'market.mjs'), MARKET)
-  return cwd
-}
-
-test('a friend and a resumed run are told how their module differs, and so is the creator', async (context) => {
+test('a friend whose module differs leaves and is named, and a resume that differs changes no file', async (context) => {
   const [cwd, elsewhere] = [market(), market()]
   const options = { cwd, dataDir: join(cwd, 'run'), stepsPerSecond: 200 }
-  const creator = TestDaemon.spawn(context, ['start', '--env', './market.mjs', ...LOCAL], { ...options, env: { MARKET_FEE: '0.5' } })
+  const env = { MARKET_FEE: '0.5' }
+  const start = ['start', '--env', './market.mjs']
+  const creator = TestDaemon.spawn(context, [...start, '--wait-for-peers', '1', ...LOCAL], { ...options, env })
   const { addresses } = await creator.event('listening', DEADLINE_MS)
   const joining = ['join', addresses[0]!, '--env', './market.mjs', '--until', 'steps=1']
 
-  const same = await ended(context, joining, { cwd: elsewhere, env: { MARKET_FEE: '0.5' } })
-  assert.deepEqual(warnings(same, 'environment_differs'), [])
-  const feeless = await ended(context, [...joining, '--peer-name', 'ada'], { cwd: elsewhere })
   assert.match(
-    warnings(feeless, 'environment_differs').join(),
-    /on this peer \(ada\) .* reward in step 1 of episode 1 is 1 here and 0.5 where/,
+    await refused(context, [...joining, '--peer-name', 'ada'], { cwd: elsewhere }),
+    /on this peer .* reward in step 1 of episode 1 is 1 here and 0.5 where.* add --accept environment_differs\.$/m,
   )
+  // The creator waits for no peer that has left, and has given this one no weights.
+  await creator.status(DEADLINE_MS, ({ steps }) => steps > 0)
+  assert.deepEqual(creator.all('served'), [])
+  const friend = { cwd: elsewhere, dataDir: join(elsewhere, 'run') }
+  assert.deepEqual(warnings(await ended(context, joining, { ...friend, env }), 'environment_differs'), [])
+  const ofFriend = contentsOf(friend.dataDir)
+  await refused(context, [...joining, '--continue', '--peer-name', 'bob'], friend)
+  assert.deepEqual(contentsOf(friend.dataDir), ofFriend)
+  const meant = await ended(context, [...joining, '--peer-name', 'cy', '--accept', 'environment_differs'], { cwd: elsewhere })
+  assert.equal(warnings(meant, 'environment_differs').length, 1)
   // No reset opens this file, so only its digest shows the change.
   writeFileSync(join(elsewhere, 'days/7.txt'), '1')
-  const edited = await ended(context, joining, { cwd: elsewhere, env: { MARKET_FEE: '0.5' } })
-  assert.match(warnings(edited, 'environment_differs').join(), /days\/7.txt differs from the run's copy/)
-  await creator.event('warning', DEADLINE_MS, ({ message }) => message.includes('differ in 1 file'))
-  const [ofFee, ...others] = warnings(creator, 'environment_differs')
-  assert.match(ofFee!, /on peer ada .* reward in step 1 of episode 1 is 1 there and 0.5 where/)
-  assert.equal(others.length, 1)
+  assert.match(
+    await refused(context, [...joining, '--peer-name', 'di'], { cwd: elsewhere, env }),
+    /days\/7.txt differs from the run's copy/,
+  )
   await creator.terminate()
+  const told = warnings(creator, 'peer_differs')
+  assert.equal(told.length, 4)
+  assert.match(told[0]!, /on peer ada .* reward in step 1 of episode 1 is 1 there and 0.5 where.* takes no part/)
+  assert.match(told[2]!, /on peer cy .* takes part, as was accepted/)
+  assert.match(told[3]!, /on peer di .* differ in 1 file/)
+  assert.deepEqual(warnings(creator, 'join_failed'), [])
+  assert.deepEqual(creator.all('summary')[0]!.leftOut, ['ada', 'bob', 'di'])
 
-  const resumed = await ended(context, ['start', '--resume', '--env', './market.mjs', '--until', 'steps=1'], options)
-  assert.match(warnings(resumed, 'environment_differs').join(), /is 1 here and 0.5 when the run was created.*--init-from/)
+  const before = contentsOf(options.dataDir)
+  for (const how of [['--resume'], ['--continue'], ['--resume', '--hosts', 'localhost']]) {
+    assert.match(await refused(context, [...start, ...how], options), /is 1 here and 0.5 when the run was created.*--init-from.*--accept/)
+    assert.deepEqual(contentsOf(options.dataDir), before, how.join(' '))
+  }
+  const resumed = await ended(context, [...start, '--resume', '--until', 'steps=1'], { ...options, env })
+  assert.deepEqual(warnings(resumed, 'environment_differs'), [])
   const [sample] = readdirSync(join(cwd, 'run/samples'))
   if (process.platform !== 'win32') assert.equal(statSync(join(cwd, 'run/samples', sample!)).mode & 0o777, 0o600)
 })
 
-test('a forwarded variable is no suspect on a host, and stays in the advice', async (context) => {
+test('a launcher goes on without a host that differs, and keeps it once the run has accepted that', async (context) => {
   const hosts = new FakeHosts(context)
   const home = hosts.add('a', `unset MARKET_FEE MARKET_KEY; PATH='${dirname(process.execPath)}':$PATH`)
   const cwd = market()
   writeFileSync(join(cwd, 'market.mjs'), `${MARKET}\nexport const key = process.env.MARKET_KEY`)
-  const options = { cwd, env: { GRAPEVINE_SSH: hosts.ssh, MARKET_FEE: '0.5', MARKET_KEY: 'k' }, stepsPerSecond: 200 }
-  const start = ['start', '--env', './market.mjs', '--hosts', 'a', '--env-vars', 'MARKET_KEY', ...LOCAL]
+  const env = { GRAPEVINE_SSH: hosts.ssh, MARKET_FEE: '0.5', MARKET_KEY: 'k' }
+  const options = { cwd, dataDir: join(cwd, 'run'), env, stepsPerSecond: 200 }
+  const alone = ['start', '--env', './market.mjs', '--continue']
+  const start = [...alone, '--hosts', 'a', '--env-vars', 'MARKET_KEY', ...LOCAL]
   const launcher = TestDaemon.spawn(context, start, options)
-  const { message } = await launcher.event('warning', DEADLINE_MS, ({ code }) => code === 'environment_differs')
-  assert.match(message, /\(its source names MARKET_FEE\)/)
+  const { message } = await launcher.event('host', DEADLINE_MS, ({ state }) => state === 'failed')
+  // A forwarded variable is no suspect, and stays in the advice.
+  assert.match(
+    message,
+    /^1 peer left the run: .*\(its source names MARKET_FEE\).* --env-vars MARKET_KEY,MARKET_FEE\. .*environment_differs\.$/,
+  )
+  assert.match(
+    warnings(launcher, 'peer_differs').join(),
+    /on peer a .*\(its source names MARKET_FEE\).* --env-vars MARKET_KEY,MARKET_FEE\.$/,
+  )
   assert.match(warnings(launcher, 'host_variables').join(), / --env-vars MARKET_KEY,MARKET_FEE\.$/)
-  const { dataDir } = peersIn(home)[0]!
-  const logs = readdirSync(dataDir).flatMap((name) => (name.includes('log') ? readFileSync(join(dataDir, name), 'utf8') : []))
-  assert.match(logs.join(), /differs on this peer .* \(its source names MARKET_FEE\)/)
+  const { steps } = await launcher.status(DEADLINE_MS)
+  await launcher.status(DEADLINE_MS, (later) => later.steps > steps)
   launcher.signal('SIGINT')
-  await launcher.ended
+  assert.equal((await launcher.ended).code, 0)
+  assert.match(launcher.all('summary')[0]!.lines.join(' '), /Peer a was left out, because its environment differs/)
+  assert.deepEqual([launcher.all('served'), filesIn(home).filter((path) => /-1.checkpoints/.test(path))], [[], []])
+
+  await ended(context, [...alone, '--accept', 'environment_differs', '--until', 'steps=1'], options)
+  const keeping = TestDaemon.spawn(context, start, options)
+  await keeping.event('warning', DEADLINE_MS, (event) => event.code === 'peer_differs' && event.message.includes('takes part'))
+  await keeping.status(DEADLINE_MS, ({ peers }) => peers.some(({ state }) => state === 'alive'))
+  keeping.signal('SIGINT')
+  await keeping.ended
 })
 
 test('with one environment, no peer has two instances open at a time', async (context) => {
@@ -172,6 +196,5 @@ class Depot(gym.Env):
   assert.match(checked('./depot.py').stdout, /order of a set .* first observation\[\d\] in episode \d .* PYTHONHASHSEED/)
   for (const { status, stdout } of [checked('./tidy.py'), checked('./depot.py', '5')])
     assert.deepEqual([status, /hash/i.test(stdout)], [0, false])
-  const daemon = TestDaemon.spawn(context, ['start', '--env', './depot.py', ...LOCAL], { cwd, env: { PYTHONHASHSEED: undefined } })
-  await daemon.event('warning', DEADLINE_MS, ({ code }) => code === 'hash_seed')
+  assert.match(await refused(context, ['start', '--env', './depot.py'], { cwd, env: { PYTHONHASHSEED: undefined } }), /--accept hash_order/)
 })

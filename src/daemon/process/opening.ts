@@ -23,7 +23,7 @@ import type { PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadIdentity } from '../../store/identity.ts'
-import { loadPort, savePort } from '../../store/port.ts'
+import { loadPort } from '../../store/port.ts'
 import { readAllowList } from '../control/access-files.ts'
 import type { Bans } from '../control/bans.ts'
 import { serveTabs, type Tabs } from '../tabs.ts'
@@ -105,7 +105,6 @@ export async function openPorts(opener: Opener, storage: Storage, bans: Bans, sw
   life.closers.push(() => workers.stop())
   await network.start(signal)
   signal.throwIfAborted()
-  if (announce.length === 0) await savePort(storage, network.addresses())
   const sameUser = new SameUserFolder(network.id, systemClock)
   life.closers.push(() => sameUser.close())
   const allowOnly = async (file: string | null) => {

@@ -9,15 +9,19 @@ export const FIRST_STEP_MS = 2_000
  */
 export const SETTLE_MS = 4_000
 
-/** The longest of those waits once a first play has differed. The user of such a run needs the result more than the time. */
-export const CONFIRM_MS = 30_000
-
 /** The time between the first play that differed and the last, after which a clock's seconds have changed. */
 export const CLOCK_TICK_MS = 1_000
 
 /** How long a request for the sample waits while the run's creator is still recording, and the time for the answer's transfer. */
 export const HOLD_MS = 3_000
 export const TRANSFER_MS = 30_000
+
+/** How long a joiner waits for a sample that is still being recorded. It then begins to train, and compares once the sample exists. */
+export const RECORDING_MS = 120_000
+
+/** How long a resuming peer dials, to ask for the sample or to report a difference, and how long a leaving peer takes for that report. */
+export const DIAL_MS = 3_000
+export const FAREWELL_MS = 5_000
 
 /** The pauses between the rounds in which a peer asks for the sample, and between repeated reports. They double from `first` to `last`. */
 export const PAUSES_MS = { first: 500, last: 60_000 }

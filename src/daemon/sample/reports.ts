@@ -1,6 +1,6 @@
 /**
  * Gossips what each peer found when it played the run's sample, so that a difference is also named where the run was started. A report
- * is its publisher's claim. It causes at most one warning there, and changes nothing else.
+ * is its publisher's claim. It causes at most one warning there, names its publisher in the summary, and ends no other peer.
  */
 
 import { differenceText } from '../../envs/sample/compare.ts'
@@ -10,11 +10,13 @@ import { foundText } from '../../envs/sample/texts.ts'
 import type { Found } from '../../envs/sample/trials.ts'
 import { plural } from '../../observe/format.ts'
 import type { PeerId, Verdict } from '../../ports/network.ts'
+import { within } from '../../util/deadline.ts'
 import { Gcra } from '../../util/gcra.ts'
-import { sampleReportProtocol, sampleTopic } from '../../wire/protocol.ts'
+import { credentialTopic, sampleReportProtocol, sampleTopic } from '../../wire/protocol.ts'
 import { decodeSampleReport, encodeSampleReport, MAX_SAMPLE_REPORT_BYTES, type SampleReport } from '../../wire/sample-report.ts'
 import type { Running } from '../running.ts'
-import { PAUSES_MS, PLAIN_REPORTS, REPORT_RATE, REPORTERS_MAX, TRANSFER_MS } from './limits.ts'
+import { FAREWELL_MS, PAUSES_MS, PLAIN_REPORTS, REPORT_RATE, REPORTERS_MAX, TRANSFER_MS } from './limits.ts'
+import type { Neighbours } from './neighbours.ts'
 
 type Context = Pick<Running, 'peer' | 'ports'>
 
@@ -27,8 +29,10 @@ export function reportOf(sample: RunSample, found: Found | 'same' | 'unplayable'
 }
 
 /** The clauses that say how the publisher of `report` differs. A place that `sample` does not have is left out. */
-export function reportedClauses(sample: RunSample, { difference, sum = -1, files }: SampleReport): string[] {
+export function reportedClauses(sample: RunSample | null, { difference, sum = -1, files, uncopied }: SampleReport): string[] {
+  if (uncopied) return ['a folder that it lists was too large to be copied']
   const ofFiles = files === 0 ? [] : [`the folders that it lists differ in ${plural(files, 'file')}`]
+  if (sample === null) return ofFiles
   if (SUMS[sum] !== undefined) return [foundText({ sum: SUMS[sum] }, sample, 'there', 'where the run was created'), ...ofFiles]
   if (difference === undefined) return ofFiles
   const [field, values] = Object.entries(sample.episodes[difference.episode]?.frames[difference.step] ?? {})[difference.field] ?? []
@@ -38,36 +42,42 @@ export function reportedClauses(sample: RunSample, { difference, sum = -1, files
   return [`with the same seed and actions, ${clause}`, ...ofFiles]
 }
 
-function differs({ difference, sum, files }: SampleReport): boolean {
-  return difference !== undefined || sum !== undefined || files > 0
+function differs({ difference, sum, files, uncopied }: SampleReport): boolean {
+  return difference !== undefined || sum !== undefined || files > 0 || uncopied === true
 }
 
-/** Says that a report with a difference may follow, so that a launcher waits for it. Never rejects. */
-export async function publishSuspicion({ peer, ports }: Context): Promise<void> {
-  const report = encodeSampleReport({ played: true, isConfirming: true, files: 0 })
-  // Without this message, a launcher only stops waiting sooner.
-  await ports.network.publish(sampleTopic(peer.run.id), report).catch(() => undefined)
+/** Gossip reaches guests too, so it lacks the value that differs. */
+function gossiped(report: SampleReport): Uint8Array {
+  const { difference } = report
+  return encodeSampleReport(difference === undefined ? report : { ...report, difference: { ...difference, actual: undefined } })
 }
 
-/** Publishes this peer's report, and repeats it. Rejects when `signal` aborts. `onSent` is called after each time. */
-export async function publishReport(
-  { peer, ports }: Context,
-  report: SampleReport,
-  signal: AbortSignal,
-  onSent: () => void,
-): Promise<void> {
-  const { network } = ports
-  // Gossip reaches guests too, so the value that differs goes only to trusted neighbours, and reaches them first.
-  const told = report.difference === undefined ? [] : network.peers().filter(({ id }) => peer.trusted.may(id, 'get', 'sample'))
+/** Sends a report with a difference to the neighbours, and then gossips it once. Never rejects, and ends within FAREWELL_MS. */
+export async function tellDifference(neighbours: Neighbours, report: SampleReport, signal: AbortSignal): Promise<void> {
+  const { run, ports, credential } = neighbours
   const options = { maxResponseBytes: 0, timeoutMs: TRANSFER_MS, signal }
-  await Promise.allSettled(
-    told.map(({ id }) => network.request(id, sampleReportProtocol(peer.run.id), encodeSampleReport(report), options)),
-  )
-  const gossiped = report.difference === undefined ? report : { ...report, difference: { ...report.difference, actual: undefined } }
+  const tell = async (peer: PeerId) => {
+    const bytes = (await neighbours.greet(peer, signal)) ? encodeSampleReport(report) : gossiped(report)
+    await ports.network.request(peer, sampleReportProtocol(run), bytes, options)
+  }
+  const tellAll = async () => {
+    await neighbours.reach(signal)
+    await Promise.allSettled(neighbours.connected().map(tell))
+    // A creator that is no neighbour learns this peer's name from the credential.
+    await ports.network.publish(credentialTopic(run), credential)
+    await ports.network.publish(sampleTopic(run), gossiped(report))
+  }
+  await within(ports.clock, FAREWELL_MS, Promise.allSettled([tellAll()]))
+}
+
+/** Publishes the report of a peer that takes part, and repeats it. Rejects when `signal` aborts. `onSent` is called after each time. */
+export async function publishReport(neighbours: Neighbours, report: SampleReport, signal: AbortSignal, onSent: () => void): Promise<void> {
+  const { network, clock } = neighbours.ports
+  if (differs(report)) await tellDifference(neighbours, report, signal)
   for (let sent = 0; differs(report) || sent < PLAIN_REPORTS; sent++) {
-    await network.publish(sampleTopic(peer.run.id), encodeSampleReport(gossiped))
+    await network.publish(sampleTopic(neighbours.run), gossiped(report))
     onSent()
-    await ports.clock.sleep(Math.min(PAUSES_MS.last, PAUSES_MS.first * 2 ** sent), signal)
+    await clock.sleep(Math.min(PAUSES_MS.last, PAUSES_MS.first * 2 ** sent), signal)
   }
 }
 
@@ -94,7 +104,7 @@ export function hearReports(
   }
   network.subscribe(sampleTopic(peer.run.id), MAX_SAMPLE_REPORT_BYTES, hear)
   network.serve(sampleReportProtocol(peer.run.id), MAX_SAMPLE_REPORT_BYTES, async (sender, bytes) => {
-    if (peer.trusted.may(sender, 'give', 'sample')) hear(sender, bytes)
+    hear(sender, bytes)
     return new Uint8Array()
   })
   return reports

@@ -1,57 +1,65 @@
 /**
- * Makes sure that a peer's environment is the run's. The creator's rehearsal has a sample of its behaviour (envs/sample), and every
- * peer that joins or resumes plays that sample in a further instance, beside training. A difference is a warning here and on the creator.
- * Nothing in this file ends a run or delays its first step.
+ * Keeps a running peer's part in the comparison of environments. The creator stores its rehearsal's sample (envs/sample), serves it, and
+ * names the peers that differ. Any other peer has played the sample before it began (gate.ts), and publishes its result here. A peer that
+ * could get no sample then keeps asking, and leaves if it differs. Nothing in this file delays a run's first step.
  */
 
-import { fileClauses, fileDifference } from '../../envs/files/difference.ts'
-import { grant } from '../../envs/grants.ts'
+import { grant, refusal } from '../../envs/grants.ts'
 import { otherHashSeeds } from '../../envs/python/life/spawn-options.ts'
 import type { Rehearsal } from '../../envs/rehearsal/rehearsal.ts'
-import { decodeSample, encodeSample, type RunSample } from '../../envs/sample/format.ts'
+import type { RunSample } from '../../envs/sample/format.ts'
 import {
+  causesText,
   coverageText,
-  foundText,
+  differsText,
   hashOrderText,
-  resumedAdvice,
-  TRAINS_ON,
+  remedyText,
   uncomparedText,
   ungrantedText,
   unplayedText,
 } from '../../envs/sample/texts.ts'
-import { checkSample, recordSample } from '../../envs/sample/trials.ts'
+import { type PlayApart, recordSample } from '../../envs/sample/trials.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { limitsOf } from '../../learn/instance-limits.ts'
 import { learnerSettings } from '../../peer/run/run.ts'
-import { FORWARDED_VARIABLE } from '../../platform/node/modules/variables.ts'
 import type { PeerId } from '../../ports/network.ts'
-import { loadSample, saveSample } from '../../store/sample.ts'
 import { within } from '../../util/deadline.ts'
-import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { messageOf } from '../../util/errors.ts'
+import { isRefused } from '../../util/findings/apply.ts'
 import { listed } from '../../util/listed.ts'
-import { type Manifest, requireOwn } from '../../wire/manifest.ts'
 import type { SampleReport } from '../../wire/sample-report.ts'
 import type { Running } from '../running.ts'
-import { SampledEnvironment } from './environment.ts'
+import { compareWith } from './comparison.ts'
+import { isSampled, SampledEnvironment } from './environment.ts'
 import { fetchSample, serveSample } from './exchange.ts'
-import { CLOCK_TICK_MS, CONFIRM_MS, FIRST_STEP_MS, PAUSES_MS, SETTLE_MS } from './limits.ts'
-import { hearReports, publishReport, publishSuspicion, reportedClauses, reportOf } from './reports.ts'
+import type { Passed } from './gate.ts'
+import { FIRST_STEP_MS, PAUSES_MS, SETTLE_MS } from './limits.ts'
+import type { Neighbours } from './neighbours.ts'
+import { hearReports, publishReport, reportedClauses, tellDifference } from './reports.ts'
+import { keepSample, storedSample } from './stored.ts'
 
 /** The interval at which a launcher looks whether its peers have reported, in milliseconds. */
 const LOOK_MS = 50
 
-/** Returns null for an environment that is built in, or that the user's own program steps. `rehearsed` is a new run's sample. */
-export function watchSample(running: Running, rehearsed: Rehearsal['sample']): SampleWatch | null {
+interface Beginning {
+  /** A new run's sample. */
+  readonly rehearsed: Rehearsal['sample']
+  readonly passed: Passed | null
+  /** Ends this peer with an error. */
+  readonly fail: (error: unknown) => void
+}
+
+/** Returns null for an environment that is built in, or that the user's own program steps. */
+export function watchSample(running: Running, beginning: Beginning): SampleWatch | null {
   const { manifest, environment } = running.peer.run
-  if (manifest.program || environment === null) return null
-  const { kind } = sourceOf(environment.id)
-  return kind === 'builtin' || kind === 'program' ? null : new SampleWatch(running, requireOwn(manifest), rehearsed)
+  if (manifest.program || environment === null || !isSampled(environment.id)) return null
+  return new SampleWatch(running, beginning, (signal) => new SampledEnvironment({ ...running, signal }, manifest.environment, environment))
 }
 
 export class SampleWatch {
   readonly #running: Running
   readonly #environment: SampledEnvironment
-  readonly #rehearsed: Rehearsal['sample']
+  readonly #beginning: Beginning
   readonly #stopping = new AbortController()
   /** Resolved once the sample is needed: by another peer, or because this one ends. */
   readonly #wanted = Promise.withResolvers<void>()
@@ -62,14 +70,12 @@ export class SampleWatch {
   /** Why the run's creator has no sample. */
   #whyNone = 'no sample of its behaviour was recorded'
   #isAlone: boolean
-  /** Whether this peer's first play of the sample differed. */
-  #isConfirming = false
   #reports: ReadonlyMap<PeerId, SampleReport> = new Map()
 
-  constructor(running: Running, manifest: Manifest, rehearsed: Rehearsal['sample']) {
-    this.#rehearsed = rehearsed
+  constructor(running: Running, beginning: Beginning, environment: (signal: AbortSignal) => SampledEnvironment) {
+    this.#beginning = beginning
     this.#running = running
-    this.#environment = new SampledEnvironment(running, manifest, this.#stopping.signal)
+    this.#environment = environment(this.#stopping.signal)
     const { hosts, rendezvous } = running.settings
     this.#isAlone = !running.peer.run.joined && hosts === undefined && rendezvous === undefined
   }
@@ -82,8 +88,8 @@ export class SampleWatch {
     const granted = grant('sample', limitsOf(learner))
     const mayBeReal = granted.when === 'never'
     if ('why' in granted) this.#whyNone = ungrantedText(granted.why)
-    // A damaged or unreadable file counts as missing.
-    const stored = mayBeReal ? this.#sample : loadSample(ports.storage, id).then(decodeSample, () => null)
+    const { passed } = this.#beginning
+    const stored = mayBeReal ? this.#sample : passed?.compared ? Promise.resolve(passed.compared.sample) : storedSample(ports.storage, id)
     const records = !mayBeReal && !joined
     const isSparing = granted.when === 'at the end' || settings.evalEvery === 0
     this.#sample = stored.then((sample) => sample ?? (records ? this.#record(isSparing) : null))
@@ -92,10 +98,12 @@ export class SampleWatch {
       this.#wanted.resolve()
       return this.#sample
     })
-    this.#reports = hearReports(this.#running, (publisher, report) => void (joined || this.#warnOfPeer(publisher, report)))
-    const plays = !mayBeReal && !(joined && settings.observe)
-    const work = stored
-      .then((sample): unknown => (sample === null && !joined ? this.#sample : plays && this.#check(sample)))
+    this.#reports = hearReports(this.#running, (publisher, report) => {
+      if (report.leaves) peer.excuse(publisher)
+      if (!joined) void this.#warnOfPeer(publisher, report)
+    })
+    if (passed?.compared?.finding?.code === 'environment_differs') peer.ledger.own.warn('environment_differs')
+    const work = (joined && passed !== null ? this.#report(passed) : this.#sample)
       .catch(
         (error: unknown) => this.#stopping.signal.aborted || ports.log.warn('the sample was not played', { message: messageOf(error) }),
       )
@@ -112,7 +120,11 @@ export class SampleWatch {
     const { clock } = this.#running.ports
     this.#wanted.resolve()
     await within(clock, SETTLE_MS, this.#done.promise)
-    if (this.#isConfirming) await within(clock, CONFIRM_MS, this.#done.promise)
+  }
+
+  /** The names of the peers whose last report says that they have left. */
+  leftOut(): string[] {
+    return [...this.#reports].flatMap(([id, { leaves }]) => (leaves ? this.#nameOf(id) : []))
   }
 
   /**
@@ -127,18 +139,15 @@ export class SampleWatch {
     void this.#sample.then((known) => {
       sample = known
     })
-    const patienceMs = () => {
-      if (peers.some((one) => this.#reports.get(one)?.isConfirming)) return CONFIRM_MS
-      return sample === undefined || (sample !== null && peers.some((one) => !this.#reports.has(one))) ? SETTLE_MS : 0
-    }
-    for (const beganMs = ports.clock.now(); ports.clock.now() - beganMs < patienceMs() && !signal.aborted; )
+    const isPending = () => sample === undefined || (sample !== null && peers.some((one) => !this.#reports.has(one)))
+    for (const beganMs = ports.clock.now(); isPending() && ports.clock.now() - beganMs < SETTLE_MS && !signal.aborted; )
       await ports.clock.sleep(LOOK_MS, signal).catch(() => undefined)
     if (signal.aborted) return
     const names = peer.membership.names()
     const missing = peers.filter((one) => this.#reports.get(one)?.played !== true)
     const why = missing.some((one) => this.#reports.has(one))
       ? 'was not compared with this machine, because a further instance could not be played there'
-      : 'is not compared with this machine yet; a peer that finds a difference warns in its log'
+      : 'is not compared with this machine yet; a peer that finds a difference leaves'
     const ofPeers = missing.length === 0 ? null : `How ${id} behaves on ${listed(missing.map((one) => names.get(one) ?? one))} ${why}.`
     const message = sample === null ? uncomparedText(id, this.#whyNone) : ((sample && coverageText(id, sample)) ?? ofPeers)
     if (message !== null) emit({ event: 'note', code: 'not_compared', message })
@@ -149,20 +158,21 @@ export class SampleWatch {
    * (`isSparing`), a peer alone waits with that until the sample is wanted. Never rejects.
    */
   async #record(isSparing: boolean): Promise<RunSample | null> {
-    const { warn } = this.#running
+    const { warn, ports, peer } = this.#running
     const { id } = this.#environment
-    if (typeof this.#rehearsed === 'string') {
-      this.#whyNone = this.#rehearsed
+    const { rehearsed } = this.#beginning
+    if (typeof rehearsed === 'string') {
+      this.#whyNone = rehearsed
       return null
     }
-    if (this.#rehearsed === undefined) await (isSparing && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
+    if (rehearsed === undefined) await (isSparing && this.#isAlone ? this.#wanted.promise : this.#afterFirstStep())
     try {
       const hashSeeds = sourceOf(id).inPython ? otherHashSeeds(1) : []
-      const { play, byHashSeed } = this.#rehearsed ?? (await recordSample(this.#environment.player(this.#isAlone), hashSeeds))
+      const { play, byHashSeed } = rehearsed ?? (await recordSample(this.#besideTraining(), hashSeeds))
       // The rehearsal's findings were applied before the run began.
-      if (byHashSeed !== null && this.#rehearsed === undefined) warn('hash_seed', hashOrderText(id, byHashSeed, play))
+      if (byHashSeed !== null && rehearsed === undefined) warn('hash_seed', hashOrderText(id, byHashSeed, play))
       const sample = { ...play, listed: await this.#environment.listed() }
-      if (await this.#save(sample)) return sample
+      if (await keepSample(ports.storage, peer.run.id, sample)) return sample
       this.#whyNone = 'a sample of its actions and observations would be too large'
     } catch (error) {
       this.#whyNone = unplayedText(error)
@@ -170,59 +180,78 @@ export class SampleWatch {
     return null
   }
 
-  /** Plays the `stored` sample, or that of a neighbour, and reports the result until the peer stops. */
-  async #check(stored: RunSample | null): Promise<void> {
-    const { peer, ports } = this.#running
-    const { signal } = this.#stopping
-    const refused = new Set<PeerId>()
-    for (let round = 0, known = stored; ; round++, known = null) {
-      const { sample, from } = known === null ? ((await fetchSample(this.#running, refused, signal)) ?? {}) : { sample: known, from: null }
-      const report = sample && (await this.#compare(sample))
-      if (sample && report) {
-        // A guest keeps no sums, so that it asks for the whole sample once it is trusted.
-        if (from && sample.sums === undefined) await this.#save(sample)
-        this.#sample = Promise.resolve(sample)
-        return peer.run.joined ? publishReport(this.#running, report, signal, this.#done.resolve) : undefined
-      }
-      if (from) refused.add(from)
-      this.#done.resolve()
-      await ports.clock.sleep(Math.min(PAUSES_MS.last, PAUSES_MS.first * 2 ** round), signal)
+  /** A peer alone gains less from the sample than it would lose by random episodes in its training's logs, so it adds none. */
+  #besideTraining(): PlayApart {
+    const { files } = this.#running
+    const play = this.#environment.player(this.#isAlone || 'emptying')
+    return async (...given) => {
+      const refused = refusal('sample', { options: {}, sharedFile: files.emptied })
+      if (refused !== null) throw new Error(refused)
+      return files.around(() => play(...given))
     }
   }
 
-  /** Plays `sample`, and warns of a difference. Resolves with null if the sample's actions do not fit the environment. */
-  async #compare(sample: RunSample): Promise<SampleReport | null> {
-    const { peer, ports, warn } = this.#running
+  /** Reports this peer's result until the peer stops. */
+  async #report({ neighbours, compared }: Passed): Promise<void> {
+    const report = compared?.report ?? (await this.#compareLate(neighbours))
+    if (report !== null) await publishReport(neighbours, report, this.#stopping.signal, this.#done.resolve)
+  }
+
+  /** Asks until a neighbour has a sample, and plays it. Resolves with null if this peer leaves. */
+  async #compareLate(neighbours: Neighbours): Promise<SampleReport | null> {
+    const { ports, settings, warn } = this.#running
     const { signal } = this.#stopping
-    await this.#afterFirstStep()
-    const onSuspicion = () => {
-      this.#isConfirming = true
-      void publishSuspicion(this.#running)
-      return ports.clock.sleep(CLOCK_TICK_MS, signal).catch(() => undefined)
+    const refused = new Set<PeerId>()
+    this.#done.resolve()
+    for (let round = 0; ; round++) {
+      await ports.clock.sleep(Math.min(PAUSES_MS.last, PAUSES_MS.first * 2 ** round), signal)
+      const fetched = await fetchSample(neighbours, refused, signal)
+      if (fetched === null) continue
+      const { sample, from } = fetched
+      const comparison = await compareWith(sample, this.#besideTraining(), { environment: this.#environment, joined: true, signal })
+      if (comparison === null) {
+        refused.add(from)
+        continue
+      }
+      const { report, finding } = comparison
+      this.#sample = Promise.resolve(sample)
+      await keepSample(ports.storage, neighbours.run, sample)
+      if (finding && isRefused(finding.code, { accepted: settings.accept })) {
+        await this.#running.peer.training.pause()
+        await tellDifference(neighbours, { ...report, leaves: true }, signal)
+      }
+      try {
+        if (finding) warn(finding.code, finding.message)
+        return report
+      } catch (error) {
+        this.#beginning.fail(error)
+        return null
+      }
     }
-    const found = await checkSample(this.#environment.player(this.#isAlone), sample, onSuspicion).catch((error: unknown) =>
-      error instanceof GrapevineError && error.code === 'bad_sample' ? null : ('unplayable' as const),
-    )
-    signal.throwIfAborted()
-    if (found === null) return null
-    const files = fileDifference(sample.listed, sample.listed.length === 0 ? [] : await this.#environment.listed())
-    const [other, advice] = peer.run.joined ? ['where the run was created', TRAINS_ON] : ['when the run was created', resumedAdvice()]
-    const ofPlay = typeof found === 'string' ? [] : [foundText(found, sample, 'here', other)]
-    const ofFiles = fileClauses(files).map((clause) => `in a folder that it lists, ${clause}`)
-    const self = peer.membership.names().get(ports.network.id) ?? ports.network.id
-    const [clauses, forwarded] = [[...ofPlay, ...ofFiles], process.env[FORWARDED_VARIABLE]?.split(',')]
-    if (clauses.length > 0)
-      warn('environment_differs', this.#environment.differsText(`this peer (${self})`, clauses, ofFiles.length > 0, advice, forwarded))
-    return reportOf(sample, found, files.changed.length + files.missing.length + files.extra.length)
   }
 
   async #warnOfPeer(publisher: PeerId, report: SampleReport): Promise<void> {
-    const sample = await this.#sample
-    const clauses = sample === null ? [] : reportedClauses(sample, report)
-    if (clauses.length === 0) return
+    const clauses = reportedClauses(await this.#sample, report)
     const { settings, status, warn } = this.#running
-    const forwarded = status().launched?.some(({ id }) => id === publisher) ? settings.envVars : []
-    warn('environment_differs', this.#environment.differsText(`peer ${publisher}`, clauses, report.files > 0, TRAINS_ON, forwarded))
+    const name = this.#nameOf(publisher)
+    // A host tells its launcher a peer's id only once that peer takes part.
+    const isLaunched = status().launched?.some((row) => row.id === publisher || row.name === name)
+    const forwarded = isLaunched ? (settings.envVars ?? []) : undefined
+    const hasFiles = report.files > 0 || report.uncopied === true
+    const variables = hasFiles ? [] : this.#environment.variables(forwarded ?? [])
+    const outcome = report.leaves ? 'That peer takes no part, and the run continues without it.' : 'That peer takes part, as was accepted.'
+    const sentences = [
+      differsText(this.#environment.id, `peer ${name}`, clauses.length > 0 ? clauses : ['its log says how']),
+      outcome,
+      ...(hasFiles ? [] : [causesText(variables)]),
+      ...(report.leaves && !report.uncopied ? [remedyText({ hasFiles, variables, forwarded, joined: true })] : []),
+    ]
+    warn('peer_differs', sentences.join(' '))
+  }
+
+  #nameOf(id: PeerId): string {
+    const { membership, trusted } = this.#running.peer
+    return membership.names().get(id) ?? trusted.nameOf(id) ?? id
   }
 
   /** Resolves at once unless the peer is alone. */
@@ -234,14 +263,5 @@ export class SampleWatch {
     const unsubscribe = learner.onProgress(({ steps }) => steps > before && stepped.resolve())
     await within(ports.clock, FIRST_STEP_MS, Promise.race([stepped.promise, this.#wanted.promise]))
     unsubscribe()
-  }
-
-  /** Resolves with false if the sample is too large. A sample that cannot be written still serves this process. */
-  async #save(sample: RunSample): Promise<boolean> {
-    const { peer, ports } = this.#running
-    const bytes = encodeSample(sample)
-    // A full or lost data folder is reported with the checkpoints.
-    if (bytes !== null) await saveSample(ports.storage, peer.run.id, bytes).catch(() => undefined)
-    return bytes !== null
   }
 }

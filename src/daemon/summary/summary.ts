@@ -3,7 +3,7 @@ import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
 import { Curves } from '../../observe/dashboard/history.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import { endOf, type ResultNotes, resultLine, type SummaryFigures, unfinishedText, withLines } from '../../observe/summary-text.ts'
-import { runFigures, summaryOfHosts } from '../../observe/whole-run.ts'
+import { leftOutOf, runFigures, summaryOfHosts } from '../../observe/whole-run.ts'
 import { FLAT, RISING, TREND } from '../../peer/evaluating/limits.ts'
 import { isImproving, type Measured, wasFlat } from '../../peer/evaluating/trend.ts'
 import type { Judged } from '../../peer/evaluations.ts'
@@ -32,6 +32,8 @@ interface TrainingPoint extends Measured {
 
 export class Summariser {
   readonly examiner: Examiner
+  /** Returns the names of the peers that have reported that their environments differ, and have left. */
+  leftOut: () => readonly string[] = () => []
   readonly #peer: Peer
   readonly #unevaluated: string | null
   readonly #exportAdvice: string
@@ -88,6 +90,7 @@ export class Summariser {
       findings: this.examiner.findings(judged),
       ...gameFigures(run.manifest.environment, progress),
       ...runFigures(wholeRun),
+      ...leftOutOf(launched, this.leftOut()),
       ...this.#continuing(wholeRun, status.peer, reason && endOf(reason)),
       reason: reason && endOf(reason),
       ...(evaluations?.inEvalEnv && { inEvalEnv: true }),

@@ -29,6 +29,19 @@ export function fileDifference(run: ListedFiles['digests'], here: ListedFiles['d
   return { changed, missing, extra: extra.map(([name]) => name) }
 }
 
+/**
+ * How the files of listed folders differ. Only the top-level folders that both sides have are compared, because a variable may name another
+ * place for a folder on each machine, and a folder that is being written has no digests.
+ */
+export function listedDifference(run: ListedFiles['digests'], here: ListedFiles['digests']): FileDifference {
+  const folderOf = (name: string) => /^(?:\.\.\/)*[^/]+(?=\/)/.exec(name)?.[0] ?? ''
+  const within = (own: ListedFiles['digests'], other: ListedFiles['digests']) => {
+    const folders = new Set(other.map(([name]) => folderOf(name)))
+    return own.filter(([name]) => folders.has(folderOf(name)))
+  }
+  return fileDifference(within(run, here), within(here, run))
+}
+
 /** One clause of a message for each kind of difference. Empty if the files are the same. */
 export function fileClauses({ changed, missing, extra }: FileDifference): string[] {
   const clause = (names: readonly string[], one: string, many: string) =>

@@ -27,10 +27,35 @@ export function causesText(variables: readonly string[]): string {
   return `The cause may be a variable${named}, a file that is not among the environment's files, a package's version, or a setting such as the locale or the time zone.`
 }
 
-export const TRAINS_ON = 'Training continues; if the difference is not meant, remove its cause and restart that peer.'
+/** The evidence. `peer` is such as "this peer", and each of the `clauses` is one difference. */
+export function differsText(id: string, peer: string, clauses: readonly string[]): string {
+  return `${id} differs on ${peer} from the run's environment: ${clauses.join('; ')}.`
+}
 
-export function resumedAdvice(): string {
-  return `Training continues; if the difference is meant, ${flag('init-from')} begins a new run with these weights.`
+/** The warning for a difference that the date may explain, after its `evidence`. */
+export function datedText(evidence: string): string {
+  return `${evidence} Its source reads the date, which may explain that, so training continues.`
+}
+
+interface Differing {
+  /** Whether the files of a listed folder differ. */
+  readonly hasFiles: boolean
+  readonly variables: readonly string[]
+  /** The names of `--env-vars` if the peer was launched on a host, and otherwise undefined. */
+  readonly forwarded: readonly string[] | undefined
+  /** False if the peer created the run, and now resumes it. */
+  readonly joined: boolean
+}
+
+/** The smallest change that may remove a difference. */
+export function remedyText({ hasFiles, variables, forwarded, joined }: Differing): string {
+  if (!joined) {
+    const what = hasFiles ? 'Put the earlier files back' : variables.length > 0 ? 'Set the variables as they were then' : 'Undo that change'
+    return `${what}, or begin a new run with this one's weights with ${flag('init-from')}.`
+  }
+  if (hasFiles) return "Get the folder's files from the run's creator, and join again."
+  if (forwarded === undefined || variables.length === 0) return 'Remove the cause, and start that peer again.'
+  return `To give hosts the launcher's variables, add ${flag('env-vars', [...forwarded, ...variables].join(','))}.`
 }
 
 /** The line for an environment that peers cannot compare. `why` is a clause. */

@@ -7,7 +7,7 @@
 
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, realpathSync } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { delimiter, dirname, join, resolve } from 'node:path'
@@ -15,6 +15,7 @@ import type { Point } from '../../observe/dashboard/history.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { availableCores } from '../../platform/node/cores.ts'
 import { homeFolder } from '../../platform/node/data-folder.ts'
+import { UNCOPIED_VARIABLE } from '../../platform/node/modules/listed-folders.ts'
 import { FORWARDED_VARIABLE } from '../../platform/node/modules/variables.ts'
 import { NOTES_VARIABLE, tracebackFor } from '../../platform/node/notes.ts'
 import { replaceWhole } from '../../platform/node/system/whole-file.ts'
@@ -45,6 +46,8 @@ export interface Layout {
   readonly cwd: string
   /** The folders to put on PYTHONPATH. */
   readonly importRoots: readonly string[]
+  /** The folders that the environment lists, and that are too large to be copied. */
+  readonly uncopied?: readonly string[]
   /**
    * The interface that the user called (such as the command line or the Python package), which decides how the peers' messages spell
    * settings.
@@ -268,7 +271,8 @@ export class HostAgent {
   }
 }
 
-function commandIn([grapevine, environment]: readonly string[], { cwd, importRoots, caller }: Layout, env: NodeJS.ProcessEnv): Command {
+function commandIn([grapevine, environment]: readonly string[], layout: Layout, env: NodeJS.ProcessEnv): Command {
+  const { cwd, importRoots, uncopied = [], caller } = layout
   const { PYTHONPATH } = env
   const program = join(grapevine!, 'lib/cli/grapevine.cjs')
   // A custom training loop imports the Python package that the launcher sent. That package starts its daemon with the command in the
@@ -277,10 +281,11 @@ function commandIn([grapevine, environment]: readonly string[], { cwd, importRoo
   const roots = [...own, ...(PYTHONPATH ? [PYTHONPATH] : [])]
   const GRAPEVINE = [process.execPath, program].map((word) => JSON.stringify(word)).join(' ')
   mkdirSync(resolve(environment!, cwd), { recursive: true })
+  const lacking = { [UNCOPIED_VARIABLE]: JSON.stringify(uncopied.map((name) => resolve(realpathSync(environment!), name))) }
   return {
     program,
     cwd: resolve(environment!, cwd),
-    env: { ...env, GRAPEVINE, [CALLER_VARIABLE]: caller, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
+    env: { ...env, ...lacking, GRAPEVINE, [CALLER_VARIABLE]: caller, ...(roots.length === 0 ? {} : { PYTHONPATH: roots.join(delimiter) }) },
   }
 }
 

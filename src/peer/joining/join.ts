@@ -69,7 +69,8 @@ export async function joinRun(
   const { peer: first, manifestBytes } = await findRun(addresses, settings, ports, signal)
   const secret = invitedSecret(settings.run)?.secret ?? (await localSecret(settings, runId(manifestBytes), first, ports))
   // A run that needs trust admits only a peer that has the means to trust.
-  const run = await buildRun(manifestBytes, { ...settings, trust: trustsAll(settings) || secret !== null }, ports)
+  const own = { ...settings, trust: trustsAll(settings) || secret !== null }
+  const run = await buildRun(manifestBytes, own, ports, { stored: false, joined: true, source: first })
   const mayGive = replicaRule(run, ports, settings, secret)
   const joined = await adoptFrom(first, addresses, run, ports, signal, warn, mayGive)
   return { run: { ...run, source: joined.from, learned: { steps: joined.steps, lostSteps: 0, together: {} } }, joined }
@@ -84,10 +85,7 @@ export async function buildRun(
   manifestBytes: Uint8Array,
   given: PeerSettings,
   ports: PeerPorts,
-  { stored, joined, steps }: { readonly stored: boolean; readonly joined: boolean; readonly steps?: number } = {
-    stored: false,
-    joined: true,
-  },
+  { stored, joined, steps, source }: { readonly stored: boolean; readonly steps?: number } & Pick<Run, 'joined' | 'source'>,
 ): Promise<Run> {
   const manifest = await openManifest(manifestBytes, given, ports)
   const settings = manifest.program ? given : ((await ports.withEnvironment?.(given, manifest, runId(manifestBytes), stored)) ?? given)
@@ -97,6 +95,7 @@ export async function buildRun(
   if (!stored) checkFits(manifest, settings, ports)
   // Finding the files takes an instance, which must be closed before training opens its own. `uncomparedFiles` gets the cached result.
   if (joined) environment.files?.used(optionsHere(manifest.environment, settings.environmentOptions))
+  await ports.compare?.({ id: runId(manifestBytes), manifest, environment, joined, source }, settings)
   const rehearsed = (await ports.withSharing?.(settings, manifest)) ?? manifest
   const own = learnerSettings(rehearsed, settings, ports.network.id, joined, steps)
   const learner = await ports.workers.learner(

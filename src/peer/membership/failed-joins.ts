@@ -7,6 +7,7 @@
  */
 import { shortId } from '../../observe/format.ts'
 import type { PeerId } from '../../ports/network.ts'
+import { codesOf } from '../../util/findings/table.ts'
 import { Gcra } from '../../util/gcra.ts'
 import { decodeJoinReport, MAX_JOIN_REPORT_BYTES } from '../../wire/join-report.ts'
 import { JOIN_REPORT_PROTOCOL } from '../../wire/protocol.ts'
@@ -68,13 +69,14 @@ export class FailedJoins {
   }
 
   #record(id: PeerId, code: string, reason: string, name: string | null): void {
-    const { remotes, clock, onGone } = this.#options
+    const { run, remotes, clock, onGone } = this.#options
     if (remotes.get(id)?.state === 'banned') return
     const attempt = this.#remember(id, name)
     const remote = remotes.hear(id, clock.now())
     remote.joinFailure = { code, reason }
     onGone(remote)
-    this.#warn(id, attempt, code, reason)
+    // The run's creator has warned of such a peer already, with the evidence from its sample report.
+    if (run.joined || !codesOf('leave').includes(code)) this.#warn(id, attempt, code, reason)
   }
 
   #remember(id: PeerId, name: string | null): Attempt {

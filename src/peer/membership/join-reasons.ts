@@ -10,6 +10,10 @@ export function reportedReason(code: string): string {
   switch (code) {
     case 'environment_files':
       return "its environment's files or version differ from the run's; send it the run's files"
+    case 'environment_differs':
+      return "its environment behaves differently from the run's; its own error message has the details"
+    case 'folder_not_copied':
+      return 'it lacks a folder that was too large to be copied'
     case 'environment_missing':
       return `it lacks the run's environment; send it the files, which it must name with ${flag('env')}`
     case 'environment':

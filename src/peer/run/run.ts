@@ -57,6 +57,14 @@ export interface PeerPorts {
   readonly withEnvironment?: (settings: PeerSettings, manifest: Manifest, run: string, stored: boolean) => Promise<PeerSettings>
   /** Rehearses the environment of a run whose manifest has no `sharing`, and returns the manifest with it. Absent where nothing can be isolated. */
   readonly withSharing?: (settings: PeerSettings, manifest: Manifest) => Promise<Manifest>
+  /** Compares the environment with the run's before a learner exists, and throws if it differs. Absent where no sample is played. */
+  readonly compare?: (run: EnteredRun, settings: PeerSettings) => Promise<void>
+}
+
+/** A run that this peer is about to join or resume. */
+export interface EnteredRun extends Pick<Run, 'id' | 'joined' | 'source'> {
+  readonly manifest: Manifest
+  readonly environment: EnvironmentSpec
 }
 
 export interface Run {

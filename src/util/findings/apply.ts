@@ -21,6 +21,11 @@ export function isRefused(code: string, { accepted, hasJoined = false }: Standin
   return !accepted.includes(code) && (codesOf('leave').includes(code) || (!hasJoined && codesOf('refuse').includes(code)))
 }
 
+/** The code of the finding for which a peer has left, if `message` is that peer's error. A launcher knows only the text of such an error. */
+export function leavingCodeIn(message: string | null | undefined): string | undefined {
+  return codesOf('leave').find((code) => new RegExp(`If you mean it, add \\W*accept\\W+${code}`).test(message ?? ''))
+}
+
 /**
  * Throws a GrapevineError with the finding's code if the finding ends this peer, and otherwise calls `warn`. `message` has the evidence
  * and the remedy, and must be true in both cases.

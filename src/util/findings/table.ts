@@ -27,6 +27,7 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
   ],
   leave: [
     [['environment_differs'], "a peer's [environment](environments.md#one-environment-on-every-machine) behaves differently from the run's"],
+    [['folder_not_copied'], 'a host lacks [a large folder](machines.md#what-the-hosts-get)'],
   ],
   mend: [
     [['absurd_value'], 'a value lies [far outside the others](algorithms.md#rewards-and-outliers), and is kept from spoiling the statistics'],
@@ -43,8 +44,8 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
     [['returns_scaled'], 'a wrapper scales rewards with running statistics, so the reported returns are its scaled ones'],
     [['environment_away', 'environment_back'], 'the peer [waits](environments.md#when-an-environment-fails) for its environment'],
     [['no_success', 'success_unreported'], 'episodes lack [`is_success`](environments.md#success-rate-and-other-metrics)'],
-    [['files_not_compared', 'returns_differ', 'hash_seed'], "two processes' [environments](environments.md#one-environment-on-every-machine) may differ"],
-    [['host_variables', 'folder_not_copied'], 'a host lacks [a variable or a folder](machines.md#what-the-hosts-get)'],
+    [['peer_differs', 'environment_dated', 'files_not_compared', 'returns_differ', 'hash_seed'], "two processes' [environments](environments.md#one-environment-on-every-machine) may differ"],
+    [['host_variables'], 'a host lacks [a variable](machines.md#what-the-hosts-get)'],
     [['no_player', 'no_self_play'], 'a [game](games.md#games-in-turns) trains without self-play'],
     [['rewards_differ', 'no_hindsight', 'demonstrations', 'curriculum_not_restored'], '[hindsight replay, demonstrations and curricula](sparse-rewards.md)'],
     [['no_effect'], 'a given setting is unused, or may be misspelt'],

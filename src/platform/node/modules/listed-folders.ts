@@ -3,8 +3,8 @@
  * while it is watched, but needs them all. These files are copied to hosts, and compared through the run's sample. They stay out of the
  * manifest, because peers of earlier releases do not see them, and would be refused for that.
  */
-import { existsSync, statSync } from 'node:fs'
-import { extname, isAbsolute, relative, resolve, sep } from 'node:path'
+import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
+import { basename, extname, isAbsolute, relative, resolve, sep } from 'node:path'
 import { SkippedFolders } from '../../../envs/files/counted.ts'
 import { LISTED_BYTES_MAX, LISTED_FILES_MAX } from '../../../envs/files/limits.ts'
 import type { FileChoice, UsedFiles } from '../../../envs/files/used.ts'
@@ -65,7 +65,28 @@ export function listedFolders(used: UsedFiles | null, choice: FileChoice, exclud
   return found
 }
 
-/** The warning about one folder of `tooLarge`. */
+/** On a host, this variable has the places that the folders of `tooLarge` would have in the copy, as a JSON list of paths. */
+export const UNCOPIED_VARIABLE = 'GRAPEVINE_UNCOPIED'
+
+/**
+ * The places of UNCOPIED_VARIABLE at which the environment needs its folder. An environment that lists a folder which is on the host already,
+ * as through an absolute path or a variable, needs none. `used` is called only if a folder was left out.
+ */
+export function lackedFolders(used: () => UsedFiles | null, env = process.env): string[] {
+  const places: string[] = JSON.parse(env[UNCOPIED_VARIABLE] ?? '[]')
+  if (places.length === 0) return []
+  const { listed = [], folder = process.cwd() } = used() ?? {}
+  const real = (path: string) => (existsSync(path) ? realpathSync(path) : path)
+  const elsewhere = listed.filter((path) => existsSync(path) && ![folder, process.cwd()].some((root) => contains(real(root), real(path))))
+  // The copy has the files that the launcher's first reset opened, by which a folder with another name is recognised.
+  const standsFor = (path: string, place: string) =>
+    basename(path) === basename(place) || (existsSync(place) && readdirSync(place).some((name) => existsSync(resolve(path, name))))
+  return places.filter(
+    (place) => listed.some((path) => contains(real(place), real(path))) || !elsewhere.some((path) => standsFor(path, place)),
+  )
+}
+
+/** The sentences about one folder of `tooLarge`. */
 export function tooLargeText(folder: string): string {
   const name = slashed(relative(process.cwd(), folder)) || '.'
   const limits = `${LISTED_FILES_MAX.toLocaleString('en-US')} files or ${LISTED_BYTES_MAX / 2 ** 30} GiB`

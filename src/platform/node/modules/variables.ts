@@ -38,7 +38,8 @@ export function likelyVariables(paths: readonly string[], env = process.env): st
   return namedVariables(paths).filter((name) => read.has(name) || Object.hasOwn(env, name))
 }
 
-function textOf(path: string): string {
+/** The text of a source file, which is empty if the file cannot be read. */
+export function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch {
