@@ -390,6 +390,7 @@ class Daemon implements PeerDaemon {
       settings,
       incarnation,
       evaluates: evaluation !== null,
+      needsSampling: () => peer.evaluations?.needsSampling,
       addresses: () => peer.membership.addressBook(),
       ledger: peer.ledger,
       learned: () => peer.learned(),

@@ -12,7 +12,7 @@ import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import type { EvaluationWarning } from '../ports/evaluator.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { BackendName } from '../ports/learner-settings.ts'
-import type { PolicyFile } from '../ports/policy.ts'
+import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { chosenOpponent } from '../saved/chosen-opponent.ts'
 import { engineFor, evaluatePolicy } from '../saved/evaluate-policy.ts'
 import { type ExportFormat, exportPolicy, formatOf } from '../saved/export-policy.ts'
@@ -68,13 +68,16 @@ export interface ExportChoice extends ReplicaChoice {
   readonly format?: ExportFormat
 }
 
+/** With `isAsJudged`, a policy that is given no `deterministic` acts greedily unless it needs sampling. */
+type Evaluating = EvaluationChoice & { readonly env?: string; readonly isAsJudged?: true }
+
 /**
  * A request to load, evaluate or export a policy of the data folder `folder`. `network` is the module of a custom network. An evaluation
  * plays `policy` if that is given, and otherwise the folder's policy.
  */
 export type Job = { readonly folder: string; readonly network: string | null; readonly backend?: BackendName | undefined } & (
   | { readonly kind: 'policy'; readonly choice: ReplicaChoice }
-  | { readonly kind: 'evaluate'; readonly choice: EvaluationChoice & { readonly env?: string }; readonly policy?: PolicyFile }
+  | { readonly kind: 'evaluate'; readonly choice: Evaluating; readonly policy?: PolicyFile }
   | { readonly kind: 'export'; readonly choice: ExportChoice; readonly path: string }
 )
 
@@ -121,7 +124,7 @@ export function policyFileOf({ facts, parameters, critics }: PolicyFile): Policy
 
 async function evaluated(
   saved: () => Promise<PolicyFile>,
-  { episodes = 100, nEnvs, deterministic = false, seed = 1, opponent: named, env, set }: EvaluationChoice & { readonly env?: string },
+  { episodes = 100, nEnvs, deterministic, isAsJudged, seed = 1, opponent: named, env, set }: Evaluating,
   network: string | null,
   backend: BackendName | undefined,
 ): Promise<EvaluatedPolicy> {
@@ -134,8 +137,9 @@ async function evaluated(
   const engine = await engineFor(policy.facts, network, backend)
   const load = async (path: string, id: string): Promise<PolicyFile> =>
     savedPolicy({ ...(await meantRun({ path, run: '' }, BY_CHECKPOINT, warnOfChoice)), choice: { ...environment, id } })
-  const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, load, deterministic)
-  const play = { episodes, deterministic, seed, opponent, nEnvs }
+  const isGreedy = ({ needsSampling }: PolicyFacts): boolean => deterministic ?? (isAsJudged === true && !needsSampling)
+  const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, load, isGreedy)
+  const play = { episodes, deterministic: isGreedy(policy.facts), seed, opponent, nEnvs }
   const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, play)
   return {
     ...{ mean, std: deviation, deviation },

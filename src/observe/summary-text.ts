@@ -107,7 +107,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
     figures.exploitability !== undefined && `Its exploitability is ${mean(figures.exploitability)}, where 0 is an equilibrium.`,
     figures.inEvalEnv && figures.source === 'evaluation' && evalEnvText(figures),
     cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(episodes || cutEpisodes, 'episode')} short${counted}.`,
-    sampling !== undefined && samplingText(sampling),
+    sampling !== undefined && samplingText(sampling, figures.sampled),
     earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
     outdated && `The policy from step ${count(outdated.steps)} returned ${mean(outdated.mean)} with greedy actions.`,
     bestMean !== undefined && `An earlier policy returns ${mean(bestMean)}; ${keeping} gives that one.`,
@@ -169,8 +169,8 @@ function evalEnvText({ mean: evaluated, trainingMean = null }: SummaryFigures): 
   return `The return is ${mean(evaluated)} in the evaluation environment, and ${mean(trainingMean)} in training.`
 }
 
-function samplingText({ greedy, sampled }: NonNullable<ResultNotes['sampling']>): string {
+function samplingText({ greedy, sampled }: NonNullable<ResultNotes['sampling']>, isStored = false): string {
   const how = byCaller({ shell: 'without --deterministic', python: 'with deterministic=False', typescript: 'with deterministic: false' })
   const ofGreedy = greedy === null ? 'do not end their episodes' : `only ${mean(greedy)}`
-  return `Sampled actions return ${mean(sampled)} and greedy ones ${ofGreedy}, so run the policy ${how}.`
+  return `Sampled actions return ${mean(sampled)} and greedy ones ${ofGreedy}, so ${isStored ? 'the policy samples unless you ask for deterministic actions' : `run the policy ${how}`}.`
 }

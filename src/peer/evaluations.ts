@@ -124,6 +124,11 @@ export class Evaluations {
     return Boolean(this.#best?.fall)
   }
 
+  /** Whether only sampled actions won the latest comparison with the baselines. Undefined before the first. */
+  get needsSampling(): boolean | undefined {
+    return (this.latest?.baselines ? this.latest : this.#compared)?.needsSampling
+  }
+
   /**
    * Why there would be no final evaluation if the run ended now, or null if there would be one. The text completes the sentence "The policy
    * was not evaluated, because".
@@ -369,7 +374,13 @@ export class Evaluations {
     await contest.played(atItsBest)
     const winner = await this.#best?.settle(atItsBest, contest, budget.patience(budget.finalMs, mostMs))
     this.#warnOfFall()
-    if (winner !== undefined && winner !== atItsBest) this.earlierBest = await verdictOn(winner)
+    if (winner === undefined || winner === atItsBest) return
+    const greedy = winner.samples ? { replica: winner.replica, steps: winner.steps } : winner
+    this.earlierBest = await verdictOn(greedy)
+    const judged: Policy = this.earlierBest.needsSampling ? { ...greedy, samples: true } : greedy
+    if (judged.samples === winner.samples || this.earlierBest.baselines === null) return
+    await contest.played(judged)
+    await this.#best!.keepAsJudged(judged, last, contest)
   }
 
   /**

@@ -60,6 +60,8 @@ export interface KeeperOptions {
   readonly incarnation: number
   /** True if evaluations choose the best policy. */
   readonly evaluates?: boolean
+  /** Whether only sampled actions beat the baselines, or undefined until this peer has compared its policy with them. */
+  readonly needsSampling?: () => boolean | undefined
   /** The addresses of other peers, through which this one can rejoin. */
   readonly addresses: () => readonly string[]
   readonly ledger?: RunLedger
@@ -93,8 +95,8 @@ export class Keeper implements BestStore {
   #loop: Promise<void> | null = null
   /** The addresses that were saved last. */
   #known = ''
-  /** The update and step counts of the last checkpoint. */
-  #saved = { version: -1, steps: -1, updates: -1, learnedSteps: 0 }
+  /** The update and step counts of the last checkpoint, and whether its policy needs sampled actions. */
+  #saved = { version: -1, steps: -1, updates: -1, learnedSteps: 0, needsSampling: false }
   readonly #inTurn = turns()
   #last: Promise<Unsaved | null> | null = null
   /** True while a checkpoint waits for the learner, and not for the disk. */
@@ -150,14 +152,15 @@ export class Keeper implements BestStore {
     const { ports, run } = this.#options
     const stored = await loadBest(ports.storage, run.id).catch(() => null)
     if (stored === null) return null
-    const [{ state }, { version, steps }] = [stored, stored.facts]
+    const [{ state }, { version, steps, needsSampling }] = [stored, stored.facts]
     const [parameters, target] = [state.parameters as Float32Array, (state.target ?? null) as Float32Array | null]
-    return { replica: { parameters, target, version, steps, normalisers: normalisersOf(state) }, steps }
+    return { replica: { parameters, target, version, steps, normalisers: normalisersOf(state) }, steps, ...(needsSampling && { samples: true }) }
   }
 
-  async saveBest({ replica, steps }: Policy, evaluation: Evaluated): Promise<void> {
+  async saveBest({ replica, steps, samples }: Policy, evaluation: Evaluated): Promise<void> {
     try {
-      const checkpoint = this.ofReplica(replica, steps, evaluation)
+      const copy = this.ofReplica(replica, steps, evaluation)
+      const checkpoint = { ...copy, facts: { ...copy.facts, needsSampling: samples } }
       this.#unsavedBest = {
         bytes: await this.#options.ports.workers.compute.sealTensors(checkpointFile(checkpoint)),
         facts: checkpoint.facts,
@@ -318,13 +321,15 @@ export class Keeper implements BestStore {
     // A paused peer makes no steps, but still adds the other peers' changes.
     const learnedSteps = learned?.()?.steps ?? 0
     const isSame = steps === this.#saved.steps && version === this.#saved.version && learnedSteps === this.#saved.learnedSteps && !isLater
+    // The final evaluation may come after the checkpoint of the final weights, which is then written again with its verdict.
+    if (isSame && this.#needsSampling === this.#saved.needsSampling) return
     // The state that a failed learner left behind may be older than the last checkpoint.
-    if (steps < this.#saved.steps || isSame) return
+    if (steps < this.#saved.steps) return
     if (isLast && holdsReplay(state) && !this.#hasReplay && bytesOf(state) > QUICK_STATE_BYTES) await this.#save(false, hurry)
     try {
       const { bytes, facts, slack, hasReplay } = await this.#sealed(state, replay)
       const name = await this.#writer.write(bytes, facts, slack)
-      this.#saved = { version, steps, updates: facts.updates, learnedSteps }
+      this.#saved = { version, steps, updates: facts.updates, learnedSteps, needsSampling: facts.needsSampling === true }
       this.#hasReplay = hasReplay
       ledger?.own.noteSaved(steps)
       emit({ event: 'checkpoint', path: pathOf(name) })
@@ -391,8 +396,14 @@ export class Keeper implements BestStore {
       ...counters,
       returnMean,
       evaluation,
+      ...(this.#needsSampling && { needsSampling: true }),
       ...(run.joined ? { joined: true } : {}),
     }
+  }
+
+  get #needsSampling(): boolean {
+    const { needsSampling, run } = this.#options
+    return needsSampling?.() ?? run.needsSampling ?? false
   }
 
   #warn(code: string, message: string): void {

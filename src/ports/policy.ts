@@ -272,6 +272,8 @@ export interface PolicyFacts {
    * The number of instances of a custom environment used in training. Evaluation creates no more than this. If absent, there is no limit.
    */
   readonly instances?: number
+  /** Set if only sampled actions beat the baselines in training. Every way to act then samples, unless it is given `deterministic`. */
+  readonly needsSampling?: true
   readonly run: string
   /** The number of updates that produced the parameters. */
   readonly version: number

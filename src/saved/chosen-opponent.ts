@@ -12,14 +12,14 @@ import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { GrapevineError } from '../util/errors.ts'
 
 /**
- * Returns the opponent that `given` names. `facts` describes the evaluated policy in the environment used here. With `deterministic`, a
- * saved opponent also acts greedily.
+ * Returns the opponent that `given` names. `facts` describes the evaluated policy in the environment used here. `isGreedy` says whether a
+ * saved opponent acts greedily.
  */
 export async function chosenOpponent(
   given: string,
   facts: PolicyFacts,
   load: (path: string, environmentId: string) => Promise<PolicyFile>,
-  deterministic: boolean,
+  isGreedy: (opponent: PolicyFacts) => boolean,
 ): Promise<OpponentChoice> {
   const game = { ...facts.environment, opponent: given }
   if (opponentNames(game).includes(given) || (await stat(given).catch(() => null)) === null) {
@@ -34,7 +34,7 @@ export async function chosenOpponent(
     const fault = misfits.join('; ') || networkFault(saved.facts, game.id, game.options)
     if (fault !== null) throw new GrapevineError('network_mismatch', 'local', fault, { fault })
     if (players === undefined) throw refused(`It was trained in ${id}, which is not a game in turns; name a policy of this game.`)
-    const policy = policyOf(saved)
+    const [policy, deterministic] = [policyOf(saved), isGreedy(saved.facts)]
     const act: NamedOpponent['act'] = (observation, mask, random) =>
       policy.act(observation, { deterministic, seed: random.uint32(), actionMask: mask.length === 0 ? undefined : mask })
     return { name: given, act }

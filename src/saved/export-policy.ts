@@ -6,6 +6,7 @@ import { layout } from '../engines/layout/layout.ts'
 import { findOwnModel } from '../engines/own-models.ts'
 import { withSeals } from '../envs/privacy/arguments.ts'
 import { writeOutputs } from '../platform/node/output-file.ts'
+import { SAMPLING_NOTE } from '../policies/exports/onnx-action.ts'
 import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { EngineName } from '../ports/learner-settings.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
@@ -50,7 +51,7 @@ export async function exportPolicy(
   { engine, played, episodes = MEAN_EPISODES, progress }: ExportOptions,
 ): Promise<ExportOutcome> {
   const { facts, lacking } = await describedFacts(withSeals(policy.facts, policy.facts.run), format, engine)
-  const play = { episodes, progress, deterministic: true, seed: MEAN_SEED }
+  const play = { episodes, progress, deterministic: !facts.needsSampling, seed: MEAN_SEED }
   const evaluation = played && engine && evaluatePolicy(played, await createEngine(engine, { deterministic: true }), play)
   const evaluated = { ...policy, facts: evaluation === null ? facts : { ...facts, returnMean: evaluation.mean } }
   if (format === 'tfjs') {
@@ -60,7 +61,14 @@ export async function exportPolicy(
     const files = await encodeLayersModel(evaluated, tf)
     await writeOutputs(Object.fromEntries(Object.entries(files).map(([name, bytes]) => [join(out, name), bytes as Uint8Array])))
   } else await writeOutputs({ [out]: await encoded(evaluated, format) })
-  return { evaluation, lacking: lacking ?? (format === 'onnx' ? changedOutput(facts) : null) }
+  return { evaluation, lacking: lacking ?? readingNote(facts, format) }
+}
+
+/** What the user of a format that is run without Grapevine must know about its outputs. */
+function readingNote(facts: PolicyFacts, format: ExportFormat): string | null {
+  if (format === 'onnx') return facts.needsSampling ? SAMPLING_NOTE : changedOutput(facts)
+  if (format !== 'tfjs' || !facts.needsSampling) return null
+  return 'This policy works only with sampled actions, so draw them from the softmax of `logits`, or from the Gaussian of `mean` and `logStd`.'
 }
 
 /**

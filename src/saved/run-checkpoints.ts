@@ -84,6 +84,8 @@ export function haveSameWeights(a: RunCheckpoint, b: RunCheckpoint): boolean {
 
 function unbeaten({ last, best }: PeerCheckpoints): RunCheckpoint[] {
   if (best === null) return [last]
+  // A best policy that no final evaluation has judged was saved without a verdict on sampling.
+  if (last.checkpoint.facts.needsSampling && !best.checkpoint.facts.needsSampling && haveSameWeights(best, last)) return [last]
   const hasDiverged = !last.checkpoint.state.parameters!.every(Number.isFinite)
   return hasDiverged || haveSameWeights(best, last) || isSettled(best.checkpoint.facts, last.checkpoint.facts) ? [best] : [last, best]
 }

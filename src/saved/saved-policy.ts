@@ -208,13 +208,13 @@ export function fromCheckpoint(checkpoint: Checkpoint, from: string, choice: Env
   return { ...policyOfState(manifestOf(checkpoint), state, { ...facts, returnMean }, choice), from, checkpoint: facts }
 }
 
-type Origin = Pick<Checkpoint['facts'], 'run' | 'version' | 'steps' | 'returnMean'>
+type Origin = Pick<Checkpoint['facts'], 'run' | 'version' | 'steps' | 'returnMean' | 'needsSampling'>
 
 export function policyOfState(manifest: Manifest, state: Checkpoint['state'], origin: Origin, choice: EnvironmentChoice): PolicyFile {
   const { environment, algorithm, network } = manifest
   const normalisers = normalisersOf(state)
   const parameters = state.parameters as Float32Array
-  const { run, version, steps, returnMean } = origin
+  const { run, version, steps, returnMean, needsSampling } = origin
   const played = asSingle(singleOf(manifest), () => playedEnvironment(manifest, choice, true))
   const described = policyFacts({
     environment: played,
@@ -230,7 +230,7 @@ export function policyOfState(manifest: Manifest, state: Checkpoint['state'], or
   })
   return {
     // Use the manifest's environment: options that are local to this machine do not belong in a policy.
-    facts: { ...described, environment: afterMove(environment, played) },
+    facts: { ...described, environment: afterMove(environment, played), ...(needsSampling && { needsSampling }) },
     // The critics' parameters follow those of the acting network, and are cut off here.
     parameters: parameters.slice(0, layout(described.network).parameterCount),
     ...criticsOf(network, parameters, savedCriticStatistics(state)),

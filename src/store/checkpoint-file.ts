@@ -67,6 +67,8 @@ const schema = z.object({
   evaluation: z.nullable(
     z.object({ mean: z.number(), episodes: count, lastVersion: z.optional(count), hasFallen: z.optional(z.literal(true)) }),
   ),
+  /** Set if the policy was last judged to beat the baselines only with sampled actions. */
+  needsSampling: z.optional(z.literal(true)),
   /** Set if this peer joined the run. Absent for the run's creator, and in older files. */
   joined: z.optional(z.literal(true)),
   /**

@@ -44,7 +44,9 @@ class SameActions(unittest.TestCase):
                     for name in step.keys() & LOOKS:
                         found = getattr(policy, name)(step["observation"], step.get("mask"), episode_start=step.get("episodeStart"), reward=step.get("reward"))
                         np.testing.assert_allclose(found, step[name], rtol=1e-4, atol=1e-5, err_msg=each["name"])
-                    action, _ = policy.predict(step["observation"], None, step.get("episodeStart"), True, step.get("mask"), step.get("reward"))
+                    action, _ = policy.predict(
+                        step["observation"], episode_start=step.get("episodeStart"), deterministic=True, action_masks=step.get("mask"), reward=step.get("reward")
+                    )
                     np.testing.assert_allclose(action, step["action"], rtol=1e-5, atol=1e-5, err_msg=each["name"])
 
     def test_side_by_side_as_evaluate_policy_calls_it(self):
@@ -63,6 +65,21 @@ class SameActions(unittest.TestCase):
                 # Both episodes are as long as each other and begin anew after their last step.
                 starts = np.full(2, steps[0] is each["episodes"][0][-1])
             self.assertEqual(state is not None, "frames" in each["name"] or "memory" in each["name"])
+
+    def test_a_state_of_none_begins_anew_and_each_caller_has_its_own(self):
+        for each in CASES:
+            policy = load_policy(FOLDER / each["file"])
+            # Two callers take turns, and each plays its episode twice without a reset.
+            for _ in range(2):
+                states = [None, None]
+                for steps in zip(*each["episodes"]):
+                    for i, step in enumerate(steps):
+                        given = {"state": states[i], "episode_start": step.get("episodeStart"), "reward": step.get("reward"), "action_masks": step.get("mask")}
+                        for name in step.keys() & LOOKS:
+                            found = getattr(policy, name)(step["observation"], **given)
+                            np.testing.assert_allclose(found, step[name], rtol=1e-4, atol=1e-5, err_msg=each["name"])
+                        action, states[i] = policy.predict(step["observation"], deterministic=True, **given)
+                        np.testing.assert_allclose(action, step["action"], rtol=1e-5, atol=1e-5, err_msg=each["name"])
 
     def test_a_trial_needs_the_last_reward(self):
         policy = case("a memory over trials of a choice")

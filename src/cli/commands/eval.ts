@@ -1,5 +1,6 @@
 /** `grapevine eval PATH`: plays whole episodes with a trained policy. */
 
+import { Option } from 'commander'
 import type { Engine } from '../../engines/engine.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
@@ -9,7 +10,7 @@ import { mean as shownMean, terminalSafe } from '../../observe/format.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import type { Importance } from '../../ports/play.ts'
-import type { PolicyFile } from '../../ports/policy.ts'
+import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import type { PolicyPlay } from '../../saved/evaluate-policy.ts'
 import { BY_CHECKPOINT, meantRun } from '../../saved/meant-run.ts'
 import type { Output } from '../../session/io.ts'
@@ -28,6 +29,7 @@ interface Flags {
   readonly nEnvs?: string
   readonly seed: string
   readonly deterministic?: boolean
+  readonly asJudged?: boolean
   readonly opponent?: string
   readonly gif?: string
   readonly env?: string
@@ -48,6 +50,8 @@ export const addEval: AddCommand = (program, { io }) => {
     .option('--gif <file>', 'write an animation of the first episode')
     .option('--explain', 'rank observation features by the return lost when each is shuffled')
     .option('--json', 'print one JSON object')
+    // Python's `evaluate` is greedy by default, except for a policy that needs sampling.
+    .addOption(new Option('--as-judged').hideHelp())
     .addHelpText(
       'after',
       examples('grapevine eval ~/.grapevine/default --deterministic', 'grapevine eval policy.safetensors --gif play.gif'),
@@ -56,7 +60,7 @@ export const addEval: AddCommand = (program, { io }) => {
     const wanted = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
     const copies = flags.nEnvs === undefined ? undefined : wholeFlag('--n-envs', flags.nEnvs, 1, VECTOR_ROWS_MAX)
     const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
-    const deterministic = flags.deterministic === true
+    const isGreedy = ({ needsSampling }: PolicyFacts): boolean => flags.deterministic ?? (flags.asJudged === true && !needsSampling)
     const [at] = await namedRuns('eval', path, run, io.err)
     const of = asked ?? (await usualReplica(at))
     if (env !== undefined && namedSource(env)?.inPython) {
@@ -70,7 +74,7 @@ export const addEval: AddCommand = (program, { io }) => {
     const { hostFetcher, missingHostsNote } = await import('../hosts/whole-run.ts')
     const request = { ...at, choice, network, fetchHosts: hostFetcher(io), warn: warningsTo(io.err) }
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
-      const usual = { episodes: wanted, nEnvs: copies, deterministic, seed }
+      const usual = { episodes: wanted, nEnvs: copies, deterministic: isGreedy(facts), seed }
       if (flags.opponent === undefined) return usual
       const { chosenOpponent } = await import('../../saved/chosen-opponent.ts')
       const { usualPolicy } = await import('../../daemon/results/usual-policy.ts')
@@ -78,7 +82,7 @@ export const addEval: AddCommand = (program, { io }) => {
         meantRun({ path: given, run: '' }, BY_CHECKPOINT, request.warn).then((meant) =>
           usualPolicy({ ...request, ...meant, choice: { ...choice, id } }),
         )
-      return { ...usual, opponent: await chosenOpponent(flags.opponent, facts, load, deterministic) }
+      return { ...usual, opponent: await chosenOpponent(flags.opponent, facts, load, isGreedy) }
     }
     const swarm =
       of === 'swarm'
@@ -102,7 +106,7 @@ export const addEval: AddCommand = (program, { io }) => {
     if (repeated) io.err.write(`grapevine: ${repeated}\n`)
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'greedy'
-    const how = { episodes, deterministic, actions, seed, nEnvs }
+    const how = { episodes, deterministic: play.deterministic, actions, seed, nEnvs }
     const hostsNote = missingHostsNote((swarm ?? chosen)?.hosts)
     const report = {
       environment: environment.id,

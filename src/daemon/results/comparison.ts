@@ -1,7 +1,7 @@
 /**
- * Chooses the best of a run's saved policies by letting them play the same episodes with greedy actions. The latest policy is kept unless
- * another beats it by more than noise explains. If the comparison cannot be played, nothing is thrown: a warning says which policy is taken
- * instead, and why.
+ * Chooses the best of a run's saved policies by letting them play the same episodes, with greedy actions unless a policy needs sampled
+ * ones. The latest policy is kept unless another beats it by more than noise explains. If the comparison cannot be played, nothing is
+ * thrown: a warning says which policy is taken instead, and why.
  */
 
 import { join } from 'node:path'
@@ -80,8 +80,9 @@ export async function bestOf(contenders: readonly RunCheckpoint[], how: Comparin
 /** Compares each further contender (a challenger) with the best so far (the holder), and yields the better policy after each comparison. */
 async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): AsyncGenerator<Compared> {
   const players = contenders.map((saved) => {
-    const { state } = saved.checkpoint
-    return { saved, replica: { parameters: state.parameters as Float32Array, normalisers: normalisersOf(state) } }
+    const { state, facts } = saved.checkpoint
+    const replica = { parameters: state.parameters as Float32Array, normalisers: normalisersOf(state) }
+    return { saved, replica, ...(facts.needsSampling && { samples: facts.needsSampling }) }
   })
   let holder = players[0]!
   const facts = await playedFacts(holder.saved, how)
@@ -100,7 +101,7 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
       if (systemClock.now() > giveUpAtMs) throw new Error(`their episodes took over ${GIVE_UP_MS / 1_000} s`)
       how.progress?.(now, what)
     }
-    const options = { ...plan!, deterministic: true, seed: seed % SEED_LIMIT, progress }
+    const options = { ...plan!, deterministic: !plan!.samples, seed: seed % SEED_LIMIT, progress }
     const played = interruptible(() => evaluator.evaluate(replica, options))
     steps += played.lengths.reduce((sum, length) => sum + length, 0)
     const outcomes = played.outcomes.map((outcome) => (outcome && isEndless ? { ...outcome, isCut: false } : outcome))

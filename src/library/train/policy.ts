@@ -21,7 +21,7 @@ export interface Summary extends Omit<RunSummary, 'last' | 'lines'> {
 }
 
 export interface EvaluateOptions extends Pick<EvaluationChoice, 'episodes' | 'nEnvs' | 'seed' | 'env'> {
-  /** Whether to take the most probable actions instead of sampling (default true). */
+  /** Whether to take the most probable actions instead of sampling. The default is true, unless the policy needs sampling. */
   readonly deterministic?: boolean
   /** Options of the environment. Without `env`, they override the options that were used in training. */
   readonly envKwargs?: Kwargs
@@ -80,7 +80,7 @@ async function evaluate(policy: PolicyFile, training: Training, options: Evaluat
       `evaluate() has no option "${unknown}"; ${close ? `did you mean ${close}?` : `it takes ${EVALUATE_OPTIONS.join(', ')}.`}`,
     )
   }
-  const { env, envKwargs, opponent, deterministic = true, ...others } = options
+  const { env, envKwargs, opponent, ...others } = options
   const played = env === undefined ? named(training.env, { ...training.envKwargs, ...envKwargs }) : named(env, envKwargs)
   for (const message of unreadKwargs(env ?? training.env, envKwargs)) throw usageError(message)
   const thread = new LibraryThread('policy.ts', (notice) => 'remark' in notice && warnOfChoice(withNames(notice.remark)))
@@ -88,7 +88,7 @@ async function evaluate(policy: PolicyFile, training: Training, options: Evaluat
     const against = typeof opponent === 'object' ? join(thread.notes, 'opponent.safetensors') : opponent
     if (typeof opponent === 'object') await opponent.save(against!)
     const set = played.options.map((one) => `env.${one}`)
-    const choice = { ...others, deterministic, set, env: thread.flagOf(played), ...(against !== undefined && { opponent: against }) }
+    const choice = { ...others, isAsJudged: true as const, set, env: thread.flagOf(played), ...(against !== undefined && { opponent: against }) }
     const job = { kind: 'evaluate', folder: thread.notes, network: null, policy, choice } as const
     const result = (await thread.call('result', {}, job)) as EvaluatedPolicy
     return withWarningsEmitted(typeof opponent === 'object' ? { ...result, opponent: 'a policy' } : result)

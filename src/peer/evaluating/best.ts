@@ -68,6 +68,11 @@ export class BestPolicy {
     return winner
   }
 
+  /** Stores the winner of `settle` again, if the baselines have shown that it must take its actions in the other way. */
+  keepAsJudged(winner: Policy, last: Policy, contest: PolicyContest): Promise<void> {
+    return this.#keep(winner, contest, { lastVersion: last.replica.version })
+  }
+
   /** For a `latest` policy that `holder` has beaten. Without a baseline, the loss is compared with the size of the return. */
   #fallOf(latest: Policy, holder: Policy, contest: PolicyContest, share: number): Fall | null {
     const fall = { steps: holder.steps, best: contest.meanOf(holder), latest: contest.meanOf(latest) }

@@ -138,7 +138,8 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
   }
   await run.learner.restoreState(stored.state)
   warn('kept_weights', `The data folder has newer weights of this run than peer ${joined.from}, so this peer continues from its own.`)
-  return { run: { ...run, resumedAtMs: savedRunMs(stored.state), learned: storedLearned(stored) }, joined: null }
+  const { needsSampling } = stored.facts
+  return { run: { ...run, resumedAtMs: savedRunMs(stored.state), learned: storedLearned(stored), needsSampling }, joined: null }
 }
 
 /**

@@ -69,5 +69,5 @@ export async function resumeRun(
   // `steps` counts the steps of all peers that the weights have learned from, and `lostSteps` those that this peer lost in crashes.
   const stored = storedLearned(fetched ?? { facts, state })
   const learned = { ...stored, steps: joined?.steps ?? stored.steps, lostSteps: facts.learned?.lostSteps ?? 0 }
-  return { run: { ...run, resumedAtMs, learned }, joined }
+  return { run: { ...run, resumedAtMs, learned, needsSampling: (fetched?.facts ?? facts).needsSampling }, joined }
 }

@@ -92,6 +92,8 @@ export interface Run {
   readonly source?: PeerId | undefined
   /** The run's elapsed time according to the checkpoints that this peer resumed from. Absent if the peer did not resume. */
   readonly resumedAtMs?: number
+  /** Set if the checkpoint that this peer resumed from needs sampled actions. That holds until the policy is judged again. */
+  readonly needsSampling?: true | undefined
   /** The counts of the steps that the replica had learned from when this peer resumed or joined. Absent in a new run. */
   readonly learned?: LearnedCounts | undefined
   readonly parameterCount: number

@@ -1,6 +1,6 @@
 /**
- * Builds the output `action` of an ONNX model: the greedy action, as `predict` returns it. The parts of a Dict or Tuple action are
- * concatenated into one row.
+ * Builds the output `action` of an ONNX model: the greedy action, as `predict` returns it. `sampled_action` is built in the same
+ * way from noisy outputs. The parts of a Dict or Tuple action are concatenated into one row.
  */
 import type { ActionStage, PolicyFacts, StoredSpace } from '../../ports/policy.ts'
 import { numberCount, restoredActions, shapeOf } from '../forms/restored-spaces.ts'
@@ -10,11 +10,30 @@ import { FLOAT, type Graph, INT64, int } from './onnx-graph.ts'
 /** The largest distance between two neighbouring float32 values, as a fraction of their magnitude. */
 const FLOAT32_STEP = 1.2e-7
 
-/**
- * Adds the output `action`. `scores` names the masked outputs for discrete actions, and `mean` the means of continuous actions. If a custom
- * algorithm's network lacks an output that its action space needs, nothing is added.
- */
-export function addAction(graph: Graph, facts: PolicyFacts, scores: string | undefined, mean: string | undefined): void {
+export const SAMPLING_NOTE =
+  'This policy works only with sampled actions, so read the ONNX output `sampled_action`, and not the greedy `action`. It is drawn from the softmax of `logits`, or from the Gaussian of `mean` and `logStd`.'
+
+/** The values that an action is taken from: the masked `scores` of discrete actions, and the `mean` of continuous ones. */
+interface Heads {
+  readonly scores: string | undefined
+  readonly mean: string | undefined
+}
+
+/** Adds noise to `heads`, so that their greedy action is a sample of the policy. The largest logit with Gumbel noise follows the softmax. */
+export function sampled(graph: Graph, { scores, mean }: Heads): Heads {
+  const negativeLog = (x: string): string => graph.node('Neg', [graph.node('Log', [x])])
+  // A draw of exactly 0 or 1 would give infinite noise, which could outweigh a mask.
+  const uniform = (like: string): string =>
+    graph.node('Clip', [graph.node('RandomUniformLike', [like]), graph.scalar(FLOAT32_STEP), graph.scalar(1 - FLOAT32_STEP)])
+  const gaussian = (like: string): string => graph.node('Mul', [graph.node('RandomNormalLike', [like]), graph.node('Exp', ['logStd'])])
+  return {
+    scores: scores && graph.node('Add', [scores, negativeLog(negativeLog(uniform(scores)))]),
+    mean: mean && graph.node('Add', [mean, gaussian(mean)]),
+  }
+}
+
+/** Adds the greedy action of `heads` as the output `name`, unless a custom algorithm's network lacks a head that its action space needs. */
+export function addAction(graph: Graph, facts: PolicyFacts, name: string, { scores, mean }: Heads): void {
   const { action, spaces, declaredSpaces, forms, roles } = facts
   const { choices, size, stages } = action.kind === 'discrete' ? { choices: [action.n], size: 0, stages: [] } : { choices: [], ...action }
   if ((choices.length > 0 && scores === undefined) || (size > 0 && mean === undefined)) return
@@ -49,7 +68,7 @@ export function addAction(graph: Graph, facts: PolicyFacts, scores: string | und
   const flat = action.kind === 'discrete' && !space ? [] : [choices.length + size]
   const shape = space && !('parts' in space) ? shapeOf(space) : flat
   const type = (space ? restoredActions(space).isInteger.every(Boolean) : size === 0) ? INT64 : FLOAT
-  graph.output('action', graph.node('Cast', [graph.reshaped(row, shape)], [int('to', type)]), ['batch', ...shape], type)
+  graph.output(name, graph.node('Cast', [graph.reshaped(row, shape)], [int('to', type)]), ['batch', ...shape], type)
 }
 
 /**

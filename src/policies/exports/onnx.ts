@@ -2,8 +2,9 @@
  * Exports a policy's network as an ONNX model (opset 17, float32).
  *
  * The input is `observation` [batch, ...network input]. Outputs have the network's names. Dueling networks add `q` [batch, actions], and
- * SAC adds `unit_action`, its greedy action in [-1, 1]. The last output is `action` (onnx-action.ts). With action masks, `action_mask`
- * [batch, actions] is a second input, and a forbidden action's output is minus infinity.
+ * SAC adds `unit_action`, its greedy action in [-1, 1]. The last output is `action` (onnx-action.ts). A policy that needs sampling
+ * also has `sampled_action`, and says so in the model's description and metadata. With action masks, `action_mask` [batch, actions] is a
+ * second input, and a forbidden action's output is minus infinity.
  *
  * A Sequence is left out of `observation`, and is an input [batch, rows, columns] without flags or padding. That input is named
  * `observation` if there is no other part, and otherwise `observation.NAME`.
@@ -28,7 +29,7 @@ import {
   inputSequences,
   rowNormalisations,
 } from './normalisation.ts'
-import { addAction } from './onnx-action.ts'
+import { addAction, SAMPLING_NOTE, sampled } from './onnx-action.ts'
 import { BOOL, DOUBLE, FLOAT, Graph, int, ints } from './onnx-graph.ts'
 import { OnnxTables, padded, paddedSize, withoutSequences } from './onnx-tables.ts'
 
@@ -71,13 +72,16 @@ export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
     graph.output('q', allowed(graph.node('Add', [value, centred])), ['batch', sizes.get('advantage')!])
   }
   const scores = DISCRETE_OUTPUTS.find((name) => ends.has(name))
-  addAction(graph, facts, scores, ends.get('mean'))
-  return new Message()
+  const greedy = { scores, mean: ends.get('mean') }
+  if (facts.needsSampling) addAction(graph, facts, 'sampled_action', sampled(graph, greedy))
+  addAction(graph, facts, 'action', greedy)
+  const model = new Message()
     .varint(1, IR_VERSION)
     .text(2, 'grapevine')
     .message(7, graph.encode(facts.environment.id))
     .message(8, new Message().text(1, '').varint(2, OPSET))
-    .encode()
+  if (facts.needsSampling) model.text(6, SAMPLING_NOTE).message(14, new Message().text(1, 'sampling').text(2, SAMPLING_NOTE))
+  return model.encode()
 }
 
 /** The outputs that have one value per discrete action. A network has at most one of them. */

@@ -10,13 +10,14 @@ second value that `predict` returns, and `stable_baselines3.common.evaluation.ev
 
 from __future__ import annotations
 
+import enum
 import functools
 import json
 import logging
 import math
 import os
 from pathlib import Path
-from typing import Any, Mapping, Sequence
+from typing import Any, Mapping, Sequence, Union
 
 import numpy as np
 
@@ -44,6 +45,15 @@ LOWEST = np.finfo(np.float32).min
 log = logging.getLogger("grapevine")
 
 State = tuple[np.ndarray, ...]
+
+
+class _Omitted(enum.Enum):
+    """The default of `state`, which stands for the state after the last `predict`. None begins a new state."""
+
+    STATE = "that of the last call"
+
+
+GivenState = Union[State, _Omitted, None]
 
 
 def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None = None, *, keep: str | None = None, run: str = "") -> Policy:
@@ -155,7 +165,7 @@ class Policy:
     def predict(
         self,
         observation: Any,
-        state: State | None = None,
+        state: GivenState = _Omitted.STATE,
         episode_start: np.ndarray | None = None,
         deterministic: bool = False,
         action_masks: Any = None,
@@ -163,8 +173,9 @@ class Policy:
         agent: Any = None,
     ) -> tuple[Any, State | None]:
         """
-        The action for one observation, or those for a batch, and what to give as `state` next time. Without `state` the policy goes on from its last
-        call, and `reset` or `episode_start` say where an episode begins. `action_masks`: the choices that are allowed, those of the first one first,
+        The action for one observation, or those for a batch, and what to give as `state` next time. `state=None` begins a new episode. Without the
+        argument the policy goes on from its last call, and `reset` or `episode_start` say where an episode begins.
+        `action_masks`: the choices that are allowed, those of the first one first,
         or in a form that the action space's `sample(mask=)` takes; for a batch, one for each observation. A DataFrame is read by rows. A mask in the
         observation is used without being given. A policy that was trained with `trialEpisodes` needs `reward`, that of its last action, and keeps
         its state over so many episodes, which it counts by `episode_start`; `reset` begins a trial.
@@ -182,7 +193,7 @@ class Policy:
         return (actions[0] if single else actions), self._states[agent]
 
     def probabilities(
-        self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
+        self, observation: Any, action_masks: Any = None, *, state: GivenState = _Omitted.STATE, episode_start: Any = None, reward: Any = None, agent: Any = None
     ) -> np.ndarray:
         """
         With which the next `predict` would take each discrete action: [actions], or [batch, actions], in the order of a flat mask. Arguments are as
@@ -195,7 +206,7 @@ class Policy:
         return rows[0] if single else rows
 
     def value(
-        self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
+        self, observation: Any, action_masks: Any = None, *, state: GivenState = _Omitted.STATE, episode_start: Any = None, reward: Any = None, agent: Any = None
     ) -> Any:
         """
         The discounted return that the critic expects, in the units of the rewards: a float, or [batch]. For DQN it is the best allowed Q value, and for
@@ -206,7 +217,7 @@ class Policy:
         return float(values[0]) if single else values
 
     def q_values(
-        self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
+        self, observation: Any, action_masks: Any = None, *, state: GivenState = _Omitted.STATE, episode_start: Any = None, reward: Any = None, agent: Any = None
     ) -> np.ndarray:
         """
         Of DQN: the Q value of each action in the units of the rewards, [actions] or [batch, actions], and minus infinity for a forbidden one. Arguments
@@ -217,7 +228,7 @@ class Policy:
         return rows[0] if single else rows
 
     def mean_and_std(
-        self, observation: Any, action_masks: Any = None, *, state: State | None = None, episode_start: Any = None, reward: Any = None, agent: Any = None
+        self, observation: Any, action_masks: Any = None, *, state: GivenState = _Omitted.STATE, episode_start: Any = None, reward: Any = None, agent: Any = None
     ) -> tuple[np.ndarray, np.ndarray]:
         """
         The Gaussian that the next `predict` would draw continuous actions from, as two arrays [actions] or [batch, actions]. They are in the units of the
@@ -230,7 +241,7 @@ class Policy:
         mean, std = (rows[0, columns] if single else rows[:, columns] for rows in gaussian_of(self.facts, outputs))
         return mean, std
 
-    def _see(self, observation: Any, state: State | None, episode_start: Any, action_masks: Any, reward: Any, agent: Any, warns: bool = True) -> Any:
+    def _see(self, observation: Any, state: GivenState, episode_start: Any, action_masks: Any, reward: Any, agent: Any, warns: bool = True) -> Any:
         """Runs the network, and keeps no state."""
         role = self._role(agent)
         spaces = self._spaces_for(observation, role)
@@ -245,7 +256,7 @@ class Policy:
         if role is not None:
             x, allowed = role.padded(x), role.allowed(allowed, len(x))
         fresh = np.ones(len(x), bool) if episode_start is None else np.asarray(episode_start, bool).reshape(-1)
-        state = self._states.get(agent) if state is None else state
+        state = self._states.get(agent) if isinstance(state, _Omitted) else state
         if state is None or any(len(frames) != len(x) for frames in state):
             state, fresh = None, np.ones(len(x), bool)
         elif episode_start is None:
@@ -273,7 +284,7 @@ class Policy:
     def evaluate(
         self,
         episodes: int = 100,
-        deterministic: bool = True,
+        deterministic: bool | None = None,
         *,
         seed: int | None = None,
         env: EnvLike | None = None,
@@ -287,6 +298,7 @@ class Policy:
         and need the same spaces; by default they are those of training, or the environment that `load_policy` was given. A game is played against
         `opponent`, half of the episodes in each seat: "random", one that the environment brings, a policy or its file; by default that of training.
         `n_envs` copies share the episodes, and copy i is seeded with `seed` + i; with 1, one instance plays them in order, as a test set needs.
+        By default actions are greedy, unless only sampled ones worked in training (`summary.sampled`).
         """
         against = opponent._data if isinstance(opponent, Policy) else opponent
         chosen = self._env if env is None else env

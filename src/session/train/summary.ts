@@ -7,7 +7,7 @@ import type { RunSummary } from '../../ports/summary.ts'
 type Choice = Pick<Chosen, 'isLast' | 'host' | 'score'>
 
 /** The summary of the policy with these `facts`. `run` is the daemon's summary. `chosen` is null for the daemon's own last policy. */
-export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps'>, chosen: Choice | null, run: RunSummary): RunSummary {
+export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps' | 'needsSampling'>, chosen: Choice | null, run: RunSummary): RunSummary {
   const { isLast = true, host, score } = chosen ?? {}
   const peer = host ? host.summary : run
   const known = peer ? [peer, peer.last ?? peer] : []
@@ -22,8 +22,9 @@ export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps'>, c
   const shown = mean?.toLocaleString('en-US', { minimumFractionDigits: 2, maximumFractionDigits: 2 })
   const success = score?.success && { successRate: score.success.rate }
   const rate = success ? `its success rate is ${percent(success.successRate)}, and ` : ''
+  const actions = facts.needsSampling ? 'sampled' : 'greedy'
   const result =
-    mean === null ? 'Its return is not known' : `With greedy actions ${rate}it returns ${shown} over ${count(episodes)} episodes`
+    mean === null ? 'Its return is not known' : `With ${actions} actions ${rate}it returns ${shown} over ${count(episodes)} episodes`
   const line = `This is the policy from step ${count(facts.steps)}. ${result}, and it was not compared with the baselines.`
   const unknown = { randomMean: null, constantMean: null, learned: null }
   return {
@@ -32,6 +33,7 @@ export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps'>, c
     std,
     episodes,
     cutEpisodes,
+    ...(facts.needsSampling && { sampled: true }),
     ...success,
     ...ofRun,
     ...unknown,

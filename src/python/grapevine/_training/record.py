@@ -29,8 +29,8 @@ def record(env: EnvLike, function: Any, episodes: int = 50, *, seed: int | None 
     >>> policy = grapevine.train(Shop, steps=200_000, demonstrations=shown)
 
     env: a Gymnasium environment: its class, a function that returns one, an id, a Python file, or an instance, which is played itself and left open
-    function: takes an observation and returns an action; or a model with Stable-Baselines3's `predict`, which acts greedily. A parameter
-        `action_masks` gets the allowed actions as flags
+    function: takes an observation and returns an action; or a model with Stable-Baselines3's `predict`, which acts greedily unless it is
+        a policy that needs sampling. A parameter `action_masks` gets the allowed actions as flags
     seed: of the first episode
     env_kwargs: keyword arguments of the environment
 
@@ -96,6 +96,8 @@ def _player(act: Callable[..., Any]) -> Callable[[Any, Any], Any]:
     except ValueError:
         taken = set()
     predicts = {"state", "episode_start", "deterministic"} <= taken
+    facts = getattr(getattr(act, "__self__", None), "facts", None)
+    is_greedy = not (isinstance(facts, Mapping) and facts.get("needsSampling"))
     state, steps = None, itertools.count()
 
     def play(observation: Any, mask: Any) -> Any:
@@ -103,7 +105,7 @@ def _player(act: Callable[..., Any]) -> Callable[[Any, Any], Any]:
         masks = {"action_masks": mask.astype(bool)} if "action_masks" in taken and mask.size > 0 else {}
         if not predicts:
             return act(observation, **masks)
-        action, state = act(observation, state=state, episode_start=np.array([next(steps) == 0]), deterministic=True, **masks)
+        action, state = act(observation, state=state, episode_start=np.array([next(steps) == 0]), deterministic=is_greedy, **masks)
         return action[()] if isinstance(action, np.ndarray) else action
 
     return play

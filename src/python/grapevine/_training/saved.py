@@ -229,12 +229,13 @@ def _with_agents(spaces: Mapping[Any, tuple[Any, Any]], is_masked: bool) -> Envi
 
 
 def evaluated(
-    data: bytes, environment: Environment, episodes: int, deterministic: bool, seed: int | None, opponent: Opponent, n_envs: int | None, data_dir: str | None
+    data: bytes, environment: Environment, episodes: int, deterministic: bool | None, seed: int | None, opponent: Opponent, n_envs: int | None, data_dir: str | None
 ) -> tuple[Evaluation, range]:
     """With the seeds of its environments."""
 
     def words(folder: Path) -> list[str]:
-        how = [*(["--deterministic"] if deterministic else []), *(f"--{name}={n}" for name, n in (("seed", seed), ("n-envs", n_envs)) if n is not None)]
+        acting = ["--as-judged"] if deterministic is None else ["--deterministic"] if deterministic else []
+        how = [*acting, *(f"--{name}={n}" for name, n in (("seed", seed), ("n-envs", n_envs)) if n is not None)]
         return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_against(opponent, folder), *_flags(environment, folder)]
 
     try:

@@ -96,7 +96,7 @@ class Summary:
     source: str
     #: The summary in sentences, with advice on what to do next.
     text: str = field(repr=False)
-    #: True if the policy has learned only with `deterministic=False`, which `mean` then describes.
+    #: True if the policy has learned only with sampled actions. `mean` then describes those, and `evaluate` takes them.
     sampled: bool = False
     #: The number of evaluation episodes that were cut short. They count with their return so far, so `mean` is then a bound.
     cut_episodes: int = 0
