@@ -3,6 +3,7 @@
  * allocate. An observation is a row-major Float32Array. A discrete action is a number, and a continuous one a Float32Array. In the vector
  * form, a row is one environment or one of its agents, and n is the number of rows.
  */
+import type { Origin } from '../ports/files.ts'
 import type { Goals } from '../ports/goals.ts'
 import type { StepCost } from '../ports/machine.ts'
 import type { Role, StoredSpaces } from '../ports/policy.ts'
@@ -416,6 +417,8 @@ export interface EnvironmentSpec {
    * loaded, and so depended on the TypeScript loader.
    */
   readonly earlierVersion?: string | undefined
+  /** Of a class or function that was given to `train`. */
+  readonly origin?: Origin | undefined
   /** One line for `grapevine envs`: task, reward, end of an episode. */
   readonly description: string
   /** The mean return over 100 episodes that counts as solved, or null if there is no agreed value. */

@@ -16,6 +16,7 @@ import { earlyAssignments } from '../settings/assignments.ts'
 import { usageError } from '../util/errors.ts'
 import { acceptedIn, applyFinding } from '../util/findings/apply.ts'
 import { sha256Hex } from '../util/sha256.ts'
+import { originOf } from './origin.ts'
 import { writtenSource } from './written-source.ts'
 
 /**
@@ -79,6 +80,7 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
     const lent = {
       name,
       ...versions,
+      origin: originOf(env, Object.keys(bound)),
       files: [],
       bound,
       exported: { ...parts, make: (options: Exported) => make({ ...options, ...bound }) },

@@ -133,7 +133,7 @@ async function evaluated(
     if ('fault' in count) throw usageError(`${name} ${count.fault}.`)
   }
   const environment = { id: env, options: optionsOf(set ?? {}) }
-  const { played: policy, differences } = playedHere(await saved(), environment, true)
+  const { played: policy, differences } = playedHere(await saved(), { ...environment, needsArguments: true }, true)
   const engine = await engineFor(policy.facts, network, backend)
   const load = async (path: string, id: string): Promise<PolicyFile> =>
     savedPolicy({ ...(await meantRun({ path, run: '' }, BY_CHECKPOINT, warnOfChoice)), choice: { ...environment, id } })

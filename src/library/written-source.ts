@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs'
 import type { Debugger, Runtime } from 'node:inspector'
 import nodeModule, { type SourceMapping } from 'node:module'
+import { isAbsolute } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 import { quietly } from '../platform/node/modules/sources.ts'
@@ -29,6 +30,16 @@ export function writtenSource(code: object): string {
     return (process.sourceMapsEnabled && originalOf(code, running)) || running
   } catch {
     return running
+  }
+}
+
+/** The path of the file that defines `code`, or null if it has none. */
+export function definingFile(code: object): string | null {
+  try {
+    const { url } = scriptOf(code)
+    return isAbsolute(url) ? url : fileURLToPath(url)
+  } catch {
+    return null
   }
 }
 

@@ -154,7 +154,11 @@ export class Keeper implements BestStore {
     if (stored === null) return null
     const [{ state }, { version, steps, needsSampling }] = [stored, stored.facts]
     const [parameters, target] = [state.parameters as Float32Array, (state.target ?? null) as Float32Array | null]
-    return { replica: { parameters, target, version, steps, normalisers: normalisersOf(state) }, steps, ...(needsSampling && { samples: true }) }
+    return {
+      replica: { parameters, target, version, steps, normalisers: normalisersOf(state) },
+      steps,
+      ...(needsSampling && { samples: true }),
+    }
   }
 
   async saveBest({ replica, steps, samples }: Policy, evaluation: Evaluated): Promise<void> {

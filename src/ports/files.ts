@@ -77,6 +77,20 @@ export interface StatedEnvironment {
   readonly spaces?: StatedSpaces | undefined
   /** Absent if no rehearsal has looked at several instances. */
   readonly sharing?: Sharing | undefined
+  /** Absent unless `train` was given code in place of a file or an id. */
+  readonly origin?: Origin | undefined
+}
+
+/** Where a class or function that was given to `train` comes from, and what it was given besides the environment's options. */
+export interface Origin {
+  /** The name of the file that gives the same class or function as `--env`, without its folder. */
+  readonly file?: string | undefined
+  /** 16 hex digits of that file's digest. Absent if the program has added something, such as objects or other values of globals. */
+  readonly digest?: string | undefined
+  /** The names of the arguments that the code holds itself, because they cannot be options. */
+  readonly held?: readonly string[] | undefined
+  /** The values of those of `held` that are made of numbers, such as Python's whole floats and tuples, in the form of options. */
+  readonly numbers?: Readonly<Record<string, unknown>> | undefined
 }
 
 /**

@@ -18,13 +18,13 @@ import type { NetworkSpec } from '../ports/model.ts'
 import type { Architecture, InitialWeights } from '../ports/tensors.ts'
 import type { Checkpoint } from '../store/checkpoint-file.ts'
 import { decodeSafetensors } from '../store/formats/safetensors.ts'
-import { CRITICS_PREFIX, decodePolicy, isPolicy } from '../store/policy-file.ts'
+import { CRITICS_PREFIX, isPolicy } from '../store/policy-file.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import { meantRun } from './meant-run.ts'
 import { type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
-import { checkpointAt, requireWhole } from './saved-policy.ts'
+import { checkpointAt, decodeExport, requireWhole } from './saved-policy.ts'
 
 async function lastIn(folder: string): Promise<RunCheckpoint> {
   return (await runCheckpoints(folderStorage(resolve(folder)), folder)).last
@@ -45,7 +45,7 @@ export async function readInitialWeights(path: string, choose = lastIn, warn = (
     if (file.metadata.format?.startsWith('grapevine checkpoint')) return ofCheckpoint(checkpointAt(path, bytes))
     if (file.metadata.format?.startsWith('grapevine policy')) requireWhole(bytes)
     if (!isPolicy(file)) return { tensors: file.tensors, normalisers: [] }
-    const { facts } = decodePolicy(bytes, (network) => layout(network).slices)
+    const { facts } = decodeExport(bytes)
     const { network, wrappers } = facts
     return {
       tensors: Object.fromEntries(Object.entries(file.tensors).filter(([name]) => !name.startsWith(CRITICS_PREFIX))),

@@ -13,7 +13,8 @@ import { MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { asTrained } from '../envs/module/one-agent.ts'
 import { hasVersion } from '../envs/module/version.ts'
 import type { Options } from '../envs/options.ts'
-import { comparableOptions, optionsForNamed, optionsHere, readArguments, requireNamed } from '../envs/python/tasks/arguments.ts'
+import { localOrigin } from '../envs/origin.ts'
+import { comparableOptions, optionsHere, readArguments, requireNamed } from '../envs/python/tasks/arguments.ts'
 import { findEnvironment } from '../envs/registry.ts'
 import { usedFor } from '../envs/role.ts'
 import { sourceOf } from '../envs/source.ts'
@@ -25,8 +26,10 @@ import { networkFault } from '../learn/networks/fit.ts'
 import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
+import { haveOneSource } from '../util/class-and-file.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { PlayedPolicy } from './evaluate-policy.ts'
+import { keptArguments, lackingArguments } from './kept-arguments.ts'
 
 /** The environment and options that the user asked for. */
 export interface EnvironmentChoice {
@@ -36,6 +39,10 @@ export interface EnvironmentChoice {
   readonly options?: Options
   /** If set, `options` is complete, and the options that were used in training are not inherited. */
   readonly hasAllOptions?: true
+  /** Set if the policy's returns are shown to the user, who is then asked for the arguments of training that the policy lacks. */
+  readonly needsArguments?: true
+  /** The arguments of training that are not inherited. */
+  readonly omitted?: readonly string[]
 }
 
 /**
@@ -44,28 +51,58 @@ export interface EnvironmentChoice {
  */
 const ALWAYS_KEPT = [TRIAL_EPISODES, MAX_ROWS_OPTION]
 
+type Played = { readonly id: string; readonly options: Options }
+
 type Trained = Pick<PolicyFacts, 'environment' | 'wrappers' | 'network' | 'spaces' | 'declaredSpaces' | 'masked' | 'instances' | 'offsets'>
 
 /**
  * Returns the id and options of the environment to create. `stored` is true if the policy comes from this machine's own data folder, whose
  * arguments can be trusted. Throws `unnamed` if the policy needs custom code or files that the user has not named on this machine,
- * `network_mismatch` if the spaces do not fit, and the environment registry's errors.
+ * `usage` if it lacks arguments, `network_mismatch` if the spaces do not fit, and the environment registry's errors.
  */
-export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, stored: boolean): { id: string; options: Options } {
-  const environment = trainedEnvironment(trained)
-  const { id = environment.id, options: given = {} } = choice
-  const typed = readArguments(given, sourceOf(id).inPython)
-  const isInherited = (name: string) => !Object.hasOwn(typed, name) && (!choice.hasAllOptions || ALWAYS_KEPT.includes(name))
+export function playedEnvironment(trained: Trained, choice: EnvironmentChoice, stored: boolean): Played {
+  try {
+    return fittingEnvironment(trained, choice, stored)
+  } catch (error) {
+    // An edited file may no longer take an argument of training. It is then played without it, and the difference is reported.
+    const extra = error instanceof GrapevineError && choice.needsArguments ? error.data.extra : undefined
+    const { omitted = [] } = choice
+    if (typeof extra !== 'string' || omitted.includes(extra) || Object.hasOwn(choice.options ?? {}, extra)) throw error
+    return playedEnvironment(trained, { ...choice, omitted: [...omitted, extra] }, stored)
+  }
+}
+
+/** The options with which the environment `id` is created: those that the user gave, over what it inherits from training. */
+function optionsOf(environment: StatedEnvironment, id: string, choice: EnvironmentChoice, stored: boolean): Options {
+  const typed = readArguments(choice.options ?? {}, sourceOf(id).inPython)
+  const isInherited = (name: string) =>
+    !Object.hasOwn(typed, name) && !choice.omitted?.includes(name) && (!choice.hasAllOptions || ALWAYS_KEPT.includes(name))
   const untyped = Object.fromEntries(Object.entries(environment.options).filter(([name]) => isInherited(name)))
-  const kept = { ...environment, options: untyped }
-  const named = choice.id === undefined || stored ? null : optionsForNamed(kept)
-  if (id === environment.id && named === null) requireNamed(kept, {}, stored)
-  const always = Object.fromEntries(Object.entries(untyped).filter(([name]) => ALWAYS_KEPT.includes(name)))
-  const options =
-    id === environment.id
-      ? asTrained(environment, { ...(named ?? optionsHere(kept, {})), ...typed })
-      : inOrderOf(environment.spaces, id, { ...always, ...typed })
-  const isSingle = trained.instances === 1 && id === environment.id
+  // A data folder that is only read or compared needs the environment of training, with all its arguments.
+  if (choice.id === undefined || (id === environment.id && stored && !choice.needsArguments)) {
+    const kept = { ...environment, options: untyped }
+    requireNamed(kept, {}, stored)
+    return asTrained(environment, { ...optionsHere(kept, {}), ...typed })
+  }
+  if (!isOwn(environment, id)) {
+    const always = Object.fromEntries(Object.entries(untyped).filter(([name]) => ALWAYS_KEPT.includes(name)))
+    return inOrderOf(environment.spaces, id, { ...always, ...typed })
+  }
+  const { options, lacking } = keptArguments(environment, localOrigin(id), isInherited, stored)
+  if (lacking.length > 0 && (choice.needsArguments || !stored)) throw lackingArguments(lacking, environment.options)
+  return asTrained({ ...environment, id }, { ...options, ...typed })
+}
+
+/** Whether `id` is the environment of training, as a class or as a file, and changed or not. */
+function isOwn(environment: StatedEnvironment, id: string): boolean {
+  return id === environment.id || haveOneSource(environment, { id, ...localOrigin(id) })
+}
+
+function fittingEnvironment(trained: Trained, choice: EnvironmentChoice, stored: boolean): Played {
+  const environment = trainedEnvironment(trained)
+  const { id = environment.id } = choice
+  const options = optionsOf(environment, id, choice, stored)
+  const isSingle = trained.instances === 1 && isOwn(environment, id)
   const here = asSingle(isSingle ? { masked: trained.masked === true, players: environment.players } : null, () => probeSpaces(id, options))
   const misfits = clausesOf(differencesOf(environment, { ...environment, ...here }), ['misfit'])
   const fault = misfits.join('; ') || networkFault({ ...trained, network: networkFor(trained.network, options) }, id, options)
@@ -90,7 +127,7 @@ export function playedHere<Policy extends PolicyFile>(
   const options = usedFor(played.id, played.options, { role: 'eval', keeps: differences.length > 0 ? 'new files' : 'new folders' })
   // The rehearsal of training says nothing about an environment that differs from it.
   const { version } = findEnvironment(played.id, played.options)
-  const sharing = sharingOf(differences.length === 0 && played.id === environment.id ? environment : { id: played.id, version })
+  const sharing = sharingOf(differences.length === 0 ? environment : { id: played.id, version })
   const isKept = differences.length > 0 && typeof keptLimit === 'number' && keptLimit === environment.options.maxEpisodeSteps
   return {
     played: {
@@ -132,7 +169,8 @@ export function playedWrappers(
 function statedHere(trained: StatedEnvironment, { id, options }: { id: string; options: Options }): StatedEnvironment {
   const spec = findEnvironment(id, options)
   const version = hasVersion(spec, trained.version) ? trained.version : spec.version
-  const here = { id, version, options: comparableOptions(trained.options, id, options), ...probeSpaces(id, options) }
+  const { origin } = localOrigin(id)
+  const here = { id, version, origin, options: comparableOptions(trained.options, id, options), ...probeSpaces(id, options) }
   if (trained.files === undefined && here.version === trained.version) return here
   const listing = listFiles(spec, options, { include: [], exclude: [] }, trained.files?.excluded)
   if (listing === null) return here

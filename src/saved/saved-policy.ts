@@ -28,11 +28,12 @@ import { listCheckpoints, loadCheckpoint, readCheckpoint, withPrivateArguments }
 import { decodeSafetensors } from '../store/formats/safetensors.ts'
 import { sealIn } from '../store/formats/seal.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
-import { decodePolicy, isPolicy, requireDigest } from '../store/policy-file.ts'
+import { badPolicy, decodePolicy, isPolicy, requireDigest } from '../store/policy-file.ts'
+import { loadPrivateArguments } from '../store/private-arguments.ts'
 import { actingState, checkedPolicy, type KnownPeer, loadRoster, policyName, rivalName, shapeOf } from '../store/swarm-policies.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
-import { decodeManifest, type Manifest, requireOwn } from '../wire/manifest.ts'
+import { decodeManifest, isOrigin, type Manifest, requireOwn } from '../wire/manifest.ts'
 import { type EnvironmentChoice, playedEnvironment, playedWrappers } from './played-environment.ts'
 import { contendersOf, contendersOfPeer, type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
 
@@ -45,6 +46,8 @@ export interface SavedPolicy extends PolicyFile {
   readonly from: string
   /** The checkpoint's metadata, such as its peer id. Null for an exported policy. */
   readonly checkpoint: Checkpoint['facts'] | null
+  /** Set for an export that has the private arguments of its own data folder. */
+  readonly isOfFolder?: true
   /** Set if the policy is a candidate of a hyperparameter search. */
   readonly searchCandidate?: Pick<CandidatePolicy, 'member' | 'steps' | 'values'>
 }
@@ -66,12 +69,25 @@ export async function loadSavedPolicy(path: string, choice: EnvironmentChoice = 
   const bytes = await readTensorFile(path)
   if (isExport(bytes)) {
     requireWhole(bytes)
-    const policy = decodePolicy(bytes, (network) => layout(network).slices)
-    return { ...policy, from: path, checkpoint: null }
+    return { ...decodeExport(bytes), from: path, checkpoint: null }
   }
   // A checkpoint that still lies in its data folder has the run's private arguments one level above it.
   const folder = folderStorage(dirname(dirname(resolve(path))))
   return fromCheckpoint(await withPrivateArguments(checkpointAt(path, bytes), folder), path, choice)
+}
+
+/** Throws `bad_policy`. */
+export function decodeExport(bytes: Uint8Array): PolicyFile {
+  const policy = decodePolicy(bytes, (network) => layout(network).slices)
+  // Acting does not depend on the origin, so the small loader does not check it.
+  if (!isOrigin(policy.facts.environment?.origin ?? {})) throw badPolicy('its description of the policy has a malformed environment')
+  return policy
+}
+
+/** Gives an export the private arguments that the data folder at `path` keeps for its run, if it keeps any. */
+export async function withArgumentsIn(path: string | undefined, policy: SavedPolicy): Promise<SavedPolicy> {
+  const kept = path === undefined ? {} : await loadPrivateArguments(folderStorage(resolve(path)), policy.facts.run)
+  return Object.keys(kept).length === 0 ? policy : { ...policy, facts: withSealsOpened(policy.facts, kept), isOfFolder: true }
 }
 
 /**

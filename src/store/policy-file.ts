@@ -38,13 +38,13 @@ export function isPolicy({ metadata }: TensorFile): boolean {
 /** Throws `bad_policy` unless the checksum stored in a file (`carried`) equals the checksum computed from its bytes (`actual`). */
 export function requireDigest(carried: string, actual: string): void {
   if (carried !== actual)
-    throw bad('its checksum does not match its bytes, so it is damaged (or was changed: then take sha256 out of its metadata)')
+    throw badPolicy('its checksum does not match its bytes, so it is damaged (or was changed: then take sha256 out of its metadata)')
 }
 
 /** Decodes a policy file. `slicesOf` computes a network's layout, which the file's tensors must match. */
 export function decodePolicy(bytes: Uint8Array, slicesOf: (network: NetworkSpec) => readonly Slice[]): PolicyFile {
   const file = opened(bytes)
-  if (!isPolicy(file)) throw bad(`it is "${file.metadata.format ?? 'of another program'}" where "${FORMAT}" is read`)
+  if (!isPolicy(file)) throw badPolicy(`it is "${file.metadata.format ?? 'of another program'}" where "${FORMAT}" is read`)
   const facts = checked(parsed(file.metadata.policy ?? ''))
   const parameters = parametersIn(file, slicesIn(facts.network, slicesOf), '')
   if (file.metadata.critics === undefined) return { facts, parameters }
@@ -58,7 +58,7 @@ function parametersIn({ tensors }: TensorFile, slices: readonly Slice[], prefix:
   for (const { name, shape, offset } of slices) {
     const tensor = tensors[prefix + name]
     if (!(tensor?.data instanceof Float32Array) || String(tensor.shape) !== String(shape))
-      throw bad(`its tensor "${prefix}${name}" is missing or has another shape`)
+      throw badPolicy(`its tensor "${prefix}${name}" is missing or has another shape`)
     parameters.set(tensor.data, offset)
   }
   return parameters
@@ -68,7 +68,7 @@ function opened(bytes: Uint8Array): TensorFile {
   try {
     return decodeSafetensors(bytes)
   } catch (error) {
-    throw bad(error instanceof GrapevineError ? String(error.data.problem) : String(error))
+    throw badPolicy(error instanceof GrapevineError ? String(error.data.problem) : String(error))
   }
 }
 
@@ -76,13 +76,13 @@ function parsed(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    throw bad('its description of the policy is no JSON')
+    throw badPolicy('its description of the policy is no JSON')
   }
 }
 
 function checked(facts: unknown): PolicyFacts {
   const malformed = malformedField(facts)
-  if (malformed !== null) throw bad(`its description of the policy has a malformed ${malformed}`)
+  if (malformed !== null) throw badPolicy(`its description of the policy has a malformed ${malformed}`)
   return facts as PolicyFacts
 }
 
@@ -91,10 +91,10 @@ function slicesIn(network: NetworkSpec, slicesOf: (network: NetworkSpec) => read
   try {
     return slicesOf(network)
   } catch (error) {
-    throw error instanceof GrapevineError ? error : bad('its description of the policy has a malformed network')
+    throw error instanceof GrapevineError ? error : badPolicy('its description of the policy has a malformed network')
   }
 }
 
-function bad(problem: string): GrapevineError {
+export function badPolicy(problem: string): GrapevineError {
   return new GrapevineError('bad_policy', 'local', `This is no policy that can be loaded: ${problem}.`, { problem })
 }

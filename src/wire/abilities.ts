@@ -110,6 +110,7 @@ export function withProtocol<Planned extends Plan>(plan: Planned): Planned {
     plan.environment?.coversData ||
     plan.environment?.spaces ||
     plan.environment?.sharing ||
+    plan.environment?.origin ||
     hasNewerField ||
     needsNewField(plan.averaging)
   )

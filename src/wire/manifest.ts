@@ -280,6 +280,18 @@ export const spacesSchema = z.strictObject({
   offsets: z.exactOptional(z.array(z.tuple([whole, z.number()]))),
 })
 
+const originSchema = z.strictObject({
+  file: z.exactOptional(text),
+  digest: z.exactOptional(text),
+  held: z.exactOptional(z.array(text)),
+  numbers: z.exactOptional(configured.options),
+})
+
+/** Whether `value` can be the `origin` of an environment. */
+export function isOrigin(value: unknown): boolean {
+  return originSchema.safeParse(value).success
+}
+
 const searchRange = z.strictObject({
   low: z.number(),
   high: z.number(),
@@ -300,6 +312,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     files: z.exactOptional(files),
     spaces: z.exactOptional(spacesSchema),
     sharing: z.exactOptional(z.enum(['independent', 'unproven', 'shared', 'exclusive'])),
+    origin: z.exactOptional(originSchema),
   }),
   wrappers: z.array(z.strictObject(configured)),
   algorithm: z.strictObject({

@@ -105,6 +105,22 @@ test('a stop saves the replay buffer, and the policy without it where the buffer
   assert.deepEqual(await savedAtStop(false), [9, 0, 'replay_too_large'])
 })
 
+test('a verdict on sampling reaches the checkpoint of unchanged weights, and outlasts a resume until the next verdict', async () => {
+  const written: unknown[] = []
+  let verdict: boolean | undefined
+  const sealTensors = async ({ metadata }: { metadata: { header: string } }) =>
+    Uint8Array.of(written.push(JSON.parse(metadata.header).needsSampling))
+  const saveState = async () => ({ 'episodes/counters': Float64Array.of(9, 0) })
+  const learner = { saveState, progress: () => ({ statistics: {} }), failed: new Promise(() => undefined) }
+  const keeper = new Keeper({
+    run: { id: 'a'.repeat(64), manifest: {}, manifestBytes: new Uint8Array(0), learner, needsSampling: true },
+    ports: { clock: new VirtualClock(), storage: new MemoryStorage(), network: {}, workers: { compute: { sealTensors } } },
+    ...{ settings: {}, pathOf: String, emit: () => undefined, needsSampling: () => verdict },
+  } as unknown as KeeperOptions)
+  for (verdict of [undefined, true, false, false, true]) await keeper.checkpoint()
+  assert.deepEqual(written, [true, undefined, true])
+})
+
 test('a learner that is lost takes its checkpoint with it, without a word of the next one', async () => {
   const lost = Promise.withResolvers<never>()
   const { keeper, sentences } = keeperOf(lost.promise, lost.promise)

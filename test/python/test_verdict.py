@@ -89,15 +89,29 @@ class Verdicts(unittest.TestCase):
         return grapevine.train(env, steps, seed=1, verbose=False, data_dir=folder.name, **keywords)
 
     def test_episodes_that_are_longer_than_in_training_are_played_to_their_end(self):
-        summary = self.train(Harvest, 4_000).summary
+        policy = self.train(Harvest, 4_000)
+        summary = policy.summary
+        self.assertNotIn("needsSampling", policy.facts)
+        self.assertEqual(policy.evaluate(2).returns, [1_500, 1_500])
         self.assertEqual((summary.mean, summary.learned, summary.cut_episodes), (1_500, True, 0))
 
-    def test_a_policy_that_needs_sampled_actions_says_so(self):
-        summary = self.train(Alternate, 12_000).summary
+    def test_a_policy_that_needs_sampled_actions_takes_them(self):
+        policy = self.train(Alternate, 12_000)
+        summary = policy.summary
         self.assertEqual((summary.learned, summary.sampled), (True, True))
         self.assertGreater(summary.mean, 12)
-        self.assertIn("deterministic=False", summary.text)
+        self.assertIn("so the policy samples", summary.text)
         self.assertEqual(summary.peer_steps, (summary.steps,))
+        self.assertGreater(policy.evaluate(20).mean, 12)
+        self.assertLessEqual(policy.evaluate(2, deterministic=True).mean, 2)
+        self.assertGreater(len(set(grapevine.record(Alternate, policy, episodes=1).arrays["actions"].reshape(-1))), 1)
+        self.assertTrue(grapevine.load_policy(policy.data_dir, keep="best").facts["needsSampling"])
+        # These steps are too few to be judged again.
+        self.assertTrue(grapevine.train(Alternate, 1, verbose=False, data_dir=policy.data_dir).facts["needsSampling"])
+
+    def test_a_verdict_that_follows_the_last_checkpoint_is_stored_too(self):
+        policy = self.train(Alternate, 12_000, n_envs=2)
+        self.assertEqual((policy.summary.sampled, policy.facts.get("needsSampling")), (True, True))
 
     def test_the_best_of_nine_constant_actions_is_found(self):
         summary = self.train(Gears, 2_500).summary

@@ -13,6 +13,7 @@ import type { Importance } from '../../ports/play.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import type { PolicyPlay } from '../../saved/evaluate-policy.ts'
 import { BY_CHECKPOINT, meantRun } from '../../saved/meant-run.ts'
+import { withArgumentsIn } from '../../saved/saved-policy.ts'
 import type { Output } from '../../session/io.ts'
 import { hinted, reportedPlay, warningsTo } from '../../session/results/hints.ts'
 import { withProgress } from '../../session/results/progress.ts'
@@ -30,6 +31,7 @@ interface Flags {
   readonly seed: string
   readonly deterministic?: boolean
   readonly asJudged?: boolean
+  readonly argumentsIn?: string
   readonly opponent?: string
   readonly gif?: string
   readonly env?: string
@@ -52,6 +54,8 @@ export const addEval: AddCommand = (program, { io }) => {
     .option('--json', 'print one JSON object')
     // Python's `evaluate` is greedy by default, except for a policy that needs sampling.
     .addOption(new Option('--as-judged').hideHelp())
+    // Python's `evaluate` passes an export, and with this flag the data folder that keeps its private arguments.
+    .addOption(new Option('--arguments-in <folder>').hideHelp())
     .addHelpText(
       'after',
       examples('grapevine eval ~/.grapevine/default --deterministic', 'grapevine eval policy.safetensors --gif play.gif'),
@@ -70,7 +74,8 @@ export const addEval: AddCommand = (program, { io }) => {
       const { rankKernels } = await import('../../engines/wasm/builds.ts')
       rankKernels()
     }
-    const choice = await environmentChoice(env, set, io.err)
+    const named = await environmentChoice(env, set, io.err)
+    const choice = { ...named, needsArguments: true as const }
     const { hostFetcher, missingHostsNote } = await import('../hosts/whole-run.ts')
     const request = { ...at, choice, network, fetchHosts: hostFetcher(io), warn: warningsTo(io.err) }
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
@@ -80,7 +85,7 @@ export const addEval: AddCommand = (program, { io }) => {
       const { usualPolicy } = await import('../../daemon/results/usual-policy.ts')
       const load = (given: string, id: string): Promise<PolicyFile> =>
         meantRun({ path: given, run: '' }, BY_CHECKPOINT, request.warn).then((meant) =>
-          usualPolicy({ ...request, ...meant, choice: { ...choice, id } }),
+          usualPolicy({ ...request, ...meant, choice: { ...named, id } }),
         )
       return { ...usual, opponent: await chosenOpponent(flags.opponent, facts, load, isGreedy) }
     }
@@ -89,7 +94,8 @@ export const addEval: AddCommand = (program, { io }) => {
         ? await (await import('../../session/results/swarm-best.ts')).bestOfSwarm(request, { how: playOf, playsNamed: true }, io.err)
         : null
     const chosen = swarm === null ? await chosenReplica(of, request, io.err) : null
-    const { played: policy, differences } = swarm ?? (await reportedPlay(await savedPolicy(chosen, request), choice, io.err))
+    const saved = async () => withArgumentsIn(flags.argumentsIn, await savedPolicy(chosen, request))
+    const { played: policy, differences } = swarm ?? (await reportedPlay(await saved(), choice, io.err))
     const { engineFor, evaluatePolicy, explainPolicy } = await import('../../saved/evaluate-policy.ts')
     const play = await playOf(policy)
     await warnOfStatistics(policy, io.err)

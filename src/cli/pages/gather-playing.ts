@@ -64,8 +64,8 @@ export async function gatherPlaying(
     const refused = own && refusalIn(path, own, 'playing')
     if (refused)
       return { films, notes: [`The policy is not shown playing, because ${refused}; grapevine eval --gif plays it.`], advice: null }
-    const last = await hinted(() => loadSavedPolicy(path, choice, run), path)
-    const { played, differences } = await hinted(() => playedHere(last, choice, last.checkpoint !== null))
+    const last = await hinted(() => loadSavedPolicy(path, { ...choice, needsArguments: true }, run), path)
+    const { played, differences } = await hinted(() => playedHere(last, { ...choice, needsArguments: true }, last.checkpoint !== null))
     const engine = await engineFor(last.facts, network)
     films.push(await hinted(() => interruptible(() => filmOf('End', played, engine))))
     const notes = differences.length === 0 ? [] : [withTilde(`The environment differs from training: ${differences.join('; ')}.`)]

@@ -3,6 +3,7 @@
  * never opened.
  */
 import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
+import { changedBetweenForms } from '../../util/class-and-file.ts'
 import { SHOWN_NAMES_MAX } from './limits.ts'
 
 export interface FileDifference {
@@ -58,6 +59,8 @@ export function fileClauses({ changed, missing, extra }: FileDifference): string
  * compared one by one if both sides have a file list.
  */
 export function codeClauses(trained: StatedEnvironment, here: StatedEnvironment): string[] {
+  const changed = changedBetweenForms(trained, here)
+  if (changed !== null) return fileClauses({ changed, missing: [], extra: [] })
   if (trained.id !== here.id) return [`the environment is ${here.id} here and was ${trained.id} in training`]
   if (trained.files !== undefined && here.files !== undefined) return fileClauses(fileDifference(trained.files.digests, here.files.digests))
   if (trained.version === here.version) return []

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto'
 import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
 import { DIGEST_CHUNK_BYTES, DIGEST_DIGITS } from './limits.ts'
-import type { PickleDigests } from './used.ts'
+import type { PickleDigests, PickleOrigin } from './used.ts'
 
 /** UTF-8's byte-order mark, read as Latin-1: in that encoding every byte is one character, whatever the text's own encoding is. */
 const BOM = '\xef\xbb\xbf'
@@ -19,19 +19,33 @@ const STATED = /^# grapevine-digest: ([0-9a-f]{64})\r?\n/
 
 /**
  * Matches the first three lines of a pickled environment's file since version 0.3.0. The two groups capture the current digest and
- * `released`, the digest as version 0.2.0 computed it. The three lines fit into HEADER_BYTES.
+ * `released`, the digest as version 0.2.0 computed it.
  */
 const HEADER = /^# grapevine-digest: ([0-9a-f]{64})\s+# contents: \w+\s+# released: ([0-9a-f]{64})/
-const HEADER_BYTES = 256
+
+/** The bytes that are read as the header. They have room for the names of hundreds of arguments. */
+const HEADER_BYTES = 16_384
+
+/** Matches the fourth line of a pickled environment's file since version 0.10.0. */
+const ORIGIN = /^# grapevine-digest: (?:.*\r?\n){3}# origin: (\{.*\})\r?\n/
 
 /** The digests in the header of a file written by `grapevine.train`. Null for any other file, or a missing one. Read errors are thrown. */
 export function pickleDigests(path: string): PickleDigests | null {
-  if (!existsSync(path)) return null
+  const [, current, released] = HEADER.exec(headerOf(path)) ?? []
+  return current && released ? { current: current.slice(0, DIGEST_DIGITS), released: released.slice(0, DIGEST_DIGITS) } : null
+}
+
+/** Like `pickleDigests`, for the origin that the header states. Empty if it states none. */
+export function pickleOrigin(path: string): PickleOrigin {
+  return JSON.parse(ORIGIN.exec(headerOf(path))?.[1] ?? '{}')
+}
+
+function headerOf(path: string): string {
+  if (!existsSync(path)) return ''
   const buffer = Buffer.alloc(HEADER_BYTES)
   const file = openSync(path, 'r')
   try {
-    const [, current, released] = HEADER.exec(buffer.toString('latin1', 0, readSync(file, buffer))) ?? []
-    return current && released ? { current: current.slice(0, DIGEST_DIGITS), released: released.slice(0, DIGEST_DIGITS) } : null
+    return buffer.toString('latin1', 0, readSync(file, buffer))
   } finally {
     closeSync(file)
   }

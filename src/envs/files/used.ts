@@ -1,3 +1,5 @@
+import type { Origin } from '../../ports/files.ts'
+
 /**
  * The local files of a custom environment, as Python or Node observed them during the environment's creation and first reset. The paths are
  * absolute and never enter a run's manifest (the settings that all its peers share).
@@ -38,6 +40,15 @@ export interface FileSource {
   packages?(options: Readonly<Record<string, unknown>>): readonly string[]
   /** The digests of the pickle, or null if `grapevine.train` did not pickle the environment. */
   pickle?(): PickleDigests | null
+  /** Undefined unless `grapevine.train` pickled the environment. */
+  origin?(): Origin | undefined
+}
+
+/** What `grapevine.train` found out about an environment that it pickled (_training/origin.py). */
+export interface PickleOrigin {
+  readonly origin?: Origin | undefined
+  /** The names of the arguments that can be given. Absent if any may be. An instance takes none. */
+  readonly takes?: readonly string[] | undefined
 }
 
 /** A pickled environment's digests, shortened as in manifests. `released` is the digest as version 0.2.0 computed it. */

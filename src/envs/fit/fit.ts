@@ -7,6 +7,7 @@
 
 import type { SpacePart, StatedEnvironment, StatedSpaces } from '../../ports/files.ts'
 import { byCaller, spelled } from '../../util/advice.ts'
+import { withHeldNumbers } from '../../util/class-and-file.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
 import { codeClauses } from '../files/difference.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../max-rows.ts'
@@ -27,7 +28,8 @@ export interface Difference {
  * Lists how the environment `here` differs from the `trained` one. Spaces are compared only if both sides state them. Create `here` with
  * the options from `inOrderOf`, because Dict keys in another order count as a `misfit`.
  */
-export function differencesOf(trained: StatedEnvironment, here: StatedEnvironment): Difference[] {
+export function differencesOf(ofTraining: StatedEnvironment, ofHere: StatedEnvironment): Difference[] {
+  const [trained, here] = [withHeldNumbers(ofTraining), withHeldNumbers(ofHere)]
   const options = [...new Set([...Object.keys(trained.options), ...Object.keys(here.options)])]
     .filter((name) => !isSameArgument(name, trained.options[name], here.options[name]))
     .map((name) => ofOption(name, trained, here))

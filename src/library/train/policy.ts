@@ -88,7 +88,13 @@ async function evaluate(policy: PolicyFile, training: Training, options: Evaluat
     const against = typeof opponent === 'object' ? join(thread.notes, 'opponent.safetensors') : opponent
     if (typeof opponent === 'object') await opponent.save(against!)
     const set = played.options.map((one) => `env.${one}`)
-    const choice = { ...others, isAsJudged: true as const, set, env: thread.flagOf(played), ...(against !== undefined && { opponent: against }) }
+    const choice = {
+      ...others,
+      isAsJudged: true as const,
+      set,
+      env: thread.flagOf(played),
+      ...(against !== undefined && { opponent: against }),
+    }
     const job = { kind: 'evaluate', folder: thread.notes, network: null, policy, choice } as const
     const result = (await thread.call('result', {}, job)) as EvaluatedPolicy
     return withWarningsEmitted(typeof opponent === 'object' ? { ...result, opponent: 'a policy' } : result)

@@ -81,6 +81,7 @@ export function explainRun(
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = files && listFiles(environment, newRun.environmentOptions, files)
+  const origin = environment.origin ?? environment.files?.origin?.()
   const plan: RunPlan = {
     ...agreed,
     environment: {
@@ -93,6 +94,7 @@ export function explainRun(
         : {}),
       // For a pickled environment, this says whether its digest covers more of its data than an older release's does.
       ...dataCovered(environment),
+      ...(origin && { origin }),
       ...(newRun.opponent === undefined ? {} : { opponent: newRun.opponent }),
       ...(newRun.survey?.sharing && { sharing: newRun.survey.sharing }),
       ...(listing === null || listing.isSingle ? {} : { files: listing.files }),

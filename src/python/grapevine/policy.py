@@ -295,7 +295,8 @@ class Policy:
     ) -> Evaluation:
         """
         Plays whole episodes in worker processes, as `grapevine eval` does: the same ones for the same `seed`. `env`, `env_kwargs` and `vector` are as for `train`,
-        and need the same spaces; by default they are those of training, or the environment that `load_policy` was given. A game is played against
+        and need the same spaces; by default they are those of training, or the environment that `load_policy` was given. The environment of
+        training gets the arguments of training, unless it is an instance; a ValueError asks for those that the policy lacks. A game is played against
         `opponent`, half of the episodes in each seat: "random", one that the environment brings, a policy or its file; by default that of training.
         `n_envs` copies share the episodes, and copy i is seeded with `seed` + i; with 1, one instance plays them in order, as a test set needs.
         By default actions are greedy, unless only sampled ones worked in training (`summary.sampled`).

@@ -21,7 +21,7 @@ export async function reportedPlay(
   err: Pick<Output, 'write'>,
 ): Promise<{ readonly played: SavedPolicy; readonly differences: readonly string[] }> {
   const { playedHere } = await import('../../saved/played-environment.ts')
-  const here = await hinted(() => playedHere(policy, choice, policy.checkpoint !== null), policy.from)
+  const here = await hinted(() => playedHere(policy, choice, policy.isOfFolder ?? policy.checkpoint !== null), policy.from)
   if (here.differences.length > 0)
     err.write(`grapevine: The environment differs from training: ${terminalSafe(here.differences.join('; '))}.\n`)
   return here

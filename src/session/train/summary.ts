@@ -7,7 +7,11 @@ import type { RunSummary } from '../../ports/summary.ts'
 type Choice = Pick<Chosen, 'isLast' | 'host' | 'score'>
 
 /** The summary of the policy with these `facts`. `run` is the daemon's summary. `chosen` is null for the daemon's own last policy. */
-export function summaryOfPolicy(facts: Pick<PolicyFacts, 'version' | 'steps' | 'needsSampling'>, chosen: Choice | null, run: RunSummary): RunSummary {
+export function summaryOfPolicy(
+  facts: Pick<PolicyFacts, 'version' | 'steps' | 'needsSampling'>,
+  chosen: Choice | null,
+  run: RunSummary,
+): RunSummary {
   const { isLast = true, host, score } = chosen ?? {}
   const peer = host ? host.summary : run
   const known = peer ? [peer, peer.last ?? peer] : []

@@ -174,16 +174,6 @@ export function untypedOptions({ id, version, options }: Stated, typed: Options,
   return Object.keys(theirs).filter((name) => !GRAPEVINE_OPTIONS.includes(name) && !(name in typed) && !isTaken(theirs[name]))
 }
 
-/**
- * The options with which to run an exported policy in an environment that the user named, if that environment or the one of training is
- * custom. Only the options in GRAPEVINE_OPTIONS are kept. The arguments stored with the policy never reach custom code, which may already
- * have its own arguments, as a pickled instance does. Returns null if neither environment is custom.
- */
-export function optionsForNamed({ id, version, options }: Stated): Options | null {
-  if (!isOwnTask(id, version) && !isOwnTask(id, taskOf(id)?.version ?? GYMNASIUM_VERSION)) return null
-  return Object.fromEntries(Object.entries(options).filter(([name]) => GRAPEVINE_OPTIONS.includes(name)))
-}
-
 /** Replaces each path of an input file in `value` with the digest of the file's contents. */
 function withDigests(value: Argument, earlierForm?: number): Argument {
   return mapFiles(value, (_, digest) => digest, earlierForm)

@@ -148,7 +148,7 @@ export function refused(words: string, python: string, refusal: unknown, isIndex
       return fail('option', message, { missing })
     }
     case 'extra':
-      return fail('option', `${words} has no argument ${said.name}; leave out ${assignment(`env.${said.name}`)}.`)
+      return fail('option', `${words} has no argument ${said.name}; leave out ${assignment(`env.${said.name}`)}.`, { extra: said.name })
     case 'make':
       return fail('environment_failed', `${words} cannot be made: it ${said.reason}.`, { making: said.reason })
     case 'begin':

@@ -2,7 +2,7 @@
  * The files that a custom Python environment uses, which peers compare. The Python process that first inspects the environment reports them
  * (bridge/python/grapevine_bridge/files.py).
  */
-import { earlierDigests, pickleDigests } from '../../files/digest.ts'
+import { earlierDigests, pickleDigests, pickleOrigin } from '../../files/digest.ts'
 import { DIGEST_DIGITS } from '../../files/limits.ts'
 import type { FileSource } from '../../files/used.ts'
 import type { Description } from './form.ts'
@@ -13,6 +13,7 @@ export function pythonSources(task: PythonTask, described: (options: Readonly<Re
     used: ({ maxEpisodeSteps: _, ...options }) => ('file' in task || 'module' in task ? (described(options).files ?? null) : null),
     packages: ({ maxEpisodeSteps: _, ...options }) => described(options).packages ?? [],
     pickle: () => ('file' in task ? pickleDigests(task.file) : null),
+    origin: () => ('file' in task ? pickleOrigin(task.file).origin : undefined),
     earlierVersions: () =>
       'file' in task ? earlierDigests(task.file).map((digest) => versionOf(task, digest.slice(0, DIGEST_DIGITS))) : [],
   }

@@ -52,7 +52,7 @@ export async function loadOwnModule(
   const file = lentName(path) === null ? resolve(path) : path
   const isRemote = tried.isRemote === true || lentName(path) !== null || remoteFiles.has(file)
   const own = lentName(path) === null ? digestOf(path, file) : ''
-  const { exported, files, version: stated, earlierVersion } = await exportsOf(file, isRemote)
+  const { exported, files, version: stated, earlierVersion, origin } = await exportsOf(file, isRemote)
   const others = files.slice(1)
   const nameOf = (other: string) => relative(dirname(realpathSync(file)), other).replaceAll('\\', '/')
   const digests = others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`)
@@ -60,7 +60,7 @@ export async function loadOwnModule(
   const module: OwnModule = { file, version, ...tried, ...(isRemote && { isRemote }), ...(idSuffix && { idSuffix }) }
   const sources = { used: usedFilesOf(file, isRemote), earlierVersions: () => earlierVersions(file, others) }
   if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadOwnModule(file, options, tried, idSuffix) })
-  const known = { earlierVersion, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
+  const known = { earlierVersion, origin, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
   return { id: registerModule(lentName(file) ?? file, exported, version, tried.masked, known, idSuffix), module }
 }
 

@@ -2,13 +2,14 @@
 Writes an environment that no file or id names as a file for `--env`, with cloudpickle. The bridge's pickled.py loads it.
 
 The file's first line states its digest, which stands for the file wherever peers and checkpoints compare environments (envs/files/digest.ts).
-The third has the digest of version 0.2.0, for the runs which that created.
+The third has the digest of version 0.2.0, for the runs which that created, and the fourth what origin.py found.
 """
 
 from __future__ import annotations
 
 import base64
 import hashlib
+import json
 import os
 import pathlib
 import pickle
@@ -20,6 +21,7 @@ from typing import Any, NamedTuple
 from .changes import Changes
 from .files import write_whole
 from .fingerprint import Fingerprint, below, names_in
+from .origin import origin_of
 from .sameness import Sameness
 from .surroundings import OwnModules, is_users, registrations
 from .values import bridge, is_generator
@@ -37,6 +39,7 @@ TEMPLATE = '''\
 # grapevine-digest: {digest}
 # contents: {digest}
 # released: {released}
+# origin: {origin}
 """An environment that grapevine.train pickled. Commands take this file as --env; do not edit it."""
 
 from grapevine_bridge.pickled import load
@@ -130,6 +133,7 @@ def pickled(create: Callable[..., Any], folder: str | None = None, options: obje
     text = TEMPLATE.format(
         digest=digest,
         released=released,
+        origin=json.dumps(origin_of(create, values, names_in(found.code, "LOAD_GLOBAL"))),
         short=digest[:DIGEST_DIGITS],
         python="{}.{}".format(*sys.version_info[:2]) if found.code else None,
         folder=root,

@@ -236,7 +236,8 @@ def evaluated(
     def words(folder: Path) -> list[str]:
         acting = ["--as-judged"] if deterministic is None else ["--deterministic"] if deterministic else []
         how = [*acting, *(f"--{name}={n}" for name, n in (("seed", seed), ("n-envs", n_envs)) if n is not None)]
-        return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *_against(opponent, folder), *_flags(environment, folder)]
+        of_run = [] if data_dir is None else [f"--arguments-in={data_dir}"]
+        return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *of_run, *_against(opponent, folder), *_flags(environment, folder)]
 
     try:
         said, _, raised = answer(words, data_dir=data_dir)

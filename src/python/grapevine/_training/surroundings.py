@@ -36,9 +36,7 @@ class OwnModules:
         self.trees: dict[types.ModuleType, Any] = {}
         self.words: set[str] = set()
         self._needed: set[str] = set()
-        stores = [node for tree in _script() for node in ast.walk(tree) if isinstance(node, (ast.Attribute, ast.Subscript)) and isinstance(node.ctx, ast.Store)]
-        # The names in what the script assigns to, as in `shop.RULES["fee"] = 3`.
-        self._assigned = {word for node in stores if not ast.unparse(node).startswith("self.") for word in re.findall(r"\w+", ast.unparse(node))}
+        self._assigned = _assigned_by_script()
 
     def add(self, names: Iterable[str], are_needed: bool) -> None:
         """`are_needed`: the environment cannot be defined without them. Others may or may not have been imported by now."""
@@ -77,6 +75,29 @@ class OwnModules:
         functions = [one for holder in [*modules, *self.classes()] for member in vars(holder).values() for one in functions_of(member)]
         sharing = [one for one in functions if any(id(value) in carried and not isinstance(value, PLAIN) for value in one.__defaults__ or ())]
         return [*found, *((one, "__defaults__", one.__defaults__) for one in sharing if imported_name(one) and is_data(one.__defaults__))]
+
+
+def are_set_by_script(values: Iterable[tuple[Any, str, Any]]) -> bool:
+    """Whether one of `OwnModules.values` is known to differ from what an import of its module gives."""
+    assigned = _assigned_by_script()
+    return any(_is_set(holder, name, value, assigned) for holder, name, value in values)
+
+
+def _is_set(holder: Any, name: str, value: object, assigned: set[str]) -> bool:
+    if isinstance(value, (type, types.FunctionType)) or name in assigned:
+        return True
+    module = holder if isinstance(holder, types.ModuleType) else sys.modules.get(holder.__module__)
+    tree = bridge("files").parse(getattr(module, "__file__", None) or "")
+    scope = tree if holder is module else dict(_definitions(tree)).get(holder.__name__, ast.Pass())
+    nodes = [node for one, node in _definitions(scope) if one == name]
+    # `values` leaves out a literal that still has its value.
+    return len(nodes) == 1 and isinstance(nodes[0], ast.Constant)
+
+
+def _assigned_by_script() -> set[str]:
+    """The names in what the script assigns to, as in `shop.RULES["fee"] = 3`."""
+    stores = [node for tree in _script() for node in ast.walk(tree) if isinstance(node, (ast.Attribute, ast.Subscript)) and isinstance(node.ctx, ast.Store)]
+    return {word for node in stores if not ast.unparse(node).startswith("self.") for word in re.findall(r"\w+", ast.unparse(node))}
 
 
 def _script() -> Iterator[ast.AST]:

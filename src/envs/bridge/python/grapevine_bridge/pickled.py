@@ -101,6 +101,10 @@ class OfFile:
         self._path = path
         self._task: Any = None
 
+    @property
+    def path(self) -> str:
+        return self._path
+
     def __call__(self, *count: int, **arguments: Any) -> Any:
         if self._task is None:
             self._task = importlib.import_module(f"{__package__}.tasks").load({"file": self._path})

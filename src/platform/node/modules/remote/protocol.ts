@@ -7,6 +7,8 @@
  * order, and the calls of different instances run concurrently.
  */
 
+import type { Origin } from '../../../../ports/files.ts'
+
 /** What the owner reports about the module when a client connects. */
 export interface ModuleFacts {
   /** The exports that are data, such as `id` and `threshold`. */
@@ -17,6 +19,7 @@ export interface ModuleFacts {
   /** The version of an environment without files. */
   readonly version?: string
   readonly earlierVersion?: string
+  readonly origin?: Origin | undefined
 }
 
 /** The answer to `make`. */
