@@ -4,6 +4,7 @@
  */
 
 import { usualForms } from '../envs/fit/integers.ts'
+import { OFFSETS } from '../envs/fit/offsets.ts'
 import { probeSpaces } from '../envs/fit/spaces.ts'
 import { mayProbe } from '../envs/grants.ts'
 import { hasIndex } from '../envs/indexed.ts'
@@ -97,7 +98,13 @@ export async function withSurvey<S extends Settings>(settings: S, say?: Say, isC
   }
   const rehearsal = mayProbe() ? await rehearsalOf({ id, options, module }, how, say).catch(failed) : undefined
   if (rehearsal === undefined) {
-    const unsurveyed = { ...withMaxRows(newRun, unsurveyedMaxRows(newRun, failure)), survey: null }
+    const padded = withMaxRows(newRun, unsurveyedMaxRows(newRun, failure))
+    const offsets = mayProbe() || settings.initFrom ? undefined : findEnvironment(id, options).firstOffsets
+    const unsurveyed = {
+      ...padded,
+      environmentOptions: { ...padded.environmentOptions, ...(offsets && { [OFFSETS]: offsets }) },
+      survey: null,
+    }
     return { ...settings, run: { newRun: unsurveyed } }
   }
   // With `--continue`, the stored run may have fewer instances than this command would give a new one.

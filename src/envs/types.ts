@@ -3,7 +3,7 @@
  * allocate. An observation is a row-major Float32Array. A discrete action is a number, and a continuous one a Float32Array. In the vector
  * form, a row is one environment or one of its agents, and n is the number of rows.
  */
-import type { Origin } from '../ports/files.ts'
+import type { Offsets, Origin } from '../ports/files.ts'
 import type { Goals } from '../ports/goals.ts'
 import type { StepCost } from '../ports/machine.ts'
 import type { Role, StoredSpaces } from '../ports/policy.ts'
@@ -472,6 +472,8 @@ export interface EnvironmentSpec {
   readonly vector?: OwnVector | undefined
   /** A Python environment's original spaces, which are stored in its policy files. */
   readonly storedSpaces?: readonly StoredSpaces[] | undefined
+  /** For a Python environment that may not be rehearsed: the offsets (fit/offsets.ts) that its first observation calls for. */
+  readonly firstOffsets?: Offsets | undefined
   /** The cost of a step on this machine, for a Python environment that was timed when Python first inspected it. */
   readonly stepCost?: StepCost | null
   /** The environment's numeric options by name. Absent if it has none, or does not declare them. */

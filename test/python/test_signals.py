@@ -148,6 +148,12 @@ class Offsets(unittest.TestCase):
             (logits,) = model.run(["logits"], {"observation": own[None], "observation.cars": cars[None]})
             np.testing.assert_allclose(np.exp(logits[0]) / np.exp(logits).sum(), policy.probabilities({"cars": cars, "own": own}), atol=1e-4)
 
+    def test_a_single_instance_gets_its_offset_from_its_first_observation(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            far, near = (grapevine.train(Lane, env_kwargs={"north": north}, n_envs=1, steps=64, data_dir=f"{folder}/{north}", **SHORT) for north in (NORTH, 9))
+        np.testing.assert_allclose(far.facts["offsets"], [[0, NORTH]], rtol=0, atol=0.1)
+        self.assertNotIn("offsets", near.facts)
+
     def test_a_signal_that_no_offset_keeps_is_refused(self) -> None:
         with tempfile.TemporaryDirectory() as folder, self.assertRaisesRegex(Exception, "too far apart.*precision_lost"):
             grapevine.train(Lane, env_kwargs={"apart": 3e6}, steps=64, data_dir=folder, **SHORT)

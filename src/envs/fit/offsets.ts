@@ -17,7 +17,7 @@ export function offsetsIn(options: Readonly<Record<string, unknown>>): Offsets {
 }
 
 /** Where an input lies in a flat observation. For a column of a Sequence, that is in its first row, and `sequence` is its index. */
-export function placeOf(input: number, sequences: readonly SequenceFacts[]): { readonly at: number; readonly sequence?: number } {
+function placeOf(input: number, sequences: readonly SequenceFacts[]): { readonly at: number; readonly sequence?: number } {
   let at = input
   for (const [sequence, { from, rows, columns }] of sequences.entries()) {
     if (at < from) break

@@ -106,6 +106,9 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
     get actionNames() {
       return facts().actionNames ?? undefined
     },
+    get firstOffsets() {
+      return facts().firstOffsets
+    },
     get storedSpaces() {
       return facts().spaces ?? undefined
     },

@@ -1,5 +1,6 @@
 /** What Python says about an environment (a task): its spaces, limits and other facts. Validates that, and converts its spaces. */
 
+import type { Offsets } from '../../../ports/files.ts'
 import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
 import type { Role, StoredSpaces } from '../../../ports/policy.ts'
@@ -61,6 +62,8 @@ export interface Description extends Form {
   /** The installed Python modules that the environment imports. */
   readonly packages?: readonly string[]
   readonly spaces?: readonly StoredSpaces[] | null
+  /** As in `EnvironmentSpec`. */
+  readonly firstOffsets?: Offsets
   readonly actionNames: readonly string[] | null
   /** The durations of the environment's calls on this machine. Null if timing failed, and absent if it was not attempted. */
   readonly times?: CallTimes | null

@@ -19,6 +19,7 @@ from .agents.roles import roles_of
 from .agents.turns import TurnTrial
 from .caller import note_spaces
 from .clipped import DECLARED_BOUNDS, enforced_space
+from .first_offsets import first_offsets
 from .goals import check_goals
 from .integers import INTEGER_FORMS, in_forms
 from .mask_sources import MASK, PROBE_STEPS, may_give_masks, says_mask
@@ -188,6 +189,7 @@ def found_mask(world, form, single=None):
             first = next((at for at, seen in enumerate(observations) if seen is not None), 0)
             writers[world.seats[first]](0, observations[first])
             require_numbers(row[0])
+            world.first_observation = observations[first]
             break
         except TooManyRows:
             raise
@@ -260,6 +262,7 @@ def describe(task, arguments, stopwatch, single=None):
     form = Form(world, None)
     mask = found_mask(world, form, single)
     form = Form(world, mask) if mask else form
+    offsets = [] if single is None else first_offsets(form, world.first_observation)
     limit = task.limit or getattr(getattr(world.env, "spec", None), "max_episode_steps", None)
     modes = (getattr(world.env, "metadata", None) or {}).get("render_modes") or []
     opponents = list(opponents_of(task, world))
@@ -272,6 +275,7 @@ def describe(task, arguments, stopwatch, single=None):
         "release": release_of(task.module) if task.module else None,
         "spaces": stored_spaces(world, form),
         "actionNames": None if form.is_padded else names_of(world.env, form.actions),
+        **({"firstOffsets": offsets} if offsets else {}),
         **({"opponents": opponents} if opponents else {}),
         **({"hidesTurns": True} if hides_turns else {}),
         **check_goals(world, form, single is None),
