@@ -190,6 +190,6 @@ test('what works layer by layer refuses it where its layers are not known', asyn
   assert.throws(() => new ForwardPass({ network: own.spec }, own.initial), {
     code: 'bad_network',
     message:
-      'The network is a custom model (test-model), and the file holds its weights alone; export it again with --network MODULE, or with --format tfjs for TensorFlow.js.',
+      'The network is a custom model (test-model), and the file holds its weights alone; export it again with `grapevine export --network MODULE`, or with `grapevine export --format tfjs` for TensorFlow.js.',
   })
 })

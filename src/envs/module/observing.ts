@@ -46,7 +46,7 @@ const ROW = 'row'
  * each sequence holds; the default leaves room for very many. Throws the error `space` if `declared` is not a valid observation space.
  */
 export function observationForm(declared: unknown, maxRows?: number, offsets: Offsets = []): ObservationForm {
-  const form = formOf(declared, maxRows, (...overflow) => tooManyRows('The environment', ...overflow))
+  const form = formOf(declared, maxRows, (...overflow) => tooManyRows('The environment', ...overflow), requireRoom)
   if (offsets.length === 0) return form
   const sequences = sequencesIn(form.space)
   return {
@@ -56,16 +56,19 @@ export function observationForm(declared: unknown, maxRows?: number, offsets: Of
 }
 
 /**
- * Like `observationForm`, but for a trained policy, which always passes `beyond` to `row`. The error for too many rows has no advice on
+ * Like `observationForm`, but for a trained policy, which always passes `beyond` to `row`. The errors for too many rows have no advice on
  * training settings here, which keeps that code out of the policy's browser bundle.
  */
 export function policyObservationForm(declared: unknown, maxRows?: number): ExactForm {
-  return formOf(declared, maxRows, (name) => new RangeError(`"${name}" has too many rows.`))
+  const requireFew: typeof requireRoom = (rows, width) => {
+    if (rows * width > OBSERVATION_NUMBERS_MAX) throw new RangeError('its Sequences are too large')
+  }
+  return formOf(declared, maxRows, (name) => new RangeError(`"${name}" has too many rows.`), requireFew)
 }
 
-function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsError): ExactForm {
+function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsError, requireFit: typeof requireRoom): ExactForm {
   const leaves = leavesOf(declared, 'observationSpace')
-  const pieces = piecesOf(leaves, maxRows, tooMany)
+  const pieces = piecesOf(leaves, maxRows, tooMany, requireFit)
   const size = pieces.reduce((sum, piece) => sum + piece.size, 0)
   if (size > OBSERVATION_NUMBERS_MAX)
     throw new GrapevineError(
@@ -125,11 +128,16 @@ function axesAlone(leaf: Leaf, piece: Piece): Pick<BoxSpace, 'axes'> {
   return axes.length === shapeAlone(leaf, piece).length ? {} : { axes }
 }
 
-function piecesOf(leaves: readonly Leaf[], maxRows: number | undefined, tooMany: RowsError): readonly Piece[] {
+function piecesOf(
+  leaves: readonly Leaf[],
+  maxRows: number | undefined,
+  tooMany: RowsError,
+  requireFit: typeof requireRoom,
+): readonly Piece[] {
   const cells = leaves.map((leaf) => (leaf.kind === 'sequence' ? leaf.row.map(cellOf) : []))
   const width = cells.reduce((sum, row) => sum + (row.length > 0 ? widthOf(row) : 0), 0)
   const rows = maxRows ?? unsetRows(width)
-  requireRoom(rows, width)
+  requireFit(rows, width)
   return leaves.map((leaf, i) => {
     const name = leaf.path.join('.') || WHOLE
     return leaf.kind === 'sequence' ? sequencePiece(name, cells[i]!, rows, tooMany) : pieceOf(name, leaf)

@@ -12,7 +12,6 @@ import { type Head, LAYER_NORM_EPSILON, layout, type Part } from '../../engines/
 import type { RowHead, Table } from '../../engines/layout/tables.ts'
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer, NetworkGraph, PolicyFacts } from '../../ports/policy.ts'
-import { flag } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { product } from '../../util/shapes.ts'
 import { MAX_GRAPH_FLOATS } from '../limits.ts'
@@ -54,7 +53,7 @@ export interface ResolvedLayer<Layer = GraphLayer<Slice> | TableLayer> {
 export function graphOf({ network, graph }: Pick<PolicyFacts, 'network' | 'graph'>): Graph {
   if (network.own === undefined) return layerGraph(network)
   if (graph !== undefined) return graph
-  const message = `The network is a custom model (${network.own.id}), and the file holds its weights alone; export it again with ${flag('network', 'MODULE')}, or with ${flag('format', 'tfjs')} for TensorFlow.js.`
+  const message = `The network is a custom model (${network.own.id}), and the file holds its weights alone; export it again with \`grapevine export --network MODULE\`, or with \`grapevine export --format tfjs\` for TensorFlow.js.`
   throw new GrapevineError('bad_network', 'local', message)
 }
 

@@ -65,7 +65,7 @@ test('two processes train a model and average, others are told what they lack, a
   )
   await assert.rejects(loadPolicy(join(folder, 'weights.safetensors')), {
     code: 'bad_network',
-    message: /export it again with --network MODULE/,
+    message: /export it again with `grapevine export --network MODULE/,
   })
   const exported = join(folder, 'policy.safetensors')
   const described = await said(['export', dataDir, '--network', EXAMPLE, '--out', exported])
