@@ -115,7 +115,7 @@ test('a policy is evaluated on a test split, and the difference is reported', { 
   assert.equal((await run.ended).code, 0)
   const { code, out, err } = await said(['eval', run.dataDir, ...env, '--set', 'env.part=test', '--episodes', '2', '--json'])
   assert.equal(code, 0, err)
-  assert.deepEqual(JSON.parse(out).differences, ['option env.part is "test" here and was "train" in training'])
+  assert.deepEqual(JSON.parse(out).differences, ['option env.part is private text here and was another text in training'])
   assert.match(err, /The environment differs from training: option env\.part/)
 })
 

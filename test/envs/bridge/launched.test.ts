@@ -60,6 +60,9 @@ test('modules from outside, files in arguments and a network keep their meaning'
   const printed = JSON.parse(execFileSync(process.execPath, dryRun, there))
   const options = settings.environmentOptions
   assert.deepEqual(printed.manifest.environment.files.digests, listFiles(findEnvironment(id, options), options, settings)!.files.digests)
-  assert.deepEqual(printed.manifest.environment.options, manifestOptions(id, options))
+  const { word, ...shown } = printed.manifest.environment.options
+  assert.match(word, /^private:/)
+  assert.deepEqual({ ...shown, word: "it's $(x)" }, manifestOptions(id, options))
+  assert.equal(JSON.stringify(second).includes("it's $(x)"), true)
   assert.deepEqual([printed.settings.until, printed.settings.threshold], [{ kind: 'solved', minutes: 5 }, 0.9])
 })
