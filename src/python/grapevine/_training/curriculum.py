@@ -46,7 +46,8 @@ class Curriculum:
         except TypeError as error:
             kinds = "numbers, text, None, NumPy arrays, and lists, tuples, sets and dictionaries of them"
             raise TypeError(f"set_attr takes {kinds}, and the value of {name!r} has a {error}; let the environment build that from plain values.") from None
-        calls, before, earlier = [*self.values.get(name, [0, None]), []][:3]
+        calls, before, *kept = self.values.get(name, [0, None])
+        earlier = kept[0] if kept else []
         is_kept = name.endswith(METHOD) and calls == len(earlier) + 1 and calls < KEPT_CALLS and len(json.dumps(before)) <= KEPT_BYTES
         entry = [calls + 1, plain, [*earlier, before]] if is_kept else [calls + 1, plain]
         # Setters run in the order of the last calls.
