@@ -196,5 +196,6 @@ class Depot(gym.Env):
   assert.match(checked('./depot.py').stdout, /order of a set .* first observation\[\d\] in episode \d .* PYTHONHASHSEED/)
   for (const { status, stdout } of [checked('./tidy.py'), checked('./depot.py', '5')])
     assert.deepEqual([status, /hash/i.test(stdout)], [0, false])
-  assert.match(await refused(context, ['start', '--env', './depot.py'], { cwd, env: { PYTHONHASHSEED: undefined } }), /--accept hash_order/)
+  const daemon = TestDaemon.spawn(context, ['start', '--env', './depot.py', ...LOCAL], { cwd, env: { PYTHONHASHSEED: undefined } })
+  await daemon.event('warning', DEADLINE_MS, ({ code }) => code === 'hash_seed')
 })
