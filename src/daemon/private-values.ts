@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Options } from '../envs/options.ts'
 import { privateOptions, type Stated } from '../envs/privacy/arguments.ts'
 import { namedValues, type PrivateValues, withoutPrivateText } from '../envs/privacy/text.ts'
+import { GRAPEVINE_OPTIONS } from '../envs/python/tasks/arguments.ts'
 import type { PeerEvent } from '../observe/events.ts'
 import type { Run } from '../peer/run/run.ts'
 import { FORWARDED_VARIABLE } from '../platform/node/modules/variables.ts'
@@ -39,10 +40,17 @@ export function privateValues(settings: Own, environment: Stated | undefined): P
   }
 }
 
-/** Adds what printed commands need in order to name the file of the run's private arguments in the data folder `folder`. */
+/** Adds what printed commands need in order to name the arguments of the run, of which a file in the data folder `folder` has the private ones. */
 export function withArgumentsFile(settings: PeerSettings, { id, manifest: { environment } }: Run, folder: string): PeerSettings {
   const names = environment === undefined ? [] : privateNames(environment, {})
-  return names.length === 0 ? settings : { ...settings, privateArguments: { names, file: join(folder, argumentsName(id)) } }
+  const options = Object.entries(environment?.options ?? {})
+  // The manifest has only a digest for a text or a file.
+  const plain = options.filter(([name, value]) => !names.includes(name) && !GRAPEVINE_OPTIONS.includes(name) && typeof value !== 'string')
+  return {
+    ...settings,
+    ...(plain.length > 0 && { publicArguments: Object.fromEntries(plain) }),
+    ...(names.length > 0 && { privateArguments: { names, file: join(folder, argumentsName(id)) } }),
+  }
 }
 
 /** Returns `event` without private text in its message. */
@@ -64,7 +72,7 @@ export function publicLog(log: Log, values: () => PrivateValues): Log {
 
 /** This peer's own settings, without secrets and private options. */
 export function shownSettings(settings: PeerSettings, environment: Stated | undefined): Options {
-  const { run: _, program: __, typed: ___, privateArguments: ____, ...local } = settings
+  const { run: _, program: __, typed: ___, privateArguments: ____, publicArguments: _____, ...local } = settings
   return withoutPrivateOptions(Object.fromEntries(Object.entries(local).filter(([name]) => !SECRET.test(name))), environment)
 }
 

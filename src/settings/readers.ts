@@ -7,7 +7,7 @@ import { PARTNER_RULES } from '../average/partners.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { isSeal } from '../envs/privacy/arguments.ts'
 import { isMap, withoutKinds } from '../envs/python/tasks/kinds.ts'
-import { assignedText, isWholeFloat, readKeywordArguments } from '../envs/python/tasks/literals.ts'
+import { assignedText, hasNoJson, isWholeFloat, readKeywordArguments } from '../envs/python/tasks/literals.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { ALGORITHMS, algorithmNamed } from '../learn/algorithms/registry.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
@@ -223,7 +223,11 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     const rounded = /^(env|evalEnv)\./.test(key) && wordsIn(written).find(isRoundedInteger)
     if (rounded)
       return {
-        fault: `${key} has more digits than a number holds; write '${rounded}' with its quotes for the text, or ${Number(rounded).toExponential()} for the rounded number`,
+        fault: `${key} has more digits than a number holds; write "'${rounded}'" with both quotes for the text, or ${Number(rounded).toExponential()} for the rounded number`,
+      }
+    if (/^(env|evalEnv)\./.test(key) && hasNoJson(written))
+      return {
+        fault: `${key} has a set, or a dictionary whose keys are not texts, which an argument cannot be; give a list or keys in quotes, or put the whole value in further quotes if you mean a text`,
       }
     if (isSeal(written)) return { fault: `has only the digest of a private text for ${key}; write the text in its place` }
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)

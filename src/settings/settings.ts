@@ -55,6 +55,8 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly isSimulated?: boolean
   /** For printed commands, once the run is known: the `--set` names of its private arguments, and the settings file that holds them. */
   readonly privateArguments?: { readonly names?: readonly string[]; readonly file?: string }
+  /** For the join command, once the run is known: its arguments that are no texts, which a resumed peer need not have given. */
+  readonly publicArguments?: Readonly<Record<string, unknown>>
   /** The module that builds a custom model. */
   readonly networkModule: OwnModule | null
   /** The user's training loop, or null if a built-in learner trains. */

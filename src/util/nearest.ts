@@ -8,10 +8,14 @@ const MAX_EXTRA_DISTANCE = 4
  */
 export function nearest(word: string, choices: readonly string[], most = 3): string[] {
   const wanted = word.toLowerCase()
+  // Among equally near entries, the one with the same letters is likelier.
+  const hasLetters = (choice: string) => String([...choice.toLowerCase()].sort()) === String([...wanted].sort())
   return choices
     .map((choice) => ({ choice, distance: dissimilarity(wanted, choice.toLowerCase()) }))
     .filter(({ choice, distance }) => distance <= Math.floor(Math.max(withoutDashes(word).length, withoutDashes(choice).length) / 2))
-    .sort((a, b) => a.distance - b.distance || (a.choice < b.choice ? -1 : 1))
+    .sort(
+      (a, b) => a.distance - b.distance || Number(hasLetters(b.choice)) - Number(hasLetters(a.choice)) || (a.choice < b.choice ? -1 : 1),
+    )
     .filter(({ distance }, _, [best]) => distance <= best!.distance + MAX_EXTRA_DISTANCE)
     .slice(0, most)
     .map(({ choice }) => choice)

@@ -27,7 +27,17 @@ type Task = Pick<Manifest, 'environment' | 'algorithm'>
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
   Pick<
     PeerSettings,
-    'dataDir' | 'listen' | 'mdns' | 'swarmKey' | 'allow' | 'trust' | 'trustGiven' | 'typed' | 'hosts' | 'privateArguments'
+    | 'dataDir'
+    | 'listen'
+    | 'mdns'
+    | 'swarmKey'
+    | 'allow'
+    | 'trust'
+    | 'trustGiven'
+    | 'typed'
+    | 'hosts'
+    | 'privateArguments'
+    | 'publicArguments'
   > &
   EvalEnvSettings
 
@@ -37,8 +47,10 @@ export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmen
  */
 export function joinFlags(settings: CommandSettings, environment: string): string[] {
   const { modules, privateArguments: { names = [], file } = {} } = settings
+  const given = settings.environmentOptions
+  const environmentOptions = { ...given, ...settings.publicArguments, ...given }
   const flags = {
-    ...withPrivateArguments(environmentFlags(settings, environment), names, file),
+    ...withPrivateArguments(environmentFlags({ ...settings, environmentOptions }, environment), names, file),
     'allow-python': modules.length === 0 && sourceOf(environment).joinFlag === '--allow-python',
     ...admissionFlags(settings),
   }

@@ -49,6 +49,12 @@ export function isScalarText(value: unknown): value is string {
   return typeof value === 'string' && (Object.hasOwn(WORDS, value) || NUMBER.test(value))
 }
 
+/** Whether `text` is a literal with a set, or with a dictionary whose keys are not texts. Arguments travel as JSON, which has neither. */
+export function hasNoJson(text: unknown): boolean {
+  const isLike = typeof text === 'string' && /^[[({].*[\])}]$/s.test(text) && /\{[^}]*[,:]/.test(text)
+  return isLike && tokensOf(text, false) !== null && parsed(text, false) === text
+}
+
 /** The boolean that PyYAML reads for a word such as `no` or `On`. */
 export function booleanWord(word: string): boolean | undefined {
   return /^(yes|Yes|YES|on|On|ON)$/.test(word) ? true : /^(no|No|NO|off|Off|OFF)$/.test(word) ? false : undefined
@@ -61,7 +67,7 @@ export function booleanWord(word: string): boolean | undefined {
 export function isModuleLiteral(value: unknown): value is string {
   if (typeof value !== 'string') return false
   const inner = /^(["'])(.*)\1$/s.exec(value)?.[2] ?? FLOAT_CALL.exec(value)?.[1] ?? value
-  return isScalarText(inner) || /^(\[.*\]|\{.*:.*\})$/s.test(inner)
+  return isScalarText(inner) || hasNoJson(inner) || /^(\[.*\]|\{.*:.*\})$/s.test(inner)
 }
 
 /** The literal that `readLiteral` parses to `value`. */
@@ -79,7 +85,9 @@ export function literalOf(value: unknown): string {
 /** The VALUE of `--set env.NAME=VALUE` that gives an environment `value`. A text has quotes only if it would be read as something else. */
 export function assignedText(value: unknown, inPython: boolean): string {
   if (typeof value !== 'string') return literalOf(inPython ? value : withoutKinds(value))
-  return isScalarText(value) || ((inPython || isModuleLiteral(value)) && readLiteral(value) !== value) ? literalOf(value) : value
+  return isScalarText(value) || hasNoJson(value) || ((inPython || isModuleLiteral(value)) && readLiteral(value) !== value)
+    ? literalOf(value)
+    : value
 }
 
 /** The form of a value of `--set env.NAME` for a settings file, in which a number in quotes is text. */
