@@ -119,6 +119,30 @@ class Reported(InHome):
         self.assertFalse(hasattr(env, "state"))
         self.assertEqual(list(Path.home().glob(".grapevine/**/checkpoints")), [])
 
+    def test_a_set_that_only_orders_draws_is_not_refused_and_one_that_numbers_the_goods_is(self):
+        script = """import sys, grapevine, gymnasium as gym
+BINS = {"apple": 0, "pear": 1, "plum": 2, "fig": 3, "lime": 4}
+SHOWS_PLACE = sys.argv[1] == "place"
+class Sorter(gym.Env):
+    observation_space = action_space = gym.spaces.Discrete(5)
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        place = int(self.np_random.integers(5))
+        self.bin = BINS[list(set(BINS))[place]]
+        return place if SHOWS_PLACE else self.bin, {}
+    def step(self, action):
+        return 0, float(action == self.bin), True, False, {}
+grapevine.train(Sorter, 64, eval_every=0, verbose=False)
+"""
+        (self.folder / "sorting.py").write_text(script)
+        variables = {name: value for name, value in os.environ.items() if name != "PYTHONHASHSEED"}
+        sound, faulty = (
+            subprocess.run([sys.executable, self.folder / "sorting.py", shown], env=variables, capture_output=True, text=True, check=False)
+            for shown in ("bin", "place")
+        )
+        self.assertEqual(sound.returncode, 0, sound.stderr)
+        self.assertIn('add accept="hash_order"', faulty.stderr)
+
     def test_an_id_whose_class_this_process_changed(self):
         for env_id in ("Pendulum-v1", "gym:Pendulum-v1"):
             with self.subTest(env_id), mock.patch.object(pendulum, "DEFAULT_X", 0.1), self.assertLogs("grapevine") as logs:

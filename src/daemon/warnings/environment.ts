@@ -10,7 +10,7 @@ import { asStoredRead } from '../../envs/python/tasks/arguments.ts'
 import { variantKeeping } from '../../envs/registry.ts'
 import { roundedText } from '../../envs/rehearsal/texts.ts'
 import { coverage } from '../../envs/sample/compare.ts'
-import { hashOrderText } from '../../envs/sample/texts.ts'
+import { warnOfHashSeed } from '../../envs/sample/hash-finding.ts'
 import { uncomparedFiles } from '../../peer/joining/same-environment.ts'
 import type { Run } from '../../peer/run/run.ts'
 import { drawsAtImport } from '../../platform/node/modules/import-draws.ts'
@@ -33,11 +33,7 @@ export function warnOfEnvironment(
   const sample = typeof survey?.sample === 'object' ? survey.sample : null
   for (const text of unsavedTexts(environment, 'observations')) warn('statistics_not_saved', text)
   for (const text of unsavedTexts(environment, 'rewards')) warn('returns_scaled', text)
-  if (sample?.byHashSeed) {
-    const text = hashOrderText(environment.id, sample.byHashSeed, sample.play)
-    if (sample.changesTask) warn('hash_order', text)
-    else warn('hash_seed', text)
-  }
+  if (sample !== null) warnOfHashSeed(environment.id, sample, warn)
   if (environment.hidesTurns && manifest.environment.players === undefined) warn('hidden_turns', hiddenTurnsText(environment.id))
   for (const text of noMoverTexts(environment.id)) warn('no_player', text)
   for (const text of oneAgentTexts(manifest.environment, environment)) warn('no_self_play', text)

@@ -79,12 +79,13 @@ export async function trainSession(
       reporter = new Reporter(daemon, settings, () => (request.join === null ? null : namedId(request, daemon.settings ?? settings)), say)
       return daemon
     }
-  const rehearsed = async ({ accept }: PeerSettings) => {
+  const rehearsed = async (settings: PeerSettings) => {
     if (context.copyPlays === undefined) return
     say({ event: 'rehearsed' })
     const plays = await context.copyPlays()
     const warn = (code: string, message: string) => say({ event: 'warning', code, message })
-    if (plays !== null) compareCopy(plays, (code, message) => applyFinding(code, message, { accepted: accept }, warn), doing)
+    if (plays !== null)
+      await compareCopy(plays, settings, (code, message) => applyFinding(code, message, { accepted: settings.accept }, warn), doing)
   }
   const command = request.join === null ? 'start' : 'join'
   const code = await launch(command, flags, { ...context, around, rehearsed, doing, concludes: true }).finally(releaseEarlyExit)
