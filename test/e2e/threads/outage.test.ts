@@ -33,7 +33,7 @@ async function waiting(context: TestContext, base: LearnerSettings) {
   await learner.reach(5)
   writeFileSync(flag, '')
   await until(learner, ({ outage }) => outage !== undefined)
-  assert.equal(learner.progress().outage, 'it threw "the licence server does not answer"')
+  assert.match(String(learner.progress().outage), /^it threw "the licence server does not answer" in reset with the seed \d+$/)
   return { learner, restore: () => rmSync(flag) }
 }
 
