@@ -31,7 +31,12 @@ test('two attackers do not outvote a group of six', async () => {
   assert.ok(Math.min(...late) > 100, `${late}`)
 })
 
-test('a group learns as well beside two honest guests', async () => {
-  const { curves } = await simulate({ env: Stock, nodes: 4, guests: 2, rounds: 12, seed: 1 })
-  assert.ok(Number(curves.returnMean.at(-1)) > 105, `${curves.returnMean}`)
+// Gossip is slower than a group on this task, so two guests cannot give what two further members would.
+test('a group of two and two honest guests learn sooner than four peers that only gossip', async () => {
+  for (const seed of [1, 2, 3]) {
+    const returned = async (options: object) =>
+      Number((await simulate({ env: Stock, nodes: 4, rounds: 12, seed, ...options })).curves.returnMean.at(-1))
+    const [beside, gossiping] = [await returned({ guests: 2 }), await returned({ cooperation: 'gossip' })]
+    assert.ok(beside > gossiping + 5, `with seed ${seed}: ${beside} and ${gossiping}`)
+  }
 })
