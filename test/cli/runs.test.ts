@@ -9,7 +9,7 @@ import { unpacked } from '../release/released.ts'
 import { scratchFolder } from '../support/scratch.ts'
 import { said } from './fake.ts'
 
-const [older, newer] = [unpacked('3afa0c7', 'stored'), unpacked('6a90513', 'stored')]
+const [older, newer] = [unpacked('3afa0c7'), unpacked('6a90513')]
 const home = scratchFolder()
 process.env.HOME = home
 process.env.USERPROFILE = home

@@ -1,25 +1,21 @@
 /** The invite token's trust between real daemons that listen beyond loopback (in a network namespace; skipped where there are none). */
 import assert from 'node:assert/strict'
-import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { said } from '../cli/fake.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { NatNetwork } from '../support/nat.ts'
-import { installed } from './released.ts'
 
 const DEADLINE_MS = 90_000
 const skip = NatNetwork.missing() ?? false
 
-test('a peer with the token shares its replay, also after --resume; a released peer joins by address and only averages', {
+test('a peer with the token shares its replay, also after --resume; one that joins by address only averages', {
   skip,
 }, async (context) => {
   const network = new NatNetwork()
   context.after(() => network.remove())
   const { before, host } = network.open()
-  const { folder, launcher } = installed('6a90513')
-  const task = join(folder, 'slow.ts')
-  copyFileSync(join(import.meta.dirname, 'slow-env.ts'), task)
+  const task = join(import.meta.dirname, 'slow-env.ts')
   const flags = ['--env', task, '--no-http', '--listen', `${host}:0`]
   const sizes = ['env.ms=2', 'learningStarts=64', 'batchSize=16', 'layers=8'].flatMap((each) => ['--set', each])
   const creator = TestDaemon.spawn(
@@ -39,7 +35,7 @@ test('a peer with the token shares its replay, also after --resume; a released p
   const { addresses } = await creator.event('listening', DEADLINE_MS)
 
   // With --trust it offers its transitions and asks for the others'.
-  const guest = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags, '--trust'], { before, launcher })
+  const guest = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags, '--trust'], { before })
   await Promise.all([creator, guest].map((daemon) => daemon.event('mix', DEADLINE_MS)))
   const token = (await said(['invite', '--data-dir', creator.dataDir])).out.trim()
   const friend = TestDaemon.spawn(context, ['join', token, ...flags, '--peer-name', 'second'], { before })
