@@ -2,15 +2,13 @@
 import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
 import { takesTurns } from '../envs/registry.ts'
-import type { RunningMoments } from '../envs/wrappers/moments.ts'
-import type { WrappedVector } from '../envs/wrappers/wrap.ts'
 import type { Progress } from '../ports/learner.ts'
 import type { LearnerSettings } from '../ports/learner-settings.ts'
 import { algorithmNamed } from './algorithms/registry.ts'
 import { UpdateStep } from './algorithms/update.ts'
 import { type ActorThreads, NO_FAULTS } from './collect/actors.ts'
-import { inheritMemory, makeEnvironments, outageOf, type StepWatch, watchedEnvironments } from './collect/environments.ts'
-import type { TrainingVector } from './collect/lanes.ts'
+import { EnvironmentMaker } from './collect/environment-maker.ts'
+import { outageOf, type StepWatch } from './collect/environments.ts'
 import { Faults } from './faults.ts'
 import { LearnerCore } from './learner-core.ts'
 import { sizerOf } from './machine/run-sizes.ts'
@@ -43,40 +41,14 @@ export async function createLearner(
   const { settings, firstEnvironment } = shardSettings(ofPeer, sizer.layout, link?.rank ?? 0)
   const { deterministic, backend } = settings
   const used = engine ?? (await createEngine(settings.engine, { deterministic, backend, threads: settings.threads }))
-  const moments: RunningMoments[] = []
-  const environments: WrappedVector[] = []
   const faults = new Faults(before)
   const { tell, warn } = faults
   const outage = outageOf(settings, watch?.waiting)
-  let first = firstEnvironment
   const game = takesTurns(settings.environment.id, settings.environment.options)
     ? (await import('./games/self-play.ts')).selfPlay(firstEnvironment)
     : null
-  let last: TrainingVector | undefined
-  const make = (count: number, close?: () => void) => {
-    const again = close !== undefined
-    const running = again ? last?.resized?.(count) : undefined
-    close?.()
-    if (again) {
-      first = firstEnvironment
-      environments.length = 0
-    }
-    const own = makeEnvironments(
-      settings,
-      count,
-      { first, tell, warn, outage, stepped: () => watch?.stepped() },
-      again ? moments : undefined,
-      running,
-    )
-    if (again && last) inheritMemory(own, last)
-    last = own
-    const made = game === null ? own : { ...own, rival: game.rival }
-    first += count
-    sizer.setAgents(made.count / count)
-    if (!again) moments.push(...made.moments)
-    environments.push(made, ...(made.split?.vectors ?? []))
-    return watch === undefined ? made : watchedEnvironments(made, watch)
-  }
+  const maker = new EnvironmentMaker({ settings, firstEnvironment, sizer, rival: game?.rival, watch, tell, warn, outage })
+  const { moments, environments } = maker
   const { id, hyperparameters } = settings.algorithm
   if (settings.experienceShare) requireSharing(id, hyperparameters, settings.experienceShare)
   const { load, optimiser } = algorithmNamed(id)
@@ -85,14 +57,14 @@ export async function createLearner(
     settings,
     engine: used,
     threads: settings.actors > 0 ? (threads ?? null) : null,
-    makeEnvironments: (count) => make(count),
+    makeEnvironments: (count) => maker.add(count),
     warn,
     overlap: {
       tempo: watch?.tempo,
       isParallel: settings.machine?.overlaps === true,
       needsMore: (): boolean => (link ? core.member!.assignment!.needsMore : core.needsMoreAfter(0)),
     },
-    remaking: { least: sizer.leastEach, make },
+    remaking: { least: sizer.leastEach, make: (count, close) => maker.replace(count, close) },
     sizer,
     makeUpdateStep: (network, parameters) => new UpdateStep(network, parameters, optimiser(hyperparameters), settings.algorithm),
   })
