@@ -136,13 +136,14 @@ export function againstChanges({ changed, outer }: CooperationRequest, strategy:
   return changed.filter((name) => !allowed.includes(name))
 }
 
-/** Whether the trusted peers of a new run may form a gradient-averaging group. The result is stored as `AveragingRule.groups`. */
-export function allowsGroups({ outer, algorithm, changed, gossip }: CooperationRequest, { way }: Cooperation): boolean {
-  return (
-    way === 'gradients' ||
-    outer === 'rounds' ||
-    (algorithm === null && outer !== 'nesterov' && changed.every((name) => gossip && name === 'outer'))
-  )
+/** Whether the trusted peers of a new run may form a gradient-averaging group. */
+export function allowsGroups({ outer, algorithm }: CooperationRequest, { way }: Cooperation): boolean {
+  return way === 'gradients' || (outer === 'rounds' && algorithm !== null)
+}
+
+/** Whether a new run of a custom training loop may switch to the gossip of changes. It may unless the user has chosen how to average. */
+export function allowsSwitch({ outer, algorithm, changed, gossip }: CooperationRequest): boolean {
+  return algorithm === null && changed.every((name) => name === 'outer' && (outer === 'rounds' || (gossip && outer === 'none')))
 }
 
 /**

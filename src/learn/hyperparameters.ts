@@ -44,14 +44,9 @@ export function resolveHyperparameters(algorithm: string, given: Readonly<Record
   return withDefaults(hyperparameterRules(algorithm), given) as Resolved
 }
 
-/**
- * The hyperparameters for a run's manifest. `given` overrides `preset`, which overrides the defaults. Hyperparameters marked `added` are
- * unknown to older releases, and are left out if they have their default, so that peers of those releases can join.
- */
+/** All hyperparameters, for a run's manifest. `given` overrides `preset`, which overrides the defaults. */
 export function overPreset(algorithm: string, preset: Values, given: Values): Values {
-  const rules = algorithmNamed(algorithm).hyperparameters
-  const all = withDefaults(rules, { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
-  return Object.fromEntries(Object.entries(all).filter(([name, value]) => !rules[name]?.added || value !== rules[name].initial))
+  return withDefaults(hyperparameterRules(algorithm), { ...preset, ...given, ...scaledFinals(algorithm, preset, given) })
 }
 
 /** The hyperparameter in `values` that makes `name` ineffective, or undefined if there is none. */

@@ -15,7 +15,6 @@ import type { LearnerState, MomentMix, Normaliser, Replica, SaveOptions } from '
 import type { SearchAnswer, SearchCall } from '../ports/search.ts'
 import { GrapevineError } from '../util/errors.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
-import { flatCopyScaleOf, recipeOf } from './algorithms/recipe-versions.ts'
 import type { Iteration } from './algorithms/update.ts'
 import { fitted, type LearnerParts, learnerFields } from './checkpoint-fields.ts'
 import { describeLearner } from './description.ts'
@@ -89,7 +88,7 @@ export class LearnerCore {
     this.description = describeLearner(algorithm, engine, settings, normalisers)
     this.member = algorithm.group ? new GroupMember(algorithm, algorithm.group, normalisers, this, sizer) : null
     const scheme = settings.algorithm.hyperparameters.orthogonalInit === false ? 'uniform' : 'orthogonal'
-    const flatCopyScale = flatCopyScaleOf(recipeOf(settings.algorithm.hyperparameters), settings.network)
+    const flatCopyScale = Number(settings.algorithm.hyperparameters.flatCopyScale ?? 1)
     const initial = network.initial ?? initialParameters(settings.network, settings.weightsSeed, scheme, flatCopyScale)
     network.write(parameters, initial)
     if (target !== null) network.write(target, initial)

@@ -16,8 +16,8 @@ import type { NetworkPlan } from './networks/networks.ts'
 export const DEFAULT_PRESET = 'default'
 
 /**
- * The preset with the defaults of version 0.2.0, including that version's tuned presets. For SAC, the name selects the untuned settings of
- * an even earlier version, as it does in version 0.2.0.
+ * The plain preset: an environment's tuned preset if it has one, and otherwise the algorithm as published, with fixed settings. For SAC it
+ * is always the latter.
  */
 export const CLASSIC_PRESET = 'classic'
 
@@ -26,9 +26,6 @@ export const CLASSIC_PRESET = 'classic'
  * another preset is the default.
  */
 export const MODERN_PRESET = 'modern'
-
-/** The general preset of SAC and Ape-X up to version 0.7.0, which peers of that version can join, and of PPO in version 0.8.0. */
-export const FIRST_MODERN_PRESET = 'modern-1'
 
 /**
  * Used in place of the environment's id if a run has trials (`trialEpisodes`): several episodes that count as one, so that a recurrent
@@ -48,19 +45,15 @@ function entryOf(algorithm: string, environment: string, name: string): string {
   return isDefault ? nativeId(environment) : named
 }
 
-/**
- * The general presets by name. A built-in environment defaults to `classic`, so that peers of older releases can join unless the run's
- * creator chooses otherwise.
- */
+/** The general presets by name. */
 function generalPresets(algorithm: string, environment: string, game = false): Readonly<Record<string, Preset>> {
-  const { '*': modern, '* modern-1': first, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
+  const { '*': modern, '* classic': classic, '* game': ofGames } = algorithmNamed(algorithm).presets
   if (game && ofGames !== undefined) return { [DEFAULT_PRESET]: ofGames, classic: ofGames }
   if (classic === undefined) return { [DEFAULT_PRESET]: modern, classic: modern }
   // A run with trials sizes its rollouts to hold whole trials (trial-plan.ts), so it does not use `modern`, which would choose the size
   // itself.
   if (environment === TRIALS) return { [DEFAULT_PRESET]: classic, classic }
-  const usual = sourceOf(environment).kind === 'builtin' ? classic : modern
-  return { [DEFAULT_PRESET]: usual, classic, modern, ...(first && { [FIRST_MODERN_PRESET]: first }) }
+  return { [DEFAULT_PRESET]: modern, classic, modern }
 }
 
 /**
@@ -91,8 +84,8 @@ export function preset(algorithm: string, environment: string, name = DEFAULT_PR
 /** With hindsight replay, replaces the general preset by the algorithm's preset for goals. Otherwise returns `usual`. */
 export function forHindsight(algorithm: string, usual: Preset, hindsight: unknown): Preset {
   const { presets, classicIsGeneral } = algorithmNamed(algorithm)
-  const { '*': modern, '* modern-1': first, '* classic': classic, '* goals': ofGoals = usual } = presets
-  const isGeneral = usual === modern || usual === first || (usual === classic && !classicIsGeneral)
+  const { '*': modern, '* classic': classic, '* goals': ofGoals = usual } = presets
+  const isGeneral = usual === modern || (usual === classic && !classicIsGeneral)
   return hindsight === true && isGeneral ? ofGoals : usual
 }
 

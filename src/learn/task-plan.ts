@@ -15,7 +15,7 @@ import { forLargeGoals } from './defaults/goals.ts'
 import { inheritedNetwork } from './defaults/inherited.ts'
 import { networkPlan } from './defaults/layers.ts'
 import { collectsAlone, defaultLag, requireLagFits } from './defaults/policy-lag.ts'
-import { fittedPreset } from './defaults/recipe.ts'
+import { fittedPreset, fittedToNetwork } from './defaults/recipe.ts'
 import { withSuitedRules } from './defaults/replay.ts'
 import { besideGrids } from './defaults/shapes.ts'
 import { readsTables, requireLayout } from './defaults/tables.ts'
@@ -77,7 +77,8 @@ export function planTask(task: Task): TaskPlan {
   requireLayout(task, network)
   requireChosen(network, task.convolves, task.criticLayers !== undefined)
   const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
-  const values = fitted?.hyperparameters ?? (tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen))
+  const unfitted = tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen)
+  const values = fitted === null ? unfitted : fittedToNetwork(fitted.hyperparameters, network, task.given)
   return {
     ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),
     ...(fitted !== null && collectsAlone(task) && !hasTrials(task.environmentOptions) && { isDivisible: true }),

@@ -2,7 +2,6 @@
  * Backward compatibility. Earlier releases reported these counters and metrics, and the status field `rounds`, in runs of on-policy
  * algorithms. They are still reported, as 0 or null, so that programs that read them keep working.
  */
-import { asksForGroup } from '../cooperation/manifest.ts'
 import type { CooperationContext, CooperationMode } from './way.ts'
 
 const COUNTERS = {
@@ -13,6 +12,6 @@ const COUNTERS = {
 const STATISTICS = { 'train/foreign_share': 0, 'train/foreign_dropped': 0, 'train/foreign_rollouts': 0 }
 
 export function releasedFieldsOf({ run: { manifest } }: CooperationContext): CooperationMode | null {
-  if (!asksForGroup(manifest)) return null
+  if (!manifest.averaging.group) return null
   return { status: () => ({ rounds: null }), counters: () => COUNTERS, ...(manifest.experience && { statistics: STATISTICS }) }
 }

@@ -67,7 +67,7 @@ export function peerStatus(
     environment: taskOf(manifest),
     ...(manifest.environment?.players && { opponent: manifest.environment.opponent ?? DEFAULT_OPPONENT }),
     algorithm: algorithmOf(manifest),
-    strategy: peer.run.rule.kind === 'changes' ? 'broadcast' : manifest.averaging.strategy,
+    strategy: manifest.averaging.rule === 'changes' ? 'broadcast' : manifest.averaging.strategy,
     ...graphOf(manifest.averaging.partner),
     engine,
     ...(machine && { machine }),

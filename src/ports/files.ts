@@ -29,12 +29,8 @@ export interface StatedSpaces {
   readonly actionRange?: string
   /** The bounds of each continuous action, or null for none. Present only if `actionRange` does not show them. */
   readonly actionBounds?: readonly (readonly [number, number] | null)[]
-  /** Set if the parts above are in the order of the pretrained policy that the run began with, and the environment's own order differs. */
-  readonly reordered?: true
   /** The integer Boxes among the actions of a Python environment. */
   readonly integers?: readonly IntegerPart[]
-  /** Set if an integer Box is treated as a rounded continuous action, although versions up to 0.6.0 would treat it as a discrete action. */
-  readonly rounded?: true
   readonly offsets?: Offsets
 }
 
@@ -60,11 +56,6 @@ export interface StatedEnvironment {
   /** Set for a turn-based two-player game. */
   readonly players?: 2 | undefined
   /**
-   * Set for a turn-based PettingZoo game that Grapevine 0.2.0 would play wrongly: either the game declares that its players move
-   * simultaneously, or its rewards are available only through PettingZoo's `last()`.
-   */
-  readonly unconventional?: true | undefined
-  /**
    * Set for a Python environment that Grapevine 0.3.0 or later pickled. Version 0.2.0 left most of a pickle's data out of the digest by
    * which peers compare environments. This field says whether the current digest covers `more` data than the old digest, or the `same`.
    */
@@ -73,7 +64,7 @@ export interface StatedEnvironment {
   readonly opponent?: string | undefined
   /** Absent if the environment has at most one file, and in runs created by earlier releases. */
   readonly files?: ListedFiles | undefined
-  /** Absent for a built-in environment, and in runs created by earlier releases. */
+  /** Absent if the run does not state them, for example because they are too large for a manifest. */
   readonly spaces?: StatedSpaces | undefined
   /** Absent if no rehearsal has looked at several instances. */
   readonly sharing?: Sharing | undefined

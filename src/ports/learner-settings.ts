@@ -139,8 +139,8 @@ export interface LearnerSettings {
 }
 
 /**
- * The rule by which rollouts and minibatches follow the steps that the run will make (learn/sizes/sizes.ts). Peers that do not know the
- * rule, and runs without one, use the hyperparameters `rolloutLength` and `batchSize`.
+ * The rule by which rollouts and minibatches follow the steps that the run will make (learn/sizes/sizes.ts). Runs without the rule use
+ * the hyperparameters `rolloutLength` and `batchSize`.
  */
 export interface Sizing {
   /** A rollout has `perRoot` times the square root of the run's steps, in `minibatches` minibatches. */
@@ -151,16 +151,10 @@ export interface Sizing {
   readonly given: readonly ('environments' | 'batchSize')[]
 }
 
-/**
- * Facts that a run's creator records for the algorithm besides its hyperparameters. Peers up to version 0.6.0 ignore these fields, and can
- * still take part in the run.
- */
+/** Facts that a run's creator records for the algorithm besides its hyperparameters. */
 export interface Circumstances {
-  /**
-   * The revision of PPO's general defaults. From revision 1 on, a run with a large step budget starts with small rollouts, and with
-   * discrete actions the epochs of an update stop early if the policy's entropy rises sharply.
-   */
-  readonly revision?: number
+  /** Set if the hyperparameters are PPO's general defaults, fitted to this run, and do not come from a tuned preset or an rl-zoo3 entry. */
+  readonly fitted?: true
   /** Set if the run began with a trained policy. An off-policy algorithm then skips its random actions before `learningStarts`. */
   readonly pretrained?: true
   /** Set if the run has a single environment instance although the user did not ask for that. Peers may then create more instances. */

@@ -21,7 +21,6 @@ import { choiceText } from '../settings/choice-text.ts'
 import { derivedOf, type Sources } from '../settings/derived.ts'
 import type { ProposedRun } from '../settings/run-choice.ts'
 import type { PeerSettings } from '../settings/settings.ts'
-import { ruleOf } from '../wire/rule.ts'
 
 /** The placeholder for the creator's peer id, which is unknown until its data folder is open. */
 const NO_PEER_YET = 'this peer'
@@ -83,7 +82,7 @@ function planned(run: ProposedRun, settings: PeerSettings) {
   if (!plan.program) requireFits(plan, settings, defaultMemoryLimit())
   const algorithm = plan.algorithm?.id ?? ''
   const now = chooseCooperation(cooperation, settings.averageGradients === false ? { gradients: 'group_off' } : {})
-  const rule = ruleOf(plan).kind
+  const { rule } = plan.averaging
   const text = cooperationText(cooperation, { rule, algorithm, steps: 0 }, now)
   const way = cooperation.way === 'gradients' ? GROUP_IN_JSON : cooperation.way
   const choice = 'newRun' in run && !plan.program ? choiceText(run.newRun, plan) : undefined

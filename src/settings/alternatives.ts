@@ -5,7 +5,7 @@
 
 import { OFFSETS } from '../envs/fit/offsets.ts'
 import { ALGORITHM_OF_HEAD, algorithmNamed, DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
-import { CLASSIC_PRESET, FIRST_MODERN_PRESET, MODERN_PRESET, preset } from '../learn/presets.ts'
+import { CLASSIC_PRESET, MODERN_PRESET, preset } from '../learn/presets.ts'
 import { planTask } from '../learn/task-plan.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { Architecture } from '../ports/tensors.ts'
@@ -76,17 +76,14 @@ export function fewestDifferences(newRun: NewRun, algorithm: string, differences
   // took 20 ms, and an initial policy may have selected its own algorithm.
   const isChosen = newRun.reason === 'general' && Object.values(ALGORITHM_OF_HEAD).includes(algorithm)
   const slow = isChosen ? withAlgorithm(newRun, algorithm, 'general') : null
-  const firstRecipe = newRun.adapts && !newRun.given?.includes('recipeVersion') ? withAssigned(newRun, { recipeVersion: 1 }) : null
   const isUnnamed = withoutDefaults(newRun.asked.given).preset === undefined
   const classic = isUnnamed ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null
-  const isModern = isUnnamed || newRun.asked.given.preset === MODERN_PRESET
-  const firstModern = isModern ? proposedWith(newRun, { algo: (slow ?? newRun).algorithm, preset: FIRST_MODERN_PRESET }) : null
   // The step budget selects between the tuned and the general preset, and the command that created the run may have had another budget.
   const isByBudget = isUnnamed && preset(newRun.algorithm, newRun.environment).leastSteps !== undefined
   const budgeted = isByBudget
     ? proposedWith(newRun, { algo: newRun.algorithm, preset: newRun.adapts ? CLASSIC_PRESET : MODERN_PRESET })
     : null
-  const alike = [newRun, slow, firstRecipe, firstModern, classic, budgeted, withoutHindsight(newRun)].flatMap((other) =>
+  const alike = [newRun, slow, classic, budgeted, withoutHindsight(newRun)].flatMap((other) =>
     other?.algorithm === algorithm ? [differences(other)] : [],
   )
   return alike.sort((one, other) => one.length - other.length)[0] ?? found

@@ -6,7 +6,7 @@
 import type { CooperationRequest } from '../cooperation/types.ts'
 import { sourceOf } from '../envs/source.ts'
 import { algorithmNamed, algorithmsWith } from '../learn/algorithms/registry.ts'
-import { CLASSIC_PRESET, FIRST_MODERN_PRESET, hasPreset, MODERN_PRESET } from '../learn/presets.ts'
+import { CLASSIC_PRESET, hasPreset, MODERN_PRESET } from '../learn/presets.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
 import { sharesReplay } from '../learn/sharing-support.ts'
 import { hasMemory, type Task } from '../learn/task.ts'
@@ -33,7 +33,7 @@ export function cooperationRequest(
   if (given.outer === 'rounds') checkRounds(given, task?.algorithm, faults)
   // A preset such as `swarm` is tuned for its own averaging settings, so naming it counts as changing those settings. Naming a general
   // preset does not.
-  const preset = [undefined, CLASSIC_PRESET, FIRST_MODERN_PRESET, MODERN_PRESET].includes(given.preset) ? [] : ['preset']
+  const preset = [undefined, CLASSIC_PRESET, MODERN_PRESET].includes(given.preset) ? [] : ['preset']
   const request = {
     search: Boolean(given.search),
     ...(gossip && { gossip }),

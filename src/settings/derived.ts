@@ -5,10 +5,9 @@
  */
 
 import { schedulesOf } from '../learn/algorithms/finals.ts'
-import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
+import { FITTED_NAMES } from '../learn/defaults/recipe.ts'
 import { planTask } from '../learn/task-plan.ts'
 import type { Manifest } from '../wire/manifest.ts'
-import { ruleOf } from '../wire/rule.ts'
 import { type Assigned, earlyAssignments } from './assignments.ts'
 import { flagsOf } from './given.ts'
 import { yesOrNo } from './readers.ts'
@@ -34,10 +33,7 @@ export interface Derived {
   readonly fitted?: Assigned
   /** The algorithm's default search space, centred on the run's values. */
   readonly search?: string
-  /**
-   * Present if the peers gossip parameter changes. These settings then apply only to peers of earlier releases, which exchange whole
-   * snapshots of the parameters.
-   */
+  /** Present if the peers gossip parameter changes, for which the user has chosen none of these settings. */
   readonly averaging?: Pick<Manifest['averaging'], 'strategy' | 'partner' | 'period'>
 }
 
@@ -64,19 +60,17 @@ export function derivedOf(
   }
   if (!('newRun' in run)) return local
   const { algorithm, adapts, given: typed = [], search } = run.newRun
-  const values = adapts ? resolveHyperparameters(algorithm, planTask(run.newRun).hyperparameters) : run.newRun.hyperparameters
-  const rules = hyperparameterRules(algorithm)
-  const isFitted = (name: string) => !typed.includes(name) && (name === 'rolloutLength' || name === 'batchSize' || rules[name]?.added)
+  const values = adapts ? planTask(run.newRun).hyperparameters : run.newRun.hyperparameters
+  const isFitted = (name: string) => !typed.includes(name) && FITTED_NAMES.includes(name)
   const isGiven = (name: string) =>
     name in earlyAssignments([flags.set]) || (name in earlyAssignments([inFile.set]) && !file?.scaled.includes(name))
   const names = schedulesOf(algorithm).flatMap((pair) => (isGiven(pair[1]) ? [] : pair))
   const asked = readSearch(given.search)
   return {
     ...local,
-    ...(manifest &&
-      ruleOf(manifest).kind === 'changes' && {
-        averaging: { strategy: manifest.averaging.strategy, partner: manifest.averaging.partner, period: manifest.averaging.period },
-      }),
+    ...(manifest?.averaging.rule === 'changes' && {
+      averaging: { strategy: manifest.averaging.strategy, partner: manifest.averaging.partner, period: manifest.averaging.period },
+    }),
     ...(names.length === 0 ? {} : { schedules: Object.fromEntries(names.map((name) => [name, values[name]!])) }),
     ...(adapts && { fitted: Object.fromEntries(Object.entries(values).filter(([name]) => isFitted(name))) }),
     ...(search !== undefined && 'value' in asked && asked.value === true ? { search: spaceText(search) } : {}),

@@ -45,7 +45,7 @@ export const RUN_FLAGS = {
   env: { value: '<id>', type: 'environment', help: 'one of `grapevine envs`, or ./my-env.ts', default: 'CartPole-v1' },
   'usual-period': { value: '<n>', type: 'count', help: 'the default period of a printed run', hidden: true },
   algo: { value: '<id>', type: 'algorithm', help: 'algorithm', otherwise: 'chosen for the environment' },
-  preset: { value: '<name>', type: 'preset', help: 'tuned hyperparameters; classic: for older peers', default: 'default' },
+  preset: { value: '<name>', type: 'preset', help: 'tuned hyperparameters; classic: plain ones', default: 'default' },
   seed: { value: '<n>', type: { min: 0, max: MAX_SEED }, help: 'seed of the weights and of the run', otherwise: 'random' },
   cooperation: {
     value: '<way>',

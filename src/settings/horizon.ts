@@ -5,7 +5,7 @@
 import { CLASSIC_PRESET } from '../learn/presets.ts'
 import type { Horizon } from '../ports/learner-settings.ts'
 import { assignedName, assignment, flag } from '../util/advice.ts'
-import { HORIZON_COUNTS, MAX_HORIZON_SECONDS } from '../wire/nonce.ts'
+import { HORIZON_COUNTS, MAX_HORIZON_SECONDS } from '../wire/manifest.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, isOn, wholeAssignment } from './assignments.ts'
 import type { Faults } from './faults.ts'
 import type { GivenSettings } from './flags.ts'

@@ -12,10 +12,10 @@ import { namedSource, sourceOf } from '../envs/source.ts'
 import type { Preset } from '../learn/algorithms/definition.ts'
 import { scaledFinals, schedulesOf } from '../learn/algorithms/finals.ts'
 import { ALGORITHMS } from '../learn/algorithms/registry.ts'
-import { hyperparameterRules, resolveHyperparameters } from '../learn/hyperparameters.ts'
+import { resolveHyperparameters } from '../learn/hyperparameters.ts'
 import { CLASSIC_PRESET, DEFAULT_PRESET, forHindsight, MODERN_PRESET, preset, presetNames } from '../learn/presets.ts'
 import { isLoopback } from '../util/addresses/address.ts'
-import { ruleOf } from '../wire/rule.ts'
+import { upgradeManifest } from '../wire/upgrade-manifest.ts'
 import { type Assigned, ENVIRONMENT_PREFIX } from './assignments.ts'
 import { prefixed } from './eval-env.ts'
 import { type Flag, LOCAL_FLAGS, settingOf } from './flag-table.ts'
@@ -34,7 +34,8 @@ type Map = Readonly<Record<string, unknown>>
  */
 export function settingsIn(values: unknown, assigned: Assigned = {}, search?: unknown, cooperation?: unknown): unknown {
   if (!isMap(values) || !isMap(values.settings)) return values
-  const { manifest, settings, runDigits, resume } = values
+  const { settings, runDigits, resume } = values
+  const manifest = upgradeManifest(values.manifest)
   const newRun = isMap(manifest)
     ? withSearch(
         withGossip(newRunOf(withShapeOf(manifest, assigned), settings, mapOf(values.derived)), cooperation ?? settings.cooperation),
@@ -63,7 +64,7 @@ export function scaledIn(values: unknown, assigned: Assigned): Assigned {
   if (algorithm === undefined) return {}
   const printed = mapOf(hyperparameters) as Assigned
   const given = underOurNames(algorithm, [assigned])
-  // The output of early versions has no `derived` section, so it does not say which values the user gave.
+  // Without its `derived` section, the file does not say which values the user gave.
   const schedules = derived === undefined ? printed : (mapOf(mapOf(derived).schedules) as Assigned)
   const following = schedulesOf(algorithm).filter(
     ([first, final]) => typeof schedules[first] === 'number' && typeof schedules[final] === 'number' && schedules[final] === printed[final],
@@ -125,8 +126,8 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
     shrink = 1,
     stretch,
   } = givenAveraging(mapOf(averaging), derived)
-  const { groups, shortens } = ruleOf({ averaging: mapOf(averaging) })
-  const { learningRate, momentum } = mapOf(groups ? {} : outer)
+  const { group, shortens } = mapOf(averaging)
+  const { learningRate, momentum } = mapOf(outer)
   const { rule = 'none', from, cap } = mapOf(rate)
   const { id: algo, hyperparameters, horizonSteps, horizonCounts, horizonSeconds, horizonOpen } = mapOf(algorithm)
   const [module] = listOf(settings.modules)
@@ -140,7 +141,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
   // Drop rollout sizes that equal their defaults. If kept, they would count as the user's choice, and a peer could then no longer add
   // parallel environments to suit its machine.
   const defaults: Map = { environments, ...(fitted === undefined ? { rolloutLength } : mapOf(fitted)) }
-  const printed = Object.entries({ ...addedDefaults(algo), ...mapOf(hyperparameters) })
+  const printed = Object.entries(mapOf(hyperparameters))
   const given = printed.filter(([key, value]) => value !== defaults[key] || listOf(settings.chosen).includes(key))
   return {
     preset: base,
@@ -150,7 +151,7 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
     // the differences from the preset would count as the user's choice, which turns off the gossip of parameter changes.
     'usual-period': shortens && rate === undefined ? mapOf(derived).period : undefined,
     period: periodTarget === undefined ? period : 'auto',
-    outer: outer === undefined ? undefined : groups ? 'rounds' : 'nesterov',
+    outer: outer !== undefined ? 'nesterov' : group === true ? 'rounds' : undefined,
     'share-experience': mapOf(experience).auto === true ? 'adaptive' : (mapOf(experience).share ?? unshared),
     set: {
       ...Object.fromEntries(given),
@@ -166,14 +167,14 @@ function newRunOf(manifest: Map, settings: Map, { fitted, averaging: derived }: 
 }
 
 /**
- * The printed averaging settings that count as given. If peers gossip parameter changes, the printed strategy applies only to peers of
- * earlier releases. As a setting, `pairwise` would turn that gossip off, so it is left out unless the user has edited it. `derived` has the
- * values as they were printed, and is absent up to version 0.5.0.
+ * The printed averaging settings that count as given. If peers gossip parameter changes, the printed strategy was not the user's choice.
+ * As a setting, `pairwise` would turn that gossip off, so it is left out unless the user has edited it. `derived` has the values as they
+ * were printed.
  */
 function givenAveraging(averaging: Map, derived: unknown = averaging): Map {
   const { strategy, partner, ...others } = averaging
   const isUnedited = strategy === mapOf(derived).strategy && partner === mapOf(derived).partner
-  return ruleOf({ averaging }).kind === 'changes' && strategy === 'pairwise' && isUnedited ? others : averaging
+  return averaging.rule === 'changes' && strategy === 'pairwise' && isUnedited ? others : averaging
 }
 
 /**
@@ -199,16 +200,6 @@ function withSearch(newRun: Map & { readonly set: Map }, { manifest, derived }: 
   const strategy = space !== undefined && newRun.strategy !== 'none' ? newRun.strategy : undefined
   const search = ranges !== undefined && ranges === mapOf(derived).search ? true : ranges
   return { ...others(newRun), strategy, search, set: others(newRun.set) }
-}
-
-/**
- * The values of hyperparameters that were added in later releases, which an older manifest implies by omitting them. A preset must not
- * replace these values.
- */
-function addedDefaults(id: unknown): Map {
-  const known = ALGORITHMS.find((name) => name === id)
-  const rules = known === undefined ? [] : Object.entries(hyperparameterRules(known))
-  return Object.fromEntries(rules.filter(([, { added }]) => added).map(([name, { initial }]) => [name, initial]))
 }
 
 /** The preset `name` with all its hyperparameters. Undefined if the file was edited to name an algorithm that lacks this preset. */

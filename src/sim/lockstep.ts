@@ -13,7 +13,6 @@ import { GradientAveraging } from '../peer/gradients/gradients.ts'
 import { SampledSharing } from '../peer/sharing/sampled.ts'
 import type { PeerId } from '../ports/network.ts'
 import { type SeededRandom, seededRandom } from '../util/random.ts'
-import { ruleOf } from '../wire/rule.ts'
 import type { VirtualClock } from './clock.ts'
 import { STEP_LIMIT_MS } from './limits.ts'
 import { LockstepHub } from './network/lockstep-network.ts'
@@ -55,7 +54,7 @@ export async function lockstepSwarm(context: SwarmContext): Promise<Swarm> {
       else await clock.run(passMs)
       for (const { failure } of nodes) if (failure !== undefined) throw failure
       hub.step()
-      if (averaging.strategy !== 'pairwise' || ruleOf({ averaging }).kind === 'changes') await simultaneousRound(clock, hub, nodes)
+      if (averaging.strategy !== 'pairwise' || averaging.rule === 'changes') await simultaneousRound(clock, hub, nodes)
       else if (averaging.partner === 'random') await randomExchanges(clock, hub, nodes, random)
       else await pairs(clock, byId, pairsOf(averaging.partner, view, nodes[0]!.run!.id, number, random))
       context.between?.look(nodes)

@@ -6,7 +6,6 @@ import { byteSize } from '../util/byte-size.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { sumOf } from '../util/numbers.ts'
 import { seededRandom } from '../util/random.ts'
-import { ruleOf } from '../wire/rule.ts'
 import { simulatedRun } from './cores.ts'
 import { SWARM_MEMORY } from './limits.ts'
 import type { SimulateSettings } from './options.ts'
@@ -47,11 +46,11 @@ function needsOf(settings: SimulateSettings): (count: number) => Room {
     const { inEngine, beside } = footprint(plan, { ...peer, until: { kind: 'steps', steps } })
     return SWARM_MEMORY.learner.bufferBytes + sumOf([...inEngine, ...beside].map(({ bytes }) => bytes))
   }
-  const { kind } = ruleOf(plan)
-  const { pairBytes, copies } = SWARM_MEMORY[kind]
+  const { rule } = plan.averaging
+  const { pairBytes, copies } = SWARM_MEMORY[rule]
   const ownHeapBytes = SWARM_MEMORY.peerBytes + (learning ? SWARM_MEMORY.learner.heapBytes : 0)
   const ofReplica = copies * Float32Array.BYTES_PER_ELEMENT * layout(plan.network).parameterCount
-  const hearsAll = mode === 'free' || kind === 'changes' || plan.averaging.strategy === 'broadcast'
+  const hearsAll = mode === 'free' || rule === 'changes' || plan.averaging.strategy === 'broadcast'
   return (count) => {
     const heapBytes = count * (ownHeapBytes + (hearsAll ? count * pairBytes : 0))
     return { heapBytes, bytes: heapBytes + count * (ofLearner(count) + ofReplica) }

@@ -253,7 +253,7 @@ export class SimulatedNode {
 
   /** On an attacker, wraps the learner so that its snapshots are false. Parameter deltas are forged by the attacker's network instead. */
   #disguised(run: Run): Run {
-    if (this.#hostility === null || run.rule.kind === 'changes') return run
+    if (this.#hostility === null || run.manifest.averaging.rule === 'changes') return run
     return { ...run, learner: hostileLearner(run.learner, this.#hostility.attack, this.#hostility.knowledge) }
   }
 

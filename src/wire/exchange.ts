@@ -1,5 +1,5 @@
 /**
- * Messages of /grapevine/exchange/1, by which two peers swap their model parameters, encoded as frames (frame.ts). Each then moves its
+ * Messages of /grapevine/exchange/2, by which two peers swap their model parameters, encoded as frames (frame.ts). Each then moves its
  * parameters by half the difference. Either both do so or neither does, unless the initiator never learns the result. Each request gets one
  * response. A message carries at most RANGE_BYTES of a frame at first; the receiver of a larger frame fetches the rest in ranges of up to
  * EXCHANGE_RANGE_BYTES.

@@ -24,12 +24,6 @@ export const MAX_MANIFEST_TEXT = 200
  */
 export const MAX_MANIFEST_SPACES = 16_384
 
-/**
- * The most abilities (features of Grapevine) that a manifest may require of a peer: far more than any version has, but few enough to list
- * in one message.
- */
-export const MAX_MANIFEST_ABILITIES = 64
-
 /** The longest edge list of the graph that says which peers average with each other, in characters. It is half of the manifest's limit. */
 export const MAX_MANIFEST_EDGES = 32_768
 

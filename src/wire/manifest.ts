@@ -10,7 +10,7 @@ import { decode, encode } from 'cborg'
 import * as z from 'zod/mini'
 import english from 'zod/v4/locales/en.js'
 import type { StatedEnvironment } from '../ports/files.ts'
-import type { Circumstances, Horizon, HyperValue, Sizing } from '../ports/learner-settings.ts'
+import type { Circumstances, Horizon, HorizonCounts, HyperValue, Sizing } from '../ports/learner-settings.ts'
 import type { NetworkSpec } from '../ports/model.ts'
 import type { ProgramSpec } from '../ports/program.ts'
 import type { MomentsPolicy } from '../ports/replica.ts'
@@ -19,10 +19,8 @@ import { equalBytes } from '../util/bytes.ts'
 import type { Fault } from '../util/errors.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
-import { lackedAbilities, skipsUnknownFields, withImplied, withoutImplied } from './abilities.ts'
 import { faultOfCbor } from './cbor-scan.ts'
 import {
-  MAX_MANIFEST_ABILITIES,
   MAX_MANIFEST_BYTES,
   MAX_MANIFEST_DEPTH,
   MAX_MANIFEST_EDGES,
@@ -30,9 +28,13 @@ import {
   MAX_NORMALISERS,
   MAX_PROGRAM_MANIFEST_BYTES,
 } from './limits.ts'
-import { asRead, asWritten, HORIZON_COUNTS, MAX_HORIZON_SECONDS } from './nonce.ts'
 import { PROTOCOL_VERSION } from './protocol.ts'
-import { CHANGE_MARKERS, type ChangeMarkers } from './rule.ts'
+import { upgradeManifest } from './upgrade-manifest.ts'
+
+export const HORIZON_COUNTS = ['peer', 'total'] as const satisfies readonly HorizonCounts[]
+
+/** The largest `horizonSeconds`: 136 years. */
+export const MAX_HORIZON_SECONDS = 0xffff_ffff
 
 /** The learning rate is multiplied by sqrt(peers / from), at least 1 and at most `cap`. */
 export interface RateRule {
@@ -43,12 +45,18 @@ export interface RateRule {
 
 /** The fields that every kind of manifest has. */
 interface CommonFields {
-  /** [major, minor]. A peer can join only a run with its own major version. */
+  /** [major, minor]. A new field or value needs a new minor version, so that a peer which lacks it is told to upgrade. */
   readonly protocol: readonly [number, number]
-  /** The features that a joining peer's version must support (abilities.ts). If absent, none are required. */
-  readonly needs?: readonly string[] | undefined
   readonly name: string
-  readonly averaging: ChangeMarkers & {
+  readonly averaging: {
+    /** What peers send each other: how their parameters changed in an iteration, or whole parameters by the `strategy`. */
+    readonly rule: 'changes' | 'snapshots'
+    /** Whether trusted peers may train synchronously as a group, if their algorithm can average gradients. */
+    readonly group: boolean
+    /** With `changes`: the rollout size is a total for all peers, as in a tuned preset, so each peer may lower its `n_steps`. */
+    readonly shortens?: true | undefined
+    /** Set if a custom training loop switches from `snapshots` to `changes`, once it is seen to learn from whole rollouts. */
+    readonly switches?: true | undefined
     readonly strategy: string
     /** The number of updates between averaging rounds. */
     readonly period: number
@@ -74,10 +82,7 @@ interface CommonFields {
     readonly outer?: { readonly learningRate: number; readonly momentum: number } | undefined
   }
   readonly seed: number
-  /**
-   * 16 random bytes in hex, so that two runs with the same settings get different ids. nonce.ts may overwrite most of them with
-   * settings that older peers would reject as fields.
-   */
+  /** 16 random bytes in hex, so that two runs with the same settings get different ids. */
   readonly nonce: string
 }
 
@@ -95,8 +100,7 @@ export interface Manifest extends CommonFields {
   readonly network: NetworkSpec
   /**
    * Experience sharing; if absent, none is shared. `share` is the fraction of a learner's data that may come from other peers, and 1 means
-   * shared replay. Only runs from earlier releases have this field with an on-policy algorithm. There, 1 means that the peers train
-   * synchronously as a group.
+   * shared replay.
    */
   readonly experience?:
     | {
@@ -219,13 +223,14 @@ export const networkSchema = z.strictObject({
   ),
 })
 
-const needs = z.array(id).check(z.maxLength(MAX_MANIFEST_ABILITIES))
-
 const commonFields = {
-  protocol: z.tuple([whole, whole]),
-  needs: z.exactOptional(needs),
+  protocol: z.tuple([z.literal(PROTOCOL_VERSION[0]), whole]),
   name: text,
   averaging: z.strictObject({
+    rule: z.enum(['changes', 'snapshots']),
+    group: z.boolean(),
+    shortens: z.exactOptional(z.literal(true)),
+    switches: z.exactOptional(z.literal(true)),
     strategy: id,
     period: count,
     periodTarget: z.exactOptional(z.number().check(z.positive())),
@@ -236,7 +241,6 @@ const commonFields = {
       z.strictObject({ rule: z.literal('sqrt'), from: z.number().check(z.gte(1)), cap: z.number().check(z.gte(1), z.lte(64)) }),
     ),
     shrink: z.exactOptional(z.int().check(z.gte(2), z.lte(64))),
-    ...CHANGE_MARKERS,
     stretch: z.exactOptional(z.int().check(z.gte(2), z.lte(4_096))),
     moments: z.exactOptional(z.enum(['reset', 'averaged'])),
     outer: z.exactOptional(
@@ -263,9 +267,6 @@ export const spacesSchema = z.strictObject({
   observationRange: z.exactOptional(text),
   actionRange: z.exactOptional(text),
   actionBounds: z.exactOptional(z.array(z.nullable(z.tuple([z.number(), z.number()])))),
-  // The environment lists its parts in another order than the policy.
-  reordered: z.exactOptional(z.literal(true)),
-  // The integer Boxes among the actions. `rounded` is set if one is treated as continuous where older versions made it discrete.
   integers: z.exactOptional(
     z.array(
       z.strictObject({
@@ -276,7 +277,6 @@ export const spacesSchema = z.strictObject({
       }),
     ),
   ),
-  rounded: z.exactOptional(z.literal(true)),
   offsets: z.exactOptional(z.array(z.tuple([whole, z.number()]))),
 })
 
@@ -305,8 +305,6 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     ...configured,
     version: id,
     players: z.exactOptional(z.literal(2)),
-    // `unconventional` marks a game that version 0.2.0 would play wrongly. `coversData` compares a pickle's digest with that version's.
-    unconventional: z.exactOptional(z.literal(true)),
     coversData: z.exactOptional(z.enum(['same', 'more'])),
     opponent: z.exactOptional(id),
     files: z.exactOptional(files),
@@ -323,8 +321,7 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
     horizonCounts: z.exactOptional(z.enum(HORIZON_COUNTS)),
     horizonSeconds: z.exactOptional(z.int().check(z.positive(), z.lte(MAX_HORIZON_SECONDS))),
     horizonOpen: z.exactOptional(z.literal(true)),
-    // `revision` numbers PPO's general defaults. `freeInstances` allows more instances of a run's single environment.
-    revision: z.exactOptional(count),
+    fitted: z.exactOptional(z.literal(true)),
     pretrained: z.exactOptional(z.literal(true)),
     freeInstances: z.exactOptional(z.literal(true)),
     episodeSteps: z.exactOptional(count),
@@ -367,18 +364,16 @@ const programRunSchema: z.ZodMiniType<ProgramManifest> = z.strictObject({ ...com
 
 /** Deterministic CBOR of `manifest`: shortest numbers, keys sorted. Throws `bad_manifest` (a local fault) when a field is not usable. */
 export function encodeManifest(manifest: RunManifest): Uint8Array {
-  // For protocols before 1.2, `asWritten` moves newer fields into the nonce, and `withoutImplied` drops what the version implies.
-  const bytes = encode(withoutImplied(asWritten(checked(manifest, 'local'))))
+  const bytes = encode(checked(manifest, 'local'))
   const fault = faultOfLength(bytes, manifest) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
   if (fault !== null) throw badManifest('local', '', fault)
   return bytes
 }
 
 /**
- * Decodes a manifest from another peer. Throws `protocol_version` if its major version differs from ours or the run needs an ability that
- * we lack. For any other problem it throws `bad_manifest` (the sender's fault), naming the field. Unknown fields are rejected before
- * protocol 1.2 and skipped from then on; they stay in `bytes`, and so affect the run id. Only the deterministic encoding is accepted, so
- * that a manifest has exactly one run id.
+ * Decodes a manifest from another peer or from a checkpoint. Throws `protocol_version` if a later version of Grapevine wrote it. For any
+ * other problem it throws `bad_manifest` (the sender's fault), naming the field. Only the deterministic encoding is accepted, so that a
+ * manifest has exactly one run id. That id is the hash of `bytes`, which encoding the result need not give again.
  */
 export function decodeManifest(bytes: Uint8Array): RunManifest {
   const fault = overLimit(bytes, MAX_PROGRAM_MANIFEST_BYTES) ?? faultOfCbor(bytes, MAX_MANIFEST_DEPTH)
@@ -386,11 +381,13 @@ export function decodeManifest(bytes: Uint8Array): RunManifest {
   const value = decodeStrictly(bytes)
   const long = faultOfLength(bytes, value)
   if (long !== null) throw badManifest('peer', '', long)
-  const skipsUnknown = skipsUnknownFields(supportedMinor(value))
-  const manifest = checked(skipsUnknown ? withoutUnknown(value) : value, 'peer')
-  if (!equalBytes(encode(skipsUnknown ? value : withoutImplied(asWritten(manifest))), bytes))
-    throw badManifest('peer', '', 'is not in canonical form')
-  return withImplied(asRead(manifest))
+  requireKnownVersion(value)
+  const upgraded = upgradeManifest(value)
+  const manifest = checked(upgraded, 'peer')
+  // The schema drops a key named `__proto__` without an error, which the second comparison detects.
+  const isCanonical = equalBytes(encode(value), bytes) && equalBytes(encode(manifest), encode(upgraded))
+  if (!isCanonical) throw badManifest('peer', '', 'is not in canonical form')
+  return manifest
 }
 
 /** SHA-256 of the encoded manifest, in hex. */
@@ -422,43 +419,17 @@ function decodeStrictly(bytes: Uint8Array): unknown {
   }
 }
 
-/**
- * Checks the major version and the required abilities, and returns the minor version. This runs before the fields are validated, so that
- * the user is told about an incompatible version rather than about the unknown fields that it brings.
- */
-function supportedMinor(value: unknown): number {
-  const version = z.object({ protocol: z.tuple([z.int(), z.int()]) }).safeParse(value)
-  if (!version.success) return 0
-  const [major, minor] = version.data.protocol
-  if (major === PROTOCOL_VERSION[0]) {
-    requireAbilities(value)
-    return minor
-  }
-  const ours = PROTOCOL_VERSION.join('.')
-  const message = `This run speaks protocol ${major}.${minor} there, ${ours} here: install the version of Grapevine that the swarm runs.`
-  throw new GrapevineError('protocol_version', 'peer', message, { theirs: `${major}.${minor}`, ours })
-}
-
-function requireAbilities(value: unknown): void {
-  const lacked = lackedAbilities(z.object({ needs }).safeParse(value).data?.needs ?? [])
-  if (lacked.length === 0) return
-  const message = `This run needs ${printable(lacked.join(', '))}, which this version of Grapevine lacks: install the version that the swarm runs.`
-  throw new GrapevineError('protocol_version', 'peer', message, { lacked })
+/** Runs before the fields are validated, so that the user is told about the version rather than about the unknown fields that it brings. */
+function requireKnownVersion(value: unknown): void {
+  const [major, minor] = z.object({ protocol: z.tuple([z.int(), z.int()]) }).safeParse(value).data?.protocol ?? PROTOCOL_VERSION
+  if ((major - PROTOCOL_VERSION[0] || minor - PROTOCOL_VERSION[1]) <= 0) return
+  const [theirs, ours] = [`${major}.${minor}`, PROTOCOL_VERSION.join('.')]
+  const message = `This run needs protocol ${theirs} and this machine has ${ours}, so upgrade Grapevine on this machine.`
+  throw new GrapevineError('protocol_version', 'peer', message, { theirs, ours })
 }
 
 function schemaOf(value: unknown): z.ZodMiniType<RunManifest> {
   return typeof value === 'object' && value !== null && 'program' in value ? programRunSchema : ownSchema
-}
-
-/** A copy without the fields that the schema does not know, at any depth. */
-function withoutUnknown(value: unknown): unknown {
-  const copy = structuredClone(value)
-  for (const issue of schemaOf(value).safeParse(value).error?.issues ?? []) {
-    if (issue.code !== 'unrecognized_keys') continue
-    const owner = issue.path.reduce((parent, name) => Reflect.get(parent, name), copy as object)
-    for (const name of issue.keys) Reflect.deleteProperty(owner, name)
-  }
-  return copy
 }
 
 function checked(value: unknown, fault: Fault): RunManifest {

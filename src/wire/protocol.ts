@@ -1,10 +1,11 @@
 /**
  * The protocol names and gossip topics of this version. Peers with the same major version can train together. A minor version may add
- * settings and request kinds, but never changes a message layout. Older peers answer a new kind of request with `unknown_request`.
+ * settings and request kinds, but never changes a message layout. A peer answers a kind of request that it does not know with
+ * `unknown_request`.
  */
 
-/** [major, minor] of the wire formats. A manifest may declare a later minor version: see abilities.ts. */
-export const PROTOCOL_VERSION: readonly [number, number] = [1, 0]
+/** [major, minor] of the wire formats and of the manifest. */
+export const PROTOCOL_VERSION: readonly [number, number] = [2, 0]
 
 /**
  * The agent version for libp2p's identify protocol. A peer whose agent version does not begin with `grapevine/` belongs to another network.

@@ -1,5 +1,5 @@
 /**
- * Messages of /grapevine/state/1, by which a joining peer downloads the run's shared settings (the manifest) and a snapshot of the model
+ * Messages of /grapevine/state/2, by which a joining peer downloads the run's shared settings (the manifest) and a snapshot of the model
  * from one source peer. Each request gets one response of at most MAX_RESPONSE_BYTES, so the joiner fetches the data in ranges.
  *
  * 1. `manifest` is repeated until the ranges add up to `totalBytes`.

@@ -1,7 +1,6 @@
 /** Which cooperation a run gets and why, by its settings and times. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decode, encode } from 'cborg'
 import { chooseCooperation } from '../../src/cooperation/choose.ts'
 import { cooperationOf } from '../../src/cooperation/manifest.ts'
 import { cooperationText } from '../../src/cooperation/texts.ts'
@@ -15,7 +14,6 @@ import { settingsIn } from '../../src/settings/printed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { resolveSimulation } from '../../src/sim/options.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { decodeManifest, encodeManifest } from '../../src/wire/manifest.ts'
 import { said } from '../cli/fake.ts'
 
 const SLOW: TaskTimes = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_000 }
@@ -51,7 +49,7 @@ test('these settings decide without timing the environment', async () => {
     [{ env: id, ...ADAPTIVE }, 'rollouts driven'],
     [{ env: id, lan: true }, 'averaging own_pace'],
     [{ algo: 'apex', 'share-experience': 0.2 }, 'samples asked'],
-    [{ outer: 'rounds', period: 8 }, 'gradients asked'],
+    [{ outer: 'rounds', period: 5 }, 'gradients asked'],
     [{ outer: 'rounds', algo: 'impala' }, 'averaging no_gradients'],
     [{}, 'gradients algorithm'],
     [{ 'share-experience': 'all' }, 'gradients algorithm'],
@@ -60,7 +58,7 @@ test('these settings decide without timing the environment', async () => {
     [{ set: ['memory=8'] }, 'gradients algorithm'],
     [{ expect: 16 }, 'gradients algorithm'],
     [{ expect: 17 }, 'averaging many_peers'],
-    [{ period: 8 }, 'averaging custom_averaging'],
+    [{ period: 5 }, 'averaging custom_averaging'],
     [{ strategy: 'none' }, 'averaging no_averaging'],
     [{ env: 'CartPole-v1' }, 'averaging short_iterations'],
     [{ env: 'CartPole-v1', algo: 'a2c' }, 'averaging rising_rate'],
@@ -131,20 +129,6 @@ test('--dry-run prints the answer and its reason', async () => {
     'peers average snapshots: the run has its own averaging settings (codec); with the given codec, peers send whole snapshots instead of changes, which usually gains far less from each further peer'
   assert.deepEqual((await said(line)).out.split('\n').slice(-3), ['# cooperation: averaging (custom_averaging)', `# ${text}`, ''])
   assert.deepEqual(JSON.parse((await said([...line, '--json'])).out).cooperation, { way: 'averaging', reason: 'custom_averaging', text })
-})
-
-test('a stored manifest of protocol 1.1 keeps its bytes, and gets a group', async () => {
-  const { manifest: plain } = await chosen({ outer: 'none', period: 7, set: ['horizonSteps=1000000'] })
-  const manifest = { ...plain, protocol: [1, 1], experience: { share: 1, auto: true } } as const
-  assert.equal(cooperationOf(manifest).way, 'gradients')
-  const bytes = encodeManifest(manifest)
-  const written = decode(bytes)
-  assert.deepEqual([written.protocol, 'experience' in written], [[1, 1], false])
-  assert.deepEqual(decodeManifest(bytes), manifest)
-  // A run of 1.0 keeps what its manifest says, and a run has one id.
-  assert.equal('experience' in decodeManifest(encode({ ...written, protocol: [1, 0] })), false)
-  assert.deepEqual(decodeManifest(encode({ ...manifest, protocol: [1, 0] })).experience, manifest.experience)
-  assert.throws(() => decodeManifest(encode(manifest)), /not in canonical form/)
 })
 
 test('a simulation decides alike, by the time that it gives a step', () => {

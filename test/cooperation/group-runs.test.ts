@@ -1,16 +1,14 @@
-/** Which runs may have a group, including those with the flags and manifests of earlier releases. */
+/** Which runs may have a group. */
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { cooperationOf, experienceOf, needsTrust } from '../../src/cooperation/manifest.ts'
+import { cooperationOf } from '../../src/cooperation/manifest.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
-import { planRun } from '../../src/peer/joining/create.ts'
-import { requireProposed } from '../../src/peer/joining/proposed.ts'
+import { planRun, type RunPlan } from '../../src/peer/joining/create.ts'
 import { withTimes } from '../../src/peer/joining/timed.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { ruleOf } from '../../src/wire/rule.ts'
 
 async function planned(flags: Readonly<Record<string, unknown>>) {
   const asked = resolveSettings({ command: 'start', addresses: [], file: null, randomSeed: 1, flags: { algo: 'ppo', ...flags } })
@@ -19,26 +17,24 @@ async function planned(flags: Readonly<Record<string, unknown>>) {
   return planRun(run.newRun, seededRandom(1), 'this peer')
 }
 
-const hasMarker = (manifest: Parameters<typeof ruleOf>[0]) => ruleOf(manifest).groups
+const hasGroup = ({ averaging }: RunPlan) => averaging.group
 
 test('a new run may have a group unless its creator chose how peers average, or its iterations are tiny', async () => {
   const lander = { env: 'LunarLander-v3' }
   for (const flags of [lander, { ...lander, 'share-experience': 'none', expect: 8 }, { outer: 'rounds', strategy: 'pairwise' }])
-    assert.ok(hasMarker(await planned(flags)), JSON.stringify(flags))
+    assert.ok(hasGroup(await planned(flags)), JSON.stringify(flags))
   const chosen = [{ outer: 'none' }, { outer: 'nesterov' }, { strategy: 'broadcast' }, { period: 5 }, { partner: 'ring' }]
   for (const flags of [...chosen, { preset: 'swarm' }, { set: ['shrink=4'] }, { expect: 50 }, { env: 'CartPole-v1' }])
-    assert.ok(!hasMarker(await planned({ ...lander, ...flags })), JSON.stringify(flags))
-  const a2c = async (env: string) => hasMarker(await planned({ algo: 'a2c', env }))
+    assert.ok(!hasGroup(await planned({ ...lander, ...flags })), JSON.stringify(flags))
+  const a2c = async (env: string) => hasGroup(await planned({ algo: 'a2c', env }))
   // A2C has no preset for LunarLander, so its steps may be slow enough for gradient averaging.
   assert.deepEqual([await a2c('MinAtar/Breakout-v0'), await a2c('CartPole-v1'), await a2c('LunarLander-v3')], [true, false, true])
 })
 
-test('its manifest differs only by an outer step that does nothing, so released peers can join', async () => {
+test('its manifest differs only by that permission', async () => {
   const [rounds, plain] = [await planned({ env: 'LunarLander-v3' }), await planned({ env: 'LunarLander-v3', outer: 'none' })]
-  assert.deepEqual(rounds, { ...plain, protocol: [1, 0], averaging: { ...plain.averaging, outer: { learningRate: 1, momentum: 0 } } })
+  assert.deepEqual(rounds, { ...plain, averaging: { ...plain.averaging, group: true } })
 })
-
-const STORED = { env: 'MountainCar-v0', outer: 'none' }
 
 for (const [algo, way] of [
   ['ppo', 'gradients'],
@@ -51,27 +47,7 @@ for (const [algo, way] of [
     assert.equal(cooperationOf(usual).way, way)
     for (const share of ['all', 'adaptive', 'auto']) assert.deepEqual(await planned({ ...flags, 'share-experience': share }), usual)
   })
-
-  test(`${algo}: a stored run that asks to share all experience shares none, and gets ${way}`, async () => {
-    for (const auto of [true, undefined] as const) {
-      const stored = { ...(await planned({ ...STORED, algo })), experience: { share: 1, auto } }
-      assert.deepEqual([cooperationOf(stored).way, experienceOf(stored), needsTrust(stored)], [way, undefined, !auto])
-    }
-  })
 }
-
-test('such a stored run only averages if its averaging does not suit a group', async () => {
-  for (const flags of [{ strategy: 'push-sum' }, { moments: 'reset' }, { outer: 'nesterov' }])
-    assert.equal(cooperationOf({ ...(await planned({ ...STORED, ...flags })), experience: { share: 1 } }).way, 'averaging')
-})
-
-test('the command of a cluster job still matches the run that an earlier release created with it', async () => {
-  const stored = { ...(await planned({ ...STORED, period: 800, set: ['rateRule=none'] })), experience: { share: 1 }, initialDigest: '' }
-  const flags = { env: STORED.env, algo: 'ppo', 'share-experience': 'all' }
-  const { run, ...settings } = resolveSettings({ command: 'start', addresses: [], file: null, randomSeed: 1, flags })
-  assert.ok('newRun' in run)
-  assert.doesNotThrow(() => requireProposed(stored, run, settings))
-})
 
 test('--outer rounds says what it does not go with', async () => {
   for (const [flags, message] of [
@@ -95,7 +71,7 @@ test('a run whose statistics would fill a gossip message sends snapshots directl
     }
   })
   const wide = (values: number) => planned({ env: 'Toy/WideVector', cooperation: 'gossip', set: [`env.values=${values}`, 'layers=1'] })
-  assert.equal(ruleOf(await wide(60_000)).kind, 'changes')
+  assert.equal((await wide(60_000)).averaging.rule, 'changes')
   const full = await wide(256 * 256)
-  assert.deepEqual([ruleOf(full).kind, full.averaging.strategy], ['snapshots', 'pairwise'])
+  assert.deepEqual([full.averaging.rule, full.averaging.strategy], ['snapshots', 'pairwise'])
 })

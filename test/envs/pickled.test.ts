@@ -6,7 +6,6 @@ import { test } from 'node:test'
 import { dataCovered, withCurrentDigest } from '../../src/envs/files/pickled.ts'
 import { nameTask } from '../../src/envs/python/tasks/names.ts'
 import { findEnvironment } from '../../src/envs/registry.ts'
-import { withProtocol } from '../../src/wire/abilities.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const [OLD, NEW] = ['a'.repeat(16), 'b'.repeat(16)]
@@ -26,8 +25,6 @@ test('only a run of 0.2.0 is compared by the digest of 0.2.0', () => {
     assert.deepEqual(withCurrentDigest(run, here), run)
 })
 
-test('a new run needs a newer peer only where the digests differ', () => {
-  const plan = (digest: string) => withProtocol({ protocol: [1, 0], environment: dataCovered(pickled(digest)) })
-  assert.deepEqual(plan(OLD), { protocol: [1, 2], environment: { coversData: 'same' } })
-  assert.deepEqual(plan(NEW), { protocol: [1, 2], environment: { coversData: 'more' }, needs: ['environment-data'] })
+test('a new run says whether the digests differ', () => {
+  assert.deepEqual([dataCovered(pickled(OLD)), dataCovered(pickled(NEW))], [{ coversData: 'same' }, { coversData: 'more' }])
 })

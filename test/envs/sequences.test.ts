@@ -11,7 +11,6 @@ import { readEpisodes } from '../../src/learn/demonstrations/read.ts'
 import { requireFits } from '../../src/learn/footprint.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import { readAssignments } from '../../src/settings/readers.ts'
-import { withProtocol } from '../../src/wire/abilities.ts'
 import * as queue from '../support/queue-env.ts'
 import { findingsOf } from '../support/rehearsal.ts'
 
@@ -58,7 +57,6 @@ test('maxRows is an option of the run that needs a Sequence and an ability', () 
   assert.ok('fault' in readAssignments(['maxRows=many']))
   assert.throws(() => makeEnv('Queue-v0', padded(0.5)), /maxRows \(--set\) must be a whole number/)
   assert.throws(() => makeEnv('CartPole-v1', padded(5)), /those of CartPole-v1 have none/)
-  assert.deepEqual(Object(withProtocol({ protocol: [1, 0], environment: { options: padded(5) } })).needs, ['sequences'])
 })
 
 test('too many rows are no fault that an environment recovers from', () => {

@@ -117,16 +117,16 @@ test('a built-in environment begins each episode elsewhere, and a time limit end
 })
 
 test('a run in trials gets a recurrent layer and rollouts of whole trials, also from a file and from what --dry-run printed', () => {
-  const shape = ({ manifest: { needs, network, algorithm } }: ReturnType<typeof planned>) => {
+  const shape = ({ manifest: { network, algorithm } }: ReturnType<typeof planned>) => {
     const { environments, rolloutLength, gamma } = algorithm.hyperparameters
-    return [needs, algorithm.id, network.memory, network.input, environments, rolloutLength, gamma]
+    return [algorithm.id, network.memory, network.input, environments, rolloutLength, gamma]
   }
   const bandit = planned({ env: 'Noisy-v0', set: ['trialEpisodes=10'] })
-  assert.deepEqual(shape(bandit), [['trials'], 'ppo', 64, [5], 64, 20, 0.99])
+  assert.deepEqual(shape(bandit), ['ppo', 64, [5], 64, 20, 0.99])
   for (const algo of ['a2c', 'impala'])
-    assert.deepEqual(shape(planned({ algo, env: 'Noisy-v0', set: ['trialEpisodes=10'] })), [['trials'], algo, 64, [5], 8, 20, 0.99])
+    assert.deepEqual(shape(planned({ algo, env: 'Noisy-v0', set: ['trialEpisodes=10'] })), [algo, 64, [5], 8, 20, 0.99])
   const cartPole = planned({}, { set: { trialEpisodes: 2, memory: 8 } })
-  assert.deepEqual(shape(cartPole), [['trials'], 'ppo', 8, [8], 8, 1_000, 0.999])
+  assert.deepEqual(shape(cartPole), ['ppo', 8, [8], 8, 1_000, 0.999])
   assert.deepEqual(planned({}, settingsIn(JSON.parse(JSON.stringify(cartPole)))).manifest, cartPole.manifest)
   const { parts } = planned({ env: 'MinAtar/Breakout-v1', set: ['trialEpisodes=2'] }).manifest.network
   assert.deepEqual([parts![0]!.layers[0]!.kind, parts![1]!.shape], ['conv', [5]])

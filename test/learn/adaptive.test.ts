@@ -79,7 +79,6 @@ test('the horizon grows from the length of an episode, and a copy goes on alike'
 test('eight discrete components may move the policy as far as eight continuous actions', () => {
   const actionSpace = { kind: 'composite', choices: Array(8).fill(3), low: new Float32Array(), high: new Float32Array() } as const
   assert.equal(fitted({ actionSpace }).hyperparameters.adaptiveKl, fitted({ actionSpace: boxSpace([8], -1, 1) }).hyperparameters.adaptiveKl)
-  assert.equal(fitted({ actionSpace, given: { recipeVersion: 1 } }).hyperparameters.adaptiveKl, 0.016)
 })
 
 test('an amount shares its gradient with its neighbours, and with no other component or row', () => {

@@ -212,6 +212,6 @@ test('demonstrations set what the algorithm has and the user did not give', () =
   }
   assert.deepEqual(
     [set('ppo'), set('sac'), set('apex'), set('a2c'), set('ppo', ['criticWarmupSteps'])],
-    ['20000 -', '3000 0.25', '- 0.25', '- -', '- -'],
+    ['20000 -', '3000 0.25', '- 0.25', '- -', '0 -'],
   )
 })

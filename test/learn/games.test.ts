@@ -128,8 +128,8 @@ function registerBoard(id: string, shape: readonly number[], low = 0, high = 1):
 }
 
 test('a game without a preset gets many environments, more entropy, raw rewards, and a convolution for a board', async () => {
-  const { protocol, needs, environment, algorithm, wrappers, network } = planOf(settingsOf({ env: 'Boxes-v0' }))
-  assert.deepEqual([protocol, needs, environment.players, wrappers, network.torso], [[1, 2], ['games'], 2, [], []])
+  const { environment, algorithm, wrappers, network } = planOf(settingsOf({ env: 'Boxes-v0' }))
+  assert.deepEqual([environment.players, wrappers, network.torso], [2, [], []])
   assert.deepEqual([algorithm.id, algorithm.hyperparameters.environments, algorithm.hyperparameters.entropyCoefficient], ['ppo', 64, 0.2])
   const board = (...how: [shape: number[], low?: number, high?: number]) => {
     const plan = planOf(settingsOf({ env: registerBoard('Board-v0', ...how) }))

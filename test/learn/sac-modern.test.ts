@@ -30,10 +30,10 @@ test("a joiner takes over the rewards' scale with the replica", async () => {
   for (const learner of [source, joiner]) learner.dispose()
 })
 
-test('built-in environments keep the classic settings unless the modern ones are asked for', () => {
+test('an environment without a tuned preset gets the modern settings', () => {
   const [classic, modern] = ['classic', 'modern'].map((name) => preset('sac', 'Pendulum-v1', name))
   assert.notEqual(classic, modern)
-  assert.equal(preset('sac', 'MountainCarContinuous-v0'), classic)
+  assert.equal(preset('sac', 'MountainCarContinuous-v0'), modern)
   assert.equal(preset('sac', 'gym:Hopper-v5'), modern)
   const { wrappers } = planOverPreset({
     algorithm: 'sac',

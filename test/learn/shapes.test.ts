@@ -12,7 +12,6 @@ import { stagesOf } from '../../src/policies/observing.ts'
 import { policyFacts } from '../../src/policies/policy-facts.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { withProtocol } from '../../src/wire/abilities.ts'
 import { findingsOf } from '../support/rehearsal.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 
@@ -60,7 +59,7 @@ test("grids and boards get MinAtar's network, unless the preset is classic", () 
   ] as const) {
     const planned = plan(id)
     assert.deepEqual([String(planned.network.input), planned.network.torso], [input, torso])
-    assert.deepEqual(withProtocol({ protocol: [1, 0], ...planned, needs: [] }).needs, ['grids', 'normalised-values', 'reported-ends'])
+    assert.ok(idsOf(planned).includes('grid'))
     assert.ok(!idsOf(plan(id, { preset: 'classic' })).includes('grid'))
   }
   const { wrappers, network } = plan(custom([7, 7, 3], 0, 255, codes(11), { inDict: true }))
@@ -142,10 +141,8 @@ test('a run takes the network and the wrappers of the policy that it starts from
     }
     const chosen = { layers: [8], wrappers: [] }
     // A trained policy keeps the full horizon.
-    const {
-      hyperparameters: { gammaWarmupSteps: _, ...hyperparameters },
-      ...fresh
-    } = plan(id, chosen)
+    const fresh = plan(id, chosen)
+    const hyperparameters = { ...fresh.hyperparameters, gammaWarmupSteps: 0 }
     assert.deepEqual(plan(id, { source, ...chosen }), { ...fresh, hyperparameters })
   }
   assert.deepEqual(plan('CartPole-v1', { source: plan(custom([8, 8], 0, 1, codes(2))) }), plan('CartPole-v1'))

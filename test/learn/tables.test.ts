@@ -7,7 +7,6 @@ import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import type { Task } from '../../src/learn/task.ts'
 import { seededRandom } from '../../src/util/random.ts'
-import { withProtocol } from '../../src/wire/abilities.ts'
 import { findingsOf } from '../support/rehearsal.ts'
 import { defaultSettings, greedyReturn, trained } from '../support/tank.ts'
 import { planOverPreset } from '../support/task-plan.ts'
@@ -100,7 +99,6 @@ test('the setting decides, and is refused where it cannot hold', () => {
     assert.equal(plan(rows, given).network.parts, undefined)
   assert.throws(() => plan(vector, { observationLayout: 'table' }), { code: 'usage', message: /is for a Box of rows and columns/ })
   assert.throws(() => plan(rows, { observationLayout: 'table', lacksTables: true }), { code: 'usage', message: /needs --engine wasm/ })
-  assert.ok((withProtocol({ protocol: [1, 0], ...plan(rows) }) as { needs?: string[] }).needs?.includes('tables'))
 })
 
 test('actions line up with rows', () => {

@@ -11,7 +11,7 @@ async function solvedOfFive(flags: Record<string, string>) {
   return solved
 }
 
-test('the defaults cross a room with moving obstacles, in which the earlier ones stand still', async () => {
+test('the defaults cross a room with moving obstacles, in which a policy with a low KL target and no log-barrier stands still', async () => {
   assert.ok((await solvedOfFive({})) >= 4)
-  assert.equal(await solvedOfFive({ preset: 'modern-1' }), 0)
+  assert.equal(await solvedOfFive({ adaptiveKl: '0.016', logBarrier: '0', entropyCoefficient: '0.01' }), 0)
 })

@@ -31,10 +31,9 @@ test("every PPO run gets the rule, and one with the user's own averaging setting
   const rule = async (flags: object, set = {}) => {
     const { peer, leave } = await new VirtualSwarm().add({ ...PACE, flags: { ...RUN, ...flags }, set })
     await leave()
-    const { boost, divides } = decodeManifest(encodeManifest(peer.run.manifest)).averaging
+    const { rule } = decodeManifest(encodeManifest(peer.run.manifest)).averaging
     return (
-      boost ??
-      divides ??
+      rule === 'changes' ||
       /with the given (\w+), peers send whole/.exec(cooperationText(peer.run.cooperation, { algorithm: 'ppo', steps: 0 }))?.[1]
     )
   }

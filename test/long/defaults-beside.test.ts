@@ -16,15 +16,7 @@ for (const more of [{ engine: 'tfjs', set: ['layers=16'] }, { set: ['memory=8'] 
     const settings = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 1 })
     assert.ok('newRun' in settings.run)
     const plan = planRun(settings.run.newRun, seededRandom(1), 'self')
-    assert.deepEqual(plan.needs, [
-      'adaptive-lambda',
-      'adaptive-ppo',
-      'falling-lambda',
-      'log-barrier',
-      'normalised-values',
-      'recipe-2',
-      'reported-ends',
-    ])
+    assert.equal(plan.algorithm.fitted, true)
     const learner = await createLearner({ ...learnerSettings(plan, settings, 'self', false), deterministic: settings.engine === 'wasm' })
     while (learner.steps < STEPS) learner.update()
     const { returnMean } = learner.progress(false, null)

@@ -32,7 +32,7 @@ function stateOf(node: SimulatedNode) {
   const { peer, core, run } = node
   const { normalisers } = replicaOf(node)
   return {
-    way: peer!.way(GradientAveraging)?.otherMembers().length ? 'group' : run!.rule.kind,
+    way: peer!.way(GradientAveraging)?.otherMembers().length ? 'group' : run!.manifest.averaging.rule,
     observations: normalisers.findLast((_, i) => !isOfCritic(core!.description, i))!,
     ownSteps: core!.steps,
     learnedSteps: peer!.learned().steps,

@@ -11,7 +11,6 @@ import { planTask } from '../../src/learn/task-plan.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { product } from '../../src/util/shapes.ts'
-import { withProtocol } from '../../src/wire/abilities.ts'
 import { networkSchema } from '../../src/wire/manifest.ts'
 import { someValues } from '../support/networks.ts'
 import { findingsOf } from '../support/rehearsal.ts'
@@ -103,12 +102,4 @@ test('a run keeps the cropping network that it was created with', async () => {
   const source = { network: { ...network, torso }, wrappers }
   assert.deepEqual(planTask({ ...task, hyperparameters, source }).network, source.network)
   assert.deepEqual((await unreadLines(source.network))?.slice(0, 4), ['row 36', 'row 37', 'row 38', 'row 39'])
-})
-
-test('only a rectangular kernel keeps earlier releases out of a run', () => {
-  const needs = (...shape: number[]) => {
-    const { network } = planOverPreset(taskWith('a2c', shape, 255, true))
-    return withProtocol({ protocol: [1, 0] as const, network, needs: [] }).needs
-  }
-  assert.deepEqual([needs(64, 64, 3), needs(60, 80, 3), needs(41, 40, 3)], [[], ['rectangular-kernels'], ['rectangular-kernels']])
 })

@@ -136,7 +136,16 @@ test('a libp2p node that is not Grapevine is another network, one of another maj
     },
     { node: await foreignNode('grapevine/next'), code: 'other_network', message: /not Grapevine/ },
     { node: await stopped(bareNode()), code: 'other_network', message: /does not say who it is/ },
-    { node: await foreignNode('grapevine/2.7'), code: 'protocol_version', message: /protocol 2\.7 there, 1\.0 here/ },
+    {
+      node: await foreignNode('grapevine/3.7'),
+      code: 'protocol_version',
+      message: /3\.7 there, 2\.0 here; upgrade Grapevine on this machine/,
+    },
+    {
+      node: await foreignNode('grapevine/1.0'),
+      code: 'protocol_version',
+      message: /1\.0 there, 2\.0 here; upgrade Grapevine on that machine/,
+    },
   ]
   for (const { node, code, message } of cases) {
     let dials = 0
@@ -152,7 +161,7 @@ test('a libp2p node that is not Grapevine is another network, one of another maj
 
 test('a peer of another minor version is welcome', async () => {
   const network = await started(loopbackSwarm(106))
-  const node = await foreignNode('grapevine/1.9')
+  const node = await foreignNode('grapevine/2.9')
   assert.equal(await network.dial(node.getMultiaddrs()[0]!.toString(), forever), node.peerId.toString())
 })
 

@@ -27,7 +27,7 @@ function fixture(last: LastMix | null = null, codec = 'f32') {
     },
     remotes,
     clock: { now: () => at.nowMs },
-    run: { id: 'run', parameterCount: 2, normaliserSizes: [], manifest: { averaging: {} }, rule: { kind: 'snapshots' } },
+    run: { id: 'run', parameterCount: 2, normaliserSizes: [], manifest: { averaging: { rule: 'snapshots' } } },
     codec: codecNamed(codec, { run: 'run', slices: [2], moments: [] }),
     isMate: () => false,
     diverted: () => null,

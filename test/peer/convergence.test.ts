@@ -8,7 +8,6 @@ import { arrayMaths } from '../../src/engines/wasm/kernels/arrays.ts'
 import { Blocks } from '../../src/peer/gossip/changes/blocks.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import type { Rounded } from '../../src/wire/change.ts'
-import { ruleOf } from '../../src/wire/rule.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
 const SIZE = 100
@@ -95,10 +94,4 @@ test('pieces make replicas equal that no change accounts for', async () => {
   await swarm.clock.run(30_000)
   assert.ok(apart(await weights(0), await weights(1)) < 1e-4)
   for (const peer of peers) await peer.leave()
-})
-
-test('markers that contradict each other are read as version 0.6.0 read them', () => {
-  const averaging = { strategy: 'push-sum', boost: true, divides: true, outer: { learningRate: 1, momentum: 0.5 } } as const
-  assert.deepEqual(ruleOf({ averaging }), { kind: 'changes', groups: false, shortens: true })
-  assert.equal(ruleOf({ averaging, program: {} }).kind, 'snapshots')
 })

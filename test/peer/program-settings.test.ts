@@ -37,7 +37,7 @@ test('the manifest of a program has what it says of itself, and nothing of learn
     name: 'toy',
     program: SPEC,
     averaging: {
-      ...{ strategy: 'broadcast', partner: 'all', period: 5, codec: 'f32', robust: 'none' },
+      ...{ rule: 'snapshots', group: false, strategy: 'broadcast', partner: 'all', period: 5, codec: 'f32', robust: 'none' },
       rate: { rule: 'sqrt', from: 1, cap: 2 },
       shrink: 8,
     },

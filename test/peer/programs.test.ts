@@ -145,7 +145,7 @@ test('programs with the default averaging have the marker, average, and say why'
   }
   for (const { peer } of [one, two]) {
     const { way, reason } = peer.cooperation()
-    assert.deepEqual([way, reason, peer.run.manifest.averaging.outer], ['averaging', 'training_loop', { learningRate: 1, momentum: 0 }])
+    assert.deepEqual([way, reason, peer.run.manifest.averaging.switches], ['averaging', 'training_loop', true])
   }
   assert.ok(one.events.some((event) => event.event === 'mix' && event.strategy === 'broadcast'))
   await swarm.during(Promise.all([one.peer.stop(), two.peer.stop()]))

@@ -6,7 +6,19 @@ import { resolveSimulation } from '../../src/sim/options.ts'
 import { runSimulation } from '../../src/sim/simulate.ts'
 
 const rate = { rule: 'sqrt', from: 1, cap: 4 } as const
-const manifest = { averaging: { strategy: 'broadcast', period: 1, codec: 'f32', partner: 'all', robust: 'clip', rate, shrink: 4 } }
+const manifest = {
+  averaging: {
+    rule: 'snapshots' as const,
+    group: false,
+    strategy: 'broadcast',
+    period: 1,
+    codec: 'f32',
+    partner: 'all',
+    robust: 'clip',
+    rate,
+    shrink: 4,
+  },
+}
 
 function fixture() {
   const told: number[] = []

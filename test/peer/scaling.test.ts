@@ -5,7 +5,7 @@ import type { RateRule } from '../../src/wire/manifest.ts'
 
 const rule: RateRule = { rule: 'sqrt', from: 1, cap: 3 }
 
-const PLAIN = { strategy: 'broadcast', period: 4, codec: 'f32', partner: 'all', robust: 'clip' }
+const PLAIN = { rule: 'snapshots' as const, group: false, strategy: 'broadcast', period: 4, codec: 'f32', partner: 'all', robust: 'clip' }
 const SCALED = { ...PLAIN, rate: rule, shrink: 8 }
 
 type Manifest = ConstructorParameters<typeof Scaler>[0]['manifest']
@@ -55,12 +55,10 @@ test('rollouts shrink by powers of two, up to the cap', () => {
   )
 })
 
-test('peers that share their replay for now learn as one and average ten times as seldom; on-policy peers never share', () => {
-  const of = (id: string, collectsAlone: boolean) =>
-    scaled({ averaging: SCALED, algorithm: { id }, experience: { share: 1, auto: true } }, FOUR, { collectsAlone }).at(-1)
-  assert.deepEqual(of('sac', false), [1, 1, 40])
-  assert.deepEqual(of('sac', true), [2, 4, 4])
-  assert.deepEqual(of('ppo', false), [2, 4, 4])
+test('peers that share their replay for now learn as one and average ten times as seldom', () => {
+  const of = (collectsAlone: boolean) => scaled({ averaging: SCALED, experience: { share: 1, auto: true } }, FOUR, { collectsAlone }).at(-1)
+  assert.deepEqual(of(false), [1, 1, 40])
+  assert.deepEqual(of(true), [2, 4, 4])
 })
 
 /** The rate factor after each of these numbers of peers. */

@@ -6,6 +6,7 @@ import { withSurvey } from '../../src/daemon/surveyed.ts'
 import { registerEnv } from '../../src/envs/registry.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Space } from '../../src/envs/types.ts'
+import { hyperparameterRules } from '../../src/learn/hyperparameters.ts'
 import { keepsEnvironments, runSizesOf } from '../../src/learn/machine/run-sizes.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { requireProposed } from '../../src/peer/joining/proposed.ts'
@@ -82,20 +83,38 @@ test('a built-in environment gets the algorithm with the best result that accept
   assert.throws(() => resolved({ set: ['epochs=0'] }), /epochs.* must be/)
 })
 
-test('--preset classic changes nothing where the defaults stayed, and needs no ability elsewhere', () => {
+test('--preset classic changes nothing where the default is a tuned or plain preset, and is plain elsewhere', () => {
   const others = ['a2c', 'a3c', 'impala'].map((algo) => ({ env: SWITCH, algo }))
-  // The first has a tuned preset of Ape-X, and the second has none.
-  const ofApex = ['CartPole-v1', 'MinAtar/Asterix-v0'].map((env) => ({ env, algo: 'apex' }))
   const builtIn = ['Acrobot-v1', 'ConnectFour-v0'].map((env) => ({ env }))
   const long = { env: 'LunarLander-v3', until: 'steps=1M' }
   assert.deepEqual(planned({ ...long, preset: 'classic' }), planned(long))
-  for (const flags of [...others, ...ofApex, ...builtIn, { env: SWITCH, set: ['trialEpisodes=2'] }])
+  for (const flags of [...others, { env: 'CartPole-v1', algo: 'apex' }, ...builtIn, { env: SWITCH, set: ['trialEpisodes=2'] }])
     assert.deepEqual(planned({ ...flags, until: 'steps=9k', preset: 'classic' }), planned({ ...flags, until: 'steps=9k' }))
   assert.deepEqual(planned({ env: ARM, preset: 'modern' }), planned({ env: ARM }))
   const apex = planned({ env: SWITCH, algo: 'apex', preset: 'classic' })
-  assert.deepEqual([apex.needs, apex.wrappers, apex.algorithm.hyperparameters.gamma], [undefined, [], 0.99])
-  const { needs, averaging } = planned({ env: ARM, preset: 'classic' })
-  assert.deepEqual([needs, averaging.outer], [undefined, { learningRate: 1, momentum: 0 }])
+  assert.deepEqual([apex.wrappers, apex.algorithm.hyperparameters.gamma], [[], 0.99])
+  const { algorithm, averaging } = planned({ env: ARM, preset: 'classic' })
+  assert.deepEqual([algorithm.fitted, algorithm.hyperparameters.adaptiveKl, averaging.group], [undefined, null, true])
+})
+
+test('a built-in environment without a preset gets the general defaults', () => {
+  for (const flags of [
+    { env: 'MountainCar-v0', algo: 'ppo' },
+    { env: 'MinAtar/Asterix-v0', algo: 'apex' },
+    { env: 'MountainCarContinuous-v0', algo: 'sac' },
+  ]) {
+    assert.deepEqual(planned(flags), planned({ ...flags, preset: 'modern' }))
+    assert.notDeepEqual(planned(flags).algorithm, planned({ ...flags, preset: 'classic' }).algorithm)
+  }
+})
+
+test('a manifest states the spaces and every hyperparameter', () => {
+  const tasks = [{ env: 'CartPole-v1' }, { env: SWITCH, preset: 'classic' }, { env: SWITCH }, { env: ARM, algo: 'sac' }]
+  for (const flags of [...tasks, ...['a2c', 'a3c', 'impala'].map((algo) => ({ algo })), { env: SWITCH, algo: 'dqn', set: ['n_steps=3'] }]) {
+    const { algorithm, environment } = planned(flags)
+    assert.deepEqual(Object.keys(algorithm.hyperparameters).sort(), Object.keys(hyperparameterRules(algorithm.id)).sort())
+    assert.equal(environment.spaces?.action[0]?.[1], algorithm.id === 'sac' ? 'Box(2)' : 'Discrete(2)')
+  }
 })
 
 test('slow steps change neither the algorithm nor its settings', async () => {
@@ -117,11 +136,9 @@ test('train without keywords continues the run that an earlier release created f
   }
 })
 
-test('a gamma that the user chose does not warm up, and the first recipe needs no new ability', () => {
+test('a gamma that the user chose does not warm up', () => {
   const warmup = (set: string[]) => planned({ env: ARM, until: 'steps=30k', set }).algorithm.hyperparameters.gammaWarmupSteps
-  assert.deepEqual([[], ['gamma=0.9'], ['recipeVersion=1']].map(warmup), [30_000, undefined, undefined])
-  assert.ok(planned({ env: ARM }).needs!.includes('recipe-2'))
-  assert.ok(!planned({ env: ARM, set: ['recipeVersion=1'] }).needs!.includes('recipe-2'))
+  assert.deepEqual([[], ['gamma=0.9']].map(warmup), [30_000, 0])
 })
 
 test('an initial policy decides between PPO and SAC, whatever a step takes', async () => {
@@ -130,7 +147,7 @@ test('an initial policy decides between PPO and SAC, whatever a step takes', asy
 })
 
 /** What earlier releases chose without being asked. */
-const EARLIER = [{ preset: 'classic' }, { algo: 'sac' }, { algo: 'sac', preset: 'modern-1' }, { set: ['recipeVersion=1'] }]
+const EARLIER = [{ preset: 'classic' }, { algo: 'sac' }]
 
 test('a rendezvous accepts the run of the same command from a faster or slower machine, or an earlier release', async () => {
   const fast = await surveyed({}, 0)
@@ -158,24 +175,11 @@ test('train continues a run of either defaults with the keywords that created it
   }
 })
 
-test('the command that created a run of SAC or DQN in 0.7.0 still describes it', () => {
-  for (const flags of [
-    { env: ARM, algo: 'sac' },
-    { env: SWITCH, algo: 'dqn', set: ['gamma=0.9'] },
-    { env: 'CartPole-v1', algo: 'dqn', preset: 'modern' },
-  ]) {
-    const here = resolved(flags)
-    const meet = (more: Flags) => requireProposed(planned({ ...flags, preset: 'modern-1', ...more }), { newRun: runOf(here) }, here)
-    meet({})
-    assert.throws(() => meet({ set: ['gamma=0.5'] }), /settings: gamma is 0.5 there/)
-  }
-})
-
 test("a given n_steps has Stable-Baselines3's returns, unless greedy ones are asked for", () => {
   const greedy = (...set: string[]) => planned({ env: SWITCH, algo: 'dqn', set }).algorithm.hyperparameters.greedyReturns
   assert.deepEqual(
     [greedy(), greedy('n_steps=4'), greedy('n_steps=3'), greedy('n_steps=3', 'greedyReturns=true')],
-    [true, true, undefined, true],
+    [true, true, false, true],
   )
   const settings = resolved({ env: SWITCH, algo: 'dqn', set: ['n_steps=3'] })
   assert.deepEqual(manifestOf(reread(settings)), manifestOf(settings))
@@ -192,7 +196,7 @@ test('a saved dry run gives the same manifest, and its derived values stay deriv
   for (const env of [ARM, CAMERA]) {
     const { algorithm } = manifestOf(reread(resolved({ env }), set))
     assert.deepEqual(algorithm, planned({ env, set }).algorithm)
-    assert.equal(algorithm.hyperparameters.adaptiveKl, undefined)
+    assert.equal(algorithm.hyperparameters.adaptiveKl, null)
   }
 })
 

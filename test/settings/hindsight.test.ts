@@ -26,7 +26,7 @@ test('goals select the algorithm and hindsight replay, unless it is turned off, 
   ] as const) {
     const { settings, newRun, manifest } = planned([...set], flags)
     assert.deepEqual(
-      [manifest.algorithm.id, manifest.needs?.includes('hindsight') ?? false, newRun.hindsightWarning],
+      [manifest.algorithm.id, manifest.algorithm.hyperparameters.hindsight ?? false, newRun.hindsightWarning],
       [algorithm, isOn, undefined],
     )
     assert.deepEqual(planned([], {}, settingsIn(JSON.parse(dryRun(settings, { flags: {}, file: null }, true)), {})).manifest, manifest)

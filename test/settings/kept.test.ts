@@ -109,9 +109,7 @@ test('a preset gets a warning if, and only if, the run was created from another'
     for (const until of ['steps=500', 'steps=10000000'])
       for (const [stored, preset] of names.flatMap((one) => names.map((other) => [one, other]))) {
         const [there, here] = [stored, preset].map((name) => JSON.stringify(planned({ ...task, until, preset: name }).algorithm))
-        // An earlier release had modern-1 in place of modern, so the command that created such a run gets no warning.
-        const isEarlier = stored === 'modern-1' && here === JSON.stringify(planned({ ...task, until, preset: 'modern' }).algorithm)
-        const isOther = there !== here && !isEarlier
+        const isOther = there !== here
         if (told({ ...task, until, preset: stored }, { ...task, preset }).includes('--preset') !== isOther)
           wrong.push(`${task.env} ${task.algo} ${until}: ${stored}, then ${preset}`)
       }

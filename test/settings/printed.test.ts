@@ -130,6 +130,6 @@ test('--cooperation gossip is kept in the file, and replaces a group that the fi
   assert.equal(gossip.settings.cooperation, 'gossip')
   writeFileSync(file, stringify(gossip))
   assert.deepEqual(await loaded(), gossip)
-  await save(line, ({ manifest }) => assert.ok(manifest.averaging.outer))
+  await save(line, ({ manifest }) => assert.ok(manifest.averaging.group))
   assert.deepEqual(await loaded('--cooperation gossip'), gossip)
 })

@@ -54,7 +54,7 @@ test('a joiner names the settings that differ, and a seed only where it was give
   const ppo = { algo: 'ppo', env: 'MountainCar-v0', expect: 4 }
   assert.equal(refusal({ ...ppo, outer: 'none' }, { ...ppo, codec: 'f32' }), null)
   assert.equal(refusal({ outer: 'rounds' }, { outer: 'auto' }), null)
-  assert.match(refusal({ outer: 'rounds' }, { outer: 'none' })!, /^averaging.outer is/)
+  assert.match(refusal({ outer: 'rounds' }, { outer: 'none' })!, /^averaging.group is/)
   assert.match(refusal({ outer: 'nesterov' }, {})!, /^averaging.outer is/)
   assert.match(refusal({ algo: 'apex', 'share-experience': 'all' }, { algo: 'apex' })!, /--share-experience is/)
   assert.equal(refusal({ seed: 5 }, { seed: 6 }), '--seed is 5 there and 6 here')

@@ -36,7 +36,7 @@ test('the final value keeps its ratio to the first, with and without a preset', 
     ['CartPole-v1', 'a3c', 'learningRate=0.04', 'finalLearningRate', 0.004],
     ['CartPole-v1', 'apex', 'learningRate=0.001', 'finalLearningRate', 5e-6],
     ['Acrobot-v1', 'impala', 'learningRate=0.0001', 'finalLearningRate', 1e-5],
-    ['MountainCar-v0', 'ppo', 'learningRate=0.00001', 'finalLearningRate', 1e-6],
+    ['MountainCar-v0', 'ppo', 'learningRate=0.00001', 'finalLearningRate', 5e-7],
     ['CartPole-v1', 'ppo', 'clipRange=0.01', 'finalClipRange', 0.001],
     // The preset has no clip range, so the ratio is that of the defaults.
     ['DeepSea-v0', 'ppo', 'clipRange=0.1', 'finalClipRange', 0.1],

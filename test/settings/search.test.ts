@@ -28,7 +28,7 @@ test('a search neither averages nor shares, needs its ability, and selects withi
   assert.deepEqual(Object.keys(manifest.search), ['learningRate', 'gamma', 'entropyCoefficient', 'lambda', 'clipRange', 'epochs'])
   const { strategy, rate, outer, shrink } = manifest.averaging
   assert.deepEqual([strategy, rate, outer, shrink, manifest.experience], ['none', undefined, undefined, undefined, undefined])
-  assert.deepEqual([manifest.protocol, manifest.needs, manifest.algorithm.horizonSteps], [[1, 2], ['search'], 50_000])
+  assert.equal(manifest.algorithm.horizonSteps, 50_000)
 })
 
 test("ranges are the same under other libraries' names, in several flags and in a file, and choose PPO where only that has them", async () => {

@@ -161,15 +161,15 @@ test('the file of an algorithm that is lacking is refused, unless another is nam
 
 test('an entry reads no preset', (t) => {
   const line = custom('Line-v0', [3], { kind: 'box', shape: [1], low: Float32Array.of(-3), high: Float32Array.of(3) })
-  for (const [algo, env, needs] of [
-    ['ppo', line, undefined],
-    ['ppo', 'Pendulum-v1', undefined],
-    ['a2c', 'Pendulum-v1', undefined],
-    ['sac', line, ['uniform-weights']],
-    ['apex', 'CartPole-v1', ['epsilon-schedule', 'uniform-weights']],
+  for (const [algo, env, orthogonalInit] of [
+    ['ppo', line, true],
+    ['ppo', 'Pendulum-v1', true],
+    ['a2c', 'Pendulum-v1', true],
+    ['sac', line, false],
+    ['apex', 'CartPole-v1', false],
   ] as const) {
     const { manifest } = printed({ algo, env, seed: 1, set: ENTRY })
-    assert.deepEqual([manifest.needs, manifest.wrappers], [needs, []])
+    assert.deepEqual([manifest.algorithm.hyperparameters.orthogonalInit, manifest.wrappers], [orthogonalInit, []])
     assert.ok(manifest.network.vectors.every(({ initial }: { initial: number }) => initial === 0))
     assert.doesNotMatch(JSON.stringify(manifest.network), /Norm/)
     assert.deepEqual(printed({ algo, env, seed: 1, preset: 'default', set: ENTRY }).manifest, manifest)
@@ -197,7 +197,7 @@ test('CnnPolicy in an entry is NatureCNN', () => {
 test("DQN's schedule is over the run, and excludes the ladder of epsilons", async () => {
   const usual = { environments: 1, explorationFraction: 0.1, priorityExponent: 0, orthogonalInit: false }
   assert.partialDeepStrictEqual((await entry('dqn')).hyperparameters, usual)
-  assert.equal((await entry('dqn', { set: 'epsilonBase=0.2' })).hyperparameters.explorationFraction, undefined)
+  assert.equal((await entry('dqn', { set: 'epsilonBase=0.2' })).hyperparameters.explorationFraction, null)
   assert.equal((await entry('dqn', { search: true })).search.epsilonBase, undefined)
   const flags = { env: 'CartPole-v1', algo: 'dqn', until: 'steps=777' }
   assert.partialDeepStrictEqual(printed({ ...flags, set: 'exploration_final_eps=0.2' }).manifest.algorithm, {

@@ -2,7 +2,7 @@
 import type { Manifest } from '../../src/wire/manifest.ts'
 
 export const EXAMPLE_MANIFEST: Manifest = {
-  protocol: [1, 0],
+  protocol: [2, 0],
   name: 'vineyard',
   environment: { id: 'CartPole-v1', version: '1', options: { gravity: 9.8, nested: { list: [1, null, true, 'x'] } } },
   wrappers: [{ id: 'timeLimit', options: { steps: 500 } }],
@@ -24,7 +24,7 @@ export const EXAMPLE_MANIFEST: Manifest = {
     ],
     vectors: [{ name: 'logStd', size: 2, initial: -0.5 }],
   },
-  averaging: { strategy: 'broadcast', period: 10, codec: 'f32', partner: 'random', robust: 'clip' },
+  averaging: { rule: 'snapshots', group: false, strategy: 'broadcast', period: 10, codec: 'f32', partner: 'random', robust: 'clip' },
   seed: 7,
   initialDigest: '0123456789abcdef'.repeat(4),
   nonce: '0123456789abcdef'.repeat(2),

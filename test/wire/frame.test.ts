@@ -62,7 +62,7 @@ test('every lie has its code', () => {
     [bytes.subarray(0, HEADER_BYTES - 1), 'truncated'],
     [bytes.subarray(0, HEADER_BYTES + 11), 'truncated'],
     [changed(0, 0x48), 'bad_magic'],
-    [changed(4, 2), 'protocol_version'],
+    [changed(4, 3), 'protocol_version'],
     [changed(6, 200), 'unknown_codec'],
     [changed(7, 1), 'bad_header'],
     [changed(8, 0, 0, 0, 0xff), 'too_large'],

@@ -96,8 +96,8 @@ test('another major version, a long message and impossible values are refused', 
     copy.set(values, offset)
     return copy
   }
-  const { code, message } = refusal(() => decodeHeartbeat(changed(4, 2)))
-  assert.deepEqual([code, message], ['protocol_version', 'A heartbeat speaks protocol 2.0, we speak 1.0.'])
+  const { code, message } = refusal(() => decodeHeartbeat(changed(4, 3)))
+  assert.deepEqual([code, message], ['protocol_version', 'A heartbeat speaks protocol 3.0, we speak 2.0.'])
   const cases = [
     new Uint8Array(MAX_HEARTBEAT_BYTES + 1),
     changed(0, 0x48),

@@ -23,8 +23,8 @@ test('a manifest survives the round trip, and its encoding does not depend on th
   assert.notEqual(runId(bytes), runId(encodeManifest({ ...EXAMPLE_MANIFEST, seed: 8 })))
 })
 
-test('the run id of the example never changes: peers of older builds compute it too', () => {
-  assert.equal(runId(bytes), 'c5377a60e2eb41e38739402a9f27bfb14e62f98db4b810a5f1fd4c33bcdcea0c')
+test('the run id of the example never changes: stored runs are named by it', () => {
+  assert.equal(runId(bytes), '00b67a4ae2cc2beca9a22c3ba3bf8045bf197bef89625cb3a56c1b92c3ba5802')
 })
 
 test('what may be absent survives the round trip, and nothing stands for it', () => {
@@ -96,11 +96,15 @@ test('a field that is missing, unknown or of the wrong type is named', () => {
   assert.match(message, /^The manifest's field seed cannot be used: .+; change that setting\.$/)
 })
 
-test('another major version is told as such, whatever else its manifest holds', () => {
-  const error = refusal(() => decodeManifest(forged({ protocol: [2, 1], novelty: true })))
-  assert.equal(error.code, 'protocol_version')
-  assert.equal(error.message, 'This run speaks protocol 2.1 there, 1.0 here: install the version of Grapevine that the swarm runs.')
-  assert.deepEqual(decodeManifest(forged({ protocol: [1, 9] })).protocol, [1, 9])
+test('a later version is told as such, whatever else its manifest holds', () => {
+  for (const protocol of [
+    [3, 0],
+    [2, 1],
+  ]) {
+    const { code, message } = refusal(() => decodeManifest(forged({ protocol, novelty: true })))
+    assert.equal(code, 'protocol_version')
+    assert.equal(message, `This run needs protocol ${protocol.join('.')} and this machine has 2.0, so upgrade Grapevine on this machine.`)
+  }
 })
 
 test('depth is refused at limit + 1 and accepted at the limit', () => {

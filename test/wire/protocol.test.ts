@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import { AGENT_VERSION, heartbeatTopic, parameterTopic, STATE_PROTOCOL } from '../../src/wire/protocol.ts'
 
 test('the names that other builds know', () => {
-  assert.equal(AGENT_VERSION, 'grapevine/1.0')
-  assert.equal(STATE_PROTOCOL, '/grapevine/state/1')
-  assert.equal(heartbeatTopic('ab12'), '/grapevine/1/ab12/beacon')
-  assert.equal(parameterTopic('ab12'), '/grapevine/1/ab12/params')
+  assert.equal(AGENT_VERSION, 'grapevine/2.0')
+  assert.equal(STATE_PROTOCOL, '/grapevine/state/2')
+  assert.equal(heartbeatTopic('ab12'), '/grapevine/2/ab12/beacon')
+  assert.equal(parameterTopic('ab12'), '/grapevine/2/ab12/params')
 })

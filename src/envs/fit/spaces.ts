@@ -87,7 +87,7 @@ function withTrainedBounds(trained: StatedSpaces | undefined, id: string, option
   return isClipped(findEnvironment(id, options).storedSpaces?.[0]?.action) ? { ...options, [DECLARED_BOUNDS]: true } : options
 }
 
-export function hasParts({ observation, action }: StatedSpaces): boolean {
+function hasParts({ observation, action }: StatedSpaces): boolean {
   return observation.length > 1 || action.length > 1
 }
 

@@ -119,7 +119,7 @@ export interface Counterpart {
 
 /**
  * An algorithm's presets by name. A preset is named after its environment, and `*` serves all other environments. Further presets for an
- * environment are named "ENVIRONMENT NAME". If `*` uses features that peers of older releases lack, "* classic" and "* modern-1" do without them. "* game"
+ * environment are named "ENVIRONMENT NAME". "* classic" is the plain algorithm, without the additions of `*`. "* game"
  * replaces `*` for turn-based games, and "* goals" replaces it with hindsight replay. "* large goals" replaces "* goals" if observations
  * are large (learn/defaults/goals.ts).
  */
@@ -155,8 +155,6 @@ export interface Preset {
   readonly wrappers?: readonly WrapperUse[]
   /** For `*` only: learn/defaults adapts the preset's sizes and network to the environment and the step budget. */
   readonly adapts?: true
-  /** For PPO's "* modern-1": that adaptation gives the hyperparameters of version 0.8.0. */
-  readonly isFirstModern?: true
   /** For `*` only: outliers are filtered, and value targets are normalised instead of rewards. */
   readonly normalisesValues?: true
   /** Steps per peer over which the schedules run. */

@@ -15,11 +15,6 @@ interface Described {
   readonly theirValues?: Readonly<Record<string, HyperValue>>
   /** Set if the value may change during a run, so that `--search` may vary it. */
   readonly mutable?: true
-  /**
-   * Set if peers of older releases do not know this hyperparameter. A run's manifest (its shared settings) then lists it only if it differs
-   * from `initial`, so that those peers can still join a run that does not use it. It also needs an entry in wire/abilities.ts.
-   */
-  readonly added?: true
   /** This hyperparameter has no effect if any of the listed ones is not null. */
   readonly replacedBy?: readonly string[]
   /**
@@ -149,7 +144,6 @@ export const COMMON = {
     initial: 0,
     min: 0,
     max: 1,
-    added: true,
     about: '1: the next rollout is collected during the update, with the weights from before it; 0: collecting and updating take turns',
   },
   noiseCorrelation: {
@@ -157,14 +151,12 @@ export const COMMON = {
     initial: 0,
     min: 0,
     max: 1,
-    added: true,
     about: "the share of the variance of continuous actions' noise that is correlated in time",
   },
-  noiseSteps: { kind: 'number', initial: 20, min: 1, max: 1e6, added: true, about: 'the steps for which correlated noise lasts' },
+  noiseSteps: { kind: 'number', initial: 20, min: 1, max: 1e6, about: 'the steps for which correlated noise lasts' },
   orthogonalInit: {
     kind: 'boolean',
     initial: true,
-    added: true,
     sb3: 'ortho_init',
     about: "orthogonal initial weights; false: weights and biases are uniform within 1 / sqrt(inputs), PyTorch's default",
   },
@@ -177,7 +169,6 @@ export const OFF_POLICY = {
     initial: 0,
     min: 0,
     max: 0.9,
-    added: true,
     about: 'share of each batch that is demonstrations, on the peer that has them; 0.25 with demonstrations',
   },
   rolloutLength: { kind: 'integer', initial: 1, min: 1, max: 65_536, about: 'steps of each environment between rounds of updates' },
@@ -214,13 +205,11 @@ export const OFF_POLICY = {
   hindsight: {
     kind: 'boolean',
     initial: false,
-    added: true,
     about: 'hindsight experience replay (HER); on by default for goal-conditioned environments',
   },
   centreValues: {
     kind: 'boolean',
     initial: false,
-    added: true,
     about: "move the last layer's bias to the level of the Q values, so that the weights learn only their differences",
   },
 } as const satisfies HyperparameterRules

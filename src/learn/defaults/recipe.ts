@@ -6,12 +6,12 @@
 import { choicesOf } from '../../envs/spaces.ts'
 import type { BoxSpace, Space } from '../../envs/types.ts'
 import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
+import type { NetworkSpec } from '../../ports/model.ts'
 import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
-import { recipeOf } from '../algorithms/recipe-versions.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
-import { isTable, numbersOfRow } from '../networks/tables.ts'
+import { hasTables, isTable, numbersOfRow } from '../networks/tables.ts'
 import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, sizesByRule } from '../sizes/sizes.ts'
 
 type Values = Readonly<Record<string, HyperValue>>
@@ -64,6 +64,12 @@ const CORRELATED_START = { correlation: 0.5, share: 0.15, mostSteps: 100_000 }
  */
 const EXPLORATION = { share: 0.5, mostSteps: 100_000 }
 
+/** The smallest share of the budget over which the log-barrier's weight falls. It applies to actions with few options. */
+const LEAST_BARRIER_SHARE = 0.25
+
+/** The upper limit of `gammaWarmupSteps`. Below this limit, the warm-up lasts for the whole budget. */
+const MOST_WARMUP_STEPS = 200_000
+
 /**
  * The log-barrier's initial weight is `each` times the number of discrete actions, capped at `most`. A larger weight slows learning on
  * tasks that need precise timing.
@@ -107,6 +113,20 @@ const SHARED_LAYERS = { valueCoefficient: 0.05 }
  */
 const NOVELTY_BONUS = 0.15
 
+/**
+ * A table observation can also feed a dense layer as a flat vector, its "flat copy" (docs/networks.md). These factors keep that layer's
+ * noise from drowning the signal of the layers that the rows share. `linedUp` applies if each row has its own actions. `pooled` applies if
+ * the rows are only pooled, which gives a weaker signal.
+ */
+const FLAT_COPY_SCALE = { pooled: 0.03, linedUp: 0.3 }
+
+/** The hyperparameters whose fitted values follow the budget or other settings, and are fitted again when those change. */
+export const FITTED_NAMES: readonly string[] = [
+  ...['rolloutLength', 'batchSize', 'policyLag', 'adaptiveKl', 'logStdRate', 'noiseCorrelation', 'noiseFadeSteps', 'explorationSteps'],
+  ...['logBarrier', 'noveltyBonus', 'criticWarmupSteps', 'adaptiveLambda', 'leastLambda', 'gammaWarmupSteps', 'flatCopyScale'],
+  'optimiserMomentum',
+]
+
 /** For each hyperparameter that can be adapted, the setting that turns its adaptation off when the user chooses or searches its value. */
 const ADAPTED_BY = {
   learningRate: { adaptiveKl: null },
@@ -120,23 +140,21 @@ const ADAPTED_BY = {
 export function fittedPreset(preset: Preset, situation: Situation): Preset & { readonly sizing: Sizing } {
   const { actionSpace, given, searched } = situation
   const actions = actionSpace.kind === 'discrete' ? 0 : actionSpace.low.length
-  const { mostWarmupSteps, leastBarrierShare, countsComponents } = recipeOf({ ...preset.hyperparameters, ...given })
-  const isEarlier = preset.isFirstModern === true || given.recipeVersion === 1
-  const ofPictures = pictureValues(situation, isEarlier)
-  const hasBarrier = situation.isNormalised || (!isEarlier && ofPictures === null)
-  const components = countsComponents && actionSpace.kind === 'composite' ? actionSpace.choices.length : 0
-  const leastKl = isEarlier || actions > 0 ? 0 : Number(preset.hyperparameters.adaptiveKl)
+  const ofPictures = pictureValues(situation)
+  const hasBarrier = situation.isNormalised || ofPictures === null
+  const components = actionSpace.kind === 'composite' ? actionSpace.choices.length : 0
+  const leastKl = actions > 0 ? 0 : Number(preset.hyperparameters.adaptiveKl)
   const usual: Values = {
     ...preset.hyperparameters,
     policyLag: situation.policyLag,
-    gammaWarmupSteps: situation.isPretrained ? 0 : Math.min(mostWarmupSteps, situation.budget),
-    ...((actions > 0 || hasBarrier) && exploration(actions, situation, leastBarrierShare)),
+    gammaWarmupSteps: situation.isPretrained ? 0 : Math.min(MOST_WARMUP_STEPS, situation.budget),
+    ...((actions > 0 || hasBarrier) && exploration(actions, situation)),
     adaptiveKl: rounded(Math.max(leastKl, KL_TARGET.ofOne * pow(Math.max(1, actions + components), KL_TARGET.power))),
     ...(!situation.isNormalised && actionSpace.kind === 'discrete' && { noveltyBonus: NOVELTY_BONUS }),
     ...(ofPictures ?? { leastLambda: LEAST_LAMBDA, ...(sharesLayers(situation.observationSpace) && SHARED_LAYERS) }),
     // Only images and grids of flags have an entropy bonus, since the log-barrier explores elsewhere. It would increase the standard
     // deviation of continuous actions without bound.
-    ...((actionSpace.kind === 'box' || (ofPictures === null && !isEarlier)) && { entropyCoefficient: 0 }),
+    ...((actionSpace.kind === 'box' || ofPictures === null) && { entropyCoefficient: 0 }),
   }
   const isChosen = (name: string) => searched.includes(name) || (name in given && given[name] !== usual[name])
   const unadapted = Object.entries(ADAPTED_BY).flatMap(([name, off]) => (isChosen(name) ? Object.entries(off) : []))
@@ -152,15 +170,21 @@ export function fittedPreset(preset: Preset, situation: Situation): Preset & { r
   }
 }
 
+/** Adds to the `fitted` hyperparameters the one that follows from the finished network, unless the user has `given` it. */
+export function fittedToNetwork(fitted: Values, network: NetworkSpec, given: readonly string[] = []): Values {
+  if (!hasTables(network) || given.includes('flatCopyScale')) return fitted
+  return { ...fitted, flatCopyScale: FLAT_COPY_SCALE[network.heads.some(({ rows }) => rows !== undefined) ? 'linedUp' : 'pooled'] }
+}
+
 /** The default hyperparameters for exploration. `actions` is the number of continuous action dimensions. */
-function exploration(actions: number, { actionSpace, budget, isNormalised }: Situation, leastBarrierShare: number): Values {
+function exploration(actions: number, { actionSpace, budget, isNormalised }: Situation): Values {
   const stepsOf = ({ share, mostSteps }: typeof EXPLORATION): number => Math.min(mostSteps, Math.ceil(share * budget))
   if (actions > 0)
     return { noiseCorrelation: rounded(CORRELATED_START.correlation / actions), noiseFadeSteps: stepsOf(CORRELATED_START), logStdRate: 1 }
   // A smaller initial weight falls at the same rate, so its schedule is shorter. Without a normaliser, a network needs longer to tell
   // observations apart, and so gets the whole schedule.
   const logBarrier = firstBarrier(actionSpace)
-  const share = Math.max(leastBarrierShare, EXPLORATION.share * (isNormalised ? logBarrier / LOG_BARRIER.most : 1))
+  const share = Math.max(LEAST_BARRIER_SHARE, EXPLORATION.share * (isNormalised ? logBarrier / LOG_BARRIER.most : 1))
   return { logBarrier, explorationSteps: stepsOf({ ...EXPLORATION, share }) }
 }
 
@@ -173,16 +197,13 @@ function firstLogStd(actions: number): number {
   return rounded(log(Math.min(FIRST_STD.most, Math.max(FIRST_STD.least, FIRST_STD.inAll / actions))))
 }
 
-/**
- * The hyperparameters for an image or a grid of flags, or null if the observation is learned like a vector. With the `earlier` defaults, a
- * grid of other values is learned like an image.
- */
-function pictureValues({ observationSpace: space, isFlags }: Situation, isEarlier: boolean): Values | null {
+/** The hyperparameters for an image or a grid of flags, or null if the observation is learned like a vector. */
+function pictureValues({ observationSpace: space, isFlags }: Situation): Values | null {
   if (!hasPicture(space)) return null
   const { parts = [], high } = space
   const isSmallGrid = high.length <= GRID_VALUES && parts.every((part) => part.kind !== 'picture' || part.isGrid)
-  if (isSmallGrid && isFlags) return GRID
-  return isSmallGrid && !isEarlier ? null : IMAGE
+  if (!isSmallGrid) return IMAGE
+  return isFlags ? GRID : null
 }
 
 function sharesLayers(space: BoxSpace): boolean {

@@ -11,5 +11,6 @@ type Values = Readonly<Record<string, HyperValue>>
  */
 export function withSuitedRules(planned: Values, { given = [], source }: Task, { hyperparameters: usual }: Preset): Values {
   const unsuited = [...(planned.nStep === usual.nStep ? [] : ['greedyReturns']), ...(source === undefined ? [] : ['centreValues'])]
-  return Object.fromEntries(Object.entries(planned).filter(([name]) => given.includes(name) || !unsuited.includes(name)))
+  const off = unsuited.filter((name) => name in planned && !given.includes(name))
+  return { ...planned, ...Object.fromEntries(off.map((name) => [name, false])) }
 }

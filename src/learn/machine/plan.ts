@@ -75,8 +75,6 @@ export interface Workload extends Costs {
   readonly budget: { readonly steps?: number | undefined; readonly seconds?: number | undefined }
   /** The steps of an episode. Set only if the budget is enough for just a few episodes. */
   readonly episodeSteps?: number | undefined
-  /** Whether the rollout starts with the size for a short run, and grows to the size for the whole budget. */
-  readonly startsSmall?: boolean
   /** The peers that are expected to train as one group, each on a machine like this one. */
   readonly members: number
   /** The bytes and the file descriptors that shards, workers and the rollout may take together. */
@@ -235,7 +233,7 @@ function fits(workload: Workload, arrangement: Arrangement, lengths: readonly nu
   if (run.rule === null) return true
   // The rollout may grow only to occupy more workers, and not to give each worker more. A shard always steps all its environments, so their
   // number must suit the shortest possible run too.
-  const shortest = baseSizes(run, workload.startsSmall ? grownSteps(lengths[0]!, 0) : lengths[0]!)
+  const shortest = baseSizes(run, grownSteps(lengths[0]!, 0))
   return (environments / workers) * fragmentFloor(run, shortest) <= run.environments * shortest.fragment
 }
 

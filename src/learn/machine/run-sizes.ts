@@ -14,9 +14,6 @@ import { fragmentInMemory, MOST_STEPS, ROLLOUT_PER_ROOT, type RunSizes, sizesByR
 /** A minibatch grows until its inputs and activations take this many bytes. */
 const MINIBATCH_BYTES = 64 * 1_048_576
 
-/** The largest rollout that PPO's general defaults gave in versions 0.3.0 and 0.4.0, in steps. */
-const RELEASED_MOST_ROLLOUT = 16_384
-
 export function sizerOf(settings: LearnerSettings): Sizer {
   return new Sizer(settings, (agents) => runSizesOf(settings, agents), hasGivenEnvironments(settings, runSizesOf(settings, 1)))
 }
@@ -66,7 +63,7 @@ function hasGivenEnvironments(settings: LearnerSettings, run: RunSizes): boolean
   if (algorithm.sizing !== undefined) return algorithm.sizing.given.includes('environments')
   // With a tuned preset or an rl-zoo3 entry, `n_envs` does not count as given. There it only sets the size of the rollout, `n_envs` times
   // `n_steps`, which the peers may divide.
-  if (algorithm.hyperparameters.recipeVersion === undefined || run.environments === 1) return false
+  if (!algorithm.fitted || run.environments === 1) return false
   return chosen.includes('environments') || !isDefault('environments', settings, run)
 }
 
@@ -80,18 +77,15 @@ function isDefault(name: Chosen, settings: LearnerSettings, run: RunSizes): bool
 
 /** The values that the presets would give the size `name` in this run. */
 function defaultsOf(name: Chosen, { algorithm, environment, network }: LearnerSettings, run: RunSizes): number[] {
-  const { id, hyperparameters, horizonSteps } = algorithm
-  const rules = algorithmNamed(id).hyperparameters
+  const { id, hyperparameters, horizonSteps, fitted } = algorithm
   return presetNames(id, environment.id).flatMap((each) => {
     const { adapts, hyperparameters: values } = forHindsight(id, preset(id, environment.id, each), hyperparameters.hindsight)
     if (!adapts) return Number(resolveHyperparameters(id, values)[name])
-    // A preset that adapts to the environment always sets some hyperparameters that older releases lack (`added`). If the run has none of
-    // those, it was not created from this preset, which is therefore skipped.
-    if (!Object.keys(values).some((key) => rules[key]?.added && key in hyperparameters)) return []
+    if (!fitted) return []
     if (name !== 'rolloutLength') return Number(values[name])
     const rows = run.environments * run.agents
     const perRoot = ROLLOUT_PER_ROOT[isConvolutional(network) ? 'convolutional' : 'dense']
-    const most = { fragment: Math.round(RELEASED_MOST_ROLLOUT / rows), minibatch: MOST_STEPS }
+    const most = { fragment: MOST_STEPS, minibatch: MOST_STEPS }
     return sizesByRule({ perRoot, minibatches: 1, most }, rows, horizonSteps).fragment
   })
 }

@@ -111,7 +111,7 @@ export class Sizer {
    * the steps of all gossip peers, for runs in which the replica's own count leaves them out.
    */
   #sizingSteps(expected: number, swarmSteps = 0): number {
-    return this.#horizon.revision === undefined ? expected : grownSteps(expected, Math.max(swarmSteps, this.position()[0]))
+    return grownSteps(expected, Math.max(swarmSteps, this.position()[0]))
   }
 
   state(fields: StateFields): void {

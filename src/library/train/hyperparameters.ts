@@ -77,6 +77,8 @@ export interface Hyperparameters {
   readonly finalClipRange?: number
   /** Learning rate from horizonSteps on. */
   readonly finalLearningRate?: number
+  /** Scales the initial weights and learning rate of a table's flat copy. */
+  readonly flatCopyScale?: number
   /** The number of observations that the policy sees at once. */
   readonly frameStack?: number
   /** Lambda of generalised advantage estimation; 1: n-step returns. */
@@ -202,14 +204,10 @@ export interface Hyperparameters {
   readonly policyRhoBar?: number
   /** Alpha of prioritised replay; 0: uniform. */
   readonly priorityExponent?: number
-  /** Has no effect; earlier releases read it. */
-  readonly prolongsExploration?: boolean
   readonly qLr?: Value
   readonly rateCap?: Value
   readonly rateFrom?: Value
   readonly rateRule?: Value
-  /** The version of PPO's general defaults; 1 lets older peers join. */
-  readonly recipeVersion?: number
   readonly replayBufferClass?: Value
   readonly replayBufferKwargs?: Value
   /** Size of the replay buffer. */
@@ -221,9 +219,13 @@ export interface Hyperparameters {
   readonly rolloutLength?: number
   readonly sdeSampleFreq?: Value
   readonly shrink?: Value
+  /** Neighbouring values of an integer Box share their gradient. */
+  readonly smoothAmounts?: boolean
   readonly squashOutput?: Value
   /** Epsilon at the start of that schedule; null: 1. Before learningStarts all actions are random. An initial policy starts at the final epsilon. */
   readonly startE?: number | null
+  /** The updates on a rollout stop if a discrete policy's entropy jumps. */
+  readonly stopOnEntropyRise?: boolean
   /** Entropy in nats that the entropy coefficient is tuned for; null: entropyPerAction times the action dimension. */
   readonly targetEntropy?: number | null
   /** The updates on a rollout stop at 1.5 times this approximate KL divergence; null: never. */

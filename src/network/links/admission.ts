@@ -37,15 +37,9 @@ export function judgeAgent(theirs: string | undefined, ours: string): GrapevineE
   if (version === null) return foreign({ agent: (theirs ?? '').slice(0, 100) })
   if (version[1] === own?.[1]) return null
   const [there, here] = [`${version[1]}.${version[2]}`, `${own?.[1]}.${own?.[2]}`]
-  return new GrapevineError(
-    'protocol_version',
-    'network',
-    `protocol ${there} there, ${here} here; one of the two needs the other's version.`,
-    {
-      there,
-      here,
-    },
-  )
+  const behind = Number(version[1]) < Number(own?.[1]) ? 'that' : 'this'
+  const message = `protocol ${there} there, ${here} here; upgrade Grapevine on ${behind} machine.`
+  return new GrapevineError('protocol_version', 'network', message, { there, here })
 }
 
 /** The error for a remote program that speaks libp2p but is not Grapevine. */

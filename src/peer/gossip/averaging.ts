@@ -79,7 +79,8 @@ export class Averaging {
   /** The current averaging rule. A custom training loop switches to `changes` only once it is known to learn from whole rollouts. */
   get kind(): 'changes' | 'snapshots' {
     const { run, learner } = this.#options
-    return run.rule.loopSwitches && learner.describe().iterates ? 'changes' : run.rule.kind
+    const { rule, switches } = run.manifest.averaging
+    return switches && learner.describe().iterates ? 'changes' : rule
   }
 
   /** Switches to the rule `changes` once `kind` calls for that, and returns the rule in use. */

@@ -45,7 +45,7 @@ export class GroupChoice {
     if (ownMs === null || link === null || othersMs.length === 0) return null
     const { stated, next, overlap } = this.#times
     // True if the alternative to a group is the gossip of weight changes, and not the averaging of whole snapshots.
-    const gossips = this.#options.run.rule.kind === 'changes'
+    const gossips = this.#options.run.manifest.averaging.rule === 'changes'
     return withBestGrowth({ ...stated, values, link, ownMs, othersMs, overlap, gossips }, next, this.#wantedGrowth)
   }
 

@@ -59,10 +59,7 @@ export class GradientAveraging extends Group {
 
   constructor(options: CooperationContext) {
     const { engine, group } = options.learner.describe()
-    const { sizing, revision = '' } = options.run.manifest.algorithm ?? {}
-    // Older versions ignore the manifest's `sizing` and `revision`. Adding both to the engine name keeps such peers out of this peer's
-    // group, so that they only average parameters with it.
-    super(options, `${engine.split(' ')[0]}${sizing ? '-sized' : ''}${revision}`)
+    super(options, engine.split(' ')[0]!)
     this.#times = new Times(group!)
     this.#choice = new GroupChoice(options, this.presence, this.#times)
     if (options.isLockStep) this.#times.iterationMs = 1

@@ -4,13 +4,12 @@
  */
 
 import { isPlainAveraging } from '../../average/outer.ts'
-import { againstChanges, allowsGroups, chooseCooperation, takesPresetShrink } from '../../cooperation/choose.ts'
+import { againstChanges, allowsGroups, allowsSwitch, chooseCooperation, takesPresetShrink } from '../../cooperation/choose.ts'
 import type { Cooperation, Facts } from '../../cooperation/types.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
 import type { NewProgramRun, NewRun } from '../../settings/new-run.ts'
 import { PROTOCOL_VERSION } from '../../wire/protocol.ts'
-import { markersOf } from '../../wire/rule.ts'
 import { resolveAveraging } from '../gossip/snapshots/strategies/registry.ts'
 
 export function agreedBy(
@@ -29,7 +28,7 @@ export function agreedBy(
   const request = isUnchanged ? { ...newRun.cooperation, changed: [] } : newRun.cooperation
   // `facts.changes` is set if the algorithm can gossip weight changes. `givesUp` names the user's settings that rule that out.
   const givesUp = facts.changes && strategy !== 'none' ? againstChanges(request, strategy, partner) : undefined
-  const changes = givesUp?.length === 0 && facts.changes
+  const changes = givesUp?.length === 0 ? facts.changes : undefined
   // Set if gossip was asked for, but the run's strategy does not broadcast. If `auto` chose that strategy, the model is too large.
   const direct = request.gossip && !changes && strategy !== 'broadcast' && { direct: { strategy, isTooLarge: newRun.strategy === 'auto' } }
   const cooperation: Cooperation = { ...chooseCooperation(request, facts), ...direct, ...(givesUp && !changes && { givesUp }) }
@@ -39,6 +38,10 @@ export function agreedBy(
     protocol: PROTOCOL_VERSION,
     name: newRun.name,
     averaging: {
+      rule: changes ? ('changes' as const) : ('snapshots' as const),
+      group: allowsGroups(request, cooperation),
+      ...(changes?.shortens && { shortens: true as const }),
+      ...(allowsSwitch(request) && shrink > 1 && strategy !== 'none' && { switches: true as const }),
       strategy,
       period: newRun.period,
       codec: newRun.codec,
@@ -47,8 +50,6 @@ export function agreedBy(
       ...(newRun.periodTarget === null ? {} : { periodTarget: newRun.periodTarget }),
       ...(newRun.rate === null ? {} : { rate: newRun.rate }),
       ...(shrink === 1 ? {} : { shrink }),
-      // The fields that record what peers exchange, whether they may form groups, and whether each may lower its `n_steps`.
-      ...markersOf({ kind: changes ? 'changes' : 'snapshots', groups: allowsGroups(request, cooperation), shortens: false, ...changes }),
       // Above `stretch` peers, averaging rounds get longer.
       ...(stretch === undefined ? {} : { stretch }),
       ...(newRun.moments === undefined ? {} : { moments: newRun.moments }),

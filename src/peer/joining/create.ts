@@ -13,7 +13,7 @@ import { clausesOf, differencesOf } from '../../envs/fit/fit.ts'
 import { INTEGER_FORMS } from '../../envs/fit/integers.ts'
 import { DECLARED_BOUNDS } from '../../envs/fit/options.ts'
 import { PART_ORDER } from '../../envs/fit/order.ts'
-import { hasParts, probeSpaces } from '../../envs/fit/spaces.ts'
+import { probeSpaces } from '../../envs/fit/spaces.ts'
 import { withSeals } from '../../envs/privacy/arguments.ts'
 import { withSealsOpened } from '../../envs/privacy/opening.ts'
 import { manifestOptions } from '../../envs/python/tasks/arguments.ts'
@@ -37,11 +37,9 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { assignedName, flag } from '../../util/advice.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
-import { skipsUnknownFields, withProtocol } from '../../wire/abilities.ts'
 import { experienceBytes } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES, MAX_MANIFEST_SPACES } from '../../wire/limits.ts'
 import { decodeManifest, encodeManifest, type Manifest, spacesSchema } from '../../wire/manifest.ts'
-import { asRead, asWritten } from '../../wire/nonce.ts'
 import { normaliserBytes } from '../../wire/normaliser.ts'
 import { MAX_CHANGE_NORMALISER_BYTES } from '../gossip/limits.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
@@ -88,12 +86,9 @@ export function explainRun(
       id: environment.id,
       version: listing?.version ?? environment.version,
       options: manifestOptions(environment.id, newRun.environmentOptions),
-      // An `unconventional` game declares simultaneous moves, or gives its rewards only through PettingZoo's `last()`.
-      ...(takesTurns(environment.id, newRun.environmentOptions)
-        ? { players: 2, ...(environment.unconventional && { unconventional: true }) }
-        : {}),
-      // For a pickled environment, this says whether its digest covers more of its data than an older release's does.
+      ...(takesTurns(environment.id, newRun.environmentOptions) && { players: 2 }),
       ...dataCovered(environment),
+      ...spacesOf(newRun),
       ...(origin && { origin }),
       ...(newRun.opponent === undefined ? {} : { opponent: newRun.opponent }),
       ...(newRun.survey?.sharing && { sharing: newRun.survey.sharing }),
@@ -116,14 +111,12 @@ export function explainRun(
     ...(cooperation.experience && { experience: cooperation.experience }),
     ...(newRun.search === undefined ? {} : { search: newRun.search }),
   }
-  // For older protocols, writing a manifest encodes some settings into its nonce (wire/nonce.ts). The creator's learner names a file
-  // by the nonce before the manifest is written, so the plan must already have the final nonce.
-  return { plan: asRead(asWritten(withProtocol(withSpaces(plan, newRun)))), cooperation }
+  return { plan, cooperation }
 }
 
 /**
- * The facts that the algorithm needs beside its hyperparameters. `revision` selects newer behaviour of PPO's defaults, `pretrained` skips
- * the random steps before `learningStarts`, and `freeInstances` allows more environment instances than the single one stated.
+ * The facts that the algorithm needs beside its hyperparameters. `pretrained` skips the random steps before `learningStarts`, and
+ * `freeInstances` allows more environment instances than the single one stated.
  */
 function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameters'], { heads }: NetworkSpec): Circumstances {
   const { environment, source, given, survey } = newRun
@@ -131,7 +124,7 @@ function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameter
   const { kind } = sourceOf(environment)
   const isFree = hyperparameters.environments === 1 && !given?.includes('environments') && kind !== 'builtin' && kind !== 'program'
   return {
-    ...(Number(hyperparameters.recipeVersion) > 1 && { revision: 1 }),
+    ...(newRun.adapts && { fitted: true }),
     ...(hasSameOutputs && 'learningStarts' in hyperparameters && { pretrained: true }),
     ...(isFree && { freeInstances: true }),
     ...(survey?.episodeSteps && { episodeSteps: survey.episodeSteps }),
@@ -139,22 +132,14 @@ function circumstancesOf(newRun: NewRun, hyperparameters: NewRun['hyperparameter
 }
 
 /**
- * Adds a custom environment's observation and action spaces to the plan, because a checkpoint knows them only from the manifest. Protocol
- * 1.0 has no field for spaces. A run that could use 1.0 therefore gets them only if they could be misread otherwise: if they have several
- * parts, or integer actions.
+ * The environment's observation and action spaces, which a checkpoint knows only from the manifest. Spaces that do not fit into a manifest
+ * are left out, unless the run reads the environment in a way that only they record. Encoding the manifest then refuses the run.
  */
-function withSpaces(plan: RunPlan, { environment: id, environmentOptions: options }: NewRun): RunPlan {
-  if (sourceOf(id).kind === 'builtin') return plan
-  // `reordered`: the parts follow the order of the run's initial policy. `rounded`: integer actions are learned as continuous ones.
-  const spaces = {
-    ...probeSpaces(id, options).spaces,
-    ...(PART_ORDER in options && { reordered: true as const }),
-    ...(INTEGER_FORMS in options && { rounded: true as const }),
-  }
-  const isWanted = hasParts(spaces) || spaces.integers || skipsUnknownFields(withProtocol(plan).protocol[1])
+function spacesOf({ environment: id, environmentOptions: options }: NewRun): Pick<Manifest['environment'], 'spaces'> {
+  const { spaces } = probeSpaces(id, options)
   const isStorable = JSON.stringify(spaces).length <= MAX_MANIFEST_SPACES && spacesSchema.safeParse(spaces).success
-  const isNeeded = spaces.reordered || spaces.rounded || spaces.offsets || DECLARED_BOUNDS in options
-  return isNeeded || (isWanted && isStorable) ? { ...plan, environment: { ...plan.environment, spaces } } : plan
+  const isNeeded = spaces.offsets !== undefined || [PART_ORDER, INTEGER_FORMS, DECLARED_BOUNDS].some((name) => name in options)
+  return isStorable || isNeeded ? { spaces } : {}
 }
 
 /** The number of samples times the passes over them between two averaging steps. `Facts.periodWork` is this times the parameter count. */

@@ -1,5 +1,5 @@
 /**
- * The joining peer's side of /grapevine/state/1. It reads another peer's manifest and downloads a fixed copy of its weights (a snapshot),
+ * The joining peer's side of /grapevine/state/2. It reads another peer's manifest and downloads a fixed copy of its weights (a snapshot),
  * verifying each chunk on arrival. A dishonest or failing peer causes a GrapevineError within a deadline, and unverified data is never
  * returned. The source peer first sends an offer, with the size and digests of the encoded snapshot (the body). The joiner then requests
  * the body in byte ranges.
@@ -33,7 +33,7 @@ import {
 export interface DownloadPorts {
   readonly network: Network
   readonly clock: Clock
-  /** The protocol to use instead of /grapevine/state/1. It must use the same messages. */
+  /** The protocol to use instead of /grapevine/state/2. It must use the same messages. */
   readonly protocol?: string
 }
 

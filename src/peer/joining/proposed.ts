@@ -5,7 +5,7 @@
  * A `program` is a user's own training loop.
  */
 
-import { experienceOf, needsTrust, pooling } from '../../cooperation/manifest.ts'
+import { pooling } from '../../cooperation/manifest.ts'
 import { asStoredRead } from '../../envs/python/tasks/arguments.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import { privateNames } from '../../settings/machines/private-flags.ts'
@@ -17,7 +17,6 @@ import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
-import { CHANGE_MARKERS, ruleOf } from '../../wire/rule.ts'
 import { planRun } from './create.ts'
 import { planProgramRun } from './program-run.ts'
 
@@ -78,27 +77,23 @@ function planOf(proposed: ProposedRun, { averaging }: RunManifest, settings: Own
 
 /**
  * The settings whose value in `manifest` is acceptable even if it differs from ours, because `auto` depends on the creator's machine and
- * version.
+ * defaults.
  */
 function leftOpen(proposed: ProposedRun, manifest: RunManifest, { rendezvous }: Own): Readonly<Record<string, boolean>> {
   const { cooperation, presetShrink } = 'program' in proposed ? proposed.program : proposed.newRun
-  // `outer` is the optimiser that follows each averaging step. `shrink` is the most times by which a swarm shortens each peer's rollouts.
-  const { outer, shrink = presetShrink } = manifest.averaging
+  // `shrink` is the most times by which a swarm shortens each peer's rollouts.
+  const { shrink = presetShrink } = manifest.averaging
   // With these values, the creator decides from the environment's measured speed whether peers share experience.
   const isTimed = cooperation.share === 'auto' || cooperation.share === 'adaptive'
-  // In an on-policy run stored by an older version, `--share-experience all` also set the averaging period and the rule for scaling the
-  // learning rate. Such a manifest has that flag (`needsTrust`), although its peers never share their transitions (`pooling`).
-  const isOfFlag = needsTrust(manifest) && pooling(manifest) === 'never'
   return {
-    'averaging.period': isOfFlag && !cooperation.changed.includes('period'),
-    'averaging.rate': isOfFlag && !cooperation.changed.includes('rateRule'),
     [flag('seed')]: rendezvous?.seeded !== true,
-    [flag('share-experience')]: isTimed && (experienceOf(manifest) === undefined || pooling(manifest) === 'adaptive'),
-    // A manifest allows groups that average gradients by naming an outer optimiser that does nothing.
-    'averaging.outer': cooperation.outer === 'auto' && (outer === undefined || ruleOf(manifest).groups),
+    [flag('share-experience')]: isTimed && (manifest.experience === undefined || pooling(manifest) === 'adaptive'),
+    'averaging.group': cooperation.outer === 'auto',
     policyLag: 'newRun' in proposed && !proposed.newRun.given?.includes('policyLag'),
-    // These fields select the gossip of changes. The creator's version sets them, and no flag does.
-    ...Object.fromEntries(Object.keys(CHANGE_MARKERS).map((name) => [`averaging.${name}`, true])),
+    // No flag sets these fields. The settings that decide them are compared themselves.
+    'averaging.rule': true,
+    'averaging.shortens': true,
+    'averaging.switches': true,
     'averaging.shrink': presetShrink !== undefined && shrink === presetShrink,
   }
 }

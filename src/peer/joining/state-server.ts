@@ -1,5 +1,5 @@
 /**
- * The source peer's side of /grapevine/state/1. It serves the manifest to any peer that asks, unless it holds private text, and a fixed ("frozen") copy of its weights,
+ * The source peer's side of /grapevine/state/2. It serves the manifest to any peer that asks, unless it holds private text, and a fixed ("frozen") copy of its weights,
  * in byte ranges, to each joiner. A copy is kept until its joiner finishes or disconnects, or for FROZEN_SNAPSHOT_MS after its last
  * request. At most MAX_DOWNLOADS_SERVED copies exist at once; further joiners get `busy`.
  */

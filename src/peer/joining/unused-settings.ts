@@ -3,13 +3,10 @@
  * command may leave settings out, and a repeated command has no differences. Nothing here creates an environment.
  */
 
-import { isPlainAveraging } from '../../average/outer.ts'
-import { asksForGroup, experienceOf } from '../../cooperation/manifest.ts'
 import { MAX_ROWS_OPTION, maxRowsIn } from '../../envs/max-rows.ts'
-import { algorithmNamed } from '../../learn/algorithms/registry.ts'
 import { DEFAULT_OPPONENT } from '../../learn/evaluate/opponents.ts'
 import { resolveHyperparameters } from '../../learn/hyperparameters.ts'
-import { FIRST_MODERN_PRESET, forHindsight, preset, presetNames } from '../../learn/presets.ts'
+import { forHindsight, preset, presetNames } from '../../learn/presets.ts'
 import { presetSubject } from '../../learn/trial-plan.ts'
 import type { SearchSpace } from '../../ports/search-space.ts'
 import type { AveragingChoice } from '../../settings/averaging.ts'
@@ -119,12 +116,9 @@ function presetTexts({ algorithm, environment }: Manifest, { asked, isEntry }: N
     const values = Object.entries(resolveHyperparameters(algorithm.id, hyperparameters))
     return values.filter(([key, value]) => !assigned.includes(key) && value !== stored[key]).length
   }
-  // The default preset stands for the general one in a short run, and earlier releases had the first modern preset in place of `modern`.
+  // The default preset stands for the general one in a short run.
   const forBudget = withPresetForBudget({ preset: given }, { horizonSteps: algorithm.horizonSteps }, algorithm.id, subject).preset
-  const isModern = [given, forBudget].some(
-    (name) => preset(algorithm.id, subject, name, isGame) === algorithmNamed(algorithm.id).presets['*'],
-  )
-  const meant = [given, forBudget, ...(isModern ? [FIRST_MODERN_PRESET] : [])]
+  const meant = [given, forBudget]
   // The default preset comes last, so that a preset with the same values is called by its own name.
   const [usual, ...others] = presetNames(algorithm.id, subject, isGame)
   const names = [...others, usual!]
@@ -160,12 +154,11 @@ function averagingFlags(manifest: RunManifest, chosen: AveragingChoice, given: o
 /** The given flags that decide whether peers form groups and share experience. `auto` and `adaptive` accept whatever the run has. */
 function cooperationFlags(manifest: Manifest, { asked }: NewRun): Compared[] {
   const { cooperation, outer, 'share-experience': share } = withoutPooling(asked.given, manifest.algorithm.id)
-  const [hasGroups, experience] = [asksForGroup(manifest), experienceOf(manifest)]
-  const hasMomentum = manifest.averaging.outer !== undefined && !isPlainAveraging(manifest.averaging.outer)
-  const storedOuter = hasMomentum ? 'nesterov' : hasGroups ? 'rounds' : 'none'
+  const { experience, averaging } = manifest
+  const storedOuter = averaging.outer !== undefined ? 'nesterov' : averaging.group ? 'rounds' : 'none'
   const storedShare = experience?.auto ? 'adaptive' : (experience?.share ?? 'none')
   return [
-    ['cooperation', hasGroups || experience !== undefined ? 'auto' : 'gossip', cooperation === 'auto' ? undefined : cooperation],
+    ['cooperation', averaging.group || experience !== undefined ? 'auto' : 'gossip', cooperation === 'auto' ? undefined : cooperation],
     ['outer', storedOuter, outer === 'auto' ? undefined : outer],
     ['share-experience', storedShare, share === 'auto' || share === 'adaptive' ? undefined : share],
   ]

@@ -1,5 +1,5 @@
 /**
- * /grapevine/policy/1, by which a peer fetches a trusted peer's best policy. The policy is a checkpoint file, downloaded like a snapshot
+ * /grapevine/policy/2, by which a peer fetches a trusted peer's best policy. The policy is a checkpoint file, downloaded like a snapshot
  * (wire/state.ts): the server describes the file in an `offer`, and the client requests it `range` by `range` and then says `done`. The
  * protocol adds three one-byte request kinds that wire/state.ts does not use.
  */

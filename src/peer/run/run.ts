@@ -3,7 +3,7 @@
  */
 
 import { fromString as decodeText } from 'uint8arrays/from-string'
-import { cooperationOf, experienceOf } from '../../cooperation/manifest.ts'
+import { cooperationOf } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
 import { asTrained } from '../../envs/module/one-agent.ts'
 import type { Options } from '../../envs/options.ts'
@@ -32,7 +32,6 @@ import type { LearnedCounts } from '../../store/checkpoint-file.ts'
 import { seededRandom } from '../../util/random.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
 import { type Manifest, type ProgramManifest, type RunManifest, requireOwn, runId } from '../../wire/manifest.ts'
-import { type AveragingRule, ruleOf } from '../../wire/rule.ts'
 import { budgetOf } from './continued-horizon.ts'
 
 /** The ports through which a peer reaches the outside world. */
@@ -79,8 +78,6 @@ export interface Run {
    * knows them all.
    */
   readonly cooperation: Cooperation
-  /** Whether peers exchange weight changes or whole snapshots, and whether they may form groups. */
-  readonly rule: AveragingRule
   /** The text that tells the user which algorithm and preset were chosen. Only the process that created the run has it. */
   readonly choice?: ChoiceText
   /** Null if a custom training loop, which has its own environment, does the learning. */
@@ -122,7 +119,6 @@ export function runOf(
     manifest,
     manifestBytes,
     cooperation: cooperationOf(manifest),
-    rule: ruleOf(manifest),
     environment,
     learner,
     joined,
@@ -154,7 +150,7 @@ export function learnerSettings(
   const manifest = requireOwn(run)
   const { id, opponent } = manifest.environment
   const options = asTrained(manifest.environment, optionsHere(manifest.environment, settings.environmentOptions))
-  const experience = experienceOf(manifest)
+  const { experience } = manifest
   // The number of peers that are expected to take part, if it is known.
   const members = settings.plannedPeers ?? ('newRun' in settings.run ? settings.run.newRun.expect : undefined)
   return {

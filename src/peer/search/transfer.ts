@@ -1,5 +1,5 @@
 /**
- * /grapevine/search/1, which transfers the candidates of a hyperparameter search (`members` in the code) between trusted peers. It also
+ * /grapevine/search/2, which transfers the candidates of a hyperparameter search (`members` in the code) between trusted peers. It also
  * tells a joiner its position in the order of joining, which determines the joiner's first learning rates. A candidate is serialised before
  * its score is published, so no request waits for the learner.
  *

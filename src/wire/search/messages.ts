@@ -5,7 +5,7 @@
  * A claim is a gossiped JSON message. It lists a peer's candidates with their scores, and the latest cases in which one of them was
  * replaced by a copy of another.
  *
- * A candidate is downloaded over /grapevine/search/1 in the same way as a snapshot (state.ts), after a two-byte request: MEMBER and the
+ * A candidate is downloaded over /grapevine/search/2 in the same way as a snapshot (state.ts), after a two-byte request: MEMBER and the
  * candidate's number. Its layout, little-endian: the length of a JSON header (4 bytes), the header, the number of optimiser moment values
  * (4), those values as float32, and a replica (replica.ts).
  */

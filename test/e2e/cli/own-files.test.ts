@@ -50,7 +50,6 @@ export function make({ part = 'train', width = 1 }) {
 test('a module is its imports and what it reads with the options of the run, and a mismatch names the file', async () => {
   const manifest = await createdWith(written(SHOP), { set: ['env.part=test'] })
   assert.deepEqual(namesIn(manifest), ['data/test.csv', 'later.cjs', 'lib/lazy.cjs', 'lib/tax.ts', 'shop.ts', 'start.txt', 'top.txt'])
-  assert.deepEqual([manifest.protocol, manifest.needs], [[1, 2], ['environment-files']])
   assert.equal(await refusalOf(manifest, written(withCrlf({ ...SHOP, 'data/train.csv': '7\n' }))), null)
   const other = written({ ...SHOP, 'data/test.csv': '3\n', 'lib/tax.ts': 'export const tax = 1\n' })
   assert.equal(
@@ -77,7 +76,7 @@ test('one file has one version with LF, CRLF and a byte-order mark, and its run 
 })
 
 test("a released manifest's digest of CRLF files is accepted with either line ending, and with no other content", async () => {
-  const { environment, needs: _, ...rest } = await createdWith(written(SHOP))
+  const { environment, ...rest } = await createdWith(written(SHOP))
   const crlf = withCrlf(SHOP)
   const version = `${digestOf(crlf['shop.ts']!).slice(0, 16)}+${digestOf(`lib/tax.ts ${digestOf(crlf['lib/tax.ts']!)}`).slice(0, 16)}`
   const released = { ...rest, environment: { id: environment.id, version, options: {} } }

@@ -144,8 +144,16 @@ test('a daemon whose program has ended meanwhile removes what it left', async ()
 
 test('a checkpoint is exported as its parameters, each with its name and shape', async () => {
   const folder = offered([1, 2, 3])
-  const averaging = { strategy: 'broadcast', period: 1, codec: 'f32', partner: 'all', robust: 'clip' }
-  const manifestBytes = encodeManifest({ protocol: [1, 0], name: 'toy', averaging, seed: 1, nonce: '0'.repeat(32), program: SPEC })
+  const averaging = {
+    rule: 'snapshots' as const,
+    group: false,
+    strategy: 'broadcast',
+    period: 1,
+    codec: 'f32',
+    partner: 'all',
+    robust: 'clip',
+  }
+  const manifestBytes = encodeManifest({ protocol: [2, 0], name: 'toy', averaging, seed: 1, nonce: '0'.repeat(32), program: SPEC })
   const facts = {
     ...{ run: 'ab'.repeat(32), peer: 'somebody', incarnation: 1, savedAtUnixSeconds: 1, version: 7, steps: 100, updates: 7 },
     ...{ episodes: 0, returnMean: null, evaluation: null },

@@ -5,7 +5,7 @@ import type { Counterpart } from '../definition.ts'
 import { COMMON, type DefaultRanges, type HyperparameterRules, OFF_POLICY, SEARCHED, type ValuesOf } from '../rules.ts'
 
 const SCHEDULE = ['explorationFraction', 'explorationInitialEps', 'explorationFinalEps']
-const OF_SCHEDULE = { kind: 'optional', initial: null, min: 0, max: 1, added: true, endsWithRun: true } as const
+const OF_SCHEDULE = { kind: 'optional', initial: null, min: 0, max: 1, endsWithRun: true } as const
 
 export const HYPERPARAMETERS = {
   environments: { ...COMMON.environments, about: 'parallel environments, each with its own epsilon' },
@@ -21,14 +21,12 @@ export const HYPERPARAMETERS = {
   normaliseBatches: {
     kind: 'boolean',
     initial: false,
-    added: true,
     about: 'store raw observations, and normalise them when a batch is drawn; on by default for environments that are not built in',
   },
   nStep: { kind: 'integer', initial: 3, min: 1, max: 1_000, sb3: 'n_steps', about: 'steps of the n-step return' },
   greedyReturns: {
     kind: 'boolean',
     initial: false,
-    added: true,
     about: "end an n-step return before an exploring action, as Watkins's Q(lambda) does; off by default if another nStep is given",
   },
   gamma: COMMON.gamma,

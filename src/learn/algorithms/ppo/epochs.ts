@@ -16,7 +16,6 @@ import { drawBackMeans, keepNoise, leastLogStd } from '../../networks/heads/mova
 import { forbidChoices } from '../../networks/policy-head.ts'
 import { hasTables } from '../../networks/tables.ts'
 import type { Samples } from '../minibatches.ts'
-import { flatCopyScaleOf, recipeOf } from '../recipe-versions.ts'
 import { type Assignment, powerSums, type Reducing, standardiseBy, summed } from '../reducing.ts'
 import type { UpdateStep } from '../update.ts'
 import type { Adaptation } from './adaptation.ts'
@@ -35,6 +34,12 @@ const KL_TOLERANCE = 1.5
  * clip range nor the approximate KL divergence restrains those steps, because both see only the actions that were taken.
  */
 const ENTROPY_RISE = { times: 1.5, nats: 0.005 }
+
+/**
+ * The fraction of the log-barrier's initial weight (maths/barrier.ts) that remains at the end of its schedule. With 0, an action that has
+ * once become very rare would never be tried again.
+ */
+const LASTING_BARRIER = 0.05
 
 /**
  * Marks an update that is abandoned because a group is waiting for this learner to join. The rollout may have ended early for the same
@@ -85,12 +90,12 @@ export class Epochs {
     this.#gradient = network.allocate()
     this.#loss = new PpoLoss(network, policy)
     const hasOneRate = own.adaptiveKl === null && own.criticWarmupSteps === 0 && !hasTables(spec)
-    this.#policyRate = hasOneRate ? null : new PolicyRate(network, parameters, own.logStdRate, flatCopyScaleOf(recipeOf(own), spec))
+    this.#policyRate = hasOneRate ? null : new PolicyRate(network, parameters, own.logStdRate, own.flatCopyScale)
     const isContinuous = actionSpace.kind !== 'discrete' && actionSpace.low.length > 0
-    this.#amounts = recipeOf(own).smoothsAmounts && 'ordered' in actionSpace ? actionSpace : null
+    this.#amounts = own.smoothAmounts && 'ordered' in actionSpace ? actionSpace : null
     this.#bounded = isContinuous && own.normaliseAdvantages === 'running' ? actionSpace : null
     this.#leastLogStd = leastLogStd(spec, 'always')
-    this.#limitsEntropy = algorithm.revision !== undefined && !isContinuous
+    this.#limitsEntropy = own.stopOnEntropyRise && !isContinuous
     const { clipRange, valueClipRange, valueCoefficient, entropyCoefficient } = own
     this.coefficients = { clipRange, valueClipRange, valueCoefficient, entropyCoefficient }
   }
@@ -105,7 +110,7 @@ export class Epochs {
       valueClipRange,
       valueCoefficient,
       entropyCoefficient,
-      logBarrier: linearSchedule(logBarrier, logBarrier * recipeOf(this.#settings).lastingBarrier, explorationSteps, steps),
+      logBarrier: linearSchedule(logBarrier, logBarrier * LASTING_BARRIER, explorationSteps, steps),
     })
   }
 

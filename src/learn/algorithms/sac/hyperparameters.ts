@@ -17,7 +17,6 @@ export const HYPERPARAMETERS = {
     initial: 0,
     min: 0,
     max: 1e12,
-    added: true,
     about: 'steps after learningStarts in which only the critics learn; above 0, the first actions are not random. Set by demonstrations',
   },
   imitationUpdates: {
@@ -25,7 +24,6 @@ export const HYPERPARAMETERS = {
     initial: 0,
     min: 0,
     max: 1e12,
-    added: true,
     about: 'gradient steps over which the imitation of demonstrations fades, if half of horizonSteps has fewer. Set by demonstrations',
   },
   hindsight: OFF_POLICY.hindsight,
@@ -46,7 +44,6 @@ export const HYPERPARAMETERS = {
     initial: 1,
     min: 1,
     max: 1_000,
-    added: true,
     about: 'updates of the critics for each one of the actor',
   },
   targetEntropy: {
@@ -59,7 +56,7 @@ export const HYPERPARAMETERS = {
     theirValues: { auto: null },
     about: 'entropy in nats that the entropy coefficient is tuned for; null: entropyPerAction times the action dimension',
   },
-  entropyPerAction: { kind: 'number', initial: -1, min: -100, max: 1, mutable: true, added: true, about: 'see targetEntropy' },
+  entropyPerAction: { kind: 'number', initial: -1, min: -100, max: 1, mutable: true, about: 'see targetEntropy' },
   learningRate: COMMON.learningRate,
   finalLearningRate: COMMON.finalLearningRate,
   maxGradientNorm: { ...COMMON.maxGradientNorm, initial: null },

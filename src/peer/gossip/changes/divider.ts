@@ -64,7 +64,7 @@ export class Divider {
     const [last, leastSteps] = [this.#division, DIVISION.tolerance * speed * this.roundMs]
     if (last?.peers === peers && isNear(last.leastSteps, leastSteps)) return last.peers
     // `leastSteps` steps fill the shortest round. `shortens` allows the learner to lower its `n_steps`.
-    this.#division = { peers, leastSteps, shortens: run.rule.shortens }
+    this.#division = { peers, leastSteps, shortens: run.manifest.averaging.shortens === true }
     learner.setDivision(this.#division).catch(onFailure)
     return peers
   }

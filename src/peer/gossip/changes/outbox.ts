@@ -92,7 +92,7 @@ export class Outbox {
     const iteration = learner.progress().iteration ?? learner.describe().group
     // A preset's rollout of one minibatch is never divided, so every peer makes the whole move of a single learner, and each update counts
     // as an iteration. More than the mean of such moves overshoots, and can leave a policy that always takes the same action.
-    const updatesEach = run.rule.shortens && iteration?.isFullBatch ? 1 : (iteration?.updates ?? updates)
+    const updatesEach = run.manifest.averaging.shortens && iteration?.isFullBatch ? 1 : (iteration?.updates ?? updates)
     return updates / updatesEach || 1
   }
 }

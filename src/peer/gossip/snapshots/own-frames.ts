@@ -69,7 +69,7 @@ export class OwnFrames {
     const { parameters, moments, version, ownNormalisers: normalisers } = snapshot
     // In a run that gossips parameter deltas, receivers derive the critic's PopArt scale from the statistics in the frame. Those cover only
     // this peer's own samples, so the critic is converted to their scale.
-    const values = run.rule.kind === 'changes' ? copyFloats(parameters) : parameters
+    const values = run.manifest.averaging.rule === 'changes' ? copyFloats(parameters) : parameters
     if (values !== parameters) convertCritic(this.#context.learner.describe(), { ...snapshot, parameters: values }, normalisers)
     const sequence = ++this.sequence
     // A peer's `incarnation` rises each time it restarts. `version` is the number of updates that produced the parameters.

@@ -17,7 +17,6 @@ import { shrinkFor } from '../../../learn/sizes/sizes.ts'
 import type { Learner } from '../../../ports/learner.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import { SHARING_PERIOD_TIMES } from '../../../settings/limits.ts'
-import { ruleOf } from '../../../wire/rule.ts'
 import { type RuleContext, recentSenders } from '../rule.ts'
 import type { Consensus } from './consensus.ts'
 
@@ -52,7 +51,7 @@ export class Scaler {
     const { manifest, learner } = this.#options
     this.#told.shrink = shrinkFor(this.#counted(present), manifest.averaging.shrink ?? 1)
     // Sent even if it is 1, because a restored checkpoint may come from a time with more peers.
-    const mayShrink = manifest.averaging.shrink !== undefined || ruleOf(manifest).groups
+    const mayShrink = manifest.averaging.shrink !== undefined || manifest.averaging.group
     if (mayShrink) await learner.setShrink(this.#told.shrink)
   }
 

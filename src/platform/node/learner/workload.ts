@@ -75,7 +75,6 @@ export async function situationOf(settings: LearnerSettings, cores: number): Pro
     updates: updatesPerStep === undefined ? { epochs: Number(epochs) } : { perStep: Number(updatesPerStep) },
     budget: budgetOf(settings),
     episodeSteps: algorithm.episodeSteps,
-    startsSmall: algorithm.revision !== undefined,
     kernelCores: threads,
     memoryBytes: (PLANNED_SHARE * memoryBytes) / vectors,
     openFiles: (PLANNED_SHARE * spareFiles()) / vectors,

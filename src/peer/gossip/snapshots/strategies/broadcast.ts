@@ -48,7 +48,7 @@ export const broadcast: Strategy = {
       (robust !== 'clip' && robust !== 'none') ||
       !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) ||
       run.manifest.program ||
-      run.rule.kind === 'changes'
+      run.manifest.averaging.rule === 'changes'
     const mixesPerRound = waits ? 1 : MIXES_PER_ROUND
     // If the codec sends only some coordinates, each is averaged so rarely that the drift within one round does not matter, and snapshots
     // are not extrapolated.
