@@ -1,28 +1,28 @@
-/** The subset of the protobuf wire format that ONNX and TensorBoard need: varint, float, double, bytes, text and nested message fields. */
-import { joined } from './bytes.ts'
+/** Writes the fields of a protobuf message by their numbers, because ONNX and TensorBoard need too few of them to justify their schemas. */
+import { BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
+
 export class Message {
-  readonly #parts: Uint8Array[] = []
+  readonly #writer = new BinaryWriter()
 
-  /** `value` must be a non-negative integer. */
+  /** `value` must be an integer, and is written as an int64. */
   varint(field: number, value: number): this {
-    return this.#put(field, 0, varint(value))
-  }
-
-  /** Writes -1 as a 64-bit two's complement varint. */
-  minusOne(field: number): this {
-    return this.#put(field, 0, Uint8Array.of(255, 255, 255, 255, 255, 255, 255, 255, 255, 1))
+    this.#writer.tag(field, WireType.Varint).int64(value)
+    return this
   }
 
   float(field: number, value: number): this {
-    return this.#put(field, 5, new Uint8Array(Float32Array.of(value).buffer))
+    this.#writer.tag(field, WireType.Bit32).float(value)
+    return this
   }
 
   double(field: number, value: number): this {
-    return this.#put(field, 1, new Uint8Array(Float64Array.of(value).buffer))
+    this.#writer.tag(field, WireType.Bit64).double(value)
+    return this
   }
 
   bytes(field: number, value: Uint8Array): this {
-    return this.#put(field, 2, varint(value.length), value)
+    this.#writer.tag(field, WireType.LengthDelimited).bytes(value)
+    return this
   }
 
   text(field: number, value: string): this {
@@ -34,18 +34,9 @@ export class Message {
   }
 
   encode(): Uint8Array {
-    return joined(this.#parts)
+    // `finish` empties the writer, and a message may be part of several others.
+    const bytes = this.#writer.finish()
+    this.#writer.raw(bytes)
+    return bytes
   }
-
-  #put(field: number, wireType: number, ...parts: readonly Uint8Array[]): this {
-    this.#parts.push(varint(field * 8 + wireType), ...parts)
-    return this
-  }
-}
-
-function varint(value: number): Uint8Array {
-  const bytes: number[] = []
-  let rest = value
-  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push((rest % 128) + 128)
-  return Uint8Array.of(...bytes, rest)
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { PeerEvent } from '../../src/observe/events.ts'
 import { MetricFiles } from '../../src/observe/metrics/metric-files.ts'
-import { crc32c, fileHeader, scalars } from '../../src/observe/metrics/tensorboard.ts'
+import { fileHeader, scalars } from '../../src/observe/metrics/tensorboard.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const stats: PeerEvent = {
@@ -38,10 +38,6 @@ function recorded(statistics: Record<string, number>) {
   })
   return { writer, files, failures }
 }
-
-test('CRC-32C of the standard’s example', () => {
-  assert.equal(crc32c(new TextEncoder().encode('123456789')), 0xe3069283)
-})
 
 test('a file begins with the version that TensorBoard looks for', () => {
   // By hand: 9 bytes of wall time, 2 of key and length, 13 of text; 16 of the record around.

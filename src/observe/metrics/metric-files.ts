@@ -1,16 +1,12 @@
 /**
  * Writes a run's metrics as TensorBoard event files and CSV, with one row per `stats` event (every two seconds). Every start creates new
- * files. A write failure is reported once, and training continues.
+ * files. A write failure is reported once, and training continues. The encoders are loaded on first use, so that a start does not wait for them.
  */
 import type { Storage } from '../../ports/storage.ts'
-import { csvLine } from '../../util/csv.ts'
 import { messageOf } from '../../util/errors.ts'
 import { MixMeans } from '../dashboard/history.ts'
 import type { PeerEvent } from '../events.ts'
-import { fileHeader, scalars } from './tensorboard.ts'
-
-export const METRIC_FILES = ['tensorboard', 'csv'] as const
-export type MetricFile = (typeof METRIC_FILES)[number]
+import type { MetricFile } from './kinds.ts'
 
 export interface MetricFilesOptions {
   readonly kinds: readonly MetricFile[]
@@ -86,12 +82,17 @@ export class MetricFiles {
   }
 
   #writeScalars(line: Line, statistics: Readonly<Record<string, number>>): void {
-    const nowSeconds = this.#options.unixSeconds()
+    const { storage, unixSeconds } = this.#options
+    const nowSeconds = unixSeconds()
     const name = `metrics/${this.#options.run}/events.out.tfevents.${this.#startedAt}.grapevine`
-    if (!this.#begun) this.#append(name, fileHeader(nowSeconds))
-    this.#begun = true
     const known = Object.entries(line).filter((entry): entry is [string, number] => entry[1] !== null)
-    this.#append(name, scalars(nowSeconds, line['time/steps'] ?? 0, { ...Object.fromEntries(known), ...statistics }))
+    const values = { ...Object.fromEntries(known), ...statistics }
+    this.#inTurn(async () => {
+      const { fileHeader, scalars } = await import('./tensorboard.ts')
+      if (!this.#begun) await storage.append(name, fileHeader(nowSeconds))
+      this.#begun = true
+      await storage.append(name, scalars(nowSeconds, line['time/steps'] ?? 0, values))
+    })
   }
 
   #writeRow(line: Line, statistics: Readonly<Record<string, number>>): void {
@@ -99,6 +100,7 @@ export class MetricFiles {
     const name = `metrics/${this.#options.run}/metrics-${this.#startedAt}.csv`
     const values: Readonly<Record<string, number | null>> = { unix_seconds: unixSeconds(), ...line, ...statistics }
     this.#inTurn(async () => {
+      const { csvLine } = await import('../../util/csv.ts')
       const added = Object.keys(values).filter((column) => !this.#header.includes(column))
       if (added.length > 0) await this.#addColumns(name, added)
       await storage.append(name, new TextEncoder().encode(csvLine(this.#header.map((column) => values[column] ?? ''))))
@@ -111,15 +113,12 @@ export class MetricFiles {
    */
   async #addColumns(name: string, added: readonly string[]): Promise<void> {
     const { storage } = this.#options
+    const { csvLine } = await import('../../util/csv.ts')
     const header = [...this.#header, ...added]
     const [, ...rows] = new TextDecoder().decode((await storage.read(name)) ?? undefined).split('\n')
     const widened = rows.filter((row) => row !== '').map((row) => `${row}${','.repeat(added.length)}\n`)
     await storage.write(name, new TextEncoder().encode(csvLine(header) + widened.join('')))
     this.#header = header
-  }
-
-  #append(name: string, bytes: Uint8Array): void {
-    this.#inTurn(() => this.#options.storage.append(name, bytes))
   }
 
   #inTurn(write: () => Promise<void>): void {

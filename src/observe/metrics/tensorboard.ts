@@ -5,6 +5,7 @@
  * Event: wall_time = 1 (double), step = 2 (int64), file_version = 3 (string), summary = 5.
  * Summary: value = 1 (tag = 1, simple_value = 2 float).
  */
+import crc32c from 'crc-32/crc32c.js'
 import { Message } from '../../util/protobuf.ts'
 
 /** The first record of a file. */
@@ -29,23 +30,8 @@ function record(event: Uint8Array): Uint8Array {
   return out
 }
 
-/** Castagnoli's polynomial, reflected. */
-const POLYNOMIAL = 0x82f63b78
-
-const TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
-  let crc = byte
-  for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? POLYNOMIAL : 0)
-  return crc
-})
-
-export function crc32c(data: Uint8Array): number {
-  let crc = 0xffffffff
-  for (const byte of data) crc = (crc >>> 8) ^ TABLE[(crc ^ byte) & 0xff]!
-  return (crc ^ 0xffffffff) >>> 0
-}
-
 /** TFRecord's mask: rotated right by 15 bits, plus a constant. */
 function maskedCrc(data: Uint8Array): number {
-  const crc = crc32c(data)
+  const crc = crc32c.buf(data)
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
 }

@@ -1,6 +1,6 @@
 /** The normalisation of a policy's input, laid out like the network's input, for export formats that hold only a graph. */
 import { flatOffsets } from '../../envs/fit/offsets.ts'
-import { interleave, type Planes } from '../../envs/wrappers/grid.ts'
+import { interleave, type Planes } from '../../envs/wrappers/planes.ts'
 import { type StackedRun, stackedConstants } from '../../envs/wrappers/time.ts'
 import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'

@@ -1,5 +1,5 @@
 /** Builds the graph of an ONNX model (opset 17) node by node. Values are named by strings, and have the batch as their first axis. */
-import type { Planes } from '../../envs/wrappers/grid.ts'
+import type { Planes } from '../../envs/wrappers/planes.ts'
 import { type ResolvedLayer, type Shape, span, type WindowedLayer } from '../../learn/networks/graph.ts'
 import type { Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer } from '../../ports/policy.ts'
@@ -192,10 +192,7 @@ function node(operator: string, inputs: readonly string[], output: string, attri
 }
 
 export function int(name: string, value: number): Message {
-  // Negative numbers are 64-bit two's complement; -1 is the only one here.
-  const message = new Message().text(1, name)
-  const signed = value >= 0 ? message.varint(3, value) : message.minusOne(3)
-  return signed.varint(20, 2)
+  return new Message().text(1, name).varint(3, value).varint(20, 2)
 }
 
 function float(name: string, value: number): Message {
