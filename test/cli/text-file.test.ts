@@ -28,7 +28,6 @@ describe('settings and scenarios are read in every form that says what it is', (
   const forms: Readonly<Record<string, (text: string) => Uint8Array | string>> = {
     'with a byte-order mark': (text) => `\uFEFF${text}`,
     'UTF-16 with a mark': (text) => Buffer.from(`\uFEFF${text}`, 'utf16le'),
-    'UTF-16 without a mark': (text) => Buffer.from(text, 'utf16le'),
     'UTF-16, higher bytes first': (text) => bigEndian(`\uFEFF${text}`),
     'lines that end as on Windows': (text) => text.replaceAll('\n', '\r\n'),
     'lines that end as on an old Mac': (text) => text.replaceAll('\n', '\r'),
@@ -47,8 +46,10 @@ describe('settings and scenarios are read in every form that says what it is', (
 
 test('what only a guess could read is refused with its cause, for both kinds of file', async () => {
   const latin = Buffer.from('env: CartPole-v1\nname: Müller\n', 'latin1')
+  const foreign = 'has letters that are not UTF-8, as some Windows programs save them; save the file as UTF-8.'
   const cases = [
-    [latin, 'line 2 has letters that are not UTF-8, as older Windows programs save them; save the file as UTF-8.'],
+    [latin, `line 2 ${foreign}`],
+    [Buffer.from('env: CartPole-v1\n', 'utf16le'), `line 1 ${foreign}`],
     ['', 'it is empty.'],
   ] as const
   for (const [bytes, cause] of cases) {

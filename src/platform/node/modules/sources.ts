@@ -115,7 +115,7 @@ function watchImports(): void {
     },
     load(url, context, nextLoad) {
       if (!imports.has(url) || !/\.(js|m?ts)$/.test(url)) return nextLoad(url, context)
-      const source = readFileSync(fileURLToPath(url), 'utf8').replace(/^\ufeff/, '')
+      const source = new TextDecoder().decode(readFileSync(fileURLToPath(url)))
       const code = url.endsWith('ts') ? withoutTypes(source, url) : source
       // Force the ES module format. Node would follow the nearest package.json, and `npm init` writes "commonjs" there.
       return isModule(code) ? { format: 'module', source: code, shortCircuit: true } : nextLoad(url, context)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 import re
 
 from .environment import OF_DAEMON, Environment
 
 # A key that names an entry, in YAML or JSON.
-ENTRY_KEY = re.compile(rb"(-v\d+|\batari)['\"]?\s*:")
+ENTRY_KEY = re.compile(r"(-v\d+|\batari)['\"]?\s*:")
 
 # Bytes: the daemon refuses a larger settings file.
 CONFIG_BYTES_MAX = 2**20
@@ -35,5 +36,6 @@ def _may_have_entries(config: str) -> bool:
     if not os.path.isfile(config) or not os.access(config, os.R_OK):
         return False
     with open(config, "rb") as file:
-        # Without its zero bytes, the ASCII of UTF-16 reads as UTF-8.
-        return ENTRY_KEY.search(file.read(CONFIG_BYTES_MAX).replace(b"\0", b"")) is not None
+        data = file.read(CONFIG_BYTES_MAX)
+    # YAML has the encodings of JSON, and the same byte-order marks.
+    return ENTRY_KEY.search(data.decode(json.detect_encoding(data), "replace")) is not None
