@@ -26,7 +26,6 @@ import type { LearnerSettings } from '../ports/learner-settings.ts'
 import type { Replica } from '../ports/replica.ts'
 import { readDemonstrations } from '../saved/demonstrations.ts'
 import type { PeerSettings } from '../settings/settings.ts'
-import { decodeNpz } from '../store/formats/npz.ts'
 import { digitsOf } from '../store/numbered-files.ts'
 import { byCaller, flag } from '../util/advice.ts'
 import { equalBytes } from '../util/bytes.ts'
@@ -74,6 +73,7 @@ export class Demonstrations {
         source === undefined ? null : await readDemonstrations(source, settings.environment.options.python, this.#context.signal)
       const bytes = run === null ? given : await this.#kept(run, given)
       if (bytes === null) return settings
+      const { decodeNpz } = await import('../store/formats/npz.ts')
       const spaces = spacesOf(settings)
       const warn = (text: string) => this.#context.warn('demonstrations', `In the demonstrations, ${text}.`)
       // An existing run has no limit on episodes, because version 0.3.0 accepted more of them than a new run does.

@@ -7,8 +7,8 @@ import { stat } from 'node:fs/promises'
 import { readTextFile } from '../platform/node/text-file.ts'
 import { addHosts, type Host, isLocal, readEntry } from '../settings/machines/hosts.ts'
 import { flag } from '../util/advice.ts'
-import { SEPARATOR_LINE } from '../util/csv.ts'
 import { messageOf, usageError } from '../util/errors.ts'
+import { SEPARATOR_LINE } from '../util/separator-line.ts'
 
 /**
  * Matches one entry, up to the next comma. A comma inside a field's value does not count if it is in quotes, or if it lies in a path before

@@ -2,7 +2,7 @@
 
 import { OUTCOME_SIZE } from '../envs/trials/feedback.ts'
 import { presentRows } from '../envs/wrappers/columns.ts'
-import { interleave } from '../envs/wrappers/grid.ts'
+import { interleave } from '../envs/wrappers/planes.ts'
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 import { product, requireLength } from '../util/shapes.ts'
 

@@ -3,7 +3,7 @@
  */
 
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
-import { readGraph, sizeOfGraph } from '../average/partners/graph-text.ts'
+import { sizeOfGraph } from '../average/partners/graph-text.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { readTextFile } from '../platform/node/text-file.ts'
 import { flag } from '../util/advice.ts'
@@ -32,7 +32,8 @@ export async function readPartnerGraph(partner: string, note: GraphNote): Promis
   const text = await readTextFile(file).catch((error: unknown) => {
     throw refused(file, messageOf(error))
   })
-  const read = readGraph(text)
+  const { readGraphFile } = await import('../average/partners/graph-file.ts')
+  const read = readGraphFile(text)
   if ('fault' in read) throw refused(file, read.fault)
   const weights = read.weighted ? '; one column is read as weights, which averaging does not use' : ''
   note(`The graph ${file} has ${sizeOfGraph(read.graph)}${weights}.`, read.weighted === true)

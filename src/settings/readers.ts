@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import { isGraph, nameOfGraph } from '../average/partners/graph.ts'
-import { readGraph } from '../average/partners/graph-text.ts'
+import { readEdges } from '../average/partners/graph-text.ts'
 import { PARTNER_RULES } from '../average/partners.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { isSeal } from '../envs/privacy/arguments.ts'
@@ -12,7 +12,7 @@ import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { ALGORITHMS, algorithmNamed } from '../learn/algorithms/registry.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
 import { sharesAll } from '../learn/sharing/sharing.ts'
-import { METRIC_FILES, type MetricFile } from '../observe/metrics/metric-files.ts'
+import { METRIC_FILES, type MetricFile } from '../observe/metrics/kinds.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import { type AddressUse, multiaddrOf, readAddress, withLoopbackIp } from '../util/addresses/address.ts'
 import { snakeCase } from '../util/advice.ts'
@@ -61,7 +61,7 @@ export function readShare(value: unknown): Read<number | 'auto' | 'adaptive' | '
  */
 export function readPartner(value: unknown): Read<string> {
   if (!isGraph(value)) return oneOf('partner rule', value, PARTNER_RULES)
-  const read = readGraph(value.slice('graph:'.length).replaceAll(' ', '\n'))
+  const read = readEdges(value.slice('graph:'.length))
   return 'fault' in read
     ? { fault: `must be a graph such as "graph:0-1 1-2 2-0": ${read.fault.replace(/^line/, 'part')}` }
     : { value: nameOfGraph(read.graph) }

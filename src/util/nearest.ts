@@ -1,3 +1,5 @@
+import editDistance from 'damerau-levenshtein'
+
 /** The most by which a further suggestion's edit distance may exceed the best one's. Worse suggestions are only noise. */
 const MAX_EXTRA_DISTANCE = 4
 
@@ -27,27 +29,12 @@ function withoutDashes(flag: string): string {
 
 function dissimilarity(wanted: string, choice: string): number {
   const begins = isEitherPrefix(wanted, choice) || isEitherPrefix(wanted, choice.slice(choice.lastIndexOf('/') + 1))
-  return begins ? Math.min(1, Math.abs(choice.length - wanted.length)) : distance(wanted, choice)
+  if (begins) return Math.min(1, Math.abs(choice.length - wanted.length))
+  // More than half of so long a word differs, and comparing it would take memory that is quadratic in its length.
+  return wanted.length > 2 * choice.length ? Number.POSITIVE_INFINITY : editDistance(wanted, choice).steps
 }
 
 /** Whether one string is a prefix of the other, and both have at least two characters besides leading dashes. */
 function isEitherPrefix(a: string, b: string): boolean {
   return Math.min(withoutDashes(a).length, withoutDashes(b).length) > 1 && (a.startsWith(b) || b.startsWith(a))
-}
-
-/** The edit distance, counting insertions, deletions, substitutions and swaps of adjacent characters (optimal string alignment). */
-function distance(a: string, b: string): number {
-  let before: number[] = []
-  let row = Array.from({ length: b.length + 1 }, (_, j) => j)
-  for (let i = 1; i <= a.length; i++) {
-    const next = [i]
-    for (let j = 1; j <= b.length; j++) {
-      const substituted = row[j - 1]! + (a[i - 1] === b[j - 1] ? 0 : 1)
-      const swapped = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1] ? before[j - 2]! + 1 : Number.POSITIVE_INFINITY
-      next.push(Math.min(substituted, swapped, row[j]! + 1, next[j - 1]! + 1))
-    }
-    before = row
-    row = next
-  }
-  return row[b.length]!
 }

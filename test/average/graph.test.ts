@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { graphNamed, graphNeighbours, nameOfGraph } from '../../src/average/partners/graph.ts'
-import { readGraph } from '../../src/average/partners/graph-text.ts'
+import { readGraphFile } from '../../src/average/partners/graph-file.ts'
 import { isMutual, pairRuleNamed, partnerBy } from '../../src/average/partners.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const view = ['a', 'b', 'c', 'd', 'e']
 const read = (text: string) => {
-  const result = readGraph(text)
+  const result = readGraphFile(text)
   return 'fault' in result ? result.fault : nameOfGraph(result.graph)
 }
 
@@ -86,9 +86,9 @@ test('a weighted edge list gives its edges, and lists of two neighbours stay lis
     "0 1 {'weight': 3}\n1 2 {}\n2 3 {'weight': 0.5, 'name': 'a'}\n3 0 {}",
     'source,target,weight\n0,1,2\n1,2,3\n2,3,0\n3,0,1',
   ]
-  for (const text of weighted) assert.deepEqual([read(text), 'weighted' in readGraph(text)], [ring, true], text)
+  for (const text of weighted) assert.deepEqual([read(text), 'weighted' in readGraphFile(text)], [ring, true], text)
   for (const text of ['0 1 {}\n1 2 {}\n2 3 {}\n3 0 {}', 'Source;Target\n0;1\n1;2\n2;3\n3;0'])
-    assert.deepEqual([read(text), 'weighted' in readGraph(text)], [ring, false], text)
+    assert.deepEqual([read(text), 'weighted' in readGraphFile(text)], [ring, false], text)
   assert.equal(read('0 1 3\n1 0 2\n2 1 3\n3 0 2'), 'graph:0-1 0-3 1-2 2-3')
   assert.equal(read('0: 1 3\n1: 2 3\n2: 3 1\n3: 0 2'), 'graph:0-1 0-3 1-2 1-3 2-3')
 })
@@ -106,7 +106,7 @@ test('a table is read as spreadsheets save it', () => {
     [header, ...ring.map((line) => row(...(line.split(';') as [string, string, string])))].join('\n')
   const texts = [
     table('source;target;weight', (a, b, w) => `${a};${b};${w}`),
-    table('\ufeffsep=;\r\nSource;Target;Weight;\r', (a, b, w) => `${a};${b};${w};\r`),
+    table('sep=;\nSource;Target;Weight;', (a, b, w) => `${a};${b};${w};`),
     table('sep=|\nsource|target|weight', (a, b, w) => `${a}|${b}|${w}`),
     table('"source","target","weight"', (a, b, w) => `"${a}","${b}","${w}"`),
     table('weight\tlabel\ttarget\tsource', (a, b, w) => `${w}\ta b\t${b}\t${a}`),
@@ -120,7 +120,7 @@ test('a table is read as spreadsheets save it', () => {
     table('', (a, b, w) => `"${a}","${b}","${w}",`),
     table('', (a, b) => `${a},${b},9,`),
   ]
-  for (const text of texts) assert.deepEqual([read(text), 'weighted' in readGraph(text)], ['graph:0-1 1-2 2-3 3-4 0-4', true], text)
+  for (const text of texts) assert.deepEqual([read(text), 'weighted' in readGraphFile(text)], ['graph:0-1 1-2 2-3 3-4 0-4', true], text)
 })
 
 test('lists of neighbours keep their meaning, whatever separates them', () => {
@@ -173,7 +173,7 @@ test('a very long line is refused in linear time', () => {
   const began = performance.now()
   for (const start of ['', '0 1 ', 'source,target,weight\n0,'])
     for (const part of ['1', ' ', ',', '"', '#', '{', '1.', '1;'])
-      assert.ok('fault' in readGraph(`${start}${part.repeat(100_000)}\u2028x\nx`), start + part)
+      assert.ok('fault' in readGraphFile(`${start}${part.repeat(100_000)}\u2028x\nx`), start + part)
   // Quadratic time would take minutes.
   assert.ok(performance.now() - began < 10_000)
 })

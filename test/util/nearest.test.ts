@@ -22,6 +22,7 @@ test('a word that was not written to its end means what it begins, and a longer 
 
 test('nothing is offered for a word like none', () => {
   assert.deepEqual(nearest('zzzzzzzzzzzzzzzzzzzzzz', ids), [])
+  assert.deepEqual(nearest('z'.repeat(100_000), ids), [])
   assert.deepEqual(nearest('--attack', ['--http', '--hostile']), [])
   assert.deepEqual(nearest('foo', ['a2c', 'apex', 'ppo']), [])
 })

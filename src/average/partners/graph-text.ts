@@ -1,12 +1,11 @@
 /**
- * Parses a partner graph from text. `#` begins a comment. There are two forms:
+ * Parses a partner graph from lines of text. There are two forms:
  *   adjacency list   each line has a peer and its neighbours: `0 1`, `0-1`, `0 1 2` or `0: 1 2`
  *   weighted edges   each line has an edge and its weight, as networkx writes them: `0 1 3`, `0 1 0.5` or `0 1 {'weight': 3}`
  * A line of three integers fits both forms. The form that makes sense for the whole file is used, and the file is rejected if both do.
- * graph-table.ts first turns a spreadsheet's table into such lines.
+ * graph-file.ts turns a file, with its comments and table cells, into such lines.
  */
 import { MAX_GRAPH_EDGES } from '../limits.ts'
-import { DECIMAL_COMMA, edgeLines, type Line, noPeer, WEIGHTED_EDGE } from './graph-table.ts'
 
 export interface Graph {
   /** The number of peers in the graph. They are numbered from 0 to `peers` - 1. */
@@ -17,15 +16,37 @@ export interface Graph {
 /** `weighted` is set if the text has edge weights, which are ignored. `fault` is a clause to be inserted into an error message. */
 export type ReadGraph = { readonly graph: Graph; readonly weighted?: true } | { readonly fault: string }
 
+export interface Line {
+  /** The line number, starting at 1. */
+  readonly number: number
+  readonly text: string
+}
+
+/** Matches two peers followed by a weight or by a networkx attribute dictionary. */
+export const WEIGHTED_EDGE = /^(\d+)[\s,;]+(\d+)[\s,;]+(-?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?|\{.*\})$/i
+
+/** Matches a number with a decimal comma, such as 2,5 or 1.234,5. */
+export const DECIMAL_COMMA = /^-?\d[\d.]*,\d+(?:e[+-]?\d+)?$/i
+
+/** The most characters of a cell that a message repeats. */
+export const SHOWN_CELL_LENGTH = 20
+
 const MATRIX = 'it looks like an adjacency matrix, and a list of edges is expected; write one edge on each line, as in "0 1"'
 
-export function readGraph(text: string): ReadGraph {
-  const table = edgeLines(text)
-  if ('fault' in table) return table
-  const { lines, hasWeights, gap } = table
+/** Reads edges that are separated by spaces, as in `0-1 1-2`. Each edge counts as a line. */
+export function readEdges(edges: string): ReadGraph {
+  return readGraph(edges.split(' ').map((text, i) => ({ number: i + 1, text })))
+}
+
+/** `gap` is a fault that the caller has found in the lines. It is reported unless they are an adjacency matrix. */
+export function readGraph(all: readonly Line[], gap?: string): ReadGraph {
+  const lines = all.filter(({ text }) => text !== '')
   const read = gap === undefined ? graphInLines(lines) : { fault: gap }
-  if ('fault' in read) return isMatrix(lines) ? { fault: MATRIX } : read
-  return hasWeights === true ? { ...read, weighted: true } : read
+  return 'fault' in read && isMatrix(lines) ? { fault: MATRIX } : read
+}
+
+export function noPeer(line: number, word: string): string {
+  return `line ${line} has "${word.slice(0, SHOWN_CELL_LENGTH)}", which is no number of a peer`
 }
 
 function graphInLines(lines: readonly Line[]): ReadGraph {

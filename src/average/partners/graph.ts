@@ -6,7 +6,7 @@
  */
 import type { PeerId } from '../../ports/network.ts'
 import { seededRandom } from '../../util/random.ts'
-import { type Graph, readGraph } from './graph-text.ts'
+import { type Graph, readEdges } from './graph-text.ts'
 
 /** The name that stands for any graph in a strategy's list of supported partner rules. */
 export const GRAPH_RULE = 'graph:FILE'
@@ -27,10 +27,10 @@ export function isGraph(rule: unknown): rule is string {
   return typeof rule === 'string' && rule.startsWith(PREFIX)
 }
 
-/** Parses a rule of the form `graph:0-1 1-2`. Returns null if the rule is not a graph, or if `readGraph` rejects it. */
+/** Parses a rule of the form `graph:0-1 1-2`. Returns null if the rule is not a graph, or if `readEdges` rejects it. */
 export function graphNamed(rule: string): Graph | null {
   if (!isGraph(rule)) return null
-  const read = readGraph(rule.slice(PREFIX.length).replaceAll(' ', '\n'))
+  const read = readEdges(rule.slice(PREFIX.length))
   return 'fault' in read ? null : read.graph
 }
 

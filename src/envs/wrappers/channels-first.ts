@@ -3,8 +3,9 @@
  * environments now give every image channels-last, so the image is transposed back for such a network.
  */
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
-import { interleaved, rearranged } from './grid.ts'
+import { rearranged } from './grid.ts'
 import type { Training } from './layer.ts'
+import { interleaved } from './planes.ts'
 import { type WrappedVector, type WrapperUse, wrapVector } from './wrap.ts'
 
 /** Like `wrapVector`, but first transposes the image if the network, whose input has the shape `input`, expects it channels-first. */

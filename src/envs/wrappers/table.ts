@@ -5,8 +5,9 @@
 import { GrapevineError } from '../../util/errors.ts'
 import { readOptions } from '../options.ts'
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
-import { interleaved, type Planes, rearranged } from './grid.ts'
+import { rearranged } from './grid.ts'
 import type { Layer } from './layer.ts'
+import { interleaved, type Planes } from './planes.ts'
 import { axesOf, spansOf } from './spans.ts'
 
 /**

@@ -2,34 +2,30 @@
  * Reads NumPy's .npz format: a zip file of .npy arrays, compressed or not. Only numeric arrays are read, so nothing is ever unpickled. Its
  * error messages are written to follow "Cannot read ...: ".
  */
-import { crc32, inflateRawSync } from 'node:zlib'
+import Zip from 'adm-zip'
 import type { NamedArrays, NumericArray } from '../../ports/demonstrations.ts'
 import { byteSize } from '../../util/byte-size.ts'
 import { fromHalf } from '../../util/halves.ts'
 
-const END_SIGNATURE = Buffer.from('PK\x05\x06', 'latin1')
-const ENTRY_SIGNATURE = 0x02014b50
-const STORED = 0
-
-interface Entry {
-  readonly name: string
-  readonly method: number
-  readonly checksum: number
-  readonly size: number
-  readonly packedSize: number
-  readonly offset: number
-}
-
 /**
  * Lists the arrays of an .npz file, each as a function that unpacks it. `maxBytes` limits the total unpacked size, and is checked before
- * any array is unpacked. Numbers are rounded to float32, unless `isExact`.
+ * any array is unpacked. Unpacking checks an array's size and checksum. Numbers are rounded to float32, unless `isExact`.
  */
 export function decodeNpz(bytes: Uint8Array, maxBytes: number, isExact = false): NamedArrays {
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const entries = attempt(() => entriesOf(file), 'it is no .npz file, or it is cut short; write one with numpy.savez')
-  const size = entries.reduce((sum, entry) => sum + entry.size, 0)
+  const entries = attempt(
+    () => new Zip(file, { noSort: true }).getEntries(),
+    'it is no .npz file, or it is cut short; write one with numpy.savez',
+  )
+  const size = entries.reduce((sum, entry) => sum + entry.header.size, 0)
   if (size > maxBytes) throw new Error(`its arrays have ${byteSize(size)} when unpacked, over the limit of ${byteSize(maxBytes)}`)
-  return new Map(entries.map((entry) => [entry.name, () => arrayOf(entry.name, unpacked(file, entry), isExact)]))
+  return new Map(
+    entries.map((entry) => {
+      const name = entry.entryName.replace(/\.npy$/, '')
+      const unpacked = () => attempt(() => entry.getData(), damaged(name))
+      return [name, () => arrayOf(name, unpacked(), isExact)]
+    }),
+  )
 }
 
 function attempt<T>(read: () => T, problem: string): T {
@@ -38,30 +34,6 @@ function attempt<T>(read: () => T, problem: string): T {
   } catch (cause) {
     throw new Error(problem, { cause })
   }
-}
-
-function entriesOf(file: Buffer): Entry[] {
-  const end = file.lastIndexOf(END_SIGNATURE)
-  if (end < 0) throw new RangeError('no directory')
-  let next = file.readUInt32LE(end + 16)
-  return Array.from({ length: file.readUInt16LE(end + 10) }, () => {
-    const at = next
-    const [short, long] = [(offset: number) => file.readUInt16LE(at + offset), (offset: number) => file.readUInt32LE(at + offset)]
-    if (long(0) !== ENTRY_SIGNATURE) throw new RangeError('no entry')
-    next += 46 + short(28) + short(30) + short(32)
-    const name = file.toString('utf8', at + 46, at + 46 + short(28)).replace(/\.npy$/, '')
-    return { name, method: short(10), checksum: long(16), packedSize: long(20), size: long(24), offset: long(42) }
-  })
-}
-
-function unpacked(file: Buffer, { name, method, checksum, size, packedSize, offset }: Entry): Buffer {
-  return attempt(() => {
-    const from = offset + 30 + file.readUInt16LE(offset + 26) + file.readUInt16LE(offset + 28)
-    const packed = file.subarray(from, from + packedSize)
-    const bytes = method === STORED ? packed : inflateRawSync(packed, { maxOutputLength: size })
-    if (crc32(bytes) !== checksum) throw new RangeError('wrong checksum')
-    return bytes
-  }, damaged(name))
 }
 
 const damaged = (name: string) => `its array "${name}" is damaged; save the file again`
