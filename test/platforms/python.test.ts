@@ -11,7 +11,7 @@ import { packaged, withoutNumpy } from '../python/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { without } from '../support/platforms.ts'
 import { scratchFolder } from '../support/scratch.ts'
-import { ROOT } from '../support/tiers.ts'
+import { builtWheel } from '../support/wheel.ts'
 import { onWindows, WINE_ENV, windowsFolder } from './wine.ts'
 
 const WAIT_MS = 120_000
@@ -19,9 +19,9 @@ const WAIT_MS = 120_000
 describe('Python on Windows', { skip: without('python') || withoutNumpy() }, () => {
   let folder = ''
 
-  before(() => {
+  before(async () => {
     folder = windowsFolder().path
-    const wheel = execFileSync('python3', [join(ROOT, 'src/python/build_wheel.py'), folder], { encoding: 'utf8', stdio: 'pipe' }).trim()
+    const wheel = await builtWheel(folder)
     // A script finds packages in its own folder.
     execFileSync('python3', ['-m', 'zipfile', '--extract', wheel, folder])
     for (const name of ['arrow_env.py', 'train_arrow.py', 'loop.py']) cpSync(join(import.meta.dirname, name), join(folder, name))
