@@ -1,16 +1,16 @@
 /**
  * The JavaScript of the built package: every entry (the command, the library, each thread) under its path in src, what several of them share in
- * `shared/`, and the libraries they use inside, so that the package depends on no other. TensorFlow.js is a file of its own, because it is seldom
+ * `shared/`, and the libraries they use inside, so that the package needs no other. TensorFlow.js is a file of its own, because it is seldom
  * loaded and CommonJS.
  */
 
-import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, relative, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { type BuildOptions, build, type Metafile, type Plugin, transform } from 'esbuild'
+import { type BuildOptions, build, type Plugin, transform } from 'esbuild'
 import { PLOTS_FILES, plotsFile } from '../src/observe/plots-file.ts'
 import { fewerChunks } from './build-chunks.ts'
+import { type Library, librariesIn, libraryFolders, TAB_LIBRARIES } from './build-libraries.ts'
 
 const root = join(import.meta.dirname, '..')
 const src = join(root, 'src')
@@ -57,8 +57,8 @@ const AGENT = 'launch/host/agent'
 /** A call starts this thread five times or more, and the thread needs a tenth of the shared files that hold its modules. So it gets its own. */
 const BRIDGE_THREAD = 'bridge-worker'
 
-/** Fills `lib` from the modules `entries` (paths in src without their extension) and every thread's. */
-export async function bundle(lib: string, entries: readonly string[]): Promise<void> {
+/** Fills `lib` from the modules `entries` (paths in src without their extension) and every thread's. Returns the libraries in the package. */
+export async function bundle(lib: string, entries: readonly string[]): Promise<Library[]> {
   const threads = readdirSync(join(src, THREAD_ENTRIES)).filter((name) => name.endsWith('-worker.ts') && name !== `${BRIDGE_THREAD}.ts`)
   const all = [...entries, ...threads.map((name) => `${THREAD_ENTRIES}/${name.slice(0, -3)}`), ...BY_URL]
   const entryPoints = Object.fromEntries(all.map((entry) => [entry, join(src, `${entry}.ts`)]))
@@ -110,7 +110,9 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<v
   // uPlot publishes its module unminified only.
   const plots = join(lib, 'observe/uplot/uPlot.esm.js')
   await build({ entryPoints: [plots], outfile: plots, allowOverwrite: true, minify: true })
-  writeFileSync(join(lib, 'LICENSES'), licences([metafile, tfjs.metafile]))
+  // The tab's libraries include uPlot.
+  const ofTab: string[] = JSON.parse(readFileSync(join(root, TAB_LIBRARIES), 'utf8'))
+  return librariesIn([...[metafile, tfjs.metafile, agent.metafile, bridge.metafile].flatMap(libraryFolders), ...ofTab])
 }
 
 function bundled(options: BuildOptions) {
@@ -163,22 +165,4 @@ const withoutComments: Plugin = {
 function write(path: string, text: string): void {
   mkdirSync(dirname(path), { recursive: true })
   writeFileSync(path, text)
-}
-
-/** The licences of all packages that went in, each text once. */
-function licences(bundles: readonly Metafile[]): string {
-  const folders = bundles.flatMap(({ inputs }) =>
-    Object.keys(inputs).flatMap((path) => /^(.*node_modules\/(?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? []),
-  )
-  const byText = new Map<string, string[]>()
-  const plots = relative(root, dirname(dirname(fileURLToPath(plotsFile('uPlot.min.css')))))
-  for (const folder of [...new Set([...folders, plots])].sort()) {
-    const { name, version, license } = require(join(root, folder, 'package.json')) as Record<string, string>
-    const file = readdirSync(join(root, folder)).find(
-      (candidate) => /^licen[cs]e/i.test(candidate) && existsSync(join(root, folder, candidate)),
-    )
-    const text = file === undefined ? `${license}` : readFileSync(join(root, folder, file), 'utf8').trim()
-    byText.set(text, [...(byText.get(text) ?? []), `${name} ${version}`])
-  }
-  return [...byText].map(([text, names]) => `${names.join(', ')}\n\n${text}\n`).join(`\n${'-'.repeat(80)}\n\n`)
 }

@@ -3,9 +3,10 @@
  * "browser" in package.json names the substitutes of our modules that need Node, and `alias` below those of Node's own. Exits with code 1 where the
  * peer's core imports another one. `--largest` lists what weighs most.
  */
-import { readdirSync, readFileSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
+import { libraryFolders, TAB_LIBRARIES } from './build-libraries.ts'
 
 const root = join(import.meta.dirname, '..')
 const out = 'src/platform/browser/built'
@@ -91,7 +92,9 @@ const { metafile } = await build({
   logLevel: 'warning',
 })
 // Outdated files are removed only now, because a daemon or another build may be reading this folder.
-for (const name of readdirSync(join(root, out))) if (!(`${out}/${name}` in metafile.outputs)) rmSync(join(root, out, name))
+const current = [TAB_LIBRARIES, ...Object.keys(metafile.outputs)]
+for (const name of readdirSync(join(root, out))) if (!current.includes(`${out}/${name}`)) rmSync(join(root, out, name))
+writeFileSync(join(root, TAB_LIBRARIES), JSON.stringify(libraryFolders(metafile)))
 if (process.argv.includes('--largest')) {
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.entries(output.inputs))
   const largest = inputs.sort(([, a], [, b]) => b.bytesInOutput - a.bytesInOutput).slice(0, 40)

@@ -8,12 +8,13 @@
  * package.json exports lies in dist, too, so that a git URL or a clone beside a project can be installed: Node runs no TypeScript of packages.
  */
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { BUILT_FROM, sourcesId } from '../src/launch/package.ts'
 import { bundle } from './build-bundle.ts'
+import { declarationOf, licences, TAB_LIBRARIES, writeLibraryManifests } from './build-libraries.ts'
 
 const root = join(import.meta.dirname, '..')
 const { values, positionals } = parseArgs({
@@ -32,13 +33,16 @@ const ENTRIES = [
 ] as const
 
 rmSync(out, { recursive: true, force: true })
-if (values.prebuild) for (const script of ['build-kernels.ts', 'build-tab.ts']) run(join(root, 'scripts', script))
+if (values.prebuild) run(join(root, 'scripts/build-kernels.ts'))
+if (values.prebuild || !existsSync(join(root, TAB_LIBRARIES))) run(join(root, 'scripts/build-tab.ts'))
 const builtFrom = await sourcesId()
 const modules = ENTRIES.map(([, module]) => module)
 if (values.types) await writeTypes()
-await bundle(join(out, 'lib'), [...modules, 'cli/main'])
+const libraries = await bundle(join(out, 'lib'), [...modules, 'cli/main'])
+writeFileSync(join(out, 'lib/LICENSES'), licences(libraries))
 // Data files: everything in src that is neither TypeScript, nor the package for Python, nor the sources of the kernels, nor there to load TypeScript.
 const left = [
+  TAB_LIBRARIES,
   'src/python',
   'src/engines/wasm/kernels/assembly',
   'src/engines/wasm/kernels/native',
@@ -50,6 +54,7 @@ cpSync(join(root, 'src'), join(out, 'lib'), {
   filter: (path) => !/(\.ts|\.md|__pycache__)$/.test(path) && !left.includes(path),
 })
 writePackage()
+writeLibraryManifests(out)
 for (const name of ['README.md', 'LICENSE']) copyFileSync(join(root, name), join(out, name))
 // Python caches its bytecode here when the build is run before it is packed.
 writeFileSync(join(out, '.npmignore'), '__pycache__\n')
@@ -87,5 +92,5 @@ function writePackage(): void {
   const bin = { grapevine: 'lib/cli/grapevine.cjs' }
   const engines = { node: NODE_RANGE }
   const manifest = { name, version, description, keywords, license, type, bin, exports, engines, peerDependencies, peerDependenciesMeta }
-  writeFileSync(join(out, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+  writeFileSync(join(out, 'package.json'), `${JSON.stringify({ ...manifest, ...declarationOf(libraries) }, null, 2)}\n`)
 }

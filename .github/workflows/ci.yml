@@ -29,5 +29,5 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
-      # The package bundles its libraries, so they are all devDependencies.
+      # The tools that build the package are audited with its libraries.
       - run: npm audit --include=dev --audit-level=high

@@ -43,7 +43,7 @@ export const BUILT_FROM = 'lib/launch/built-from.json'
 
 /** A digest of everything in a clone that a build reads. */
 export async function sourcesId(): Promise<string> {
-  const inputs = ['package.json', 'scripts/build.ts', 'scripts/build-bundle.ts', 'scripts/build-chunks.ts']
+  const inputs = ['package.json', 'scripts/build.ts', 'scripts/build-bundle.ts', 'scripts/build-chunks.ts', 'scripts/build-libraries.ts']
   const sources = (await pathsBelow(ROOT, 'src')).filter(([name]) => !UNUSED.test(name))
   return treeId(await sourceFiles(new Map([...sources, ...inputs.map((name) => [name, join(ROOT, name)] as const)])))
 }

@@ -23,6 +23,7 @@ import { tmpdir } from 'node:os'
 import { basename, delimiter, dirname, extname, join } from 'node:path'
 import { after, before, test } from 'node:test'
 import { promisify } from 'node:util'
+import { writeLibraryManifests } from '../../scripts/build-libraries.ts'
 import { hideTensorflowTypes } from '../../scripts/build-types.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { launchBrowser, skipWithoutBrowser } from '../support/browser.ts'
@@ -50,7 +51,7 @@ const installed = join(fromTarball, 'node_modules/grapevine-rl')
 const COMPILER = join(root, 'node_modules/@typescript/native/bin/tsc')
 /** A few seconds of training. */
 const TRAINING_STEPS = 3_000
-/** All that an installation puts on the disk. */
+/** All that the package itself puts on the disk. From a git URL, npm adds the libraries' sources, which `repository` leaves out. */
 const MAX_INSTALLED_BYTES = 12_500_000
 /** For a machine of two cores with much else to do. */
 const DEADLINE_MS = 90_000
@@ -74,7 +75,7 @@ function repository(): string {
   for (const name of ['src', 'scripts', 'README.md', 'LICENSE', 'tsconfig.json', 'tsconfig.build.json', '.gitignore']) {
     cpSync(join(root, name), join(clone, name), { recursive: true })
   }
-  const { devDependencies: _, ...manifest } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const { dependencies, bundleDependencies, devDependencies, ...manifest } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   writeFileSync(join(clone, 'package.json'), JSON.stringify(manifest))
   // npm prepares a clone when it installs its packages, and once more when it packs it.
   writeFileSync(join(clone, '.npmrc'), 'ignore-scripts=true')
@@ -111,10 +112,11 @@ before(async () => {
   // A clone has its packages.
   symlinkSync(join(root, 'node_modules'), join(folder, 'repository/node_modules'))
   await install(fromGit, url)
-  // What npm has just prepared for the git URL is what it would prepare in the clone, except for the file that is not packed.
+  // What npm has just prepared for the git URL is what it would prepare in the clone, except for the files that are not packed.
   cpSync(join(fromGit, 'node_modules/grapevine-rl/dist'), join(folder, 'repository/dist'), { recursive: true })
   hideTensorflowTypes(join(folder, 'repository/dist'))
-  const report = run('npm', ['pack', '--json', '--pack-destination', folder, join(fromGit, 'node_modules/grapevine-rl/dist')], folder)
+  writeLibraryManifests(join(folder, 'repository/dist'))
+  const report = run('npm', ['pack', '--json', '--pack-destination', folder, join(folder, 'repository/dist')], folder)
   packed = (JSON.parse(report) as Packed[])[0]!
   await Promise.all([
     install(fromFolder, '../repository', undefined, ['--ignore-scripts']),
@@ -154,7 +156,7 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
   }
   const strangers = paths.filter(
     (path) =>
-      !/^(package\.json|README\.md|LICENSE|lib\/LICENSES|lib\/.*\.(js|d\.ts|cjs|json|wasm|node|py)|lib\/observe\/.*\.(html|css|svg))$/.test(
+      !/^(package\.json|README\.md|LICENSE|node_modules\/.*\/package\.json|lib\/LICENSES|lib\/.*\.(js|d\.ts|cjs|json|wasm|node|py)|lib\/observe\/.*\.(html|css|svg))$/.test(
         path,
       ),
   )
@@ -176,7 +178,8 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
   }
   const manifest = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'))
   assert.deepEqual(manifest.engines, { node: '>=22' })
-  assert.equal(manifest.dependencies, undefined)
+  // So npm fetches none of them.
+  assert.deepEqual(manifest.bundleDependencies, Object.keys(manifest.dependencies))
   assert.deepEqual([manifest.scripts, manifest.devDependencies], [undefined, undefined])
   // A clone installs its own Node 22.
   assert.deepEqual(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines, { node: '>=20' })
@@ -233,7 +236,7 @@ test("its types check without skipLibCheck and without Node's types, however it 
     assert.deepEqual([status, stdout], [0, ''], basename(project))
   }
   // The stand-in for the types of TensorFlow.js would hide those that a project has installed.
-  for (const path of ['dist/node_modules', 'node_modules'])
+  for (const path of ['dist/node_modules', 'node_modules/@types/tensorflow__tfjs'])
     for (const project of [fromGit, fromTarball]) assert.ok(!existsSync(join(project, 'node_modules/grapevine-rl', path)))
 })
 

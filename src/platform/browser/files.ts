@@ -38,7 +38,7 @@ export async function readTabPage(): Promise<ReadonlyMap<string, TabFile>> {
 /** Lists the built files. If the build is missing, this lists `peer.js` anyway, so that reading that file throws `page_missing`. */
 async function builtNames(): Promise<readonly string[]> {
   const names: readonly string[] = await readdir(ownFile(`platform/browser/${BUILT}`)).catch(() => [])
-  return names.includes('peer.js') ? names : ['peer.js']
+  return names.includes('peer.js') ? names.filter((name) => name.endsWith('.js')) : ['peer.js']
 }
 
 async function read(file: string, type: string): Promise<[string, PageFile]> {
