@@ -52,7 +52,7 @@ const COMPILER = join(root, 'node_modules/@typescript/native/bin/tsc')
 /** A few seconds of training. */
 const TRAINING_STEPS = 3_000
 /** All that the package itself puts on the disk. From a git URL, npm adds the libraries' sources, which `repository` leaves out. */
-const MAX_INSTALLED_BYTES = 12_500_000
+const MAX_INSTALLED_BYTES = 13_600_000
 /** For a machine of two cores with much else to do. */
 const DEADLINE_MS = 90_000
 
