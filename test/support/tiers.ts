@@ -51,6 +51,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/swarm',
     'e2e/swarm/gossip',
     'e2e/swarm/group',
+    'e2e/swarm/stored-runs',
     'sim/long/faults',
     'e2e/threads/hand-over',
     'e2e/threads/aborted-start',
