@@ -14,13 +14,11 @@ import { clippedSurrogateLoss, clippedValueLoss, policyGradientLoss, valueLoss }
 import { doubleQTargets, duelingValues, qLearningLoss } from './learn/maths/q-losses.ts'
 import { generalisedAdvantages, lambdaReturns, nStepReturns } from './learn/maths/returns.ts'
 import { vtrace } from './learn/maths/vtrace.ts'
-import type { PolicyHead } from './learn/networks/heads/head.ts'
 import { actorCriticNetwork } from './learn/networks/networks.ts'
 import { createPolicyHead, forbidChoices } from './learn/networks/policy-head.ts'
 import { NStepTransitions } from './learn/replay/n-step.ts'
 import { importanceWeights, priorityOf } from './learn/replay/priorities.ts'
 import { PrioritisedReplay, replayBatch } from './learn/replay/replay.ts'
-import { SharedRollouts } from './learn/sharing/shared-rollouts.ts'
 import type { PeerFlags, SimulationFlags } from './library/choices.ts'
 import type { EnvironmentLike } from './library/environments.ts'
 import { type Peer, ProgramPeer } from './library/peer.ts'
@@ -192,16 +190,14 @@ export const rl = {
 
 /**
  * Building blocks for a custom algorithm (`registerAlgorithm`). `COMMON` holds the definitions of the usual hyperparameters. `Rollout`
- * collects on-policy rollouts, as does the deprecated `SharedRollouts`. A policy head samples actions and computes
- * their log-probabilities, after `forbidChoices` has applied the action masks.
+ * collects on-policy rollouts. A policy head samples actions and computes their log-probabilities, after `forbidChoices` has applied the
+ * action masks.
  */
 export const learning = {
   COMMON,
   actorCriticNetwork,
-  /** `maxRows` has no effect, because a head's buffers grow with its batches. */
-  createPolicyHead: createPolicyHead as (...given: [...Parameters<typeof createPolicyHead>, maxRows?: number]) => PolicyHead,
+  createPolicyHead,
   forbidChoices,
   Episodes,
   Rollout,
-  SharedRollouts,
 }

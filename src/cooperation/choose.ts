@@ -119,8 +119,8 @@ const AGAINST_NOW: Readonly<Partial<Record<WayName, (facts: Facts) => Reason | n
 }
 
 /**
- * Whether a new run shortens its rollouts as peers join, by its preset's `shrink` factor. Peers of the first release cannot join a run that
- * has this setting, so it is used only if the user expects several peers. A group chooses its own rollout sizes.
+ * Whether a new run shortens its rollouts as peers join, by its preset's `shrink` factor. Shorter rollouts can do harm, for example where
+ * rewards are sparse, so the user must have said that several peers are expected. A group chooses its own rollout sizes.
  */
 export function takesPresetShrink(request: CooperationRequest): boolean {
   return request.expectedPeers > 1 && settingsAgainstGroup(request) !== null

@@ -95,7 +95,7 @@ export function allReduceOf(members: number, values: number, link: Link): AllRed
     const cpuMs = trips * members * MEMBER_MS + copies * values * VALUE_MS
     return { trips, cpuMs, ms: cpuMs + (trips * latencyMs + copies * values * width * msPerByte) }
   }
-  // The choice ignores the stream's window, because members of version 0.4.0 must make the same one.
+  // The stream's window enters only the predicted time, and not this choice.
   const [direct, scattered] = [timed(1, members - 1), timed(2, (2 * (members - 1)) / members)]
   const isScattered = scattered.ms < direct.ms
   const { trips, cpuMs } = isScattered ? scattered : direct

@@ -11,7 +11,7 @@ export type WayName = Exclude<NonNullable<PeerStatus['way']>, 'rounds'>
 
 /** Why a way of cooperating was chosen or rejected. texts.ts has a sentence for each reason. */
 export type Reason =
-  // `driven` is the released code for an environment that the user's program steps.
+  // `driven` stands for an environment that the user's program steps.
   | ('asked' | 'gossip' | 'manifest' | 'slow_steps' | 'driven' | 'no_averaging' | 'fast_link')
   // Settings that rule out a way for the whole run.
   | ('turned_off' | 'custom_averaging' | 'algorithm' | 'training_loop' | 'custom_model' | 'recurrent' | 'deterministic' | 'many_peers')

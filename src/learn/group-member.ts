@@ -179,10 +179,7 @@ export class GroupMember {
     return this.shard?.lead(assignment) ?? this.iterate(assignment)
   }
 
-  /**
-   * Returns `demand` only if the run has a rule for its rollout size, and otherwise nothing. Peers of older releases do not send a demand
-   * for environments, but they also do not join the groups of such runs.
-   */
+  /** Returns `demand` if the run has a rule for its rollout size. Fixed sizes follow no demand for environments, so none is sent. */
   #ifRunHasSizeRule(demand: readonly number[]): readonly number[] {
     return this.#sizer.run.rule === null ? [] : demand
   }

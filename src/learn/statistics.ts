@@ -98,7 +98,6 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   'train/policy_learning_rate': { meaning: "the policy's learning rate, where adaptiveKl lowers it", unit: '1' },
   'train/gamma': { meaning: 'discount factor, where PPO adapts', unit: '1' },
   'train/gae_lambda': { meaning: 'lambda of the advantages, where PPO adapts', unit: '1' },
-  'train/entropy_bonus': { meaning: 'always 0; kept for programs that read it', unit: '1' },
   'train/novelty_bonus': { meaning: 'weight of the bonus for first visits; 0 once rewards are no longer rare', unit: '1' },
   'train/epochs': {
     meaning: 'epochs over the last rollout, fewer where targetKl stopped them early',

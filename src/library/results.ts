@@ -49,9 +49,8 @@ export interface EvaluationChoice extends ReplicaChoice {
 /** The result of an evaluation. For a game, it also has the fields of GameResults. */
 export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
   readonly mean: number
-  /** The standard deviation of the returns. `deviation` is an older name for the same value. */
+  /** The standard deviation of the returns. */
   readonly std: number
-  readonly deviation: number
   readonly returns: readonly number[]
   /** The episode lengths, in steps. */
   readonly lengths: readonly number[]
@@ -142,7 +141,7 @@ async function evaluated(
   const play = { episodes, deterministic: isGreedy(policy.facts), seed, opponent, nEnvs }
   const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, play)
   return {
-    ...{ mean, std: deviation, deviation },
+    ...{ mean, std: deviation },
     ...games,
     ...infoMetrics(metrics),
     ...{ returns: [...returns], lengths: [...lengths], version: policy.facts.version },

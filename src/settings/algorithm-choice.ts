@@ -2,7 +2,7 @@
  * Chooses the algorithm of a new run from its settings: the best algorithm for the environment among those that accept all given settings.
  */
 
-import { algorithmNamed, DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM } from '../learn/algorithms/registry.ts'
+import { algorithmNamed, DEFAULT_ALGORITHM, PLAIN_ALGORITHM } from '../learn/algorithms/registry.ts'
 import { type AlgorithmReason, bestAlgorithm, classicAlgorithm } from '../learn/defaults/algorithm.ts'
 import { hyperparameterFaults } from '../learn/hyperparameters.ts'
 import { CLASSIC_PRESET, DEFAULT_PRESET, hasPreset, presetNames } from '../learn/presets.ts'
@@ -25,9 +25,9 @@ export function chooseAlgorithm(
 ): { readonly algorithm: string; readonly reason: AlgorithmReason } {
   const isClassic = preset === CLASSIC_PRESET
   const usual = isClassic ? classicAlgorithm(environment) : bestAlgorithm(environment)
-  // `others` are the fallbacks if the usual algorithm refuses the settings. The classic preset reproduces earlier releases, so except in a
-  // search it prefers their default, A2C.
-  const others = isClassic && !search ? [FIRST_DEFAULT_ALGORITHM, DEFAULT_ALGORITHM] : [DEFAULT_ALGORITHM, FIRST_DEFAULT_ALGORITHM]
+  // `others` are the fallbacks if the usual algorithm refuses the settings. Except in a search, the plain preset `classic` prefers
+  // the plainest algorithm.
+  const others = isClassic && !search ? [PLAIN_ALGORITHM, DEFAULT_ALGORITHM] : [DEFAULT_ALGORITHM, PLAIN_ALGORITHM]
   const able = [usual, ...others].filter(
     (id) => (!game || algorithmNamed(id).games) && presetNames(id, environment).includes(preset) && canSearch(id, search),
   )

@@ -1,6 +1,6 @@
 /**
  * The run that a command creates also depends on things outside the command: an initial policy can switch its algorithm or rule out
- * hindsight replay, and earlier releases had other defaults. This file derives those alternative runs.
+ * hindsight replay, and the step budget selects its preset. This file derives those alternative runs.
  */
 
 import { OFFSETS } from '../envs/fit/offsets.ts'
@@ -66,24 +66,24 @@ function withAlgorithm(newRun: NewRun, algo: string, reason: NewRun['reason']): 
 }
 
 /**
- * Lists how an existing run differs from what a command describes. The list is empty if the command would create that run with today's
- * defaults or those of an earlier release. Otherwise it has the differences from the closest of those runs that uses `algorithm`.
+ * Lists how an existing run differs from what a command describes. The list is empty if the command could have created that run, given
+ * another budget or initial policy. Otherwise it has the differences from the closest of those runs that uses `algorithm`.
  */
 export function fewestDifferences(newRun: NewRun, algorithm: string, differences: (described: NewRun) => string[]): string[] {
   const found = differences(newRun)
   if (found.length === 0) return found
-  // The stored run may use an off-policy algorithm that the command does not name: versions 0.3.0 to 0.5.0 chose SAC if an environment step
-  // took 20 ms, and an initial policy may have selected its own algorithm.
+  // The stored run may use an off-policy algorithm that the command does not name, because an initial policy selected it.
   const isChosen = newRun.reason === 'general' && Object.values(ALGORITHM_OF_HEAD).includes(algorithm)
-  const slow = isChosen ? withAlgorithm(newRun, algorithm, 'general') : null
+  const ofPolicy = isChosen ? withAlgorithm(newRun, algorithm, 'general') : null
   const isUnnamed = withoutDefaults(newRun.asked.given).preset === undefined
+  // A run with the plain preset continues without the command naming that preset.
   const classic = isUnnamed ? proposedWith(newRun, { preset: CLASSIC_PRESET }) : null
   // The step budget selects between the tuned and the general preset, and the command that created the run may have had another budget.
   const isByBudget = isUnnamed && preset(newRun.algorithm, newRun.environment).leastSteps !== undefined
   const budgeted = isByBudget
     ? proposedWith(newRun, { algo: newRun.algorithm, preset: newRun.adapts ? CLASSIC_PRESET : MODERN_PRESET })
     : null
-  const alike = [newRun, slow, classic, budgeted, withoutHindsight(newRun)].flatMap((other) =>
+  const alike = [newRun, ofPolicy, classic, budgeted, withoutHindsight(newRun)].flatMap((other) =>
     other?.algorithm === algorithm ? [differences(other)] : [],
   )
   return alike.sort((one, other) => one.length - other.length)[0] ?? found

@@ -17,9 +17,6 @@ export interface Asked {
   readonly given: GivenSettings
   readonly sets: readonly Assigned[]
   readonly origin?: Origin | undefined
-  /**
-   * True for a simulation. Where PPO and A2C are equally good, a simulation keeps A2C as the default, so that a seed gives the same run as
-   * in earlier releases.
-   */
+  /** True for a simulation, whose peers share one machine. Where PPO and A2C are equally good, it takes A2C, which needs less CPU time. */
   readonly isSimulated?: boolean | undefined
 }

@@ -60,7 +60,7 @@ function reasonText({ reason, adapts, asked }: NewRun): string {
     given: 'as given',
     best_result: adapts ? 'the default for this environment' : 'since no other preset has a clearly higher return here',
     general: 'the default for an environment without a preset',
-    classic: 'the default of earlier releases',
+    classic: 'the default of the classic preset',
     settings: 'since the usual algorithm does not accept the given settings',
     goals: 'with hindsight replay, since the environment has goals and compute_reward',
     policy: 'which trained the initial policy',

@@ -37,9 +37,7 @@ export function cooperationRequest(
   const request = {
     search: Boolean(given.search),
     ...(gossip && { gossip }),
-    // Defaults were removed from `given`, so it holds `auto` only where the default is `none`. There, `auto` keeps its meaning from earlier
-    // releases, `adaptive`: share transitions for as long as that helps.
-    share: given['share-experience'] === 'auto' ? 'adaptive' : (given['share-experience'] ?? 'auto'),
+    share: given['share-experience'] ?? 'auto',
     sharesByDefault: defaultShare(task) === 'auto',
     outer: given.outer ?? 'auto',
     averages: given.strategy !== 'none',
@@ -96,8 +94,8 @@ export function withoutPooling(given: GivenSettings, algorithm: string): GivenSe
 export function defaultShare(task: Task | null): 'auto' | 'none' {
   if (task === null) return 'auto'
   const { automatic } = algorithmNamed(task.algorithm).sharing ?? {}
-  const isModern = task.preset !== CLASSIC_PRESET && !['builtin', 'program'].includes(sourceOf(task.environment).kind)
-  return automatic === 'always' || (automatic === 'modern' && isModern) ? 'auto' : 'none'
+  const mayGain = task.preset !== CLASSIC_PRESET && !['builtin', 'program'].includes(sourceOf(task.environment).kind)
+  return automatic && mayGain ? 'auto' : 'none'
 }
 
 function checkRounds(given: GivenSettings, algorithm: string | undefined, faults: Faults): void {

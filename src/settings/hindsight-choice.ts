@@ -1,7 +1,7 @@
 /**
  * Decides whether a new run uses hindsight experience replay (HER), and with which algorithm. HER is used wherever possible, unless
  * `hindsight` is false. If a goal-conditioned environment cannot use HER, that is an error if the user asked for HER. Otherwise it is only
- * a warning, because earlier releases trained such runs without HER, and their commands must keep working.
+ * a warning, because the run can still learn without HER.
  */
 import { describedVector } from '../envs/fit/described.ts'
 import { goalsOf } from '../envs/registry.ts'

@@ -26,8 +26,8 @@ export function secondsOf(minutes: number): number {
 
 /**
  * The horizon for schedules that end with the run: at its step limit, at its time limit, at whichever of the two comes first, or never. The
- * horizon is always a number of steps in a hyperparameter search, with the classic preset (the defaults of version 0.2.0), and with
- * `n_timesteps`. `presetSteps` is used if no step limit is given.
+ * horizon is always a number of steps in a hyperparameter search, with the plain preset `classic`, and with `n_timesteps`.
+ * `presetSteps` is used if no step limit is given.
  */
 export function horizonOfRun(given: GivenSettings, assigned: Assigned, presetSteps: number): Horizon {
   const { deterministic, search, preset } = given

@@ -254,53 +254,51 @@ export function resolveSettings(sources: SettingsSources): PeerSettings {
   const isKnown = given['swarm-key'] !== undefined || target.swarmKey !== null || given.allow !== undefined || hasRemote(hosts)
   const trust = given.trust === true || isKnown || [...listen, ...(given.announce ?? []), ...target.addresses].every(isLoopback)
   faults.throwAny()
-  return deepFreeze(
-    inPrintedOrder({
-      ...(copiedSettings(given) as CopiedSettings),
-      run,
-      modules: sources.modules ?? [],
-      // The default options of a new run are left out, because a run that is resumed with these settings may not have those options.
-      environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
-      ...evalEnv,
-      ...(sources.isSimulated && { isSimulated: true }),
-      networkModule: sources.networkModule ?? null,
-      program: sources.program ?? null,
-      dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),
-      ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
-      ...(rendezvous === null ? {} : { rendezvous }),
-      ...(hosts === undefined ? {} : { hosts }),
-      ...(plannedPeers === null ? {} : { plannedPeers }),
-      ...(localPeers > 1 && { localPeers }),
-      ...(given['index-group'] !== undefined && { indexGroup: given['index-group'] }),
-      ...(given.requirements === undefined ? {} : { requirements: given.requirements }),
-      ...(given['env-vars'] === undefined ? {} : { envVars: given['env-vars'] }),
-      listen,
-      mdns: lan && given['no-mdns'] !== true,
-      engine,
-      ...(backend !== 'auto' && { backend }),
-      cores,
-      chosen: [...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'), ...sizes],
-      threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
-      actors: actors === 'not deterministic' ? 0 : actors,
-      // Naming a Python environment implies `--allow-python`.
-      allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),
-      // `--swarm-key` takes precedence over the key in an invite token.
-      swarmKey: given['swarm-key'] === undefined ? target.swarmKey : { file: given['swarm-key'] },
-      ...(given['open-swarm'] === true && { opensSwarm: true as const }),
-      trust,
-      ...(given.trust === true ? { trustGiven: true as const } : {}),
-      http: given['no-http'] === true ? null : (given.http ?? DEFAULT_HTTP),
-      until: untilTimesteps(given.until, assigned) ?? { kind: 'forever' },
-      minPeriodMs,
-      ...(averagesGradients ? {} : { averageGradients: false as const }),
-      maxStepsPerSecond,
-      checkpointMs: 1_000 * checkpointSeconds,
-      initFrom: given['init-from'] ?? null,
-      ...(given.demonstrations !== undefined && { demonstrations: given.demonstrations }),
-      maxMemoryBytes: given['max-memory'] ?? DEFAULT_MAX_MEMORY_BYTES,
-      typed: typedFlags(withSearchText(sources.typed ?? sources.flags)),
-    }),
-  )
+  return deepFreeze<PeerSettings>({
+    ...(copiedSettings(given) as CopiedSettings),
+    run,
+    modules: sources.modules ?? [],
+    // The default options of a new run are left out, because a run that is resumed with these settings may not have those options.
+    environmentOptions: environmentOptions(assigned, !('newRun' in run) || sourceOf(run.newRun.environment).inPython),
+    ...evalEnv,
+    ...(sources.isSimulated && { isSimulated: true }),
+    networkModule: sources.networkModule ?? null,
+    program: sources.program ?? null,
+    dataDir: given['data-dir'] ?? (typeof given.resume === 'string' && !isRunDigits(given.resume) ? given.resume : null),
+    ...(given['peer-name'] === undefined ? {} : { peerName: given['peer-name'] }),
+    ...(rendezvous === null ? {} : { rendezvous }),
+    ...(hosts === undefined ? {} : { hosts }),
+    ...(plannedPeers === null ? {} : { plannedPeers }),
+    ...(localPeers > 1 && { localPeers }),
+    ...(given['index-group'] !== undefined && { indexGroup: given['index-group'] }),
+    ...(given.requirements === undefined ? {} : { requirements: given.requirements }),
+    ...(given['env-vars'] === undefined ? {} : { envVars: given['env-vars'] }),
+    listen,
+    mdns: lan && given['no-mdns'] !== true,
+    engine,
+    ...(backend !== 'auto' && { backend }),
+    cores,
+    chosen: [...(['actors', 'threads'] as const).filter((name) => typeof given[name] === 'number'), ...sizes],
+    threads: engineThreads(given, actors === 'not deterministic' ? 0 : actors, ENGINES[engine].threads ? threadCores : 1),
+    actors: actors === 'not deterministic' ? 0 : actors,
+    // Naming a Python environment implies `--allow-python`.
+    allowPython: given['allow-python'] === true || (sources.modules ?? []).some(({ file }) => namedSource(file)?.inPython),
+    // `--swarm-key` takes precedence over the key in an invite token.
+    swarmKey: given['swarm-key'] === undefined ? target.swarmKey : { file: given['swarm-key'] },
+    ...(given['open-swarm'] === true && { opensSwarm: true as const }),
+    trust,
+    ...(given.trust === true ? { trustGiven: true as const } : {}),
+    http: given['no-http'] === true ? null : (given.http ?? DEFAULT_HTTP),
+    until: untilTimesteps(given.until, assigned) ?? { kind: 'forever' },
+    minPeriodMs,
+    ...(averagesGradients ? {} : { averageGradients: false as const }),
+    maxStepsPerSecond,
+    checkpointMs: 1_000 * checkpointSeconds,
+    initFrom: given['init-from'] ?? null,
+    ...(given.demonstrations !== undefined && { demonstrations: given.demonstrations }),
+    maxMemoryBytes: given['max-memory'] ?? DEFAULT_MAX_MEMORY_BYTES,
+    typed: typedFlags(withSearchText(sources.typed ?? sources.flags)),
+  })
 }
 
 function refuseWithPlateau(given: GivenSettings, isAgents: boolean, faults: Faults): void {
@@ -357,19 +355,6 @@ function refuseBuiltInLearnerFlags(given: GivenSettings, assigned: Assigned, fau
   if ('maxStepsPerSecond' in assigned) named.push(['set maxStepsPerSecond', 'slow your loop down there'])
   for (const [name, instead] of named)
     faults.add('usage', `${flag(name)} is for the built-in learners, and your training loop trains this run: ${instead}.`)
-}
-
-/**
- * The order in which releases print the settings, so that saved `--dry-run` files can be compared line by line. New fields are printed
- * after these, and need no entry.
- */
-const PRINTED_ORDER = `continues modules environmentOptions include exclude networkModule program dataDir peerName rendezvous hosts listen announce
-  mdns browsers engine deterministic cores chosen threads actors allowPython swarmKey allow strictQuotas trust trustGiven relay upnp nice metrics
-  http until threshold evalEvery minPeriodMs maxStepsPerSecond checkpointMs initFrom observe checkpointReplay maxMemoryBytes memoryLimitBytes`
-
-function inPrintedOrder(settings: PeerSettings): PeerSettings {
-  const first = PRINTED_ORDER.split(/\s+/).filter((name) => name in settings)
-  return { ...Object.fromEntries(first.map((name) => [name, null])), ...settings }
 }
 
 function deepFreeze<T>(value: T): T {

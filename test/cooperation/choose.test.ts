@@ -159,10 +159,10 @@ test('with gossip, every run only averages over gossipsub, and is not timed', as
     { outer: 'none', 'share-experience': 'none' },
   ]) {
     const { manifest, answer, text } = await chosen({ ...GOSSIP, ...flags })
-    const { strategy, outer } = manifest.averaging
+    const { strategy, group } = manifest.averaging
     assert.deepEqual(
-      [answer, strategy, outer, manifest.experience],
-      ['averaging gossip', 'broadcast', undefined, undefined],
+      [answer, strategy, group, manifest.experience],
+      ['averaging gossip', 'broadcast', false, undefined],
       JSON.stringify(flags),
     )
     assert.equal(

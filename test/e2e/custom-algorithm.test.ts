@@ -46,9 +46,9 @@ test('it trains, resumes from its checkpoint bit for bit, and exports a policy t
   assert.ok(greedyReturn(policy) > LEARNED_RETURN)
 })
 
-test('with shareExperience all, a second peer joins its run and averages with the first', { timeout: 120_000 }, async (context) => {
+test('a second peer joins its run and averages with the first', { timeout: 120_000 }, async (context) => {
   const set = { maxStepsPerSecond: 1_000 }
-  const creator = createPeer({ env: 'CartPole-v1', algo: 'reinforce', shareExperience: 'all', period: 5, set, dataDir: scratchFolder() })
+  const creator = createPeer({ env: 'CartPole-v1', algo: 'reinforce', period: 5, set, dataDir: scratchFolder() })
   context.after(() => creator.stop())
   await creator.start()
   const joiner = createPeer({ join: creator.status().addresses, set, dataDir: scratchFolder() })

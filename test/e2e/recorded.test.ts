@@ -62,7 +62,7 @@ const CASES = [
 const LOCAL = ['cores', 'chosen', 'threads', 'actors', 'memoryLimitBytes', 'cooperation', 'choice', 'machine']
 
 async function lastLine(words: string) {
-  // These were recorded before the general defaults of PPO and Ape-X changed, so they show that the preset has kept them.
+  // The plain preset does not follow the general defaults of PPO and Ape-X, which learning/digests.test.ts records.
   const preset = /--algo (ppo|apex --env)/.test(words) ? ['--preset', 'classic'] : []
   const { code, out, err } = await said([...words.split(' ').map((word) => FILES[word] ?? word), ...preset])
   assert.equal(code, 0, err)

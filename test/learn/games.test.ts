@@ -11,7 +11,6 @@ import { Episodes } from '../../src/learn/collect/episodes.ts'
 import { Rollout } from '../../src/learn/collect/rollout.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
-import { SharedRollouts } from '../../src/learn/sharing/shared-rollouts.ts'
 import { checkCompatible } from '../../src/peer/joining/compatible.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
@@ -57,7 +56,7 @@ function acting(length: number, options = {}, wrappers: readonly WrapperUse[] = 
   network.write(parameters, weights)
   const environment = wrapVector(makeVectorEnv('Script-v0', 1, options), wrappers)
   const policy = createPolicyHead(network, environment.actionSpace)
-  const rest = { episodes: new Episodes(1, null), random: seededRandom(1), gamma: 0.5, seed: 0, maxRows: length, maxLag: 2 }
+  const rest = { episodes: new Episodes(1, null), random: seededRandom(1), gamma: 0.5, seed: 0 }
   return { environment, network, parameters, policy, length, ...rest }
 }
 
@@ -89,12 +88,6 @@ test('returns and advantages turn their sign with the mover, and keep it over a 
   assert.deepEqual(of(4, {}, [{ id: 'timeLimit', options: { steps: 2 } }]), CUT)
   assert.deepEqual(of(1), { advantages: [-0.625], returns: [-0.125] }, 'a rollout that ends before the move of the other player')
   assert.deepEqual(of(64).advantages, Array(16).fill(WHOLE.advantages).flat(), 'a rollout that is collected in pieces')
-})
-
-test('the released SharedRollouts collects as a Rollout does, and offers nothing', () => {
-  const options = acting(4)
-  const rollout = new SharedRollouts(options, 1)
-  assert.deepEqual([estimated(rollout, options), rollout.logProbs.length, rollout.offer()], [WHOLE, 4, null])
 })
 
 function settingsOf(flags: Record<string, unknown>): PeerSettings {

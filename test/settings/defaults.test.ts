@@ -138,13 +138,6 @@ test('with no flags, a game and a training loop', async () => {
   await check({}, true, { spec: SPEC, engine: 'a test', goesOn: false, folder: '/' })
 })
 
-test('--share-experience auto still shares where it is not the default', async () => {
-  for (const algo of ['apex', 'sac']) {
-    const { manifest } = await planned({ env: algo === 'sac' ? 'Pendulum-v1' : 'CartPole-v1', algo, 'share-experience': 'auto' }, null)
-    assert.deepEqual(manifest.experience, { share: 1, auto: true })
-  }
-})
-
 test('SAC and Ape-X share their replay on a slow custom environment, but not on a built-in one, with agents or as classic', async () => {
   const shared = async (flags: Values) => (await planned(flags, null)).manifest.experience
   for (const [algo, env, others] of [

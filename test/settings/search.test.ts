@@ -26,8 +26,8 @@ async function printed(line: string, inFile?: object) {
 test('a search neither averages nor shares, needs its ability, and selects within the steps that it has', async () => {
   const { manifest } = await printed('--env LunarLander-v3 --search --until steps=50k')
   assert.deepEqual(Object.keys(manifest.search), ['learningRate', 'gamma', 'entropyCoefficient', 'lambda', 'clipRange', 'epochs'])
-  const { strategy, rate, outer, shrink } = manifest.averaging
-  assert.deepEqual([strategy, rate, outer, shrink, manifest.experience], ['none', undefined, undefined, undefined, undefined])
+  const { strategy, rate, group, shrink } = manifest.averaging
+  assert.deepEqual([strategy, rate, group, shrink, manifest.experience], ['none', undefined, false, undefined, undefined])
   assert.equal(manifest.algorithm.horizonSteps, 50_000)
 })
 

@@ -9,7 +9,7 @@ import {
   type ValuesOf,
 } from '../../src/index.ts'
 
-const { COMMON, Episodes, Rollout, SharedRollouts } = learning
+const { COMMON, Episodes, Rollout } = learning
 
 const HYPERPARAMETERS = {
   environments: COMMON.environments,
@@ -27,7 +27,6 @@ class Reinforce implements Algorithm {
   readonly target = null
   readonly update
   readonly episodes
-  readonly sharing
   readonly #own: Hyperparameters
   readonly #policy
   readonly #rollout
@@ -49,12 +48,11 @@ class Reinforce implements Algorithm {
     this.#gradient = network.allocate()
     this.update = makeUpdateStep(network, this.parameters)
     this.episodes = new Episodes(environment.count, settings.threshold)
-    this.#policy = learning.createPolicyHead(network, environment.actionSpace, rows)
+    this.#policy = learning.createPolicyHead(network, environment.actionSpace)
     const seed = settings.actorSeed
     const random = rl.seededRandom(seed, 'actions')
     const acting = { environment, network, episodes: this.episodes, random, seed, length: own.rolloutLength, gamma: own.gamma }
-    this.sharing = SharedRollouts.of(settings, { ...acting, maxRows: rows, maxLag: 4 })
-    this.#rollout = this.sharing ?? new Rollout({ ...acting, policy: this.#policy })
+    this.#rollout = new Rollout({ ...acting, policy: this.#policy })
     this.#advantages = new Float32Array(rows)
     this.#returns = new Float32Array(rows)
     this.#logProbs = new Float32Array(rows)
@@ -64,9 +62,7 @@ class Reinforce implements Algorithm {
   iterate(steps: number, rateFactor: number) {
     const { network, parameters, update } = this
     const iteration = update.begin(steps, rateFactor)
-    const complete = this.#rollout.collect(parameters, steps)
-    iteration.othersSteps = this.#rollout.othersSteps
-    if (!complete) return iteration
+    if (!this.#rollout.collect(parameters, steps)) return iteration
     const { observations, actions, masks, rows } = this.#rollout
     this.#rollout.estimate(1, this.#advantages, this.#returns)
     network.forward(parameters, observations, rows)
@@ -83,9 +79,7 @@ class Reinforce implements Algorithm {
   }
 
   statistics() {
-    const statistics = { ...this.update.statistics(), 'train/loss': this.#loss }
-    this.sharing?.describe(statistics)
-    return statistics
+    return { ...this.update.statistics(), 'train/loss': this.#loss }
   }
 
   state(fields: StateFields) {
@@ -114,6 +108,5 @@ export const reinforce: AlgorithmDefinition<Hyperparameters> = {
   network: learning.actorCriticNetwork,
   optimiser: () => ({ kind: 'adam', beta1: 0.9, beta2: 0.999, epsilon: 1e-8 }),
   actions: 'discrete',
-  sharing: { pooled: true },
   load: async () => Reinforce,
 }

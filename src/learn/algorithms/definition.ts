@@ -31,7 +31,7 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
   readonly presets: Presets
   /**
    * Set if `--preset classic` selects the general preset "* classic" even for an environment with a tuned preset, which it would otherwise
-   * select. This keeps the meaning that the flag has for this algorithm in older releases.
+   * select.
    */
   readonly classicIsGeneral?: true
   /** Builds the network's specification. Throws `action_space` for an unsupported action space. */
@@ -52,11 +52,11 @@ export interface AlgorithmDefinition<Values = Readonly<Record<string, HyperValue
      */
     readonly pooled?: true
     /**
-     * Set if a new run measures whether sharing all experience is faster, and decides by itself, unless the user has chosen. The value
-     * `modern` skips this for `--preset classic` and built-in environments, so that peers of older releases can join those runs. It is also
-     * skipped for external agents (the user's program steps the environment), whose steps cannot be timed.
+     * Set if a new run measures whether sharing all experience is faster, and decides by itself, unless the user has chosen. That is
+     * skipped for the plain `--preset classic`, for built-in environments, whose steps take microseconds, and for external agents (the
+     * user's program steps the environment), whose steps cannot be timed.
      */
-    readonly automatic?: 'always' | 'modern'
+    readonly automatic?: true
   }
   /**
    * Whether peers that start from the same parameters make similar updates (`agree`) or not (`differ`). `--outer rounds` is accepted only

@@ -29,11 +29,8 @@ export const DEFAULT_ALGORITHM = ppo.id
 /** Maps the name of a network output that PPO lacks to the algorithm that has this output. */
 export const ALGORITHM_OF_HEAD: Readonly<Record<string, string>> = { logStd: sac.id, advantage: apex.id }
 
-/**
- * The default algorithm of the first release. It is chosen if the user's settings are valid for it but not for the usual algorithm, so that
- * command lines written for that release still work.
- */
-export const FIRST_DEFAULT_ALGORITHM = a2c.id
+/** The plainest algorithm. It is chosen if the user's settings are valid for it, but not for the usual algorithm. */
+export const PLAIN_ALGORITHM = a2c.id
 
 /** Undefined for an id that this thread does not know, such as one from another peer's manifest. */
 export function findAlgorithm(id: string): AlgorithmDefinition | undefined {

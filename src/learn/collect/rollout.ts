@@ -85,8 +85,6 @@ export class Rollout {
   readonly currentLogProbs: Float32Array | null
   /** Null if the network is not recurrent. */
   readonly memory: RolloutMemory | null
-  /** Always 0. The field exists because custom algorithms written for earlier releases copy it to `Iteration.othersSteps`. */
-  readonly othersSteps = 0
   /** The discount factor for the next rollout. */
   gamma: number
   readonly #options: RolloutOptions

@@ -10,7 +10,7 @@ export type AlgorithmReason = 'given' | 'best_result' | 'general' | 'classic' | 
 /** Returns within this fraction of the best return count as a tie, because seeds differ by as much. */
 const TIED_WITHIN = 0.05
 
-/** The algorithm that version 0.2.0 chose by default. */
+/** The algorithm for `--preset classic`: the first of PREFERRED_ALGORITHMS that is tuned for the environment, whatever its result. */
 export function classicAlgorithm(environment: string): string {
   return PREFERRED_ALGORITHMS.find((algorithm) => hasPreset(algorithm, environment, CLASSIC_PRESET)) ?? DEFAULT_ALGORITHM
 }

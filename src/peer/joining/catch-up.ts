@@ -127,7 +127,7 @@ export class CatchUp implements CooperationMode {
 
   /**
    * Raises this replica's version (update count) to that of the replicas it has averaged with. Averaging keeps a slow or paused peer up to
-   * date, but peers of older releases compare only versions, and would consider it behind.
+   * date and raises its learned steps, and standings.ts derives its tolerance from the ratio of those steps to the version.
    */
   #followVersion(): void {
     const { snapshots, learned, run, isInGroup, onFailure } = this.#options

@@ -5,7 +5,7 @@ import { encodeJoinReport, JOIN_CODE } from '../../wire/join-report.ts'
 import { JOIN_REPORT_PROTOCOL } from '../../wire/protocol.ts'
 import { JOIN_REPORT_MS } from './limits.ts'
 
-/** Never rejects, and takes at most JOIN_REPORT_MS. Peers up to version 0.8.0 reset the request. */
+/** Never rejects, and takes at most JOIN_REPORT_MS. */
 export async function reportFailedJoin(network: Network, error: unknown, name: string | null): Promise<void> {
   const report = encodeJoinReport({ code: codeOf(error), name })
   const options = { maxResponseBytes: 1, timeoutMs: JOIN_REPORT_MS, overRelay: true }

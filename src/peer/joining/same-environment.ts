@@ -116,7 +116,7 @@ export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, setti
     .map(([name]) => name)
     .filter((name) => name !== listing?.named)
   if (names.length === 0) return null
-  return `This run lists no files: its creator's environment used just one, or ran an earlier version. Here it also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different environments.`
+  return `This run lists no files of its environment, which here also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different environments.`
 }
 
 /**

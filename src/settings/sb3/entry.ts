@@ -21,8 +21,8 @@ export function entryDefaults(algorithm: string, { policy }: Assigned): Assigned
 }
 
 /**
- * The flags that an entry implies: the default algorithm, and the classic preset (the defaults of version 0.2.0), which does not turn on
- * features such as hindsight replay unless the user asks for them.
+ * The flags that an entry implies: the default algorithm, and the plain preset `classic`, which does not turn on features such
+ * as hindsight replay unless the user asks for them.
  */
 export function entryFlags(given: GivenSettings, sets: readonly Assigned[]): GivenSettings {
   if (!sets.some(isEntry)) return given

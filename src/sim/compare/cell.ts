@@ -59,16 +59,13 @@ export interface CellResult {
   readonly bytes: number
   /** Mean of the last eight evaluations. */
   readonly finalReturn: number
-  /**
-   * The final policy's mean return on episodes that all runs with this seed share. Absent in older result files, and if `runCell` was given
-   * no `finalEpisodes`.
-   */
+  /** The final policy's mean return on episodes that all runs with this seed share. Absent if `runCell` was given no `finalEpisodes`. */
   readonly finalPolicy?: number
   /** [environment steps per peer, mean return] of every evaluation. Steps are rounded to integers, and returns to two decimals. */
   readonly curve: readonly (readonly [number, number])[]
   readonly rounds: number
-  /** The virtual seconds that `steps` took. Absent in older result files. */
-  readonly seconds?: number
+  /** The virtual seconds that `steps` took. */
+  readonly seconds: number
   /** The virtual seconds until the threshold was reached and sustained. Absent if it never was. */
   readonly sustainedSeconds?: number
   /** The simulation's warnings, for example about a scenario's fault that never happened. Absent if there were none. */

@@ -15,6 +15,7 @@ function results(nodes: number, sustained: readonly (number | null)[], flags: Re
     bytes: nodes === 1 ? 0 : 16_000_000,
     finalReturn: 475,
     rounds: 1,
+    seconds: 1,
     curve: [],
   }))
 }

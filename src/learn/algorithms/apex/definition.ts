@@ -17,7 +17,7 @@ export const apex: AlgorithmDefinition<Hyperparameters> = {
   network: duelingNetwork,
   optimiser: optimiserSpec,
   actions: 'discrete',
-  sharing: { sampled: 'replay', pooled: true, automatic: 'modern' },
+  sharing: { sampled: 'replay', pooled: true, automatic: true },
   normalisation: 'deferred',
   normalisesWith: 'normaliseBatches',
   // Levels of the relative distance between the peers' parameters: one to aim for, and one at which learning suffers. They were not

@@ -33,7 +33,7 @@ export const ppo: AlgorithmDefinition<Hyperparameters> = {
   statistics: [
     ...['train/loss', 'train/policy_gradient_loss', 'train/value_loss', 'train/entropy_loss', 'train/explained_variance', 'train/std'],
     ...['train/approx_kl', 'train/clip_fraction', 'train/clip_range', 'train/epochs'],
-    ...['train/policy_learning_rate', 'train/gamma', 'train/gae_lambda', 'train/entropy_bonus', 'train/novelty_bonus'],
+    ...['train/policy_learning_rate', 'train/gamma', 'train/gae_lambda', 'train/novelty_bonus'],
     ...['game/elo', 'game/exploitability', 'game/snapshot_share'],
   ],
   load: async () => (await import('./algorithm.ts')).PPO,

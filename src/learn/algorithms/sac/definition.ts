@@ -16,7 +16,7 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   network: softActorCriticNetwork,
   optimiser: adamSpec,
   actions: 'bounded',
-  sharing: { sampled: 'replay', pooled: true, automatic: 'modern' },
+  sharing: { sampled: 'replay', pooled: true, automatic: true },
   changes: 'agree',
   needsWasm: true,
   // Rewards need no normalising by default, because the entropy coefficient adapts to their scale.
