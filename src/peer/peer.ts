@@ -33,7 +33,6 @@ import type { TrustedPeers } from './membership/trusted.ts'
 import { Observer } from './observer.ts'
 import type { PeerOptions } from './options.ts'
 import { contextOf, evaluationsOf } from './parts.ts'
-import { releasedFieldsOf } from './released.ts'
 import type { PeerPorts, Run } from './run/run.ts'
 import { searchOf } from './search/search.ts'
 import { sharingOf } from './sharing/sharing.ts'
@@ -42,7 +41,7 @@ import { Training } from './training.ts'
 import type { CooperationContext, CooperationMode } from './way.ts'
 
 /** The ways of cooperating besides parameter averaging. Each factory returns null in a run that does not use its way. */
-const WAYS: readonly ((context: CooperationContext) => CooperationMode | null)[] = [releasedFieldsOf, sharingOf, gradientsOf, searchOf]
+const WAYS: readonly ((context: CooperationContext) => CooperationMode | null)[] = [sharingOf, gradientsOf, searchOf]
 
 export class Peer {
   readonly run: Run
@@ -253,8 +252,7 @@ export class Peer {
 
   /** The named statistics of the last update and of the latest evaluation. */
   statistics(): Readonly<Record<string, number>> {
-    const ofWays = Object.assign({}, ...this.ways.map((way) => way.statistics))
-    return { ...ofWays, ...this.run.learner.progress().statistics, ...this.evaluations?.statistics }
+    return { ...this.run.learner.progress().statistics, ...this.evaluations?.statistics }
   }
 
   /**
@@ -292,11 +290,6 @@ export class Peer {
 
   get remotes(): RemotePeers {
     return this.#context.remotes
-  }
-
-  /** `remotes`, under the name that a simulation's hooks knew in earlier releases. */
-  get authors(): RemotePeers {
-    return this.remotes
   }
 
   get trusted(): TrustedPeers {

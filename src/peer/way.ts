@@ -37,8 +37,6 @@ export interface CooperationMode {
   /** The facts that `chooseCooperation` needs to decide whether this peer currently uses this way. */
   facts?(): Facts
   counters?(): Readonly<Record<string, number>>
-  /** The training statistics that this way adds to the learner's. */
-  readonly statistics?: Readonly<Record<string, number>>
   /** The fields that this way adds to the peer's status. */
   status?(): Partial<PeerStatus>
 }

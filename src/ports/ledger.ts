@@ -25,7 +25,7 @@ export interface Budget {
 /** What the user asked of the run at the latest start of its creator. */
 export interface Terms {
   readonly incarnation: number
-  /** The creator, or null if that is a peer of version 0.8.0. */
+  /** The run's creator, or null if the terms do not name it. */
   readonly by: PeerId | null
   readonly budget: Budget | null
   /** The end of the schedules, if the run was continued with another budget than its first. */
@@ -52,7 +52,7 @@ export interface Entry {
   readonly aloneStepsPerSecond: number
   readonly name: { readonly incarnation: number; readonly text: string } | null
   readonly heartbeat: Heartbeat | null
-  /** Null for a peer of version 0.8.0 or earlier. */
+  /** Null if only the peer's heartbeats or a record of it are known. */
   readonly report: Report | null
 }
 
@@ -140,7 +140,7 @@ export interface PeerDescription {
   /** `unknown` means that neither the peer nor its host can be reached. `frozen` means that the host answers but the peer does not. */
   readonly state: 'running' | 'paused' | 'frozen' | 'finished' | 'failed' | 'unknown'
   readonly steps: number
-  /** Null for a peer of version 0.8.0 or earlier. */
+  /** Null if no report of the peer is known. */
   readonly seconds: number | null
   readonly stepsPerSecond: number | null
   readonly returnMean: number | null

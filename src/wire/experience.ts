@@ -2,8 +2,7 @@
  * Messages by which peers share transitions or rollouts, over /grapevine/experience/2, or /grapevine/experience/2/masked with action masks.
  *
  * The receiver pulls. It names the last batch (offer) that it has from the sender, and gets either a whole newer batch of at most
- * MAX_EXPERIENCE_BYTES, or `nothing`. It can also ask for all newer batches, and gets as many as fit; older versions answer that request
- * with `unknown_request`.
+ * MAX_EXPERIENCE_BYTES, or `nothing`. It can also ask for all newer batches, and gets as many as fit.
  *
  * Before anything is allocated, a response must have exactly the length that the run's format implies. Then every value is checked: numbers
  * must be finite, actions within the action space and allowed by their mask, flags 0 or 1, log-probabilities of discrete actions at most 0,

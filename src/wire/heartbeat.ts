@@ -2,13 +2,9 @@
  * A heartbeat shows that its sender is alive, and reports its status. It has at most MAX_HEARTBEAT_BYTES. It has no sender field, because
  * the sender is the peer that signed the message.
  *
- * Layout, little-endian: magic GVBN, major, minor, flags, number of addresses (8 bytes in all); incarnation, sequence, epoch, version,
- * steps (8 each); mean return as float64; the progress section (32); the sketch's scale as float32, and its 256 values as float16; then the
- * suffix that all addresses share (usually /p2p/<id>), and each address without that suffix. A length byte precedes the suffix and each
- * address.
- *
- * The progress section is: magic GVPR, `roundSteps` (4 bytes each); `learnedSteps`, `lostSteps`, `clockMs` (8 each). Peers up to version
- * 0.6.0 write a hash there, which no version reads.
+ * Layout, little-endian: magic GVBN, major, minor, flags, number of addresses (8 bytes in all); the COUNTS (8 each); mean return as float64;
+ * the sketch's scale as float32, and its 256 values as float16; then the suffix that all addresses share (usually /p2p/<id>), and each
+ * address without that suffix. A length byte precedes the suffix and each address.
  */
 import { fromString } from 'uint8arrays/from-string'
 import { byReach } from '../util/addresses/address-reach.ts'
@@ -31,17 +27,14 @@ export interface Heartbeat {
   readonly steps: number
   /** Mean return of the last 100 episodes; null before the first. */
   readonly returnMean: number | null
-  /**
-   * The environment steps that the sender's model has learned from, including other peers' (peer/membership/learned.ts). Peers up to
-   * version 0.6.0 omit this field, `roundSteps`, `lostSteps` and `clockMs`.
-   */
-  readonly learnedSteps?: number
+  /** The environment steps that the sender's model has learned from, including other peers' (peer/membership/learned.ts). */
+  readonly learnedSteps: number
   /** The environment steps that produced the sender's latest parameter change. */
-  readonly roundSteps?: number
+  readonly roundSteps: number
   /** The environment steps that the sender took and then lost in crashes. They still count towards the swarm's total. */
-  readonly lostSteps?: number
+  readonly lostSteps: number
   /** The sender's monotonic clock. */
-  readonly clockMs?: number
+  readonly clockMs: number
   /**
    * A count sketch [SKETCH_BUCKETS] of the parameters minus the initial ones: a random projection from which peers estimate the distances
    * between their replicas. Encoding changes each value by at most 2^-11 of itself plus 2^-25 of the largest value.
@@ -64,9 +57,11 @@ const LEAVING = 2
 const HAS_RETURN = 4
 const OBSERVING = 8
 
-const PROGRESS = { magic: 0x52505647, bytes: 32 }
+const COUNTS = ['incarnation', 'sequence', 'epoch', 'version', 'steps', 'learnedSteps', 'roundSteps', 'lostSteps', 'clockMs'] as const
 
-const FIXED_BYTES = 8 + 5 * 8 + 8 + PROGRESS.bytes + 4 + 2 * SKETCH_BUCKETS
+type Counts = Record<(typeof COUNTS)[number], number>
+
+const FIXED_BYTES = 8 + COUNTS.length * 8 + 8 + 4 + 2 * SKETCH_BUCKETS
 
 /** Addresses are sorted with the most widely reachable first. Those that do not fit are left out. */
 export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
@@ -76,9 +71,8 @@ export function encodeHeartbeat(heartbeat: Heartbeat): Uint8Array {
   const state = (heartbeat.holding ? HOLDING : 0) | (heartbeat.leaving ? LEAVING : 0) | (heartbeat.observing ? OBSERVING : 0)
   writer.u8(state | (heartbeat.returnMean === null ? 0 : HAS_RETURN))
   writer.u8(stems.length)
-  for (const value of [heartbeat.incarnation, heartbeat.sequence, heartbeat.epoch, heartbeat.version, heartbeat.steps]) writer.u53(value)
+  for (const name of COUNTS) writer.u53(heartbeat[name])
   writer.f64(heartbeat.returnMean ?? 0)
-  writeProgress(writer, heartbeat)
   writeSketch(writer, heartbeat.sketch)
   for (const part of [suffix, ...stems]) {
     writer.u8(part.length)
@@ -120,14 +114,9 @@ function read(bytes: Uint8Array): Heartbeat {
   const addressCount = reader.u8()
   if (addressCount > MAX_HEARTBEAT_ADDRESSES)
     throw badHeartbeat(`it has ${addressCount} addresses, over the limit of ${MAX_HEARTBEAT_ADDRESSES}`)
-  const incarnation = reader.u53()
-  const sequence = reader.u53()
-  const epoch = reader.u53()
-  const version = reader.u53()
-  const steps = reader.u53()
+  const counts = Object.fromEntries(COUNTS.map((name) => [name, reader.u53()])) as Counts
   const returnMean = reader.f64()
   if (!Number.isFinite(returnMean)) throw badHeartbeat('its mean return is not finite')
-  const progress = readProgress(new Reader(reader.bytes(PROGRESS.bytes), badHeartbeat))
   const sketch = readSketch(reader)
   const suffix = reader.ascii(reader.u8())
   const addresses: string[] = []
@@ -138,31 +127,14 @@ function read(bytes: Uint8Array): Heartbeat {
   }
   reader.end()
   return {
-    incarnation,
-    sequence,
-    epoch,
-    version,
-    steps,
+    ...counts,
     returnMean: (flags & HAS_RETURN) === 0 ? null : returnMean,
-    ...progress,
     sketch,
     holding: (flags & HOLDING) !== 0,
     leaving: (flags & LEAVING) !== 0,
     observing: (flags & OBSERVING) !== 0,
-    // Older versions send the addresses in a different order.
-    addresses: byReach(addresses),
+    addresses,
   }
-}
-
-function writeProgress(writer: Writer, { roundSteps = 0, learnedSteps, lostSteps = 0, clockMs = 0 }: Heartbeat): void {
-  writer.u32(learnedSteps === undefined ? 0 : PROGRESS.magic)
-  writer.u32(roundSteps)
-  for (const value of [learnedSteps ?? 0, lostSteps, clockMs]) writer.u53(value)
-}
-
-function readProgress(reader: Reader): Partial<Heartbeat> {
-  if (reader.u32() !== PROGRESS.magic) return {}
-  return { roundSteps: reader.u32(), learnedSteps: reader.u53(), lostSteps: reader.u53(), clockMs: reader.u53() }
 }
 
 /** Writes the sketch as float16, divided by its largest magnitude so that the limited range of float16 does not matter. */

@@ -40,14 +40,6 @@ export function plateauProtocol(run: string): string {
   return `/grapevine/plateau/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/**
- * Peers of versions 0.5.0 to 0.8.0 ask with this protocol for the step counts of the other trusted peers, including those that have left.
- * The request is one byte; the response is JSON, keyed by peer id.
- */
-export function stepsProtocol(run: string): string {
-  return `/grapevine/steps/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
-}
-
 /** The gossip topic on which a peer publishes its own entry of the run's ledger: see peer/ledger/exchange.ts. */
 export function ledgerTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/ledger`
@@ -56,11 +48,6 @@ export function ledgerTopic(run: string): string {
 /** Swaps two neighbours' own entries, and brings the responder's whole ledger if it differs from the requester's. */
 export function ledgerProtocol(run: string): string {
   return `/grapevine/ledger/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
-}
-
-/** Peers of version 0.8.0, which have no ledger, swap overviews of their run with this protocol: see overview.ts. */
-export function overviewProtocol(run: string): string {
-  return `/grapevine/overview/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
 /** Tells a trusted neighbour the value in which this peer differs from the run's sample: see daemon/sample/reports.ts. */

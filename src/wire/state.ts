@@ -51,8 +51,8 @@ export interface Offer {
   /** The number of updates that produced the parameters. */
   readonly version: number
   readonly steps: number
-  /** The environment steps that the model has learned from, including other peers'. Peers up to version 0.6.0 do not send this count. */
-  readonly learnedSteps?: number
+  /** The environment steps that the model has learned from, including other peers'. */
+  readonly learnedSteps: number
 }
 
 export type StateResponse =
@@ -159,13 +159,7 @@ function readResponse(kind: number, reader: Reader): StateResponse | null {
   return { kind: 'error', code: code ?? 'refused' }
 }
 
-/**
- * In an encoded offer, this value says that the next field is `learnedSteps`. Peers up to version 0.6.0 fill both fields with round counts,
- * which no version reads.
- */
-const LEARNED_MARKER = Number.MAX_SAFE_INTEGER
-
-const OFFER_BYTES = 6 * 8 + 2 * SHA256_BYTES - 4
+const OFFER_BYTES = 4 * 8 + 2 * SHA256_BYTES + 4
 
 function encodeOffer(offer: Offer): Uint8Array {
   const writer = new Writer(1 + OFFER_BYTES + offer.chunks.length * SHA256_BYTES)
@@ -173,8 +167,7 @@ function encodeOffer(offer: Offer): Uint8Array {
   writer.set(offer.body)
   writer.u53(offer.bodyBytes)
   writer.set(offer.parameterDigest)
-  const learned = offer.learnedSteps === undefined ? [0, 0] : [LEARNED_MARKER, offer.learnedSteps]
-  for (const value of [offer.version, offer.steps, ...learned]) writer.u53(value)
+  for (const value of [offer.version, offer.steps, offer.learnedSteps]) writer.u53(value)
   writer.u32(offer.chunks.length)
   for (const chunk of offer.chunks) writer.set(chunk)
   return writer.bytes
@@ -186,7 +179,7 @@ function readOffer(reader: Reader): Offer {
   const parameterDigest = reader.bytes(SHA256_BYTES).slice()
   const version = reader.u53()
   const steps = reader.u53()
-  const [marker, learnedSteps] = [reader.u53(), reader.u53()]
+  const learnedSteps = reader.u53()
   const length = reader.u32()
   if (length > MAX_CHUNKS || length !== Math.ceil(bodyBytes / chunkBytes(bodyBytes))) {
     throw badMessage(`an offer has ${length} chunks for a body of ${bodyBytes} bytes`)
@@ -194,7 +187,7 @@ function readOffer(reader: Reader): Offer {
   if (length * SHA256_BYTES > reader.remaining) throw badMessage('an offer ends within its chunk digests')
   const chunks = Array.from({ length }, () => reader.bytes(SHA256_BYTES).slice())
   if (!equalBytes(bodyDigest(bodyBytes, chunks), body)) throw badMessage('the digests of an offer contradict each other')
-  return { body, bodyBytes, chunks, parameterDigest, version, steps, ...(marker === LEARNED_MARKER && { learnedSteps }) }
+  return { body, bodyBytes, chunks, parameterDigest, version, steps, learnedSteps }
 }
 
 function badMessage(problem: string): GrapevineError {

@@ -10,7 +10,7 @@ import type { Part } from '../../src/ports/group.ts'
 import { VirtualClock } from '../../src/sim/clock.ts'
 import { KEPT_CONNECTIONS } from '../../src/sim/limits.ts'
 import { memoryNetwork } from '../../src/sim/network/network.ts'
-import { decodeMessage, encodeMessage, type Header, type MemberStatus } from '../../src/wire/group/messages.ts'
+import { decodeMessage, encodeMessage, type MemberStatus } from '../../src/wire/group/messages.ts'
 
 const IDS = ['a', 'b', 'c']
 const DEADLINE_MS = DEADLINE.leastMs
@@ -148,29 +148,6 @@ test('a header may have unknown fields, but no impossible ones', () => {
   assert.deepEqual(decoded({ later: 1 }), { kind: 'knock', status: status('a'), body: new Uint8Array(0) })
   for (const bad of [{ iterationMs: 0 }, { share: 2 }, { steps: Number.NaN }, { reaches: Array(99).fill('a') }])
     assert.equal(decoded(bad), null)
-})
-
-test('statuses travel under the keys that released peers read', () => {
-  const [own, { tag, source, isNew, statuses }] = [status('a'), plan]
-  const sent = [
-    [
-      { kind: 'knock', status: own },
-      { kind: 'knock', card: own },
-    ],
-    [
-      { kind: 'roll', tag, status: own, newcomers: [] },
-      { kind: 'roll', tag, card: own, newcomers: [] },
-    ],
-    [
-      { kind: 'welcome', plan },
-      { kind: 'welcome', plan: { tag, source, isNew, cards: statuses } },
-    ],
-  ] satisfies [Header, object][]
-  for (const [head, onWire] of sent) {
-    const { bytes, body } = encodeMessage(head)
-    assert.equal(new TextDecoder().decode(bytes.subarray(4)).trimEnd(), JSON.stringify(onWire))
-    assert.deepEqual(decodeMessage(bytes), { ...head, body })
-  }
 })
 
 test("the state is that of most members, in a tie the lowest id's, or a newcomer's with more steps", () => {

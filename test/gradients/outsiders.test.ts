@@ -41,8 +41,7 @@ test('a guest and a peer without gradient averaging average with a group, and sa
     statuses.map(({ way, reason }) => `${way} ${reason}`),
     ['gradients fast_link', 'gradients fast_link', 'averaging group_off', 'averaging untrusted'],
   )
-  for (const { rounds, counters, peers: others } of statuses) {
-    assert.deepEqual([rounds, counters.commonRounds, counters.commonWaitMs, counters.experienceIn], [null, 0, 0, 0])
+  for (const { peers: others } of statuses) {
     assert.equal(others.filter(({ mixes, refused }) => mixes > 3 && refused === 0).length, 3)
   }
   assert.equal(first.peer.counters().groupMissed, 0)

@@ -154,7 +154,7 @@ async function downloaded(bytes: number, rangeMs: number, doneMs = 0): Promise<s
   const body = new Uint8Array(bytes)
   const size = chunkBytes(bytes)
   const chunks = Array.from({ length: Math.ceil(bytes / size) }, (_, i) => sha256(body.subarray(i * size, (i + 1) * size)))
-  const numbers = { version: 1, steps: 1, epoch: 1, sequence: 1 }
+  const numbers = { version: 1, steps: 1, learnedSteps: 1 }
   const offer: Offer = { body: bodyDigest(bytes, chunks), bodyBytes: bytes, chunks, parameterDigest: new Uint8Array(32), ...numbers }
   let freeAtMs = 0
   const request: Network['request'] = async (_peer, _protocol, asked, { signal }) => {

@@ -29,6 +29,7 @@ test('heartbeat: one of 1,024 bytes is read, one of 1,025 is refused', () => {
   assert.equal(MAX_HEARTBEAT_BYTES, 1_024)
   const heartbeat: Heartbeat = {
     ...{ incarnation: 1, sequence: 1, epoch: 1, version: 1, steps: 1, returnMean: null },
+    ...{ learnedSteps: 1, roundSteps: 1, lostSteps: 0, clockMs: 1 },
     ...{ digest: new Uint8Array(32), sketch: new Float32Array(SKETCH_BUCKETS), holding: false, leaving: false, observing: false },
     addresses: [],
   }

@@ -40,7 +40,16 @@ test('heartbeats per sender: sixty at once are taken, one more is refused; then 
   let sequence = 0
   const say = async () => {
     const numbers = { incarnation: 1, sequence: ++sequence, epoch: 1, version: 1, steps: 1, returnMean: null }
-    const flags = { holding: true, leaving: false, observing: false, addresses: [] }
+    const flags = {
+      learnedSteps: 1,
+      roundSteps: 1,
+      lostSteps: 0,
+      clockMs: 1,
+      holding: true,
+      leaving: false,
+      observing: false,
+      addresses: [],
+    }
     const bytes = encodeHeartbeat({ ...numbers, ...flags, sketch: new Float32Array(SKETCH_BUCKETS) })
     await network.publish(topic, bytes)
     await swarm.clock.run(10)

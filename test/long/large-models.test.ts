@@ -34,7 +34,7 @@ const sized = (count: number, flags = {}) => loop([{ name: 'w', shape: [count], 
 function source(answerMs: number, resets: readonly number[] = []) {
   const parameters = Float32Array.from({ length: 2_500_000 }, (_, i) => i)
   const { body, chunks, parameterDigest } = freezeReplica({ parameters, target: null, version: 1, steps: 1, normalisers: [] })
-  const counters = { version: 1, steps: 1, epoch: 0, sequence: 1 }
+  const counters = { version: 1, steps: 1, learnedSteps: 1 }
   const offer: Offer = { body: bodyDigest(body.length, chunks), bodyBytes: body.length, chunks, parameterDigest, ...counters }
   const clock = new VirtualClock()
   const seen = { requests: 0, open: 0, mostOpen: 0, options: [] as RequestOptions[] }

@@ -4,9 +4,7 @@ import { test } from 'node:test'
 import { MAX_CONNECTIONS, MAX_EXCESS_CONNECTIONS } from '../../src/network/limits.ts'
 import { INTRODUCTION_PROTOCOL } from '../../src/network/links/introductions.ts'
 import {
-  CROWDED_CONNECTIONS,
   ENOUGH_CONNECTIONS,
-  INTRODUCED_AT_ONCE,
   KEPT_CONNECTIONS,
   KEPT_PARTNERS,
   PARTNER_MS,
@@ -109,28 +107,6 @@ test('of a crowd that comes within seconds nobody is turned away more often than
   assert.ok(Math.max(...turnedAway.values()) < JOIN_ATTEMPTS, `${Math.max(...turnedAway.values())}`)
   assert.equal(links.size, 1 + crowd)
   stop()
-})
-
-test('released peers cannot say how many others they have: they stay until there is a crowd, and for good when they come back', async () => {
-  const clock = new VirtualClock()
-  const there = new Set(Array.from({ length: CROWDED_CONNECTIONS - 1 }, (_, i) => `${i}`))
-  const hungUp: string[] = []
-  const hangUp = async (peer: string) => {
-    hungUp.push(peer)
-    there.delete(peer)
-    if (peer === '0') clock.after(1_000, () => there.add(peer))
-  }
-  const stopping = new AbortController()
-  const neighbours = () => new Map([...there].map((id) => [id, false] as const))
-  void new Room().run({ clock, log: quiet, neighbours, introduce: async () => null, hangUp }, stopping.signal)
-  await clock.run(2 * SETTLING_MS)
-  assert.deepEqual(hungUp, [])
-  there.add('one more')
-  await clock.run(2 * SETTLING_MS)
-  // Then there is no crowd any more.
-  assert.equal(hungUp.length, INTRODUCED_AT_ONCE)
-  assert.deepEqual([there.has('0'), hungUp.filter((peer) => peer === '0').length], [true, 1])
-  stopping.abort()
 })
 
 test('a peer that is told of another connects to it, and says how many it has besides the one that told', async (context) => {

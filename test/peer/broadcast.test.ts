@@ -30,8 +30,6 @@ function fixture(last: LastMix | null = null, codec = 'f32') {
     run: { id: 'run', parameterCount: 2, normaliserSizes: [], manifest: { averaging: { rule: 'snapshots' } } },
     codec: codecNamed(codec, { run: 'run', slices: [2], moments: [] }),
     isMate: () => false,
-    diverted: () => null,
-    poolsWith: () => false,
     clip: NO_CLIP,
     robust: 'none',
     rule: 'all',

@@ -77,10 +77,13 @@ test('peers that have no samples yet do not pull the mean reward to 0', () => {
 
 test('a critic that is huge in tiny units hardly pulls, and a near one is averaged', () => {
   const pulled = (theirs: number) => {
-    const inbox = new Inbox(new Blocks(CRITIC), new Float32Array(3), seededRandom(1))
+    const blocks = new Blocks(CRITIC)
+    const inbox = new Inbox(blocks, new Float32Array(3), seededRandom(1))
     const normalisers = [moments(8, 1, 0), moments(8, 0, 0)]
     const round = { critic: { parameters: new Float32Array(2), normalisers }, peers: 2, taken: new Set<string>() }
-    inbox.takeSnapshot('a', inbox.guard.senderOf('a', false), { parameters: Float32Array.of(0, theirs, theirs), normalisers }, 0.5, round)
+    const paused = { bits: 1, first: 0, count: 0, blocks: new Uint8Array(0), incarnation: 1, sequence: 1, version: 1 } as const
+    const change = { ...paused, piece: new Float32Array(0), critic: Float32Array.of(theirs, theirs), normalisers }
+    inbox.takeChange('a', inbox.guard.senderOf('a', false), change, round)
     return inbox.pending[1]!
   }
   assert.equal(pulled(0.5), 0.25)
@@ -401,6 +404,6 @@ test("a forwarder's allowance falls below what its link has carried, unless only
 
 test("a peer's speed follows from its own clock, however its heartbeats arrive", () => {
   const last = { state: 'alive', pace: { atMs: 1_000, steps: 0, tookMs: 0 }, heartbeat: { incarnation: 1, steps: 0 } }
-  const pace = paceAfter(last as never, { incarnation: 1, steps: 400, clockMs: 3_000 } as never, 1_001)
+  const pace = paceAfter(last as never, { incarnation: 1, steps: 400, clockMs: 3_000 } as never)
   assert.deepEqual(pace, { atMs: 3_000, steps: 400, tookMs: 2_000 })
 })

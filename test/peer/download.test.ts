@@ -22,6 +22,7 @@ const offer: Offer = {
   bodyBytes: 4,
   chunks,
   parameterDigest: new Uint8Array(32),
+  learnedSteps: 1,
   version: 1,
   steps: 1,
 }

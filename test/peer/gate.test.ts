@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { codecNamed } from '../../src/average/codecs.ts'
-import { type GateContext, judgeFrame } from '../../src/peer/gossip/gate/gate.ts'
+import { type GateContext, judgeFrame } from '../../src/peer/gossip/gate/frames.ts'
 import { encodeFrame } from '../../src/wire/frame.ts'
 import { examplePeerId } from '../support/peer-ids.ts'
 

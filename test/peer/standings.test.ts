@@ -27,7 +27,7 @@ test('a peer is behind if it hardly learned while the other did, and both see it
   }
 })
 
-test('learned steps decide, and versions only beside a released peer', () => {
+test('learned steps decide, and versions only beside a checkpoint that lacks them', () => {
   assert.equal(standingOf([at(12_000, 400), at(3_000, 900)], null, 8), 'behind')
   assert.equal(standingOf([at(12_000, 400), { version: 900 }], null, 8), 'ahead')
 })
@@ -40,13 +40,11 @@ test('a slow peer is never behind while it is heard, and a sleeper is, although 
   assert.equal(standings.of('a')?.standing, 'ahead')
 })
 
-test('a machine whose clocks stood still finds itself behind, also beside a released peer', () => {
-  for (const sent of [beat, (version: number, ms: number) => ({ version, incarnation: 1, sequence: ms / 2_000 })]) {
-    const standings = new Standings(8)
-    standings.hear('a', at(100), sent(100, 2_000), 2_000, 5_000)
-    standings.hear('a', at(110), sent(1_000, 92_000), 4_000, 5_000)
-    assert.equal(standings.of('a')?.standing, 'ahead')
-  }
+test('a machine whose clocks stood still finds itself behind', () => {
+  const standings = new Standings(8)
+  standings.hear('a', at(100), beat(100, 2_000), 2_000, 5_000)
+  standings.hear('a', at(110), beat(1_000, 92_000), 4_000, 5_000)
+  assert.equal(standings.of('a')?.standing, 'ahead')
 })
 
 test('the common past outlasts a restart', () => {

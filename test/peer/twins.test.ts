@@ -9,6 +9,7 @@ import { SKETCH_BUCKETS } from '../../src/wire/limits.ts'
 const heartbeat = (incarnation: number, sequence: number) =>
   encodeHeartbeat({
     ...{ incarnation, sequence, epoch: 1, version: 1, steps: 1, returnMean: null },
+    ...{ learnedSteps: 1, roundSteps: 1, lostSteps: 0, clockMs: 1 },
     ...{ sketch: new Float32Array(SKETCH_BUCKETS), holding: false, leaving: false, observing: false, addresses: [] },
   })
 

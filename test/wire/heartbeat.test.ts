@@ -104,7 +104,7 @@ test('another major version, a long message and impossible values are refused', 
     changed(6, 16),
     changed(7, MAX_HEARTBEAT_ADDRESSES + 1),
     changed(14, 0x20), // incarnation 2^53
-    changed(48, 0, 0, 0, 0, 0, 0, 0xf0, 0x7f), // mean return infinite
+    changed(80, 0, 0, 0, 0, 0, 0, 0xf0, 0x7f), // mean return infinite
     changed(88, 0, 0, 0xc0, 0x7f), // scale NaN
     changed(88, 0, 0, 0x80, 0xbf), // scale -1
     changed(92, 0x01, 0x3c), // sketch value over 1

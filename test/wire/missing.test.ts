@@ -12,7 +12,16 @@ test('word of a missing peer survives the round trip, and is told from a heartbe
   const bytes = encodeMissing(word)
   assert.deepEqual([bytes.length, isMissing(bytes), decodeMissing(bytes)], [52, true, word])
   const numbers = { incarnation: 1, sequence: 1, epoch: 1, version: 1, steps: 1, returnMean: null }
-  const flags = { holding: false, leaving: false, observing: false, addresses: [] }
+  const flags = {
+    learnedSteps: 1,
+    roundSteps: 1,
+    lostSteps: 0,
+    clockMs: 1,
+    holding: false,
+    leaving: false,
+    observing: false,
+    addresses: [],
+  }
   assert.equal(isMissing(encodeHeartbeat({ ...numbers, ...flags, sketch: new Float32Array(SKETCH_BUCKETS) })), false)
 })
 

@@ -1,8 +1,7 @@
 /**
  * Introduces neighbours to each other. This peer sends a neighbour the addresses of other peers. If the neighbour has few connections, it
  * dials some of them. It then replies with its number of connections to peers other than this one. That lets this peer disconnect without
- * isolating the neighbour, and lets a newcomer whose first contact has no free connection slots find other peers. Older versions do not
- * serve this protocol.
+ * isolating the neighbour, and lets a newcomer whose first contact has no free connection slots find other peers.
  */
 import type { PeerId } from '../../ports/network.ts'
 import type { Random } from '../../ports/random.ts'
@@ -34,11 +33,8 @@ export class Introductions {
   /** A rate limiter, whose `take` returns 0 within the limit, and otherwise the milliseconds to wait. */
   readonly #rateLimit = new KeyedGcra(INTRODUCTION_RATE, MAX_CONNECTIONS)
 
-  /**
-   * Sends other peers' addresses to `peer`, and returns its number of other connections afterwards. Returns null if `peer` does not support
-   * the protocol, and throws if it is unreachable.
-   */
-  async introduce(context: IntroductionContext, peer: PeerId): Promise<number | null> {
+  /** Sends other peers' addresses to `peer`, and returns its number of other connections afterwards. Throws if `peer` is unreachable. */
+  async introduce(context: IntroductionContext, peer: PeerId): Promise<number> {
     const others = directPeers(context, peer)
     const offered: string[] = []
     for (let left = Math.min(MAX_INTRODUCED, others.length); left > 0; left--) {
@@ -47,13 +43,8 @@ export class Introductions {
       offered.push(...byReach(addresses).slice(0, INTRODUCED_ADDRESSES))
     }
     const options = { maxResponseBytes: 1, timeoutMs: 2 * INTRODUCTION_MS }
-    try {
-      const [count] = await request(context, peer, INTRODUCTION_PROTOCOL, new TextEncoder().encode(offered.join('\n')), options)
-      return count ?? 0
-    } catch (error) {
-      if (error instanceof GrapevineError && error.data.unserved === true) return null
-      throw error
-    }
+    const [count] = await request(context, peer, INTRODUCTION_PROTOCOL, new TextEncoder().encode(offered.join('\n')), options)
+    return count ?? 0
   }
 
   /** Answers INTRODUCTION_PROTOCOL. */

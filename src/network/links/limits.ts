@@ -60,12 +60,6 @@ export const KEPT_CONNECTIONS = 20
  */
 export const ENOUGH_CONNECTIONS = 8
 
-/**
- * With this many connections, this peer also disconnects peers of older versions, which cannot report how many other connections they have.
- * Such a peer that reconnects is assumed to need us.
- */
-export const CROWDED_CONNECTIONS = 40
-
 /** Milliseconds between two checks of the number of connections. */
 export const ROOM_LOOK_MS = 5_000
 
@@ -83,9 +77,6 @@ export const SETTLING_MS = 30_000
  */
 export const PARTNER_MS = 60_000
 export const KEPT_PARTNERS = 8
-
-/** If an older-version peer reconnects after we disconnected it, it is kept until this many milliseconds after that disconnection. */
-export const RETURNED_MS = 600_000
 
 /**
  * An introduction gives a neighbour the addresses of other peers. These are the most peers in one introduction, the addresses given for

@@ -7,17 +7,7 @@ import type { Clock } from '../../ports/clock.ts'
 import type { Log } from '../../ports/log.ts'
 import type { PeerId } from '../../ports/network.ts'
 import { MAX_CONNECTIONS } from '../limits.ts'
-import {
-  CROWDED_CONNECTIONS,
-  ENOUGH_CONNECTIONS,
-  INTRODUCED_AT_ONCE,
-  KEPT_CONNECTIONS,
-  KEPT_PARTNERS,
-  PARTNER_MS,
-  RETURNED_MS,
-  ROOM_LOOK_MS,
-  SETTLING_MS,
-} from './limits.ts'
+import { ENOUGH_CONNECTIONS, INTRODUCED_AT_ONCE, KEPT_CONNECTIONS, KEPT_PARTNERS, PARTNER_MS, ROOM_LOOK_MS, SETTLING_MS } from './limits.ts'
 
 export interface Neighbour {
   readonly id: PeerId
@@ -48,18 +38,14 @@ export interface RoomContext {
   readonly log: Log
   /** The directly connected peers, each with whether its connection must be kept. */
   readonly neighbours: () => ReadonlyMap<PeerId, boolean>
-  /**
-   * Sends other peers' addresses to `peer`. Returns its number of other connections afterwards, or null if its version cannot report that.
-   */
-  readonly introduce: (peer: PeerId) => Promise<number | null>
+  /** Sends other peers' addresses to `peer`, and returns its number of other connections afterwards. */
+  readonly introduce: (peer: PeerId) => Promise<number>
   readonly hangUp: (peer: PeerId) => Promise<void>
 }
 
 export class Room {
   readonly #sinceMs = new Map<PeerId, number>()
   readonly #spokeAtMs = new Map<PeerId, number>()
-  /** When we disconnected each peer of an older version. Such a peer that reconnects soon is assumed to need us, and is kept. */
-  readonly #hungUpAtMs = new Map<PeerId, number>()
   readonly #protections: ((peer: PeerId) => boolean)[] = []
   #wake = () => {}
 
@@ -106,13 +92,12 @@ export class Room {
     const nowMs = clock.now()
     const connected = neighbours()
     for (const known of [this.#sinceMs, this.#spokeAtMs]) for (const peer of known.keys()) if (!connected.has(peer)) known.delete(peer)
-    for (const [peer, atMs] of this.#hungUpAtMs) if (nowMs - atMs >= RETURNED_MS) this.#hungUpAtMs.delete(peer)
     return [...connected].map(([id, isNeeded]) => {
       const sinceMs = this.#sinceMs.get(id) ?? nowMs
       this.#sinceMs.set(id, sinceMs)
       return {
         id,
-        isNeeded: isNeeded || this.#isProtected(id) || this.#hungUpAtMs.has(id),
+        isNeeded: isNeeded || this.#isProtected(id),
         sinceMs,
         spokeAtMs: this.#spokeAtMs.get(id) ?? null,
       }
@@ -120,15 +105,12 @@ export class Room {
   }
 
   /** Gives `peer` other peers' addresses, and then disconnects it, unless that would leave it with too few connections. */
-  async #release({ clock, log, introduce, hangUp }: RoomContext, peer: PeerId, connections: number): Promise<void> {
+  async #release({ log, introduce, hangUp }: RoomContext, peer: PeerId, connections: number): Promise<void> {
     const others = await introduce(peer)
     // The peer may have joined our all-reduce group during the introduction.
     if (this.#isProtected(peer)) return
     const isFull = connections >= MAX_CONNECTIONS
-    if (others === null) {
-      if (connections < CROWDED_CONNECTIONS) return
-      this.#hungUpAtMs.set(peer, clock.now())
-    } else if (others < (isFull ? 1 : ENOUGH_CONNECTIONS)) return
+    if (others < (isFull ? 1 : ENOUGH_CONNECTIONS)) return
     log.debug('hung up to have room for others', { peer, others })
     await hangUp(peer)
   }

@@ -101,7 +101,7 @@ export async function open(connection: Connection, protocol: string, operation: 
     return await operation.race(opening)
   } catch (error) {
     if (error instanceof Error && error.name === 'UnsupportedProtocolError') {
-      throw brokenOff(`Peer ${connection.remotePeer} does not answer requests on ${protocol}.`, { protocol, unserved: true })
+      throw brokenOff(`Peer ${connection.remotePeer} does not answer requests on ${protocol}.`, { protocol })
     }
     throw error
   }

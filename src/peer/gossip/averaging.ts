@@ -10,59 +10,57 @@
  */
 
 import type { PeerId } from '../../ports/network.ts'
+import { changeTopic } from '../../wire/protocol.ts'
 import { relayedPeers } from '../membership/relayed.ts'
 import { Changes } from './changes/changes.ts'
-import { withReleasedPeers } from './changes/released.ts'
 import { Gate, type GateOptions } from './gate/gate.ts'
 import { NewSamples } from './new-samples.ts'
 import { Rounds } from './rounds.ts'
-import type { RoundOptions, Rule } from './rule.ts'
+import type { RoundOptions, Rule, RuleContext } from './rule.ts'
 import type { LedgerEntry } from './snapshots/exchange/ledger.ts'
-import { SnapshotAveraging, type SnapshotOptions } from './snapshots/snapshots.ts'
+import { SnapshotAveraging, type SnapshotSettings } from './snapshots/snapshots.ts'
 import type { Mass } from './snapshots/strategies/push-sum-mass.ts'
 
-interface AveragingOptions
-  extends Omit<SnapshotOptions, 'view' | 'epoch' | 'rounds' | 'samples' | 'isThere'>,
-    Pick<GateOptions, 'strictQuotas' | 'onHeard' | 'catchUp'> {
+interface AveragingOptions extends Omit<RuleContext, 'rounds' | 'samples' | 'isThere'>, GateOptions, SnapshotSettings {
   /** Replaces the list of peers that `Averaging.view` would derive from heartbeats. The ids are sorted, and include this peer's. */
   readonly view?: (() => readonly PeerId[]) | undefined
 }
 
 export class Averaging {
   readonly #options: AveragingOptions
+  readonly #context: RuleContext
   readonly #gate: Gate
-  /**
-   * The snapshot rule exists even in a run that gossips changes. Peers of older releases read only snapshots, a custom training loop may
-   * start with snapshots, and the gate and the rule `changes` both use this rule's `context` (the codec and this peer's own movement).
-   */
-  readonly #snapshots: SnapshotAveraging
+  /** Null in a run that gossips changes from its start. */
+  readonly #snapshots: SnapshotAveraging | null
+  /** Null until this peer gossips changes. */
   #changes: Changes | null = null
-  #rule: Rule
   #rounds: Rounds | null = null
   /** The cached peer list. The array stays the same until the peers change, so that partner rules can cache their results by it. */
   #cachedView: { readonly changes: number; readonly ids: readonly PeerId[] } | null = null
 
   constructor(options: AveragingOptions) {
     this.#options = options
-    this.#rule = this.#snapshots = new SnapshotAveraging({
+    this.#context = {
       ...options,
       samples: new NewSamples(options.learner.describe()),
-      view: () => this.view(),
-      epoch: () => this.epoch,
       rounds: () => this.count,
       isThere: (id) => this.#isPresent(id),
-    })
-    this.#gate = new Gate({ ...options, ...this.#snapshots.context, ownNorm: () => this.#snapshots.frames.norm })
+    }
+    this.#gate = new Gate(options)
+    const swarm = { view: () => this.view(), epoch: () => this.epoch, wantsFrames: () => this.#changes === null }
+    this.#snapshots =
+      options.run.manifest.averaging.rule === 'snapshots' ? new SnapshotAveraging({ ...options, ...this.#context, ...swarm }) : null
   }
 
   start(): void {
     const { remotes, isLockStep, observing, catchUp } = this.#options
-    if (!observing) this.#snapshots.start(this.#gate)
-    if (this.#snapshots.strategy === null) return
-    this.#switchRuleIfDue()
+    if (observing) return
+    this.#snapshots?.start(this.#gate)
+    if (this.#snapshots?.strategy === null) return
+    this.#currentRule()
     this.#rounds = new Rounds({
       ...this.#options,
-      rule: () => this.#switchRuleIfDue(),
+      rule: () => this.#currentRule(),
       inCompany: () => this.view().length > 1,
       isCovered: () => this.#areAllInGradientGroup(),
       isBehind: () => catchUp?.isWaiting === true,
@@ -76,27 +74,38 @@ export class Averaging {
     this.#changes?.expect(this.view().filter((id) => id !== this.#options.network.id))
   }
 
-  /** The current averaging rule. A custom training loop switches to `changes` only once it is known to learn from whole rollouts. */
+  /** The current averaging rule. */
   get kind(): 'changes' | 'snapshots' {
-    const { run, learner } = this.#options
-    const { rule, switches } = run.manifest.averaging
-    return switches && learner.describe().iterates ? 'changes' : rule
+    const { rule, switches } = this.#options.run.manifest.averaging
+    return this.#changes !== null || (switches && this.#isLoopOnPolicy()) ? 'changes' : rule
   }
 
-  /** Switches to the rule `changes` once `kind` calls for that, and returns the rule in use. */
-  #switchRuleIfDue(): Rule {
-    if (this.#changes !== null || this.kind !== 'changes') return this.#rule
-    this.#changes = new Changes(this.#snapshots.context, this.#gate)
-    this.#rule = withReleasedPeers(this.#changes, this.#snapshots)
-    this.onAlive()
-    return this.#rule
+  /**
+   * Whether a custom training loop is known to learn from whole rollouts, and so should switch from snapshots to changes. A loop shows that
+   * by its timing, which differs between machines, while peers under different rules cannot average. So a peer also follows a trusted
+   * neighbour or its source peer that has switched. Trusted peers follow no guest, so a guest leaves the decision to its source peer.
+   */
+  #isLoopOnPolicy(): boolean {
+    const { run, learner, network, trusted, isGuest } = this.#options
+    if (network.subscribers(changeTopic(run.id)).some((id) => id === run.source || !isGuest(id))) return true
+    const followsSource = trusted.isGuestOf(run.source) && network.peers().some(({ id }) => id === run.source)
+    return learner.describe().iterates === true && !followsSource
+  }
+
+  /** Returns the rule in use, and starts the gossip of changes when `kind` first calls for it. */
+  #currentRule(): Rule {
+    if (this.#changes === null && this.kind === 'changes') {
+      this.#changes = new Changes(this.#context, this.#gate)
+      this.onAlive()
+    }
+    return this.#changes ?? this.#snapshots!
   }
 
   /** Records the parameters and normaliser statistics from which this peer starts to train. */
   async recordStartingPoint(): Promise<void> {
     const snapshot = await this.#options.snapshots.take()
-    this.#snapshots.context.moves.begin(snapshot.parameters)
-    this.#snapshots.context.samples.begin(snapshot)
+    this.#snapshots?.begin(snapshot.parameters)
+    this.#context.samples.begin(snapshot)
   }
 
   /**
@@ -133,7 +142,7 @@ export class Averaging {
   }
 
   counters(): Readonly<Record<string, number>> {
-    const counters: Record<string, number> = { rounds: this.count, roundsFailed: this.#rounds?.failed ?? 0, ...this.#snapshots.counters() }
+    const counters: Record<string, number> = { rounds: this.count, roundsFailed: this.#rounds?.failed ?? 0, ...this.#snapshots?.counters() }
     for (const [name, count] of Object.entries(this.#changes?.counts ?? {})) counters[name] = count + (counters[name] ?? 0)
     return counters
   }
@@ -145,12 +154,12 @@ export class Averaging {
 
   /** The pairwise exchanges in which perhaps only one peer moved towards the other. Simulations explain a drift of the mean with them. */
   ledger(): readonly LedgerEntry[] {
-    return this.#snapshots.strategy?.ledger?.() ?? []
+    return this.#snapshots?.strategy?.ledger?.() ?? []
   }
 
   /** The weighting of this peer's parameters in push-sum, or null with other strategies. Simulations check that its total is constant. */
   mass(): Mass | null {
-    return this.#snapshots.strategy?.mass?.() ?? null
+    return this.#snapshots?.strategy?.mass?.() ?? null
   }
 
   /** This peer's view of who takes part in averaging: the sorted ids of the live peers that need no relay, including this one. */

@@ -44,7 +44,8 @@ export interface Adopted {
   readonly heard: ReadonlyMap<PeerId, Uint8Array>
 }
 
-export interface Downloaded extends SketchedSnapshot, ReplicaProgress {
+export interface Downloaded extends SketchedSnapshot {
+  readonly learnedSteps: number
   readonly replica: Replica
 }
 
@@ -167,7 +168,7 @@ export async function adopt(snapshot: Downloaded, run: Run, ports: PeerPorts, ch
   const digest = await ports.workers.compute.digest((await run.learner.snapshot()).parameters)
   const judged = check.judge(snapshot) !== 'unknown'
   const source = { from, version, learnedSteps, sketch, judged }
-  return { from, version, steps: learnedSteps ?? replica.steps, digest: encodeText(digest, 'base16'), source, heard: check.heard() }
+  return { from, version, steps: learnedSteps, digest: encodeText(digest, 'base16'), source, heard: check.heard() }
 }
 
 /** The largest valid snapshot size: parameters, target parameters and normalisers. */

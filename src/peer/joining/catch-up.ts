@@ -121,7 +121,7 @@ export class CatchUp implements CooperationMode {
       if (!this.#isAhead(remote.id) || !view().includes(remote.id) || remotes.isMuted(remote, clock.now())) this.#ahead.delete(remote)
     if (this.#ahead.size === 0) this.#failuresInARow = 0
     const near = ({ id }: RemotePeer): number => Number(network.peers().some((peer) => peer.id === id))
-    const progressOf = ({ heartbeat }: RemotePeer): number => heartbeat?.learnedSteps ?? heartbeat?.version ?? 0
+    const progressOf = ({ heartbeat }: RemotePeer): number => heartbeat?.learnedSteps ?? 0
     return [...this.#ahead].sort((a, b) => near(b) - near(a) || progressOf(b) - progressOf(a))
   }
 
@@ -174,7 +174,7 @@ export class CatchUp implements CooperationMode {
       if (standingOf([learned.mark, snapshot], null, 0) !== 'ahead') return
       const kept = await keepReplaced(own, run, this.#options)
       await learner.adopt(replica)
-      learned.steps = snapshot.learnedSteps ?? Math.max(learned.steps, replica.steps)
+      learned.steps = snapshot.learnedSteps
       await onReplaced()
       this.#counts.catchUps++
       emit({ event: 'caught_up', from, version, before: own.version, kept })

@@ -23,7 +23,7 @@ export async function offered(
 ): Promise<Offered> {
   const parameterDigest = await compute.digest(parameters)
   const chunks = await compute.chunkDigests(body, chunkBytes(body.length))
-  return offerOf({ body, chunks, parameterDigest }, { version, steps })
+  return offerOf({ body, chunks, parameterDigest }, { version, steps, learnedSteps: steps })
 }
 
 export function offerOf({ body, ...digests }: FrozenReplica, numbers: Pick<Offer, 'version' | 'steps' | 'learnedSteps'>): Offered {

@@ -176,9 +176,9 @@ export class LedgerCopy {
   readonly #isHeard = (id: PeerId): boolean => this.#context.remotes.get(id)?.state === 'alive'
 }
 
-/** The entry that a peer's last heartbeat and its credential's `name` give. Peers up to version 0.6.0 send no clock. */
+/** The entry that a peer's last heartbeat and its credential's `name` give. */
 function entryOf(remote: RemotePeer, name: string | null): Entry {
-  const { incarnation, sequence, clockMs = sequence, leaving, observing, holding, returnMean } = remote.heartbeat!
+  const { incarnation, clockMs, leaving, observing, holding, returnMean } = remote.heartbeat!
   const [state, speed] = [leaving ? 'left' : observing ? 'observing' : holding ? 'paused' : 'running', speedOf(remote)] as const
   const stepsPerSecond = speed === null ? null : Math.min(roundedRate(speed), MAX_ENTRY_STEPS)
   return {

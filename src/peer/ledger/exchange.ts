@@ -21,7 +21,7 @@ import * as limits from './limits.ts'
 import type { OwnEntry } from './own-entry.ts'
 import type { RunTerms } from './terms.ts'
 
-export interface LedgerParts {
+interface LedgerParts {
   readonly own: OwnEntry
   readonly copy: LedgerCopy
   readonly terms: RunTerms

@@ -14,7 +14,6 @@ import { repeat } from '../membership/polling.ts'
 import { LedgerCopy } from './copy.ts'
 import { LedgerExchange } from './exchange.ts'
 import { type Measured, OwnEntry } from './own-entry.ts'
-import { ReleasedPeers } from './released.ts'
 import { RunTerms } from './terms.ts'
 
 export interface LedgerOptions {
@@ -32,7 +31,6 @@ export class RunLedger {
   readonly #context: PeerContext
   readonly #copy: LedgerCopy
   readonly #exchange: LedgerExchange
-  readonly #released: ReleasedPeers
   readonly #countsGuests: boolean
 
   /** `heartbeatMs` returns the present time between two heartbeats. */
@@ -48,9 +46,7 @@ export class RunLedger {
     this.own = new OwnEntry(context, measured, sentName(name, context.network.id, context.trusted.scope))
     this.#copy = new LedgerCopy(context, this.own)
     this.terms = new RunTerms(context, stored.terms, until)
-    const parts = { own: this.own, copy: this.#copy, terms: this.terms }
-    this.#exchange = new LedgerExchange(context, parts, heartbeatMs)
-    this.#released = new ReleasedPeers(context, parts)
+    this.#exchange = new LedgerExchange(context, { own: this.own, copy: this.#copy, terms: this.terms }, heartbeatMs)
     this.#copy.takeLedger(stored)
   }
 
@@ -58,7 +54,6 @@ export class RunLedger {
   start(): () => void {
     this.terms.write(this.totalSteps)
     this.#exchange.serve()
-    this.#released.serve()
     return this.#context.learner.onProgress(({ holding }) => this.noteTraining(!holding))
   }
 
@@ -69,7 +64,7 @@ export class RunLedger {
 
   /** Takes the ledger of the peer whose weights this one has copied, so that its first update follows the run's horizon. Never rejects. */
   async arrive(source: PeerId): Promise<void> {
-    // A peer of an earlier release does not answer, and any other is asked again soon.
+    // A source peer that does not answer is asked again soon.
     await this.#exchange.ask(source).catch(() => undefined)
   }
 
@@ -92,11 +87,7 @@ export class RunLedger {
     const { network, trusted } = this.#context
     const neighbours = network.peers().filter(({ id }) => trusted.has(id))
     // The requests are answered, so this peer knows when it may leave. Gossip also reaches those beyond a guest.
-    await Promise.allSettled([
-      this.#exchange.publish(),
-      this.#released.tellEnd(),
-      ...neighbours.map(({ id }) => this.#exchange.ask(id, false)),
-    ])
+    await Promise.allSettled([this.#exchange.publish(), ...neighbours.map(({ id }) => this.#exchange.ask(id, false))])
   }
 
   /** Closes this peer's entry, and with `publishes` sends it. Never rejects. */

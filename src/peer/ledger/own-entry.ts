@@ -19,7 +19,7 @@ export class OwnEntry {
   changes = 0
   /** Returns the time until `--until minutes` is reached. */
   leftMs: (() => number) | null = null
-  /** The speed alone that an earlier start of this peer has measured, or a peer without a ledger. It is 0 if there is none. */
+  /** The speed alone that an earlier start of this peer has measured. It is 0 if there is none. */
   earlierAlone = 0
   readonly timeline: Timeline
   readonly #context: PeerContext

@@ -14,7 +14,7 @@ interface Follower {
 }
 
 /** Whether a peer stops because of its own steps, which says nothing about the other peers' steps. */
-export function isOwnLimit(reason: string): boolean {
+function isOwnLimit(reason: string): boolean {
   return /^reached \d+ steps$/.test(reason)
 }
 
@@ -71,7 +71,6 @@ export class RunTerms {
   take(theirs: Terms | null, binding: boolean): void {
     const { run, learner, onFailure } = this.#context
     const terms = mergedTerms(this.value, theirs)
-    const hadBudget = this.value?.budget != null
     this.value = terms
     if (terms === null || !run.joined) return
     if (terms.horizon !== null && terms.incarnation !== this.#horizonOf) {
@@ -82,7 +81,7 @@ export class RunTerms {
     if (binding && theirs?.incarnation === terms.incarnation) this.#confirmed = terms.incarnation
     // Newer terms end an older budget even before they are confirmed.
     else if (this.#confirmed !== terms.incarnation) this.#confirmed = null
-    if (wasConfirmed !== this.#confirmed || hadBudget !== (terms.budget !== null)) this.#follower?.onBudget(this.#budget)
+    if (wasConfirmed !== this.#confirmed) this.#follower?.onBudget(this.#budget)
     if (this.#ended !== null) this.#follower?.onEnded(this.#ended)
   }
 

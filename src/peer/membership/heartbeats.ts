@@ -145,7 +145,7 @@ export class Heartbeats {
       remotes.late++
       return 'ignore'
     }
-    remote.pace = paceAfter(remote, heartbeat, nowMs)
+    remote.pace = paceAfter(remote, heartbeat)
     remotes.change(remote, { heartbeat })
     remote.ahead = Math.min(heartbeat.epoch, MAX_EPOCH) - this.#options.ownRounds()
     // Discard the weights of a departing peer that still wait to be averaged.

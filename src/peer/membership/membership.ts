@@ -43,10 +43,7 @@ export class Membership {
   readonly relayed: Relayed
   readonly #credentials: Credentials | null
   readonly #failedJoins: FailedJoins
-  /**
-   * Handles missing-peer notices in runs with the partner rule `groups`, which is meant for large swarms. Null in other runs, where peers
-   * of older versions may take part and would not understand the notices.
-   */
+  /** Handles missing-peer notices, which allow rare heartbeats. Null unless the partner rule is `groups`, the one for large swarms. */
   readonly #missing: Missing | null
   /** New neighbours that are about to be sent a heartbeat. */
   #greeted = new Set<PeerId>()
@@ -98,11 +95,6 @@ export class Membership {
   run(): readonly Promise<void>[] {
     const redialler = new Redialler({ ...this.#options, addresses: () => this.addressBook() })
     return [this.heartbeats.run(), redialler.run()]
-  }
-
-  /** `heartbeats`, under the name that a simulation's hooks knew in earlier releases. */
-  get beacons(): Heartbeats {
-    return this.heartbeats
   }
 
   /** Processes a heartbeat that arrived while this peer was still joining. */

@@ -53,8 +53,6 @@ export interface RemotePeer {
    */
   change: (Order & { readonly seen: number }) | null
   readonly heartbeat: Heartbeat | null
-  /** `heartbeat`, under the name that custom strategies of earlier releases use. */
-  readonly beacon: Heartbeat | null
   /** The most steps that the peer has reported, including those that it lost in crashes. */
   steps: number
   /** Null until the peer's first heartbeat. */
@@ -129,7 +127,6 @@ export class RemotePeers {
         frame: null,
         change: null,
         heartbeat: null,
-        beacon: null,
         steps: 0,
         pace: null,
         experience: null,
@@ -164,9 +161,8 @@ export class RemotePeers {
   change(remote: RemotePeer, news: Partial<Pick<RemotePeer, 'state' | 'heartbeat'>>): void {
     const [wasPartner, wasAlive] = [isPartner(remote), remote.state === 'alive']
     Object.assign(remote, news)
-    if (news.heartbeat !== undefined) Object.assign(remote, { beacon: news.heartbeat })
     if (news.heartbeat || news.state === 'alive') Object.assign(remote, { tookPart: true, joinFailure: null })
-    if (news.heartbeat) remote.steps = Math.max(remote.steps, news.heartbeat.steps + (news.heartbeat.lostSteps ?? 0))
+    if (news.heartbeat) remote.steps = Math.max(remote.steps, news.heartbeat.steps + news.heartbeat.lostSteps)
     // The peer may have been forgotten while its frame was being read.
     if (this.#byId.get(remote.id) !== remote) return
     this.#aliveCount += Number(remote.state === 'alive') - Number(wasAlive)
@@ -303,11 +299,6 @@ export class RemotePeers {
     return new Map(this.alive().flatMap(({ id, heartbeat }) => (heartbeat === null ? [] : [[id, heartbeat]])))
   }
 
-  /** `heartbeats`, under the name that custom strategies of earlier releases use. */
-  beacons(): ReadonlyMap<PeerId, Heartbeat> {
-    return this.heartbeats()
-  }
-
   /** Addresses announced by peers that have neither left nor been banned. */
   announced(): readonly string[] {
     return this.values()
@@ -352,13 +343,4 @@ export function isSame(next: Order, last: Order | null): boolean {
 export function isNewer(next: Order, last: Order | null): boolean {
   if (last === null) return true
   return next.incarnation > last.incarnation || (next.incarnation === last.incarnation && next.sequence > last.sequence)
-}
-
-/** Whether a peer has sent a parameter change, as opposed to only whole weights, since it last started. */
-export function sendsChanges(remote: RemotePeer | undefined): boolean {
-  return (remote?.change?.incarnation ?? -1) >= (remote?.frame?.incarnation ?? 0)
-}
-
-export function sendsOnlySnapshots(remote: RemotePeer): boolean {
-  return remote.frame !== null && !sendsChanges(remote)
 }

@@ -1,6 +1,6 @@
 /**
- * Decides whether one of two replicas is far behind the other, from the environment steps that each has learned from (learned.ts). Peers of
- * older releases do not report that count, so their versions (update counts) are compared instead.
+ * Decides whether one of two replicas is far behind the other, from the environment steps that each has learned from (learned.ts).
+ * If a checkpoint lacks that count, the versions (update counts) are compared instead.
  *
  * A peer that stays in contact is never behind, however slow, because averaging keeps the replicas in sync (`together` in the code). Two
  * peers are therefore compared only after a gap in the heartbeats, by the progress that each has made since they were last in sync. Both
@@ -9,7 +9,7 @@
 import type { PeerId } from '../../ports/network.ts'
 import { setLatest } from '../../util/latest.ts'
 import type { Heartbeat } from '../../wire/heartbeat.ts'
-import { BEHIND, HEARTBEAT_PERIOD_MS, MAX_REMOTE_PEERS } from './limits.ts'
+import { BEHIND, MAX_REMOTE_PEERS } from './limits.ts'
 
 /** The progress of another peer's replica relative to this peer's. */
 export type Standing = 'ahead' | 'level' | 'behind'
@@ -22,8 +22,8 @@ export interface ReplicaProgress {
 
 export type Marks = readonly [mine: ReplicaProgress, theirs: ReplicaProgress]
 
-/** `incarnation` rises at each restart of the sender, `sequence` with each heartbeat, and `clockMs` is the sender's clock. */
-type HeardProgress = ReplicaProgress & Pick<Heartbeat, 'incarnation' | 'sequence' | 'clockMs'>
+/** `incarnation` rises at each restart of the sender, and `clockMs` is the sender's clock. */
+type HeardProgress = ReplicaProgress & Pick<Heartbeat, 'incarnation' | 'clockMs'>
 
 interface Pair {
   /** The progress of both replicas when they were last known to be in sync, or null if they never were. */
@@ -117,5 +117,5 @@ export class Standings {
  */
 function msBetween(last: HeardProgress, next: HeardProgress): number {
   if (next.incarnation !== last.incarnation) return Number.POSITIVE_INFINITY
-  return next.clockMs === undefined ? HEARTBEAT_PERIOD_MS * (next.sequence - last.sequence) : next.clockMs - (last.clockMs ?? 0)
+  return next.clockMs - last.clockMs
 }

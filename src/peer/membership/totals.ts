@@ -10,14 +10,9 @@ import type { Pace, RemotePeer, RemotePeers } from './remote-peers.ts'
 /**
  * Updates a peer's speed estimate with its new heartbeat. The estimate starts again if the peer has restarted, was silent or ends a pause.
  */
-export function paceAfter(
-  { pace, state, heartbeat: last }: Pick<RemotePeer, 'pace' | 'state' | 'heartbeat'>,
-  heartbeat: Heartbeat,
-  nowMs: number,
-): Pace {
-  // Use the sender's clock, because heartbeats that queued up while this peer was suspended arrive all at once. Older versions send no
-  // clock reading, so the arrival time is used for them.
-  const atMs = heartbeat.clockMs ?? nowMs
+export function paceAfter({ pace, state, heartbeat: last }: Pick<RemotePeer, 'pace' | 'state' | 'heartbeat'>, heartbeat: Heartbeat): Pace {
+  // Use the sender's clock, because heartbeats that queued up while this peer was suspended arrive all at once.
+  const atMs = heartbeat.clockMs
   const resumes = last?.holding === true && !heartbeat.holding
   if (pace === null || state === 'silent' || resumes || last?.incarnation !== heartbeat.incarnation) return { atMs, steps: 0, tookMs: 0 }
   return {

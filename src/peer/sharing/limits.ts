@@ -30,10 +30,7 @@ export const MAX_COLLECTORS = 20
 /** The most parts kept for other peers to fetch. They take at most 8 MiB. */
 export const KEPT_PARTS = 32
 
-/**
- * The rate limit for one peer's requests for parts. Older versions send one request per part, and workers produce several parts
- * every PART_PACE_MS. The rate is below the network's limit on a peer's requests of all kinds.
- */
+/** The rate limit for one peer's requests for parts. It is below the network's limit on a peer's requests of all kinds. */
 export const PART_REQUEST_RATE = { perSecond: 350, burst: 700 }
 
 /**

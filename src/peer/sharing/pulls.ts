@@ -17,7 +17,7 @@ import {
   splitAnswers,
 } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
-import { isNewer, type RemotePeer } from '../membership/remote-peers.ts'
+import { isNewer } from '../membership/remote-peers.ts'
 import { protocolOf, type SharingOptions } from './options.ts'
 
 /** The number before any offer. `incarnation` rises at each restart of the sender, and `sequence` with each offer. */
@@ -30,8 +30,6 @@ export class Pulls {
   readonly counts = { experienceIn: 0, experienceRefused: 0, experienceUnanswered: 0 }
   readonly #options: SharingOptions
   readonly #most: number
-  /** The peers with older versions, which send only one offer per response. */
-  readonly #singly = new WeakSet<RemotePeer>()
 
   /** `most` is the largest number of offers in one response. */
   constructor(options: SharingOptions, most = 1) {
@@ -52,8 +50,7 @@ export class Pulls {
   /** Fetches new experience from `peer` and passes it to `use`. Returns false if there was no usable response. */
   async from(peer: PeerId, timeoutMs: number, use: Use): Promise<boolean> {
     const { network, remotes, format, signal } = this.#options
-    const known = remotes.get(peer)
-    const request = { after: known?.experience ?? NONE, all: this.#most > 1 && !(known !== undefined && this.#singly.has(known)) }
+    const request = { after: remotes.get(peer)?.experience ?? NONE, all: this.#most > 1 }
     let bytes: Uint8Array
     try {
       const limits = { maxResponseBytes: MAX_EXPERIENCE_BYTES, timeoutMs, signal }
@@ -84,7 +81,6 @@ export class Pulls {
   async #check(peer: PeerId, answer: ExperienceResponse, use: Use): Promise<boolean> {
     const { run, remotes, clock, admits } = this.#options
     const remote = remotes.hear(peer, clock.now())
-    if (answer.kind === 'error' && answer.code === 'unknown_request') this.#singly.add(remote)
     if (answer.kind !== 'experience') return answer.kind === 'nothing'
     if (!equalBytes(answer.runPrefix, run.prefix) || !isNewer(answer.number, remote.experience)) return this.#refuse(peer, 'bad_experience')
     remote.experience = answer.number

@@ -52,10 +52,7 @@ const tag = z.object({ iteration: count, members: digest, digest })
  * The plan of one iteration. The members' `statuses` are sorted by id, each with that member's share of the iteration. `source` is
  * the peer whose state all start from. `isNew` is true if the members differ from those of the previous iteration.
  */
-const plan = z.pipe(
-  z.object({ tag, cards: perMember(status), source: peer, isNew: z.boolean() }),
-  z.transform(({ cards, ...rest }) => ({ ...rest, statuses: cards })),
-)
+const plan = z.object({ tag, statuses: perMember(status), source: peer, isNew: z.boolean() })
 
 const payload = { sums: count, scale: z.optional(amount) }
 
@@ -64,17 +61,11 @@ const header = z.discriminatedUnion('kind', [
   // compute bit-identical optimiser steps.
   z.object({ kind: z.literal('presence'), members: perMember(peer), iterationMs: milliseconds, engine: engineName }),
   // A request to join the group. A null `status` withdraws the request.
-  z.pipe(
-    z.object({ kind: z.literal('knock'), card: z.nullable(status) }),
-    z.transform(({ card, ...rest }) => ({ ...rest, status: card })),
-  ),
+  z.object({ kind: z.literal('knock'), status: z.nullable(status) }),
   // Accepts a join request, and gives the new member the plan of its first iteration.
   z.object({ kind: z.literal('welcome'), plan }),
   // A member's status for the next iteration. `tag` identifies the iteration that has just ended. `newcomers` ask to join.
-  z.pipe(
-    z.object({ kind: z.literal('roll'), tag, card: status, newcomers: perMember(status) }),
-    z.transform(({ card, ...rest }) => ({ ...rest, status: card })),
-  ),
+  z.object({ kind: z.literal('roll'), tag, status, newcomers: perMember(status) }),
   // The source peer's training state, sent to the members whose state differs.
   z.object({ kind: z.literal('state'), tag, ...payload }),
   // The sender is alive, but is waiting for a third peer.
@@ -119,21 +110,12 @@ export function sameTag(a: Tag, b: Tag): boolean {
 /** Encodes the header. The caller fills in `body`, which is a view of the last `bodyBytes` of `bytes`. */
 export function encodeMessage(head: Header, bodyBytes = 0): { readonly bytes: Uint8Array; readonly body: Uint8Array } {
   if (head.kind === 'part') return encodePart(head, bodyBytes)
-  const text = fromString(JSON.stringify(withWireKeys(head)))
+  const text = fromString(JSON.stringify(head))
   const length = 8 * Math.ceil((4 + text.length) / 8) - 4
   const writer = new Writer(4 + length + bodyBytes)
   writer.u32(length)
   writer.reserve(length).fill(0x20).set(text)
   return { bytes: writer.bytes, body: writer.reserve(bodyBytes) }
-}
-
-/** The released JSON keys of `status` and `statuses` are `card` and `cards`. The schemas above rename them back. */
-function withWireKeys(head: Header): object {
-  if (head.kind === 'knock') return { kind: head.kind, card: head.status }
-  if (head.kind === 'roll') return { kind: head.kind, tag: head.tag, card: head.status, newcomers: head.newcomers }
-  if (head.kind !== 'welcome') return head
-  const { statuses, ...rest } = head.plan
-  return { kind: head.kind, plan: { ...rest, cards: statuses } }
 }
 
 function encodePart({ tag, exchange, refused, sums, weight, scale = 0 }: PartHeader, bodyBytes: number) {

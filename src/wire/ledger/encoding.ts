@@ -6,7 +6,6 @@ import * as z from 'zod/mini'
 import { ENTRY_STATES, type Entries, type Entry, type HeldLedger, type Ledger, type Terms } from '../../ports/ledger.ts'
 import { parsedJson } from '../../util/json.ts'
 import { MAX_PEER_NAME_LENGTH } from '../limits.ts'
-import { budgetSchema, endedSchema, horizonSchema } from '../overview.ts'
 
 /** The largest message without a whole ledger, in bytes. An entry with every warning and span has about 1,100, and the terms 400. */
 export const MAX_NEWS_BYTES = 2_048
@@ -16,7 +15,7 @@ export const MAX_LEDGER_BYTES = 2_097_152
 
 /** The most steps and seconds of one peer: a million steps a second for four months, and ten years. */
 export const MAX_ENTRY_STEPS = 1e13
-export const MAX_ENTRY_SECONDS = 315_360_000
+const MAX_ENTRY_SECONDS = 315_360_000
 
 const MAX_STANDING_WARNINGS = 8
 
@@ -97,13 +96,26 @@ const entries = z.object({
   byPeer: z.record(peerId.check(z.refine((id) => !(id in {}))), entry),
   summed: z.object({ peers: order, steps: order, mostSteps: steps }),
 })
+const positive = z.number().check(z.positive())
+const budget = z.object({
+  kind: z.string().check(z.regex(/^\w{1,16}$/)),
+  steps: z.optional(positive),
+  total: z.optional(positive),
+  minutes: z.optional(positive),
+})
+const horizon = z.object({
+  horizonSteps: positive,
+  horizonCounts: z.exactOptional(z.enum(['peer', 'total'])),
+  horizonSeconds: z.exactOptional(positive),
+  horizonOpen: z.exactOptional(z.literal(true)),
+})
 const terms = z.nullable(
   z.object({
     incarnation: order,
     by: z.nullable(peerId),
-    budget: z.nullable(budgetSchema),
-    horizon: z.nullable(horizonSchema),
-    ended: z.nullable(endedSchema),
+    budget: z.nullable(budget),
+    horizon: z.nullable(horizon),
+    ended: z.nullable(z.string().check(z.regex(/^[\w .+-]{1,64}$/))),
   }),
 )
 const ledger = z.object({ terms, trusted: entries, guests: entries })

@@ -39,9 +39,9 @@ export function mergedHeld(copies: readonly HeldLedger[]): HeldLedger {
   }
 }
 
-/** Of the terms of one start, the more complete ones win, because peers of version 0.8.0 pass on only a part. */
+/** The terms of the creator's later start win. Of one start, those that record the run's end win. */
 export function mergedTerms(a: Terms | null, b: Terms | null): Terms | null {
-  return later(a, b, ({ incarnation, by, ended, budget }) => [incarnation, ...[by, ended, budget].map((part) => Number(part !== null))])
+  return later(a, b, ({ incarnation, ended }) => [incarnation, Number(ended !== null)])
 }
 
 export function mergedEntries(a: Entries, b: Entries): Entries {

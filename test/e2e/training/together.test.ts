@@ -6,8 +6,6 @@ import { resolveSimulation } from '../../../src/sim/options.ts'
 import { runSimulation } from '../../../src/sim/simulate.ts'
 import type { Between } from '../../../src/sim/swarm.ts'
 import { seededRandom } from '../../../src/util/random.ts'
-import { decodeExperienceRequest } from '../../../src/wire/experience.ts'
-import { EXPERIENCE_PROTOCOL } from '../../../src/wire/protocol.ts'
 import { type VirtualPeer, VirtualSwarm } from '../../support/virtual-swarm.ts'
 
 /** A part has 16 steps, which earn an update. */
@@ -95,22 +93,6 @@ test('where parts are made faster than a request travels, an answer brings sever
   wires.peers[0]!.latencyMs = [50, 50]
   const own = await ownOf64(swarm, a, 6_000)
   assert.ok(Math.abs(own - 32) < 3, `${own} own steps of 64`)
-  for (const peer of [a, b]) await peer.leave()
-})
-
-test('a released peer, which knows no request for several parts, is asked for one at a time', { timeout: 60_000 }, async () => {
-  const swarm = new VirtualSwarm()
-  const a = await swarm.add({ flags: FLAGS, set: SET, ...paced(50) })
-  const request = a.network.request.bind(a.network)
-  let unknown = 0
-  a.network.request = async (peer, protocol, bytes, options) => {
-    if (protocol !== EXPERIENCE_PROTOCOL || decodeExperienceRequest(bytes).all !== true) return request(peer, protocol, bytes, options)
-    unknown++
-    return request(peer, protocol, Uint8Array.of(9), options)
-  }
-  const b = await swarm.add({ join: a.network.addresses(), ...paced(50) })
-  await swarm.until(() => share(a) > 0.4, 10_000, "half are the other one's")
-  assert.deepEqual([unknown, a.of('refused'), b.of('refused')], [1, [], []])
   for (const peer of [a, b]) await peer.leave()
 })
 

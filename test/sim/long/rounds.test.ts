@@ -150,6 +150,10 @@ test('a claim of more rounds than there can be breaks no counter', async () => {
     leaving: false,
     observing: false,
     addresses: [],
+    learnedSteps: 1,
+    roundSteps: 1,
+    lostSteps: 0,
+    clockMs: 1,
   }
   await swarm.until(() => liar.subscribers(heartbeatTopic(run.id)).length > 0, 10_000, 'the founder listens')
   await swarm.during(liar.publish(heartbeatTopic(run.id), encodeHeartbeat(claim)))

@@ -1,40 +1,45 @@
 /**
  * The "gossip of changes": the averaging rule in which each peer publishes its quantised parameter delta (its "change") once per round, and
  * adds the other peers' changes to its parameters. N peers then learn roughly like one learner with all their environments.
- * average/changes.ts has the equations. `#publish` sends this peer's change, and `#receive` handles another peer's.
+ * average/changes.ts has the equations. One change takes this path:
+ *
+ * 1. `#next` ends the sender's round, when rounds.ts says so, and `#publish` weights, rounds and encodes the change (outbox.ts).
+ * 2. At every other peer, `#receive` has the message validated (gate/gate.ts).
+ * 3. `#add` bounds the change (guard.ts) and adds it to the replica (inbox.ts).
+ * 4. `#handOver` passes the sum of the added changes to the learner.
  *
  * The learner never waits for the network. It collects with its own raw change, until `#handOver` replaces that with the weighted and
  * quantised change that was published. `beside()` is the synchronous group with which this peer averages gradients, if it has one. A
  * "guest" is an untrusted peer.
  */
 
-import { pay, rootMeanSquare } from '../../../average/changes.ts'
+import { pay } from '../../../average/changes.ts'
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
-import { pooled } from '../../../envs/wrappers/moments.ts'
 import type { PeerId, Verdict } from '../../../ports/network.ts'
 import type { Normaliser } from '../../../ports/replica.ts'
 import { turns } from '../../../util/turns.ts'
+import type { Change } from '../../../wire/change.ts'
 import { changeTopic } from '../../../wire/protocol.ts'
-import { type RemotePeer, sendsOnlySnapshots } from '../../membership/remote-peers.ts'
+import type { RemotePeer } from '../../membership/remote-peers.ts'
+import type { TakenSnapshot } from '../../run/snapshots.ts'
 import type { Gate } from '../gate/gate.ts'
-import { MAX_GOSSIP_FRAME_BYTES, MAX_NORMALISER_SENDERS } from '../limits.ts'
-import { type Mixed, type Rule, type RuleContext, recentSenders, tellMixed } from '../rule.ts'
-import { bounded, clampedTo, faded, lasting, usualOf, withCritics } from '../statistics.ts'
+import { MAX_GOSSIP_FRAME_BYTES } from '../limits.ts'
+import { type Rule, type RuleContext, recentSenders, tellMixed } from '../rule.ts'
+import { bounded, clampedTo, faded, lasting, withCritics } from '../statistics.ts'
 import { Blocks } from './blocks.ts'
 import { Divider, leastMessagesMs } from './divider.ts'
 import { ExclusionWarnings } from './exclusion-warnings.ts'
 import { Forwarding } from './forwarding.ts'
 import type { Sender } from './guard.ts'
-import { Inbox, type OwnRound } from './inbox.ts'
+import { Inbox } from './inbox.ts'
 import { CROWD } from './limits.ts'
 import { type Company, Outbox } from './outbox.ts'
-
-/** What averaging needs to know about any validated message. `hasChange` is false for a paused peer's, and absent for a snapshot. */
-type Arrival = Omit<Mixed, 'distance' | 'moments'> & { readonly hasChange?: boolean }
+import { beginRound, type OwnRound } from './own-round.ts'
 
 export class Changes implements Rule {
   readonly counts = { published: 0, undelivered: 0, clipped: 0 }
-  readonly #options: RuleContext
+  readonly #context: RuleContext
+  readonly #gate: Gate
   readonly #blocks: Blocks
   readonly #outbox: Outbox
   readonly #divider: Divider
@@ -53,21 +58,23 @@ export class Changes implements Rule {
   #round: OwnRound | null = null
   #isHandOverQueued = false
 
-  constructor(options: RuleContext, gate: Gate) {
-    const { learner, network, run, onFailure } = options
-    this.#options = options
+  constructor(context: RuleContext, gate: Gate) {
+    const { learner, network, run, onFailure } = context
+    this.#context = context
+    this.#gate = gate
     this.#blocks = new Blocks(learner.describe())
     this.#delta = new Float32Array(run.parameterCount)
-    this.#outbox = new Outbox(options, this.#blocks)
-    this.#divider = new Divider(options, this.#outbox.traffic)
-    this.#forwarding = new Forwarding(options)
-    this.#warnings = new ExclusionWarnings(options)
-    this.#recent = recentSenders(options)
+    this.#outbox = new Outbox(context, this.#blocks)
+    this.#divider = new Divider(context, this.#outbox.traffic)
+    this.#forwarding = new Forwarding(context)
+    this.#warnings = new ExclusionWarnings(context)
+    this.#recent = recentSenders(context)
+    // A checkpoint or the rule `snapshots` may have scaled the rollout and the learning rate. This rule divides the rollout instead.
+    Promise.all([learner.setShrink(1), learner.setRateFactor(1)]).catch(onFailure)
     // No change has arrived yet, so the rollout is divided among the connected peers. A full first rollout on every peer would spend much
     // of a small step budget on one update. A simulation that starts all rounds itself relies on `expect` instead.
-    if (!options.isLockStep) this.#divider.divide(network.peers().map(({ id }) => id))
-    learner.setRateFactor(1).catch(onFailure)
-    network.subscribe(changeTopic(run.id), MAX_GOSSIP_FRAME_BYTES, (id, bytes) => this.#receive(gate, id, bytes))
+    if (!context.isLockStep) this.#divider.divide(network.peers().map(({ id }) => id))
+    network.subscribe(changeTopic(run.id), MAX_GOSSIP_FRAME_BYTES, (id, bytes) => this.#receive(id, bytes))
   }
 
   pace(): ReturnType<Rule['pace']> {
@@ -81,12 +88,12 @@ export class Changes implements Rule {
   expect(present: readonly PeerId[]): void {
     if (present.length === 0 || (this.#round !== null && this.counts.published > 0)) return
     this.#divider.divide(this.#recent(present))
-    this.#inTurn(async () => (this.#round === null ? this.#next() : undefined)).catch(this.#options.onFailure)
+    this.#inTurn(async () => (this.#round === null ? this.#next() : undefined)).catch(this.#context.onFailure)
   }
 
   /** Ends the current round and starts the next. If the link is congested, the send rate is lowered and the round continues instead. */
   async round(): Promise<void> {
-    if (this.#options.network.isCongested?.()) this.#outbox.traffic.congested()
+    if (this.#context.network.isCongested?.()) this.#outbox.traffic.congested()
     else await this.#inTurn(() => this.#next())
   }
 
@@ -100,47 +107,40 @@ export class Changes implements Rule {
     })
   }
 
+  /** Begins a round, and publishes the change of the round that this ends. */
   async #next(): Promise<void> {
-    const { snapshots, remotes, run, beside, random } = this.#options
-    const snapshot = await snapshots.take()
-    const { parameters: shared, ...start } = snapshot
-    const parameters = shared.slice()
-    snapshots.release(snapshot)
-    beside()?.addWaiting(parameters)
+    const { beside, random } = this.#context
+    const snapshot = this.#copyOf(await this.#context.snapshots.take())
+    const { parameters } = snapshot
     const last = this.#round
     const inbox = last?.inbox ?? new Inbox(this.#blocks, parameters, random)
+    // The snapshot lacks the received changes that have not been handed over yet.
     arrayMaths().axpy(parameters, 1, inbox.pending)
     const others = [...new Set([...(beside()?.otherMembers() ?? []), ...this.#recent([...(last?.heard ?? [])])])]
     if (last !== null) this.#boundSilent(last)
-    const heard = remotes.normalisers(MAX_NORMALISER_SENDERS)
-    const ofOthers = (index: number): Normaliser[] => heard.map((each) => each[index]!)
-    this.#round = {
-      inbox,
-      start,
-      updates: this.#options.learner.progress().updates,
-      steps: this.#options.learner.progress().steps,
-      magnitude: rootMeanSquare(parameters),
-      peers: 1 + others.length,
-      critic: { parameters: this.#blocks.criticOf(parameters), normalisers: start.normalisers },
-      statistics: run.normaliserSizes.map((size, i) => pooled(ofOthers(i), size)),
-      usual: start.ownNormalisers.map((own, i) => usualOf(own, others.some(this.#options.isGuest) ? ofOthers(i) : [])),
-      heard: new Set(),
-      taken: new Set(),
-      handed: new Map(),
-    }
+    this.#round = beginRound(this.#context, this.#blocks, inbox, snapshot, others)
     if (last !== null) await this.#publish(parameters, last, this.#round, others)
+  }
+
+  /** A copy of the learner's snapshot that may be changed. It includes the deltas that this peer's group is about to add. */
+  #copyOf(snapshot: TakenSnapshot): TakenSnapshot {
+    const { snapshots, beside } = this.#context
+    const copy = { ...snapshot, parameters: snapshot.parameters.slice() }
+    snapshots.release(snapshot)
+    beside()?.addWaiting(copy.parameters)
+    return copy
   }
 
   /** Bounds the statistics of silent guests again, because an input that was constant when they spoke may have begun to vary. */
   #boundSilent({ heard, usual }: OwnRound): void {
-    const { remotes, isGuest } = this.#options
+    const { remotes, isGuest } = this.#context
     for (const remote of remotes.values())
       if (!heard.has(remote.id) && isGuest(remote.id))
         remote.normalisers &&= remote.normalisers.map((each, i) => clampedTo(each, usual[i]!))
   }
 
   async #publish(parameters: Float32Array, last: OwnRound, round: OwnRound, others: readonly PeerId[]): Promise<void> {
-    const { network, run, learned } = this.#options
+    const { network, run, learned } = this.#context
     const [outbox, inbox] = [this.#outbox, round.inbox]
     const company = this.#companyOf(others.filter((id) => !inbox.guard.isShutOut(id)))
     const hasUpdated = round.start.version !== last.start.version
@@ -167,75 +167,80 @@ export class Changes implements Rule {
    * assumed to contribute.
    */
   #companyOf(others: readonly PeerId[]): Company {
-    const { remotes, beside } = this.#options
+    const { remotes, beside } = this.#context
     const members = beside()?.otherMembers() ?? []
     const outside = others.filter((id) => !members.includes(id)).map((id) => remotes.get(id))
-    // A paused (`holding`) peer contributes no changes, and neither does one of an older release. A heartbeat may be many rounds old, so
-    // the peer's messages must confirm the pause. Otherwise peers that resume together would each give their changes the full weight.
+    // A paused (`holding`) peer contributes no changes. A heartbeat may be many rounds old, so the peer's messages must confirm the pause.
+    // Otherwise peers that resume together would each give their changes the full weight.
     const isPaused = (remote: RemotePeer): boolean => remote.heartbeat?.holding === true && this.#idle.has(remote)
-    const outsiders = outside.filter((remote) => !remote || !(isPaused(remote) || sendsOnlySnapshots(remote))).length
+    const outsiders = outside.filter((remote) => !remote || !isPaused(remote)).length
     return { members: 1 + members.length, outsiders, part: (1 + others.length) / this.#divider.divide(others) }
   }
 
-  /**
-   * Handles a gossiped change. The gate rejects a message that is malformed, repeated, very late or over its sender's quota. The inbox
-   * clips and adds any other message.
-   */
-  #receive(gate: Gate, id: PeerId, bytes: Uint8Array): Verdict {
-    const received = gate.receiveChange(id, bytes, this.#blocks)
+  /** Handles a gossiped change. The gate rejects a message that is malformed, repeated, very late or over its sender's quota. */
+  #receive(id: PeerId, bytes: Uint8Array): Verdict {
+    const { learner, beside } = this.#context
+    const received = this.#gate.receiveChange(id, bytes, this.#blocks)
     if (!received.ok) return received.verdict
     const { remote, change } = received
-    if (change.count === 0 && !this.#options.learner.progress().holding) this.#idle.add(remote)
+    if (change.count === 0 && !learner.progress().holding) this.#idle.add(remote)
     else this.#idle.delete(remote)
-    const arrival = { ...change, hasChange: change.count > 0, author: remote, bytes: bytes.length, receivedAtMs: this.#options.clock.now() }
-    this.take(arrival, 'broadcast', (sender, round) => {
-      const isTaken = round.inbox.takeChange(id, sender, change, round)
-      if (isTaken && change.count > 0) this.#options.learned.add(this.#stepsBehind(remote))
-      return isTaken
-    })
+    // The other members of this peer's group have made the same change as this peer.
+    if (this.#round !== null && !beside()?.otherMembers().includes(id)) this.#add(remote, change, bytes.length, this.#round)
     return 'accept'
   }
 
-  /** The number of environment steps that produced a sender's change. An untrusted sender's claim is capped at this peer's own number. */
-  #stepsBehind({ id, heartbeat }: RemotePeer): number {
-    const { learned, isGuest } = this.#options
-    const claimed = heartbeat?.roundSteps || learned.roundSteps
-    return isGuest(id) ? Math.min(claimed, learned.roundSteps) : claimed
-  }
-
-  /**
-   * Applies a validated message and records its normaliser statistics. `add` must put the message into the inbox, and return false if the
-   * inbox excludes the sender (guard.ts).
-   */
-  take(arrival: Arrival, strategy: string, add: (sender: Sender, round: OwnRound) => boolean): void {
-    const { learner, remotes, clock, beside, isGuest, run, isLockStep } = this.#options
-    const { author: remote } = arrival
-    const round = this.#round
-    if (round === null || beside()?.otherMembers().includes(remote.id)) return
-    const { guard, size } = round.inbox
-    const sender = guard.senderOf(remote.id, isGuest(remote.id), remote.id === run.source)
-    round.heard.add(remote.id)
-    // In lock step, rounds take no time.
-    if (!isLockStep) sender.arrive(clock.now(), leastMessagesMs(Math.max(1, round.peers - 1), run.parameterCount))
-    if (sender.isGuest && arrival.hasChange !== false) {
-      sender.rewards.count(learner.progress(), this.#stepsBehind(remote))
-      sender.rewards.observe(learner.describe(), arrival.normalisers, round.start.ownNormalisers, guard.hasSamePolicy(sender, size))
-    }
-    const isTaken = add(sender, round)
+  /** Adds a valid change to the inbox, unless the guard excludes its sender. `bytes` is the size of the message. */
+  #add(remote: RemotePeer, change: Change, bytes: number, round: OwnRound): void {
+    const { remotes, learned, clock } = this.#context
+    const receivedAtMs = clock.now()
+    const sender = this.#observe(remote, change, round)
+    const isTaken = round.inbox.takeChange(remote.id, sender, change, round)
+    if (isTaken && change.count > 0) learned.add(this.#stepsBehind(remote))
     this.#warnings.heard(remote, sender)
     if (!isTaken) {
       remote.normalisers &&= faded(remote.normalisers)
       remotes.refuse(remote, 'left_out', clock.now())
       return
     }
-    if (this.#unhanded.size < CROWD) this.#unhanded.set(remote.id, arrival.normalisers)
+    this.#keepStatistics(remote, sender, change.normalisers, round)
+    const distance = round.magnitude === 0 ? null : sender.piece / round.magnitude
+    tellMixed({ author: remote, version: change.version, distance, bytes, receivedAtMs }, 'broadcast', this.#context)
+    this.#handOver()
+  }
+
+  /** Returns the guard's record of the sender, after noting the message's arrival and a guest's rewards there. */
+  #observe(remote: RemotePeer, change: Change, round: OwnRound): Sender {
+    const { learner, clock, isGuest, run, isLockStep } = this.#context
+    const { guard, size } = round.inbox
+    const sender = guard.senderOf(remote.id, isGuest(remote.id), remote.id === run.source)
+    round.heard.add(remote.id)
+    // In lock step, rounds take no time.
+    if (!isLockStep) sender.arrive(clock.now(), leastMessagesMs(Math.max(1, round.peers - 1), run.parameterCount))
+    // A paused peer's message has no blocks.
+    if (sender.isGuest && change.count > 0) {
+      sender.rewards.count(learner.progress(), this.#stepsBehind(remote))
+      sender.rewards.observe(learner.describe(), change.normalisers, round.start.ownNormalisers, guard.hasSamePolicy(sender, size))
+    }
+    return sender
+  }
+
+  /** The number of environment steps that produced a sender's change. An untrusted sender's claim is capped at this peer's own number. */
+  #stepsBehind({ id, heartbeat }: RemotePeer): number {
+    const { learned, isGuest } = this.#context
+    const claimed = heartbeat?.roundSteps || learned.roundSteps
+    return isGuest(id) ? Math.min(claimed, learned.roundSteps) : claimed
+  }
+
+  /** Keeps the normaliser statistics of an accepted message for the next hand-over, and for later rounds. */
+  #keepStatistics(remote: RemotePeer, sender: Sender, reported: readonly Normaliser[], round: OwnRound): void {
+    const { learner, samples } = this.#context
+    if (this.#unhanded.size < CROWD) this.#unhanded.set(remote.id, reported)
     // `samples.of` subtracts the samples that this peer's statistics already include.
-    const normalisers = this.#options.samples.of(remote, arrival.normalisers)
+    const normalisers = samples.of(remote, reported)
     const given = sender.isGuest ? normalisers.map((each, i) => bounded(each, round.usual[i]!, remote.normalisers?.[i])) : normalisers
     // `lasting` drops the statistics that scale the critic, which must be merged in this round only.
     remote.normalisers = lasting(learner.describe(), given)
-    tellMixed({ ...arrival, distance: round.magnitude === 0 ? null : sender.piece / round.magnitude }, strategy, this.#options)
-    this.#handOver()
   }
 
   /**
@@ -245,7 +250,7 @@ export class Changes implements Rule {
   #handOver(): void {
     if (this.#isHandOverQueued) return
     this.#isHandOverQueued = true
-    const { learner, beside, isGuest, onFailure } = this.#options
+    const { learner, beside, isGuest, onFailure } = this.#context
     this.#inTurn(async () => {
       this.#isHandOverQueued = false
       if (this.#round === null) return

@@ -9,9 +9,8 @@
  * add to the replica.
  */
 
-import { clamped } from '../../../average/changes.ts'
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
-import { BLOCK_VALUES, blockBytes, codeOf, scaleOf } from '../../../engines/wasm/kernels/bits.ts'
+import { blockBytes, codeOf, scaleOf } from '../../../engines/wasm/kernels/bits.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import type { Random } from '../../../ports/random.ts'
 import { setLatest } from '../../../util/latest.ts'
@@ -193,13 +192,6 @@ export class Guard {
       isLowered = true
     }
     return isLowered
-  }
-
-  /** Clips each value of `step` [n] in place to its block's limit. Used for senders of whole snapshots, whose steps are not quantised. */
-  boundValues(sender: Sender, step: Float32Array): void {
-    for (const { offset, length, from } of this.#blocks.tensors)
-      for (let i = 0; i < length; i++)
-        step[offset + i] = clamped(step[offset + i]!, this.#blockLimit(sender, from + Math.floor(i / BLOCK_VALUES)))
   }
 
   /**

@@ -11,9 +11,7 @@ import { addRepair, pieceGap, pieceStart, rootMeanSquare } from '../../../averag
 import { arrayMaths } from '../../../engines/wasm/kernels/arrays.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import type { Random } from '../../../ports/random.ts'
-import type { Normaliser } from '../../../ports/replica.ts'
 import type { Change, Rounded } from '../../../wire/change.ts'
-import type { TakenSnapshot } from '../../run/snapshots.ts'
 import { differenceOf, type Normalised } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
 import { Guard, type Sender } from './guard.ts'
@@ -26,29 +24,6 @@ export interface Round {
   readonly peers: number
   /** The senders whose messages were accepted in this round. */
   readonly taken: Set<PeerId>
-}
-
-/** This peer's state in one round, the time between two of its messages. */
-export interface OwnRound extends Round {
-  readonly inbox: Inbox
-  /** The learner's counters and normaliser statistics at the round's start. */
-  readonly start: Omit<TakenSnapshot, 'parameters'>
-  /**
-   * This peer's own counts of updates and environment steps at the round's start. `start.version` cannot serve as the update count, because
-   * it also rises with the updates of faster peers.
-   */
-  readonly updates: number
-  readonly steps: number
-  /** The senders of this round, including those that the guard excluded. */
-  readonly heard: Set<PeerId>
-  /** The senders' normaliser statistics that the learner was given in this round. */
-  readonly handed: Map<PeerId, readonly Normaliser[]>
-  /** The root mean square of the parameters. */
-  readonly magnitude: number
-  /** The other peers' pooled normaliser statistics, without those that scale the critic's output. */
-  readonly statistics: readonly Normaliser[]
-  /** The median peer's normaliser statistics, by which those of guests are bounded. */
-  readonly usual: readonly Normaliser[]
 }
 
 export class Inbox {
@@ -137,16 +112,6 @@ export class Inbox {
     if (sender.isJudged) guard.scales.clip(gap, start, 2 * most)
     addRepair(step, start, gap, most)
     return this.#take(id, sender, { parameters: change.critic, normalisers: change.normalisers }, round, change.count > 0)
-  }
-
-  /**
-   * Moves the replica by `weight` towards the whole snapshot of a peer that sends no changes. Returns false if the snapshot is excluded.
-   */
-  takeSnapshot(id: PeerId, sender: Sender, { parameters, normalisers }: Normalised, weight: number, round: Round): boolean {
-    this.#step.set(parameters)
-    sender.piece = Math.sqrt(arrayMaths().difference(this.#step, this.replica, weight) / parameters.length)
-    this.guard.boundValues(sender, this.#step)
-    return this.#take(id, sender, { parameters: this.#blocks.criticOf(parameters), normalisers }, round, true)
   }
 
   /**

@@ -13,7 +13,7 @@ import { changeTopic } from '../../../wire/protocol.ts'
 import type { RuleContext } from '../rule.ts'
 import { convertCritic } from '../statistics.ts'
 import type { Blocks } from './blocks.ts'
-import type { OwnRound } from './inbox.ts'
+import type { OwnRound } from './own-round.ts'
 import { Traffic } from './traffic.ts'
 
 /** The peers that contribute changes in a round, on which the weight of this peer's change depends. */

@@ -5,10 +5,9 @@
 import type { Codec, CodecModel } from '../../../average/codecs.ts'
 import { sumOfSquares } from '../../../average/distance.ts'
 import { type CodecUse, framePass } from '../../../average/threaded-passes.ts'
-import { copyFloats, giveBack, reuseBytes } from '../../../util/memory.ts'
+import { giveBack, reuseBytes } from '../../../util/memory.ts'
 import type { PeerContext } from '../../membership/context.ts'
 import type { TakenSnapshot } from '../../run/snapshots.ts'
-import { convertCritic } from '../statistics.ts'
 import type { LastMix, OwnMoves } from './own-moves.ts'
 
 /** The context shared by the code that creates, validates and averages parameter frames. */
@@ -67,15 +66,11 @@ export class OwnFrames {
     const { network, run, codec, incarnation, snapshots, compute, moves, frameBytes } = this.#context
     const snapshot = await snapshots.take()
     const { parameters, moments, version, ownNormalisers: normalisers } = snapshot
-    // In a run that gossips parameter deltas, receivers derive the critic's PopArt scale from the statistics in the frame. Those cover only
-    // this peer's own samples, so the critic is converted to their scale.
-    const values = run.manifest.averaging.rule === 'changes' ? copyFloats(parameters) : parameters
-    if (values !== parameters) convertCritic(this.#context.learner.describe(), { ...snapshot, parameters: values }, normalisers)
     const sequence = ++this.sequence
     // A peer's `incarnation` rises each time it restarts. `version` is the number of updates that produced the parameters.
     const header = { runPrefix: run.prefix, author: network.id, incarnation, sequence, version, epoch, normalisers }
     const bytes = reuseBytes(frameBytes, parameters.byteLength)
-    const input = { header, codec: codecUse(this.#context, epoch), values, moments, into: bytes }
+    const input = { header, codec: codecUse(this.#context, epoch), values: parameters, moments, into: bytes }
     // Encodes the frame into `bytes`, in a helper thread if the model is large.
     const { mine, norm } = await compute.pass(framePass, input, parameters.byteLength)
     this.norm = norm

@@ -12,6 +12,7 @@ import { consensusLevels } from '../../../average/period.ts'
 import { Sketcher } from '../../../average/sketch.ts'
 import type { PeerId } from '../../../ports/network.ts'
 import { encodedFrameBytes } from '../../../wire/frame.ts'
+import { FrameGate } from '../gate/frames.ts'
 import type { Gate } from '../gate/gate.ts'
 import { MAX_GOSSIP_FRAME_BYTES, MOST_AUTO_PERIOD_UPDATES, PROGRAM_ROUND_MS } from '../limits.ts'
 import type { RoundOptions, Rule, RuleContext } from '../rule.ts'
@@ -24,9 +25,10 @@ import { OwnMoves } from './own-moves.ts'
 import { Scaler } from './scaler.ts'
 import { broadcast } from './strategies/broadcast.ts'
 import { strategyNamed } from './strategies/registry.ts'
-import type { RunningStrategy, StrategyContext } from './strategies/strategy.ts'
+import type { RunningStrategy } from './strategies/strategy.ts'
 
-export interface SnapshotOptions extends RuleContext {
+/** What a peer gives to this rule alone. */
+export interface SnapshotSettings {
   /** The number of peers above which `broadcast` rounds get longer. It applies if the manifest gives none. */
   readonly stretch: number | undefined
   /** Set in simulations, which check the deltas that only one side of a pairwise exchange applied. */
@@ -35,6 +37,11 @@ export interface SnapshotOptions extends RuleContext {
   readonly collectsAlone: () => boolean
   /** Called when a partner does not respond or cannot be connected to. */
   readonly unreached: (peer: PeerId) => void
+}
+
+interface SnapshotOptions extends RuleContext, SnapshotSettings {
+  /** False once a custom training loop has switched to the gossip of changes. */
+  readonly wantsFrames: () => boolean
   /** The sorted ids of all live, participating peers, including this one. */
   readonly view: () => readonly PeerId[]
   /** The round number, aligned with the other peers'. */
@@ -42,15 +49,10 @@ export interface SnapshotOptions extends RuleContext {
 }
 
 export class SnapshotAveraging implements Rule {
-  readonly context: SnapshotOptions & FrameContext
-  readonly frames: OwnFrames
+  readonly #context: SnapshotOptions & FrameContext
+  readonly #frames: OwnFrames
   /** Null before `start`, and if the strategy has no rounds. */
   strategy: RunningStrategy | null = null
-  /**
-   * Set if the run gossips parameter deltas, and uses snapshots only for peers of older releases (changes/released.ts). `take` then handles
-   * received snapshots, and `leavesOut` is true for the peers that need none.
-   */
-  diversion: { readonly take: ReturnType<StrategyContext['diverted']>; leavesOut(id: PeerId): boolean } | null = null
   takeIn: Rule['takeIn']
   readonly #clip: SelfCentredClip | null
   readonly #consensus: Consensus
@@ -67,7 +69,7 @@ export class SnapshotAveraging implements Rule {
     // Clipping, outer momentum and `broadcast` need to know how far this peer's own updates move it.
     const needsMoves = robust !== 'none' || !isPlainAveraging(outer) || strategy === broadcast.name
     const moves = new OwnMoves(compute, needsMoves)
-    this.context = { ...options, codec, codecModel, frameBytes, moves }
+    this.#context = { ...options, codec, codecModel, frameBytes, moves }
     this.#clip = robust === 'none' ? null : new SelfCentredClip((id) => this.#distrust(id), this.#laggards())
     this.#consensus = new Consensus({
       // `program` marks a custom training loop, for which the distance between replicas that harms learning is unknown.
@@ -77,32 +79,28 @@ export class SnapshotAveraging implements Rule {
       bounds: { least: 1, most: Math.max(period, MOST_AUTO_PERIOD_UPDATES) },
       onDanger: (relative) => emit(farApart(relative)),
     })
-    this.frames = new OwnFrames(this.context)
+    this.#frames = new OwnFrames(this.#context)
     this.#scaler = new Scaler({ ...options, manifest: run.manifest, consensus: this.#consensus })
-    this.#mixing = new Mixing({ ...this.context, consensus: this.#consensus, scaler: this.#scaler, peers: () => options.view().length })
+    this.#mixing = new Mixing({ ...this.#context, consensus: this.#consensus, scaler: this.#scaler, peers: () => options.view().length })
   }
 
   /** Subscribes to the topics and serves the protocols that the strategy needs. */
   start(gate: Gate): void {
-    const { run, beside, view, epoch, onFailure } = this.context
+    const frames = new FrameGate({ ...this.#context, ownNorm: () => this.#frames.norm }, gate)
+    const { run, beside, view, epoch, onFailure } = this.#context
     const { averaging } = run.manifest
     this.strategy = strategyNamed(averaging.strategy).start({
-      ...this.context,
+      ...this.#context,
       clip: this.#clip ?? NO_CLIP,
       robust: robustRule(averaging.robust),
       rule: averaging.partner,
       // The other members of this peer's gradient-averaging group (`beside`) need no snapshots.
-      isMate: (id) => Boolean(beside()?.otherMembers().includes(id) || this.diversion?.leavesOut(id)),
-      // `authors`, `poolsWith` and `boosted` remain only for custom strategies of earlier releases.
-      authors: this.context.remotes,
-      poolsWith: () => false,
-      boosted: () => null,
-      diverted: () => this.diversion?.take ?? null,
+      isMate: (id) => beside()?.otherMembers().includes(id) === true,
       partner: () => this.#partner(),
-      ownFrame: (round = epoch()) => this.frames.take(round),
-      receive: (sender, bytes) => gate.receive(sender, bytes),
-      expects: (sender, frameBytes) => gate.expects(sender, frameBytes),
-      verify: (sender, bytes, how) => gate.verify(sender, bytes, how),
+      ownFrame: (round = epoch()) => this.#frames.take(round),
+      receive: (sender, bytes) => frames.receive(sender, bytes),
+      expects: (sender, frameBytes) => frames.expects(sender, frameBytes),
+      verify: (sender, bytes, how) => frames.verify(sender, bytes, how),
       apply: (delta, own, mixed, within) => {
         if (own.moved !== null) this.#consensus.moved(own.moved / own.norm)
         return this.#mixing.apply(delta, own, mixed, within)
@@ -112,8 +110,13 @@ export class SnapshotAveraging implements Rule {
     if (this.strategy !== null) this.#scaler.begin(view().length).catch(onFailure)
   }
 
+  /** Records the parameters from which this peer starts to train. */
+  begin(parameters: Float32Array): void {
+    this.#context.moves.begin(parameters)
+  }
+
   pace(): ReturnType<Rule['pace']> {
-    const { run, view, minPeriodMs, stretch } = this.context
+    const { run, view, minPeriodMs, stretch } = this.#context
     const broadcasts = run.manifest.averaging.strategy === broadcast.name
     const fromPeers = run.manifest.averaging.stretch ?? (broadcasts ? stretch : undefined)
     const patienceMs = run.manifest.program && broadcasts ? PROGRAM_ROUND_MS : undefined
@@ -144,7 +147,7 @@ export class SnapshotAveraging implements Rule {
    * frames are too large to sketch on this thread, or if the codec sends different coordinates in each round.
    */
   #laggards(): Laggards | null {
-    const { run, random, codec, frameBytes } = this.context
+    const { run, random, codec, frameBytes } = this.#context
     if (frameBytes > MAX_GOSSIP_FRAME_BYTES || codec.coordinates(run.parameterCount) !== null) return null
     const secret = random.fork('places')
     const key = Array.from({ length: 4 }, () => secret.uint32()).join(' ')
@@ -156,17 +159,17 @@ export class SnapshotAveraging implements Rule {
   }
 
   #partner(): { readonly id: PeerId; readonly mutual: boolean } | null {
-    const { run, network, random } = this.context
+    const { run, network, random } = this.#context
     const rule = pairRuleNamed(run.manifest.averaging.partner)
-    const view = this.context.view()
-    const context = { self: network.id, view, run: run.id, epoch: this.context.epoch(), random }
+    const view = this.#context.view()
+    const context = { self: network.id, view, run: run.id, epoch: this.#context.epoch(), random }
     const id = partnerBy(rule, context)
     return id === null ? null : { id, mutual: isMutual(rule, context) }
   }
 
   #distrust(id: PeerId): void {
-    const { remotes, clock } = this.context
+    const { remotes, clock } = this.#context
     const remote = remotes.get(id)
-    if (remote !== undefined && this.context.isGuest(id)) remotes.refuse(remote, 'far', clock.now())
+    if (remote !== undefined && this.#context.isGuest(id)) remotes.refuse(remote, 'far', clock.now())
   }
 }

@@ -4,7 +4,6 @@
  */
 
 import { scalePass } from '../../../../average/threaded-passes.ts'
-import { arrayMaths } from '../../../../engines/wasm/kernels/arrays.ts'
 import type { PeerId } from '../../../../ports/network.ts'
 import type { Moments } from '../../../../ports/replica.ts'
 import { giveBack } from '../../../../util/memory.ts'
@@ -76,15 +75,6 @@ export async function takeTheirs(
 export async function applyHalf(context: StrategyContext, factor: number, own: OwnFrame, theirs: Theirs): Promise<Float32Array> {
   const { compute, clip, keepDeltas } = context
   const { half, norm, moments, mixed } = theirs
-  const take = context.diverted()
-  if (take !== null) {
-    // This run gossips parameter deltas, and the partner runs an older release. changes/inbox.ts clips and applies its whole snapshot.
-    const parameters = own.mine.slice()
-    arrayMaths().axpy(parameters, 2, half)
-    own.release()
-    take({ ...mixed, parameters })
-    return half
-  }
   const delta = factor === 1 ? half : await compute.pass(scalePass, { values: half, weight: factor }, half.byteLength)
   await context.apply(delta, own, [{ ...mixed, ...weighted(moments, own.epoch, factor / 2) }])
   clip.mixed(own, [{ author: mixed.author.id, norm }], [factor])

@@ -45,10 +45,7 @@ export const broadcast: Strategy = {
     // training loop updates in bursts; a burst's change would come back from other peers before the loop had averaged, and would count for
     // more than its share.
     const waits =
-      (robust !== 'clip' && robust !== 'none') ||
-      !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) ||
-      run.manifest.program ||
-      run.manifest.averaging.rule === 'changes'
+      (robust !== 'clip' && robust !== 'none') || !isPlainAveraging(run.manifest.averaging.outer ?? NO_OUTER_STEP) || run.manifest.program
     const mixesPerRound = waits ? 1 : MIXES_PER_ROUND
     // If the codec sends only some coordinates, each is averaged so rarely that the drift within one round does not matter, and snapshots
     // are not extrapolated.
@@ -86,8 +83,7 @@ export const broadcast: Strategy = {
         // `delivered` is given only in lock step, and resolves once every peer's snapshot has arrived.
         await delivered?.()
         if (delivered !== undefined) lately = []
-        // In a run that gossips parameter deltas, snapshots are `diverted` to that rule instead of being averaged here.
-        if (context.diverted() === null) await mixAll(own, { within: false })
+        await mixAll(own, { within: false })
       },
       ...(waits ? {} : { takeIn }),
       counters: () => ({ published, undelivered }),
@@ -95,7 +91,7 @@ export const broadcast: Strategy = {
   },
 }
 
-/** Validates a gossiped frame (gate.ts), and stores it in its sender's record until the next averaging step. */
+/** Validates a gossiped frame (gate/frames.ts), and stores it in its sender's record until the next averaging step. */
 function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdict {
   const { remotes, clock } = context
   const result = context.receive(id, bytes)
@@ -103,9 +99,7 @@ function receive(context: StrategyContext, id: PeerId, bytes: Uint8Array): Verdi
   const { author: remote, frame, parameters, moments } = result
   const { normalisers, version, epoch } = frame
   const pending = { parameters, moments, normalisers, version, epoch, bytes: bytes.length, receivedAtMs: clock.now() }
-  const take = context.diverted()
-  if (take === null) remotes.hold(remote, pending)
-  else take({ ...pending, author: remote })
+  remotes.hold(remote, pending)
   return 'accept'
 }
 

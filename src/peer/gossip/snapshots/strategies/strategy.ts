@@ -1,6 +1,6 @@
 /**
  * The interface of an averaging strategy: what one peer does in each round. Other files decide when a round starts (rounds.ts), which
- * frames (encoded snapshots of a peer's weights) are valid (gate/gate.ts), and how far untrusted peers' snapshots may move this peer
+ * frames (encoded snapshots of a peer's weights) are valid (gate/frames.ts), and how far untrusted peers' snapshots may move this peer
  * (clip.ts).
  *
  *   const strategy = {
@@ -14,7 +14,7 @@
 
 import type { RobustRule } from '../../../../average/combine.ts'
 import type { PeerId } from '../../../../ports/network.ts'
-import type { ReceivedFrame, VerifyOptions } from '../../gate/gate.ts'
+import type { ReceivedFrame, VerifyOptions } from '../../gate/frames.ts'
 import type { Mixed, RoundOptions } from '../../rule.ts'
 import type { Clip } from '../clip.ts'
 import type { LedgerEntry } from '../exchange/ledger.ts'
@@ -62,19 +62,8 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
   readonly robust: RobustRule
   /** The sorted ids of all live, participating peers, including this one. */
   view(): readonly PeerId[]
-  /** Whether `peer` needs no snapshots of this peer, because the two are in one synchronous group or gossip parameter deltas instead. */
+  /** Whether `peer` needs no snapshots of this peer, because the two are in one synchronous group. */
   isMate(peer: PeerId): boolean
-  /** `remotes`, under the name that custom strategies of earlier releases use. */
-  readonly authors: FrameContext['remotes']
-  /** @deprecated Always false. Custom strategies of earlier releases may call it. */
-  poolsWith(peer: PeerId): boolean
-  /** @deprecated Always null. Custom strategies of earlier releases may call it. */
-  boosted(): null
-  /**
-   * Returns the handler that gets received snapshots instead of `apply`, if the run gossips parameter deltas and uses snapshots only for
-   * peers of older releases. Otherwise returns null, as it always does for a custom strategy.
-   */
-  diverted(): ((snapshot: Omit<Mixed, 'distance' | 'moments'> & { readonly parameters: Float32Array }) => void) | null
   /** The number of the current round, aligned with the other peers' round numbers. */
   epoch(): number
   /**
@@ -86,7 +75,7 @@ export interface StrategyContext extends Pick<FrameContext, SharedWithStrategies
    * Takes and encodes a new snapshot, after all earlier deltas have been applied. `epoch` is the frame's round, by default the current one.
    */
   ownFrame(epoch?: number): Promise<OwnFrame>
-  /** Validates a gossiped frame (gate.ts). A rejected frame is counted and reported. */
+  /** Validates a gossiped frame (gate/frames.ts). A rejected frame is counted and reported. */
   receive(sender: PeerId, bytes: Uint8Array): ReceivedFrame
   /** Validates a frame of any size that was fetched by request. With `anyOrder`, a frame older than the sender's newest is accepted too. */
   verify(sender: PeerId, bytes: Uint8Array, options?: VerifyOptions): Promise<ReceivedFrame>
