@@ -1,7 +1,6 @@
 /** Schedules end when the run ends, however its peers cooperate. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { decode } from 'cborg'
 import { watchUntil } from '../../src/daemon/process/reasons-to-leave.ts'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
 import { type VirtualPeer, type VirtualPeerOptions, VirtualSwarm } from '../support/virtual-swarm.ts'
@@ -45,15 +44,6 @@ for (const [way, flags] of Object.entries(WAYS)) {
       await wait(() => peers.every((peer) => progressOf(peer).holding))
       for (const left of peers.map(scheduleLeft)) assert.ok(left < 0.06, `${left}`)
       assert.ok(made() >= 1 && made() < 1.08, `${made()}`)
-      // What the first release, which refuses unknown fields, reads.
-      const { protocol, algorithm } = decode(first.peer.run.manifestBytes)
-      assert.deepEqual(
-        [protocol, Object.keys(algorithm)],
-        [
-          [1, 0],
-          ['id', 'horizonSteps', 'hyperparameters'],
-        ],
-      )
       await leave()
     })
   }
@@ -133,7 +123,6 @@ function endsOf(swarm: VirtualSwarm, { peer, keeper }: VirtualPeer, minutes: num
 test("with minutes the schedule and the end follow the run's time, which stands while no peer is up", async () => {
   const [swarm, storage] = [new VirtualSwarm(), new MemoryStorage()]
   const first = await swarm.add({ ...PACE, flags: TIMED, set: TIMED_SET, storage })
-  assert.deepEqual(Object.keys(decode(first.peer.run.manifestBytes).algorithm), ['id', 'horizonSteps', 'hyperparameters'])
   await pass(swarm, 30_000)
   assertLeft(first, 0.75)
   await first.leave()

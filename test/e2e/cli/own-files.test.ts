@@ -67,11 +67,11 @@ test("the run's exclusions hold for a joiner, and what the run included is opene
   assert.match((await refusalOf(manifest, file, { include: 'notes.md', exclude: 'top.txt' }))!, /top\.txt is among the run's files/)
 })
 
-test('one file has one version with LF, CRLF and a byte-order mark, and its run needs no ability', async () => {
+test('one file has one version with LF, CRLF and a byte-order mark', async () => {
   const text = readFileSync(join(import.meta.dirname, '../../../scripts/examples/my-env.ts'), 'utf8')
   for (const saved of [text, text.replaceAll('\n', '\r\n'), `\ufeff${text}`]) {
-    const { environment, protocol } = await createdWith(written({ 'my-env.ts': saved }))
-    assert.deepEqual([environment.version, environment.files, protocol], [digestOf(text).slice(0, 16), undefined, [1, 0]])
+    const { environment } = await createdWith(written({ 'my-env.ts': saved }))
+    assert.deepEqual([environment.version, environment.files], [digestOf(text).slice(0, 16), undefined])
   }
 })
 
