@@ -33,7 +33,7 @@ class DaemonHook(BuildHookInterface):  # type: ignore[misc, unused-ignore]
         daemon = bundled(Path(self._folder.name))
         for name in ("package.json", "lib"):
             build_data["force_include"][str(daemon / name)] = f"grapevine/daemon/{name}"
-        build_data["extra_metadata"][str(ROOT / "LICENSE")] = "licenses/LICENSE"
+        build_data["extra_metadata"][str(ROOT / "LICENSE")] = "LICENSE"
 
     def finalize(self, _version: str, _build_data: dict[str, Any], _artifact_path: str) -> None:
         self._folder.cleanup()
