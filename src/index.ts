@@ -1,24 +1,11 @@
 /** Grapevine as a library. These exports are stable within a major version; anything not exported here may change at any time. */
 
-import { broadcastDelta } from './average/broadcast.ts'
-import { codecNamed } from './average/codecs.ts'
-import { robustDelta } from './average/combine.ts'
-import { exactConsensusDistance } from './average/distance.ts'
-import { outerStep } from './average/outer.ts'
-import { matching, ringNeighbours } from './average/partners.ts'
-import { clipFactor } from './average/robust.ts'
 import { COMMON } from './learn/algorithms/rules.ts'
 import { Episodes } from './learn/collect/episodes.ts'
 import { Rollout } from './learn/collect/rollout.ts'
-import { clippedSurrogateLoss, clippedValueLoss, policyGradientLoss, valueLoss } from './learn/maths/losses.ts'
-import { doubleQTargets, duelingValues, qLearningLoss } from './learn/maths/q-losses.ts'
-import { generalisedAdvantages, lambdaReturns, nStepReturns } from './learn/maths/returns.ts'
-import { vtrace } from './learn/maths/vtrace.ts'
+import { policyGradientLoss, valueLoss } from './learn/maths/losses.ts'
 import { actorCriticNetwork } from './learn/networks/networks.ts'
 import { createPolicyHead, forbidChoices } from './learn/networks/policy-head.ts'
-import { NStepTransitions } from './learn/replay/n-step.ts'
-import { importanceWeights, priorityOf } from './learn/replay/priorities.ts'
-import { PrioritisedReplay, replayBatch } from './learn/replay/replay.ts'
 import type { PeerFlags, SimulationFlags } from './library/choices.ts'
 import type { EnvironmentLike } from './library/environments.ts'
 import { type Peer, ProgramPeer } from './library/peer.ts'
@@ -140,53 +127,10 @@ export function simulate<Env = unknown, Options = never, Kind extends string = s
 }
 
 /**
- * Parameter averaging as plain functions over Float32Arrays of equal length. Each function's own comment says what it computes and throws.
- * - `broadcastDelta` computes the change that moves a replica (one peer's parameters) towards other peers' replicas.
- * - `robustDelta` does the same under the rule `clip`, `median` or `trimmed`, which limits a faulty peer's influence.
- * - `clipFactor` is the factor that scales down a difference that is too large.
- * - `codecNamed` returns an encoding for sending parameters.
- * - `outerStep` applies momentum across averaging steps.
- * - `matching` and `ringNeighbours` choose which peers average with each other.
- * - `consensusDistance` measures how far apart the replicas are.
+ * Maths for a custom algorithm. Each loss writes the gradient with respect to the network's outputs and returns the loss; arrays of the
+ * wrong length throw `shape`. `seededRandom(seed)` is a generator that gives the same numbers on every machine.
  */
-export const average = {
-  broadcastDelta,
-  robustDelta,
-  clipFactor,
-  codecNamed,
-  outerStep,
-  matching,
-  ringNeighbours,
-  consensusDistance: exactConsensusDistance,
-}
-
-/**
- * Reinforcement-learning maths over flat, row-major arrays: returns, V-trace, losses and prioritised replay. Each loss writes the gradient
- * with respect to the network's outputs and returns the loss. The functions' own comments give shapes, errors and sources; arrays of the
- * wrong length throw `shape`.
- *
- * `NStepTransitions` turns steps into transitions, and `PrioritisedReplay` stores them. It samples into a `replayBatch`, using a generator
- * from `seededRandom(seed)`.
- */
-export const rl = {
-  lambdaReturns,
-  nStepReturns,
-  generalisedAdvantages,
-  vtrace,
-  policyGradientLoss,
-  valueLoss,
-  clippedSurrogateLoss,
-  clippedValueLoss,
-  duelingValues,
-  doubleQTargets,
-  qLearningLoss,
-  PrioritisedReplay,
-  NStepTransitions,
-  replayBatch,
-  priorityOf,
-  importanceWeights,
-  seededRandom,
-}
+export const rl = { policyGradientLoss, valueLoss, seededRandom }
 
 /**
  * Building blocks for a custom algorithm (`registerAlgorithm`). `COMMON` holds the definitions of the usual hyperparameters. `Rollout`

@@ -1,7 +1,7 @@
 /** The public library as a program uses it that gets things wrong: each mistake has one sentence and a code, and what is right works. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { average, createPeer, loadPolicy, makeEnv, makeVectorEnv, registerEnv, registerStrategy, rl, simulate } from '../src/index.ts'
+import { createPeer, loadPolicy, makeEnv, makeVectorEnv, registerEnv, registerStrategy, simulate } from '../src/index.ts'
 
 /** Wrong on purpose, as a program without types has it. */
 const wrong = (value: unknown) => value as never
@@ -105,39 +105,4 @@ test('policies: a path, a URL, or bytes', async () => {
     [new Uint8Array(5), 'bad_policy', /it has 5 bytes/],
   ] as const)
     await assert.rejects(loadPolicy(wrong(source)), { name: 'GrapevineError', code, message })
-})
-
-test('averaging as functions: means, what stands far off, pairs', () => {
-  const mine = Float32Array.of(0, 10)
-  const out = new Float32Array(2)
-  average.broadcastDelta([Float32Array.of(3, 10)], mine, out, [1])
-  assert.deepEqual(out, Float32Array.of(1.5, 0))
-  average.robustDelta(
-    'median',
-    [Float32Array.of(1, 10), Float32Array.of(1_000, 10), Float32Array.of(2, 10), Float32Array.of(3, 10)],
-    mine,
-    out,
-    [1, 1, 1, 1],
-  )
-  // Votes 0, 1, 2, 3, 1000.
-  assert.deepEqual(out, Float32Array.of(2, 0))
-  assert.deepEqual([average.clipFactor(4, 1), average.clipFactor(1, 4), average.clipFactor(Number.NaN, 1)], [0.25, 1, 0])
-  assert.deepEqual(average.ringNeighbours(['a', 'b', 'c', 'd'], 'a').toSorted(), ['b', 'd'])
-  assert.equal(average.matching(['a', 'b', 'c', 'd'], 'run', 1).length, 2)
-  const { distance } = average.consensusDistance([Float32Array.of(0, 0), Float32Array.of(2, 2)])
-  assert.equal(distance, 1)
-  assert.throws(() => average.codecNamed('f99'), { code: 'unknown_codec' })
-})
-
-test('prioritised replay as functions: what errs more is drawn more', () => {
-  const memory = new rl.PrioritisedReplay({ capacity: 4, observationSize: 1, bytes: false, alpha: 1 })
-  const slots = [0, 1, 2].map((value) => memory.push(Float32Array.of(value), 0))
-  memory.transition(slots[0]!, 0, 5, 0.9, slots[1]!, 1)
-  memory.transition(slots[1]!, 1, 6, 0.9, slots[2]!, 3)
-  const batch = rl.replayBatch(1_000, 1)
-  memory.sample(rl.seededRandom(1), 1, batch)
-  const drawn = batch.rewards.filter((reward) => reward === 6).length
-  // Three in four, give or take four standard errors of sqrt(1000 * 3/16).
-  assert.ok(Math.abs(drawn - 750) < 55, `${drawn} of 1000`)
-  assert.ok(Math.abs(rl.priorityOf(-2, 1) - 2) < 1e-5)
 })

@@ -128,11 +128,6 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
     meaning: "other peers' rollouts that waited too long and were dropped",
     unit: 'rollouts',
   },
-  'train/foreign_share': {
-    meaning:
-      'share of the last rollout that other peers collected: 0 in a stored on-policy run that asks for sharing, and otherwise absent',
-    unit: '1',
-  },
   'train/dropped_rollouts': {
     meaning: 'rollouts dropped because they were older than maxPolicyLag',
     unit: 'rollouts',

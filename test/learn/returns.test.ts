@@ -1,15 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import {
-  discountsOf,
-  explainedVariance,
-  generalisedAdvantages,
-  lambdaReturns,
-  nStepReturns,
-  standardise,
-  type Trajectory,
-} from '../../src/learn/maths/returns.ts'
+import { discountsOf, explainedVariance, generalisedAdvantages, standardise, type Trajectory } from '../../src/learn/maths/returns.ts'
 import { assertClose, columns, trajectoryOf } from './helpers.ts'
 
 // The inputs and answers of rlax's tests (multistep_test.py).
@@ -32,9 +24,11 @@ const discounted = columns([
   [1.33592, 0.9288, 0.2576, 3.192, 3.99],
 ])
 
-test('lambda returns of the reference', () => {
+test('the value targets are the lambda returns of the reference', () => {
   const returns = new Float32Array(10)
-  lambdaReturns(rlax, 0.75, returns)
+  // The reference has only next values, which are each following step's values.
+  const chained = { ...rlax, values: Float32Array.of(0, 0, ...rlax.nextValues.subarray(0, 8)) }
+  generalisedAdvantages(chained, 0.75, new Float32Array(10), returns)
   assertClose(
     returns,
     columns([
@@ -42,24 +36,8 @@ test('lambda returns of the reference', () => {
       [0.7866317, 0.9913063, 0.1101501, 2.834, 3.99],
     ]),
   )
-  lambdaReturns(rlax, 1, returns)
+  generalisedAdvantages(chained, 1, new Float32Array(10), returns)
   assertClose(returns, discounted)
-})
-
-test('n-step returns of the reference', () => {
-  const returns = new Float32Array(10)
-  nStepReturns(rlax, 3, returns)
-  assertClose(
-    returns,
-    columns([
-      [2.8, -3.15, 0.7, 1.7, 3.4],
-      [1.2155, 0.714, 0.2576, 3.192, 3.99],
-    ]),
-  )
-  for (const n of [5, 6, 100]) {
-    nStepReturns(rlax, n, returns)
-    assertClose(returns, discounted)
-  }
 })
 
 test('generalised advantages of the reference', () => {
@@ -115,10 +93,6 @@ test('a truncated step bootstraps from its final observation and a terminated on
   ] as const) {
     generalisedAdvantages(trajectory, 1, advantages, returns)
     assertClose(returns, expected)
-    lambdaReturns(trajectory, 1, returns)
-    assertClose(returns, expected)
-    nStepReturns(trajectory, 9, returns)
-    assertClose(returns, expected)
   }
 })
 
@@ -139,9 +113,13 @@ test('advantages with lambda 1 are n-step returns minus values', () => {
       }
       const advantages = new Float32Array(steps.length)
       const returns = new Float32Array(steps.length)
-      const nStep = new Float32Array(steps.length)
       generalisedAdvantages(trajectory, 1, advantages, returns)
-      nStepReturns(trajectory, steps.length, nStep)
+      const nStep = steps.map((_, first) => {
+        const last = steps.findIndex(({ end }, i) => i >= first && (end !== 'none' || i === steps.length - 1))
+        return steps
+          .slice(first, last + 1)
+          .reduceRight((ahead, { reward, end }) => reward + (end === 'terminated' ? 0 : 0.9 * ahead), trajectory.nextValues[last]!)
+      })
       assertClose(returns, nStep, 1e-5, 1e-4)
     }),
     { seed: 1 },
@@ -173,6 +151,6 @@ test('explained variance', () => {
 })
 
 test('a wrong length is refused', () => {
-  assert.throws(() => lambdaReturns(rlax, 1, new Float32Array(9)), { code: 'shape' })
-  assert.throws(() => nStepReturns({ ...rlax, steps: 4 }, 1, new Float32Array(8)), { code: 'shape' })
+  assert.throws(() => generalisedAdvantages(rlax, 1, new Float32Array(10), new Float32Array(9)), { code: 'shape' })
+  assert.throws(() => generalisedAdvantages({ ...rlax, steps: 4 }, 1, new Float32Array(8), new Float32Array(8)), { code: 'shape' })
 })

@@ -57,8 +57,6 @@ const ELSEWHERE = [
   'environment/restarts',
   'environment/absurd_values',
   'rollout/success_rate',
-  // Only the peer of a stored run reports it.
-  'train/foreign_share',
   'game/elo',
   'game/exploitability',
   'game/snapshot_share',

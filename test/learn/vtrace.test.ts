@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { lambdaReturns, type Trajectory } from '../../src/learn/maths/returns.ts'
+import { generalisedAdvantages, type Trajectory } from '../../src/learn/maths/returns.ts'
 import { vtrace, weighByImportance } from '../../src/learn/maths/vtrace.ts'
 import { assertClose, columns, flat, trajectoryOf } from './helpers.ts'
 
@@ -83,7 +83,7 @@ test('on-policy, V-trace gives the n-step return, truncation included', () => {
   const advantages = new Float32Array(8)
   const returns = new Float32Array(8)
   vtrace(trajectory, new Float32Array(8), { rhoBar: 1, policyRhoBar: 1, lambda: 1 }, targets, advantages)
-  lambdaReturns(trajectory, 1, returns)
+  generalisedAdvantages(trajectory, 1, new Float32Array(8), returns)
   assertClose(targets, returns)
   assertClose(
     advantages,

@@ -40,52 +40,6 @@ export function requireTrajectory(trajectory: Trajectory): number {
 }
 
 /**
- * Lambda returns into `returns` [T, B]: G_t = r_t + d_t ((1 - lambda) v_t + lambda G_{t+1}), with G_T = v_{T-1}.
- * `lambda` 1 gives discounted returns that bootstrap at the end of the trajectory, 0 the one-step target.
- * [Sutton and Barto 2018, 12.3]
- */
-export function lambdaReturns(trajectory: Trajectory, lambda: number, returns: Float32Array): void {
-  const size = requireTrajectory(trajectory)
-  requireLength('returns', returns, size)
-  const { environments, rewards, discounts, truncated, nextValues } = trajectory
-  for (let column = 0; column < environments; column++) {
-    let next = 0
-    for (let i = size - environments + column; i >= 0; i -= environments) {
-      const v_t = nextValues[i]!
-      const last = i >= size - environments || truncated[i] === 1
-      const discount = discounts[i]!
-      const ahead = last ? v_t : (1 - lambda) * v_t + lambda * next
-      next = discount === 0 ? rewards[i]! : rewards[i]! + discount * ahead
-      returns[i] = next
-    }
-  }
-}
-
-/**
- * n-step returns into `returns` [T, B]: the discounted sum of the next n rewards plus the discounted value that follows; fewer where the
- * episode or the trajectory ends. [Sutton and Barto 2018, 7.1]
- */
-export function nStepReturns(trajectory: Trajectory, n: number, returns: Float32Array): void {
-  const size = requireTrajectory(trajectory)
-  requireLength('returns', returns, size)
-  const { environments, rewards, discounts, truncated, nextValues } = trajectory
-  for (let i = 0; i < size; i++) {
-    let sum = 0
-    let weight = 1
-    for (let k = 1, j = i; ; k++, j += environments) {
-      sum += weight * rewards[j]!
-      weight *= discounts[j]!
-      if (weight === 0) break
-      if (k >= n || truncated[j] === 1 || j + environments >= size) {
-        sum += weight * nextValues[j]!
-        break
-      }
-    }
-    returns[i] = sum
-  }
-}
-
-/**
  * Writes generalised advantage estimates into `advantages` [T, B], and the value targets A + v_tm1 into `returns` [T, B]: delta_t = r_t +
  * d_t v_t - v_tm1; A_t = delta_t + d_t lambda A_{t+1}, where the sum stops after a truncated step. [Schulman et al. 2016, arXiv 1506.02438]
  *
