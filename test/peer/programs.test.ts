@@ -53,13 +53,13 @@ class ToyProgram implements ProgramLine {
     if ('answer' in said && said.answer.mixes > 0) for (let i = 0; i < SIZE; i++) this.parameters[i]! += this.#handed[i]!
   }
 
-  update(step: (i: number) => number): void {
+  update(step: (i: number) => number, iteration = false): void {
     for (let i = 0; i < SIZE; i++) this.parameters[i]! += step(i)
-    this.#listener(JSON.stringify({ updates: 1, steps: 100, returns: [], normalisers: [] }))
+    this.#listener(JSON.stringify({ updates: 1, steps: 100, returns: [], normalisers: [], iteration }))
   }
 }
 
-async function start(swarm: VirtualSwarm, number: number, join: readonly string[], flags = {}) {
+async function start(swarm: VirtualSwarm, number: number, join: readonly string[], flags = {}, trust = false) {
   const { clock, hub } = swarm
   const program = new ToyProgram(number)
   const network = hub.join(examplePeerId(number))
@@ -80,7 +80,7 @@ async function start(swarm: VirtualSwarm, number: number, join: readonly string[
           ? await createProgramRun(settings.run.program, ports)
           : (await joinRun(join, settings, ports, signal, () => undefined)).run
       const made = new Peer(run, ports, {
-        ...{ incarnation: 1, minPeriodMs: settings.minPeriodMs, knownAddresses: join, waitForPeers: 0 },
+        ...{ incarnation: 1, minPeriodMs: settings.minPeriodMs, knownAddresses: join, waitForPeers: 0, trust },
         emit: (event) => void events.push(event),
       })
       await made.start()
@@ -150,3 +150,32 @@ test('programs with the default averaging have the marker, average, and say why'
   assert.ok(one.events.some((event) => event.event === 'mix' && event.strategy === 'broadcast'))
   await swarm.during(Promise.all([one.peer.stop(), two.peer.stop()]))
 })
+
+for (const [who, first, trust, flags, rule] of [
+  ['the creator', 0, false, {}, 'changes'],
+  ['a trusted joiner', 1, true, {}, 'changes'],
+  ['a trusted joiner of a large run', 1, true, { expect: '100' }, 'changes'],
+  ['a guest', 1, false, {}, 'snapshots'],
+] as const)
+  test(`if only ${who} is seen to learn from whole rollouts, both loops average ${rule}`, async () => {
+    const swarm = new VirtualSwarm()
+    const one = await start(swarm, 1, [], flags, trust)
+    const both = [one, await start(swarm, 2, one.network.addresses(), {}, trust)]
+    const learn = async (updates: number, iterates: boolean) => {
+      for (let i = 0; i < updates; i++) {
+        await swarm.clock.run(2_000)
+        for (const [number, { program }] of both.entries())
+          program.update((at) => (at % 2 === number ? 0.002 : 0), iterates && number === first)
+      }
+      return both.map(({ peer }) => peer.averaging.kind)
+    }
+    assert.deepEqual(await learn(3, false), ['snapshots', 'snapshots'])
+    assert.deepEqual(await learn(30, true), [rule, rule])
+    // Thirty updates of each, never mixed, would leave them a fifth apart.
+    assert.ok(apart(one.program.parameters, both[1]!.program.parameters) < 0.03)
+    assert.deepEqual(
+      both.flatMap(({ events }) => events.filter(({ event }) => event === 'warning' || event === 'refused')),
+      [],
+    )
+    await swarm.during(Promise.all(both.map(({ peer }) => peer.stop())))
+  })
