@@ -53,7 +53,7 @@ export async function loadRestartAdvice(
   failed: readonly Host[] = [],
 ): Promise<string> {
   const general = 'repeat the command that started the run, with --continue'
-  // Earlier releases stored only the finished text and not its parts. For their folders, fall back to general advice.
+  // If the parts are missing or damaged, the advice is general.
   const parts = await loadAdvice(storage, run, 'restart-parts')
     .then((text) => partsSchema.parse(JSON.parse(text ?? '')))
     .catch(() => null)

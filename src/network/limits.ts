@@ -93,7 +93,7 @@ export const CLOSE_TIMEOUT_MS = 300
  */
 export const SOCKET_SILENCE_MS = 120_000
 
-/** The most unanswered inbound pings on one connection. Older versions send one every 10 s, and this process may stall for a minute. */
+/** The most unanswered inbound pings on one connection. They pile up while this process stalls. */
 export const MAX_PINGS = 8
 
 // Streams

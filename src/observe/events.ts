@@ -188,14 +188,14 @@ export interface PeerStatus extends InfoMetrics {
   /** The size of the graph along which peers average, such as "4 peers and 4 edges". Absent if they use no graph. */
   readonly graph?: string
   readonly engine: string
-  /** Absent unless the engine is `wasm`. Also absent with a custom training loop, and in the status of older daemons. */
+  /** Absent unless the engine is `wasm`. Also absent with a custom training loop. */
   readonly kernels?: KernelsInUse | undefined
   /** How the peer uses its machine, and what limits its speed. Absent if it steps no environments. */
   readonly machine?: MachineUse | undefined
   readonly steps: number
   readonly updates: number
   readonly stepsPerSecond: number | null
-  /** The mean speed since it last changed markedly, over about half a minute at most. Absent from the status of older daemons. */
+  /** The mean speed since it last changed markedly, over about half a minute at most. */
   readonly steadyStepsPerSecond?: number | null | undefined
   readonly returnMean: number | null
   /** Set if `returnMean` includes episodes that may never end. */
@@ -205,35 +205,29 @@ export interface PeerStatus extends InfoMetrics {
   readonly totalSteps?: number
   /** Explanations of the run's algorithm, and of its preset and network. Only the process that created the run has them. */
   readonly choice?: { readonly algorithm: string; readonly settings: string; readonly schedule?: string }
-  /**
-   * `swarm`, `trusts` and `cooperation` are absent from the status of older daemons. `cooperation` explains how the trusted peers
-   * cooperate, and why.
-   */
   readonly swarm?: SwarmTotals
   /** The speed-up over a single peer. Absent if there is only one peer, or if no peer's speed was measured while it trained alone. */
   readonly gain?: Gain
-  /** How long the run has trained, summed over restarts. Absent in the status of older daemons. */
+  /** How long the run has trained, summed over restarts. */
   readonly trainingSeconds?: number
-  /** The run as a whole, the same from any of its peers. Absent in the status of older daemons. */
+  /** The run as a whole, the same from any of its peers. */
   readonly wholeRun?: RunDescription
   readonly trusts?: TrustScope
+  /** How the trusted peers cooperate, and why. */
   readonly cooperation?: string
   /**
    * What the peers average: parameter deltas (`changes`) or full copies of their weights (`snapshots`). With `changes`, `strategy` is
-   * `broadcast`. `averaging` describes the rule in words. Both are absent up to version 0.6.0.
+   * `broadcast`. `averaging` describes the rule in words.
    */
   readonly rule?: 'changes' | 'snapshots'
   readonly averaging?: string
   /**
    * How the trusted peers cooperate: gradient averaging (`gradients`), shared replay (`rollouts`), parameter averaging with a shared sample
-   * of experience (`samples`), a hyperparameter search (`search`), or parameter averaging only (`averaging`). Only daemons of earlier
-   * releases report `rounds`, and the oldest releases omit this field.
+   * of experience (`samples`), a hyperparameter search (`search`), or parameter averaging only (`averaging`).
    */
-  readonly way?: 'gradients' | 'rollouts' | 'samples' | 'rounds' | 'search' | 'averaging'
+  readonly way?: 'gradients' | 'rollouts' | 'samples' | 'search' | 'averaging'
   /** The reason for `way`, as a code such as `slow_steps`. */
   readonly reason?: string
-  /** Null or absent, except in the status of an earlier release's daemon. */
-  readonly rounds?: Readonly<Record<'peers' | 'r' | 'factor' | 'waiting', number>> | null
   /**
    * The group in which the peer averages gradients: the number of members, and this peer's share of each rollout. `times`, once measured,
    * has the fractions of the peer's time by stage, and the group's expected speed-up from one more such machine (`soonerWithOneMore`). Null
@@ -249,7 +243,7 @@ export interface PeerStatus extends InfoMetrics {
   readonly launched?: readonly HostRow[]
   /** Set by `grapevine dashboard` if no daemon runs in the data folder. The status is then the last one that the daemon recorded. */
   readonly stopped?: true
-  /** What the run has achieved so far. Absent before any training, and in the status of older daemons. */
+  /** What the run has achieved so far. Absent before any training. */
   readonly summary?: RunSummary
   /** All trusted peers that have trained or were launched, this one included. Absent if this is the only one. */
   readonly contributions?: readonly Contribution[]
@@ -275,17 +269,16 @@ export interface PeerStatus extends InfoMetrics {
     /** The peer's name, which is unique in this list. Absent if the peer gave none. An untrusted peer's name is only its claim. */
     readonly name?: string
     /** Whether the local peer trusts the listed peer. This is unrelated to the score `trust`. */
-    readonly trusted?: boolean
+    readonly trusted: boolean
     readonly state: PeerState
     /** Set if the peer's last attempt to join failed. Its `state` is then `left`. */
     readonly joinFailure?: JoinFailure
     readonly steps: number | null
     readonly returnMean: number | null
-    /** `stepsPerSecond`, `paused` and `mixedBytes` are absent from the status of older daemons. */
-    readonly stepsPerSecond?: number | null
-    readonly paused?: boolean
+    readonly stepsPerSecond: number | null
+    readonly paused: boolean
     /** The bytes of the listed peer's parameters, parameter deltas and gradients that the local peer has averaged in. */
-    readonly mixedBytes?: number
+    readonly mixedBytes: number
     readonly mixes: number
     readonly refused: number
     /** The peer's trust score, from 1 (no faults seen) down to 0. While the peer is `muted`, the weights that it sends are ignored. */

@@ -18,7 +18,7 @@ export function distance(value: number | null): string {
   return value === 0 ? '0' : value >= 0.001 ? Number(value.toPrecision(2)).toString() : value.toExponential(1)
 }
 
-/** The steps per second to print for a peer. An older daemon reports no steady speed. */
+/** The steps per second to print for a peer. A `stats` event has no steady speed. */
 export function shownSpeed(peer: {
   readonly stepsPerSecond: number | null
   readonly steadyStepsPerSecond?: number | null | undefined

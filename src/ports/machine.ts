@@ -56,7 +56,7 @@ export interface MachinePlan {
    * environment, that worker is the shard's own thread.
    */
   readonly workers: number
-  /** The most workers that an evaluation may use: one per core, or as many as training uses. Absent from the status of older daemons. */
+  /** The most workers that an evaluation may use: one per core, or as many as training uses. */
   readonly evaluationWorkers?: number
   /** The environments of all shards: the manifest's number times `widening`. */
   readonly environments: number
@@ -78,8 +78,6 @@ export interface MachinePlan {
   readonly balances?: true
   /** Set if each worker steps one whole vector environment of the user's. */
   readonly wholeVectors?: true
-  /** @deprecated Never set. */
-  readonly halves?: true
   /** If `reason` is `budget`: the length in steps from which a run would use more cores, and how many cores it would use. */
   readonly suggested?: { readonly steps: number; readonly cores: number }
   readonly reason: MachineReason

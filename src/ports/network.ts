@@ -190,8 +190,7 @@ export interface Network {
 
 /** The publishers whose messages a neighbour gets only through this peer, and the bytes of those messages that were due and sent. */
 export interface Forwarded {
-  /** The publishers, under the name that was released. */
-  readonly authors: ReadonlySet<PeerId>
+  readonly publishers: ReadonlySet<PeerId>
   wantedBytes: number
   sentBytes: number
 }

@@ -14,7 +14,7 @@ export interface RunSummary {
   readonly opponent?: string | undefined
   /** In a game that can measure it, what a best response wins against the last policy. It is 0 at an equilibrium. */
   readonly exploitability?: number | undefined
-  /** The mean return of the last training episodes at the time when the policy was saved. Null if unknown; absent in earlier releases. */
+  /** The mean return of the last training episodes at the time when the policy was saved. Null if unknown. */
   readonly trainingMean?: number | null | undefined
   /** True if evaluations play the environment of `--eval-env`. */
   readonly inEvalEnv?: boolean | undefined
@@ -40,9 +40,9 @@ export interface RunSummary {
   readonly findings?: Findings | undefined
   /** The steps of all peers. */
   readonly steps: number
-  /** The steps of each peer that made any, most first, whether it is running or has left. Absent in earlier releases. */
+  /** The steps of each peer that made any, most first, whether it is running or has left. */
   readonly peerSteps?: readonly number[] | undefined
-  /** How long the run has trained, not counting start-up, pauses and the final evaluation. Absent in earlier releases. */
+  /** How long the run has trained, not counting start-up, pauses and the final evaluation. */
   readonly seconds?: number | undefined
   /** The speed of the fastest peer alone. Absent if only one peer has trained, or if no speed alone was measured. */
   readonly aloneStepsPerSecond?: number | undefined

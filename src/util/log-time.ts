@@ -1,6 +1,6 @@
 /** The time with which a launched peer begins the lines of its log, as in "2026-09-24 14:03:27 UTC: ". */
 
-/** Versions up to 0.8.0 wrote no seconds. */
+/** Captures the day and the time. The seconds may be left out. */
 const LOG_TIME = /^(\d{4}-\d\d-\d\d) (\d\d:\d\d(?::\d\d)?) UTC: /
 
 export function logTime(unixSeconds: number): string {

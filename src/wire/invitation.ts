@@ -3,8 +3,7 @@
  *
  * It is `grapevine:` followed by base64url of: version, flags, run id (32 bytes), an optional swarm key (32), in version 2 the run's secret
  * (16), the public keys of the listed peers, their addresses, and a checksum. The checksum is the first four bytes of the SHA-256 of all
- * the rest, and detects characters lost or changed in pasting. A token without a secret uses version 1, so that older versions of Grapevine
- * can read it; they report version 2 as too new.
+ * the rest, and detects characters lost or changed in pasting. A token without a secret, as the dashboard shows, has version 1.
  */
 import { fromString } from 'uint8arrays/from-string'
 import { toString as asText } from 'uint8arrays/to-string'

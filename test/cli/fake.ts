@@ -83,6 +83,10 @@ export const status: PeerStatus = {
   peers: [
     {
       id: '12D3KooWone',
+      trusted: false,
+      stepsPerSecond: null,
+      paused: false,
+      mixedBytes: 0,
       state: 'alive',
       steps: 1,
       returnMean: 2,

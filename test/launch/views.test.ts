@@ -3,7 +3,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { withHostCurves } from '../../src/cli/pages/recorded-run.ts'
 import { eventsOfRun } from '../../src/cli/pages/run-events.ts'
-import { describeReleased } from '../../src/cli/runs/description.ts'
 import { MergedLogs } from '../../src/launch/asking/merged-logs.ts'
 import type { Observed } from '../../src/observe/dashboard/source.ts'
 import { createMetrics } from '../../src/observe/metrics/metrics.ts'
@@ -58,13 +57,6 @@ test('a detached run has events for a crash, a restart, a new host, a departure 
 test("the charts are a running host's, unless it is far behind", () => {
   const shown = (steps: number) => withHostCurves(null, [hostOf('left', 0, 1_000), { ...hostOf('running', 0, steps), isRunning: true }])
   assert.deepEqual([shown(800).host?.id, shown(100).host?.id], ['running', 'left'])
-})
-
-test('a running daemon of an earlier release is described from its status', () => {
-  const other = { ...status.peers[0]!, state: 'alive', trusted: true, muted: false, steps: 50, stepsPerSecond: 5, returnMean: 4 } as const
-  const contributions = [{ id: other.id, name: null, state: 'running', steps: 50, returnMean: 4 } as const]
-  const run = describeReleased({ ...status, paused: false, steps: 100, stepsPerSecond: 10, returnMean: 2, peers: [other], contributions })
-  assert.deepEqual([run.steps, run.stepsPerSecond, run.returnMean], [150, 15, 3])
 })
 
 test('metrics have the figures of the description', async (context) => {

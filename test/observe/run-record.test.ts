@@ -57,6 +57,13 @@ test('events that a report does not show are not damage', () => {
   assert.equal(RunRecord.parse(JSON.stringify({ kind: 'event', seconds: 1, event })).damaged, 0)
 })
 
+test('a status that a run with common rounds recorded reads as one of today', () => {
+  const status = { peer: 'a', counters: {}, way: 'rounds', rounds: { peers: 2 }, peers: [{ id: 'b', paused: true }] }
+  const read = RunRecord.parse(JSON.stringify({ kind: 'standing', seconds: 1, peersKnown: 1, status, mixes: [] }))
+  const peers = [{ id: 'b', trusted: false, stepsPerSecond: null, paused: true, mixedBytes: 0 }]
+  assert.deepEqual(read.lastStatus?.status, { peer: 'a', counters: {}, way: 'averaging', peers })
+})
+
 test("a report lists that a peer caught up with another peer's weights", () => {
   const line = new RunRecord().take({ event: 'caught_up', from: 'other', version: 9, before: 2, kept: 'replaced/a' }, 1, none)
   const read = RunRecord.parse(line)

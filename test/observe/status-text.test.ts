@@ -28,6 +28,10 @@ const status: PeerStatus = {
   peers: [
     {
       id: '12D3KooWone',
+      trusted: false,
+      stepsPerSecond: null,
+      paused: false,
+      mixedBytes: 0,
       state: 'alive',
       steps: 140_000,
       returnMean: 470.21,
@@ -44,6 +48,10 @@ const status: PeerStatus = {
     },
     {
       id: '12D3KooWtwo',
+      trusted: false,
+      stepsPerSecond: null,
+      paused: false,
+      mixedBytes: 0,
       state: 'silent',
       steps: null,
       returnMean: null,
@@ -85,9 +93,9 @@ test('what a person sees of a status', () => {
     'up           3 min 4 s',
     'others       1 alive of 2 known',
     '',
-    'PEER         STATE     STEPS  RETURN  MIXES  REFUSED  CONDUCT           BECAUSE OF',
-    '12D3KooWone  alive   140,000   470.2     45        0  good',
-    '12D3KooWtwo  silent        -       -      0        3  score 0.13 muted  not_finite 3',
+    'PEER         NAME  TRUSTED  STATE     STEPS  RETURN  MIXES  REFUSED  CONDUCT           BECAUSE OF',
+    '12D3KooWone  -     no       alive   140,000   470.2     45        0  good',
+    '12D3KooWtwo  -     no       silent        -       -      0        3  score 0.13 muted  not_finite 3',
   ])
   assert.equal(statusText({ ...status, peers: [] }).at(-1), 'others       0 alive of 0 known')
 })

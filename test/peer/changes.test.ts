@@ -397,7 +397,7 @@ test('with less room a peer sends one bit, then a part of the blocks, and then m
 })
 
 test("a forwarder's allowance falls below what its link has carried, unless only a few neighbours miss copies", () => {
-  const neighbour = (sentBytes: number) => ({ authors: new Set(['a', 'b']), wantedBytes: 40_000, sentBytes })
+  const neighbour = (sentBytes: number) => ({ publishers: new Set(['a', 'b']), wantedBytes: 40_000, sentBytes })
   const after = (allowed: number, ...sent: number[]) => nextAllowance(allowed, sent.map(neighbour), 2_000)
   assert.deepEqual([after(Infinity, 20_000, 20_000), after(20, 0, 40_000, 40_000), after(20)], [4, 21, Infinity])
 })

@@ -53,6 +53,10 @@ export function fakeObserved(others: number, manifest: unknown = { name: 'CartPo
     reachable: null,
     peers: ids.map((id, i) => ({
       id,
+      trusted: false,
+      stepsPerSecond: null,
+      paused: false,
+      mixedBytes: 0,
       state: banned.has(id) ? 'banned' : i % 9 === 8 ? 'silent' : 'alive',
       steps: ticks * 39_000,
       returnMean: 490 - 400 / (1 + ticks),

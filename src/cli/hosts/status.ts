@@ -21,7 +21,7 @@ import { programOf, withProgram } from '../../session/program-words.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import { exportAdvice, recordedRun } from '../pages/recorded-run.ts'
-import { describeFolder, describeReleased } from '../runs/description.ts'
+import { describeFolder } from '../runs/description.ts'
 import { type ListedRun, listRuns } from '../runs/listing.ts'
 import { shortRun } from '../runs/texts.ts'
 import { missingHostsNote, tellProblems } from './whole-run.ts'
@@ -38,7 +38,7 @@ export async function showWithDaemon(run: RunHosts, live: PeerStatus, folder: st
   const storage = folderStorage(folder)
   const record = (await recordedRun(storage, live.run))?.record ?? null
   // The hosts may know more than the daemon.
-  const wholeRun = live.wholeRun ? await describeFolder({ folder, storage, run: live.run, record }, run.answers()) : describeReleased(live)
+  const wholeRun = await describeFolder({ folder, storage, run: live.run, record }, run.answers())
   const status = { ...live, ...runFields(wholeRun, live.peer) }
   show(
     hosts,

@@ -95,8 +95,8 @@ function reasonOf(error: unknown): string {
 }
 
 /**
- * The policies for the earlier stages, from the snapshots that the daemon saved during training. If the folder has no snapshots, as with
- * older versions of Grapevine, its checkpoints are used.
+ * The policies for the earlier stages, from the snapshots that the daemon saved during training. If the folder has no snapshots, its
+ * checkpoints are used.
  */
 async function earlierPolicies(path: string, last: SavedPolicy, choice: EnvironmentChoice) {
   const { run, steps } = last.facts

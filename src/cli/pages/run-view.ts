@@ -20,7 +20,6 @@ import { launchedRows } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import { hostsOf, tellProblems } from '../hosts/whole-run.ts'
-import { describeReleased } from '../runs/description.ts'
 import { recordedRun, statusOfRun, withHostCurves } from './recorded-run.ts'
 import { eventsOfRun } from './run-events.ts'
 
@@ -76,7 +75,7 @@ export async function viewRun(folder: string, typed: string, io: Io, signal: Abo
     isLive = live !== null && !(live.observing && hosts !== null)
     if (live !== null && !live.observing) statistics = latest.curves.points.at(-1)?.statistics ?? {}
     if (asksHosts && !isLive) await askHosts(latest.lastStatus?.seconds)
-    if (live !== null) return { ...live, wholeRun: live.wholeRun ?? describeReleased(live) }
+    if (live !== null) return live
     return {
       ...((await statusOfRun({ folder, storage, run, record: latest }, typed, hosts?.answers())) ?? own.lastStatus!.status),
       stopped: true,

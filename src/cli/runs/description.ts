@@ -32,37 +32,26 @@ export async function describeFolder({ folder, storage, run, record }: RunInFold
   }
 }
 
-/** The description for a running daemon of a release without a ledger, from its status. */
-export function describeReleased(live: PeerStatus): RunDescription {
-  const heard = [live.peer, ...live.peers.filter(({ state }) => state === 'alive').map(({ id }) => id)]
-  return describeRun({ ledger: ledgerOfStatus(live, live.steps, live.uptimeSeconds, true), heard }, live.launched)
-}
-
 /** The record stands in for a `stored` ledger that is missing or damaged. Otherwise it adds only its peer's last step count. */
 function ledgerOfRecord({ lastStatus, curves, seconds: uptime }: RunRecord, stored: Ledger): Ledger {
   if (lastStatus === null) return ledgerOf('trusted', {})
   const { status } = lastStatus
   const steps = Math.max(status.steps, curves.points.at(-1)?.steps ?? 0)
   const side = (['trusted', 'guests'] as const).find((one) => stored[one].byPeer[status.peer]?.report)
-  if (side === undefined || status.wholeRun === undefined) return ledgerOfStatus(status, steps, uptime, false)
+  if (side === undefined) return ledgerOfStatus(status, steps, uptime)
   return ledgerOf(side, { [status.peer]: { steps } })
 }
 
-function ledgerOfStatus(status: PeerStatus, steps: number, uptime: number, isLive: boolean): Ledger {
+function ledgerOfStatus(status: PeerStatus, steps: number, uptime: number): Ledger {
   const { peer, peerName, peers, contributions = [], trainingSeconds = uptime, summary } = status
-  type Figures = Partial<Pick<PeerStatus['peers'][number], 'stepsPerSecond' | 'paused' | 'observing'>> & Pick<PeerStatus, 'returnMean'>
-  const entryOf = (made: number, name: string | null | undefined, figures: Figures, hasLeft: boolean): Partial<Entry> => {
-    const { returnMean, stepsPerSecond = null, paused, observing } = isLive ? figures : ({ returnMean: figures.returnMean } as Figures)
-    const state = hasLeft ? 'left' : observing ? 'observing' : paused ? 'paused' : 'running'
-    return {
-      steps: made,
-      name: name ? { incarnation: 0, text: name } : null,
-      // In a running daemon, a heartbeat is newer than the same peer's contribution, which has no speed.
-      heartbeat: { incarnation: 0, clockMs: Number(isLive && 'stepsPerSecond' in figures), state, stepsPerSecond, returnMean },
-    }
-  }
+  type Figures = Pick<PeerStatus, 'returnMean'>
+  const entryOf = (made: number, name: string | null | undefined, { returnMean }: Figures, hasLeft: boolean): Partial<Entry> => ({
+    steps: made,
+    name: name ? { incarnation: 0, text: name } : null,
+    heartbeat: { incarnation: 0, clockMs: 0, state: hasLeft ? 'left' : 'running', stepsPerSecond: null, returnMean },
+  })
   const own = {
-    ...entryOf(steps, peerName, status, !isLive),
+    ...entryOf(steps, peerName, status, true),
     runSeconds: trainingSeconds,
     aloneStepsPerSecond: summary?.aloneStepsPerSecond ?? 0,
   }

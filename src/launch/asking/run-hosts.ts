@@ -18,6 +18,7 @@ import { localLink } from '../local-link.ts'
 import { HostRecord } from '../record.ts'
 import type { Link, Ssh } from '../ssh.ts'
 import { AskedHost } from './asked-host.ts'
+import { hostsWithoutRun } from './upgrade-hosts.ts'
 
 const IGNORED_NOTIFICATIONS = { ended: () => undefined, carry: () => undefined }
 
@@ -53,8 +54,7 @@ export class RunHosts {
     const run = saved.find((file) => file.run.startsWith(digitsOf(digits)))?.run
     if (run === undefined) return new RunHosts(folder, '', [], ssh, signal)
     const known = (await loadHosts(storage, run)).filter(({ host }) => 'value' in readHost(host))
-    // Release 0.2.0 recorded hosts without their run, so such hosts are attributed to the most recently saved run.
-    const others = run === saved[0]!.run ? record.hosts.filter(({ name }) => !known.some(({ host }) => host.name === name)) : []
+    const others = hostsWithoutRun(record.hosts, known, run === saved[0]!.run)
     const all = [...known, ...others.map(unaskedHost)].sort((a, b) => a.host.name.localeCompare(b.host.name, 'en', { numeric: true }))
     return new RunHosts(
       folder,

@@ -206,7 +206,7 @@ export class Gossip {
 
   /** Forwards a message immediately to the neighbours that asked for its publisher's messages, unless their links are congested. */
   #forward(message: Extract<Message, { type: 'signed' }>, publisher: PeerId): void {
-    const due = [...this.#outboxes.dependents].filter(([, { authors }]) => authors.has(publisher))
+    const due = [...this.#outboxes.dependents].filter(([, { publishers }]) => publishers.has(publisher))
     if (due.length === 0) return
     const { from, data, sequenceNumber, topic, signature } = message
     const seqno = new Uint8Array(8)

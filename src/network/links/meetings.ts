@@ -7,7 +7,6 @@
  *   who                       list the ids of other available peers, one per line
  *   to PEER offer|answer      relay the rest of the message to PEER
  *   from PEER offer|answer    a relayed message from PEER, as its recipient gets it
- * Older versions do not serve this protocol.
  */
 import { multiaddr } from '@multiformats/multiaddr'
 import type { PeerId } from '../../ports/network.ts'

@@ -44,8 +44,8 @@ function band(seeds: readonly Line[], axis: Axis): Line[] {
 }
 
 /**
- * Returns a function that adds the other peers' steps at that time to a point's steps. A record from version 0.2.0 lacks the total
- * (`swarmSteps`), so the other peers' curves are summed instead.
+ * Returns a function that adds the other peers' steps at that time to a point's steps. Before the first point that has the total
+ * (`swarmSteps`), the other peers' curves are summed instead.
  */
 export function overSwarmSteps({ curves, peers }: RunRecord): (point: LinePoint) => LinePoint {
   const counted: Curve = curves.points.flatMap(({ seconds, steps, swarmSteps }) =>

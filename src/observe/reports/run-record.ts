@@ -24,6 +24,7 @@ import { SearchHistory } from '../search/history.ts'
 import { Spaced } from '../spaced.ts'
 import { PeerCurves } from './peer-curves.ts'
 import { type RecordLine, recordLine } from './record-line.ts'
+import { upgradeRecordLine } from './upgrade-record.ts'
 
 /** One start of the daemon. Times in the record are seconds of uptime, summed over all starts. */
 export interface Life {
@@ -48,7 +49,7 @@ export interface RecordedPoint extends Point {
   /** How often other peers' weights were averaged in since the previous point. `mixDistance` is their mean relative distance from ours. */
   readonly mixes: number
   readonly mixDistance: number | null
-  /** The steps of all known peers. Absent in records of 0.2.0. */
+  /** The steps of all known peers. Absent if the `stats` event had no total. */
   readonly swarmSteps?: number | undefined
 }
 
@@ -251,8 +252,9 @@ export class RunRecord {
 
   #read(row: string): void {
     const parsed = recordLine.safeParse(parsedJson(row))
-    if (parsed.success) this.#apply(parsed.data)
-    else this.damaged++
+    if (!parsed.success) this.damaged++
+    const line = parsed.success ? upgradeRecordLine(parsed.data) : null
+    if (line !== null) this.#apply(line)
   }
 
   #apply(line: RecordLine): void {
@@ -275,8 +277,7 @@ export class RunRecord {
     } else if (SWARM.includes(event.event)) keep(this.swarm, recorded, MAX_RECORDED_EVENTS)
     else if (TROUBLE.includes(event.event)) keepTrouble(this.trouble, recorded)
     else if (OUTCOMES.includes(event.event)) keep(this.outcomes, recorded, MAX_RECORDED_EVENTS)
-    // Earlier versions recorded these two events, which a report does not show.
-    else if (event.event !== 'awake' && event.event !== 'cloned') this.damaged++
+    else this.damaged++
   }
 }
 

@@ -8,9 +8,9 @@ import { table } from './table.ts'
 
 export interface PeerRow {
   readonly id: string
-  /** Null if the peer gave no name. Older daemons report neither this nor `trusted`. */
-  readonly name?: string | null
-  readonly trusted?: boolean
+  /** Null if the peer gave no name. */
+  readonly name: string | null
+  readonly trusted: boolean
   readonly state: PeerState
   readonly joinFailure?: JoinFailure
   /** The addresses at which the peer is connected, or that it announced. */

@@ -105,10 +105,9 @@ function gainText({ peers, factor, aloneStepsPerSecond }: Gain): string {
   return `${peers} peers make ${factor.toFixed(1)} times the steps per second of the fastest alone (${compact(aloneStepsPerSecond)}/s)`
 }
 
-/** The columns NAME and TRUSTED, headings first. The rows are empty for an older daemon, which reports neither. */
-export function nameColumns(peers: readonly { readonly name?: string | null; readonly trusted?: boolean }[]): string[][] {
-  const rows = [['NAME', 'TRUSTED'], ...peers.map(({ name, trusted }) => [terminalSafe(name ?? '-'), trusted === true ? 'yes' : 'no'])]
-  return peers.some(({ trusted }) => trusted !== undefined) ? rows : rows.map(() => [])
+/** The columns NAME and TRUSTED, headings first. */
+export function nameColumns(peers: readonly { readonly name?: string | null; readonly trusted: boolean }[]): string[][] {
+  return [['NAME', 'TRUSTED'], ...peers.map(({ name, trusted }) => [terminalSafe(name ?? '-'), trusted ? 'yes' : 'no'])]
 }
 
 function reach({ relayedOnly, reachable }: PeerStatus): [string, string][] {

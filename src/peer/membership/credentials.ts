@@ -2,7 +2,7 @@
  * Establishes trust between peers. Each publishes its credential (wire/credential.ts), which has its name and may prove that it knows the
  * run's secret, and records in trusted.ts what the others' credentials prove.
  *
- * Credentials have their own gossip topic, which untrusted peers also forward and older versions do not subscribe to. A credential is
+ * Credentials have their own gossip topic, which untrusted peers also forward. A credential is
  * published with the first few heartbeats after a peer joins, and with every CREDENTIAL_EVERY_HEARTBEATS-th heartbeat. A trusted newcomer's
  * credential is answered without waiting for a heartbeat. A peer that cannot wait for gossip requests a credential directly.
  *
@@ -35,7 +35,7 @@ export interface OwnCredential {
   readonly name: string | null
 }
 
-/** Requests a peer's credential. It can fail like any request, and always fails with peers older than 0.3.0. */
+/** Requests a peer's credential. It can fail like any request. */
 export function requestCredential(network: Network, peer: PeerId, own: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
   return network.request(peer, CREDENTIAL_PROTOCOL, own, { maxResponseBytes: MAX_CREDENTIAL_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal })
 }

@@ -66,7 +66,7 @@ export function observedReason(code: ObservedCode, id: string): string {
     case 'same_identity':
       return `a second process has its identity, so it runs on a copy of that peer's data folder; each needs its own ${flag('data-dir')}`
     case 'unexplained':
-      return "it read the run's settings and disconnected without a reason. It was stopped, lost its connection, is in another run, or is of version 0.8.0 or earlier; its own output says which"
+      return "it read the run's settings and disconnected without a reason. It was stopped, lost its connection, or is in another run; its own output says which"
   }
 }
 

@@ -59,10 +59,7 @@ export const GREETING_DELAY_MS = 150
 export const HEARTBEAT_RATE_PER_SECOND = 1
 export const HEARTBEAT_BURST = 60
 
-/**
- * The most heartbeats that this peer sends in a burst, as when many peers connect. Older versions accept 5, and there must be room left for
- * a delayed heartbeat and the final one.
- */
+/** The most heartbeats that this peer sends in a burst, as when many peers connect. Each is gossiped to the whole swarm. */
 export const OWN_HEARTBEAT_BURST = 3
 
 /** A peer is marked `silent` after this many heartbeat periods without a message. */

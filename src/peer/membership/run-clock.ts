@@ -65,7 +65,7 @@ export class RunClock {
     return trusted.may(peer, 'give', 'time') || (trusted.scope === 'none' && peer === this.#source)
   }
 
-  /** Asks `peer` for the run's time, and adopts it if it is later than ours. Peers up to version 0.3.0 do not answer. */
+  /** Asks `peer` for the run's time, and adopts it if it is later than ours. */
   async #ask(peer: PeerId): Promise<void> {
     const { network, run, signal } = this.#context
     const options = { maxResponseBytes: TIME_BYTES, timeoutMs: REQUEST_TIMEOUT_MS, signal }

@@ -100,10 +100,7 @@ export class TrustedPeers {
     return this.#proved.has(peer) || (this.all && !this.#hasNeverJoined(peer))
   }
 
-  /**
-   * Whether `peer` is trusted and, as far as we know, trusts this peer. Older versions send no credential, and are assumed to trust this
-   * peer.
-   */
+  /** Whether `peer` is trusted and trusts this peer. That is assumed until a credential of `peer` says otherwise. */
   isMutual(peer: PeerId): boolean {
     return this.has(peer) && this.#unproved.get(peer)?.trustsAll !== false
   }

@@ -356,7 +356,7 @@ export class MemoryPeer implements Network {
   #forwardAtOnce(message: Message): MemoryPeer[] {
     if (this.#urgent?.topic !== message.topic || this.#urgent.neighbours.size === 0) return []
     const { neighbours } = this.#urgent
-    const due = this.#rotated(this.neighbours().filter(({ id }) => neighbours.get(id)?.authors.has(message.publisher)))
+    const due = this.#rotated(this.neighbours().filter(({ id }) => neighbours.get(id)?.publishers.has(message.publisher)))
     for (const peer of due) {
       const counts = neighbours.get(peer.id)!
       counts.wantedBytes += message.bytes.length

@@ -86,7 +86,23 @@ function recordOf(evil: string): RunRecord {
     relayed: false,
   } as const
   record.takeStatus(
-    { ...status, name: evil, steps: 5_000, peers: [{ ...peer, heardSecondsAgo: 1, mixedSecondsAgo: null, causes: { not_finite: 3 } }] },
+    {
+      ...status,
+      name: evil,
+      steps: 5_000,
+      peers: [
+        {
+          ...peer,
+          trusted: false,
+          stepsPerSecond: null,
+          paused: false,
+          mixedBytes: 0,
+          heardSecondsAgo: 1,
+          mixedSecondsAgo: null,
+          causes: { not_finite: 3 },
+        },
+      ],
+    },
     110,
   )
   return record

@@ -8,8 +8,6 @@ const WAYS = {
   gradients: 'Gradient averaging',
   rollouts: 'Shared replay',
   samples: 'Averaging, with shared experience',
-  // Only in a status that an earlier release recorded.
-  rounds: 'Parameter averaging, in rounds',
   search: 'Hyperparameter search',
   averaging: 'Parameter averaging',
 }

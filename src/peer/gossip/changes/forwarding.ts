@@ -32,7 +32,7 @@ interface Source {
  * last updated.
  */
 interface Dependent extends Forwarded {
-  readonly authors: ReadonlySet<PeerId>
+  readonly publishers: ReadonlySet<PeerId>
   askedAtMs: number
 }
 
@@ -96,10 +96,7 @@ export class Forwarding {
     return this.#context.network.subscribers(changeTopic(this.#context.run.id)).toSorted()
   }
 
-  /**
-   * Asks the neighbour `id` to forward the changes of the `wanted` publishers. Never rejects: peers of older releases do not answer, and
-   * forward only through ordinary gossipsub.
-   */
+  /** Asks the neighbour `id` to forward the changes of the `wanted` publishers. Never rejects, because the request is repeated anyway. */
   async #ask(id: PeerId, wanted: readonly PeerId[]): Promise<void> {
     const { network, run, clock, signal } = this.#context
     const source = this.#sources.get(id) ?? { wanted, dueAtMs: 0, answer: null }
@@ -115,7 +112,7 @@ export class Forwarding {
   #answer(id: PeerId, { peers }: ForwardingMessage): Uint8Array {
     const { wantedBytes = 0, sentBytes = 0 } = this.#dependents.get(id) ?? {}
     if (peers.length === 0) this.#dependents.delete(id)
-    else this.#dependents.set(id, { authors: new Set(peers), wantedBytes, sentBytes, askedAtMs: this.#context.clock.now() })
+    else this.#dependents.set(id, { publishers: new Set(peers), wantedBytes, sentBytes, askedAtMs: this.#context.clock.now() })
     const bytesPerMs = Number.isFinite(this.#allowed) ? this.#allowed : undefined
     return encodeForwarding({ peers: this.#neighbours().slice(0, MAX_FORWARDED), bytesPerMs })
   }
@@ -141,6 +138,6 @@ export function nextAllowance(allowed: number, neighbours: readonly Forwarded[],
   if (neighbours.length === 0) return Number.POSITIVE_INFINITY
   const short = neighbours.filter(({ wantedBytes, sentBytes }) => sentBytes < wantedBytes)
   if (short.length <= neighbours.length / 2) return FORWARDING.rise * allowed
-  const carried = neighbours.reduce((sum, { sentBytes, authors }) => sum + sentBytes / authors.size, 0) / neighbours.length / ms
+  const carried = neighbours.reduce((sum, { sentBytes, publishers }) => sum + sentBytes / publishers.size, 0) / neighbours.length / ms
   return Math.max(FORWARDING.leastBytesPerMs, FORWARDING.fall * Math.min(allowed, carried))
 }
