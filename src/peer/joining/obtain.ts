@@ -26,7 +26,7 @@ import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest, requireOwn, runId, taskOf } from '../../wire/manifest.ts'
-import { standingBeside, storedLearned } from '../membership/learned.ts'
+import { standingBeside } from '../membership/learned.ts'
 import { standingOf } from '../membership/standings.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
@@ -42,6 +42,7 @@ import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
 import { createSecret, knownSecret, storeInvitedSecret } from './secret.ts'
 import { type TimeTask, withTimes } from './timed.ts'
+import { storedLearned } from './upgrade-learned.ts'
 
 interface Obtaining {
   readonly settings: PeerSettings

@@ -16,11 +16,11 @@ import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { leadingFetched } from '../../store/hosts.ts'
 import { argumentsName } from '../../store/private-arguments.ts'
 import { loadRunAccess } from '../../store/run-access.ts'
-import { storedLearned } from '../membership/learned.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { adoptNewer, buildRun, type ObtainedRun } from './join.ts'
 import { replicaRule } from './own-trust.ts'
 import { knownSecret, localSecret } from './secret.ts'
+import { storedLearned } from './upgrade-learned.ts'
 
 /**
  * `folder` is the data folder's path, for messages. `warn` reports each damaged checkpoint that was skipped. `link` holds the addresses

@@ -3,7 +3,6 @@
  * gradients it got from other peers. Averaging with a trusted replica raises the count to that replica's count. Receiving a heartbeat, or
  * waiting, never raises it. standings.ts uses the count to detect a replica that is far behind.
  */
-import { savedScheduleSteps } from '../../learn/state.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import type { Run } from '../run/run.ts'
@@ -57,14 +56,6 @@ export class Learned {
     this.steps = Math.max(this.steps, learnedSteps)
     this.reachedVersion = Math.max(this.reachedVersion, version)
   }
-}
-
-/**
- * The step counts stored in a checkpoint. Older versions did not store them, so the step count of the hyperparameter schedules is used
- * instead.
- */
-export function storedLearned({ facts, state }: Pick<Checkpoint, 'facts' | 'state'>): NonNullable<Run['learned']> {
-  return facts.learned ?? { steps: Math.round(savedScheduleSteps(state)), lostSteps: 0, together: {} }
 }
 
 /**
