@@ -4,17 +4,16 @@
  */
 
 import type { Outage } from '../../envs/outage/outage.ts'
-import type { VectorEnvironment } from '../../envs/types.ts'
+import type { FaultTeller, VectorEnvironment } from '../../envs/types.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import type { WrappedVector } from '../../envs/wrappers/wrap.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
-import type { Faults } from '../faults.ts'
 import type { Sizer } from '../sizes/sizer.ts'
 import type { OtherPlayer } from './collector.ts'
 import { inheritMemory, makeEnvironments, type StepWatch, watchedEnvironments } from './environments.ts'
 import type { TrainingVector } from './lanes.ts'
 
-interface Making extends Pick<Faults, 'tell' | 'warn'> {
+interface Making extends Required<Pick<FaultTeller, 'tell' | 'warn'>> {
   readonly settings: LearnerSettings
   /** The index of this learner's first environment among those of its peer. */
   readonly firstEnvironment: number
