@@ -76,7 +76,7 @@ export class Demonstrations {
       const { decodeNpz } = await import('../store/formats/npz.ts')
       const spaces = spacesOf(settings)
       const warn = (text: string) => this.#context.warn('demonstrations', `In the demonstrations, ${text}.`)
-      // An existing run has no limit on episodes, because version 0.3.0 accepted more of them than a new run does.
+      // The limit on episodes applies when a run is created. An existing run must be able to go on with those that it has kept.
       const options = run === null ? { warn, isReplayed: replays } : { maxEpisodes: Number.POSITIVE_INFINITY }
       const episodes = readEpisodes(
         decodeNpz(bytes, MAX_FILE_BYTES, spaces.offsets !== undefined),

@@ -7,7 +7,7 @@ import type { Past } from '../observe/dashboard/history.ts'
 import type { RunRecord } from '../observe/reports/run-record.ts'
 import type { Storage } from '../ports/storage.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
-import { decodeRecord } from './private-record.ts'
+import { decodeRecord } from './upgrade-record.ts'
 
 export interface PeerRecord {
   readonly id: string

@@ -16,7 +16,7 @@ import { recordOf } from '../store/records.ts'
 import { messageOf } from '../util/errors.ts'
 import { addCurves, loadHostRecords, pastOf } from './host-records.ts'
 import { MAX_EARLY_EVENTS } from './limits.ts'
-import { decodeRecord } from './private-record.ts'
+import { decodeRecord, trainedSeconds } from './upgrade-record.ts'
 
 export interface RecordKeeperOptions {
   readonly clock: Clock
@@ -97,12 +97,9 @@ export class RecordKeeper {
     this.#write()
   }
 
-  /**
-   * The seconds for which the run had trained before this start. Records of earlier releases have no training time, so the run's creator
-   * uses its recorded uptime instead.
-   */
+  /** The seconds for which the run had trained before this start, if the record tells them. */
   earlierSeconds(isCreator: boolean): number | undefined {
-    return this.#record.lastStatus?.status.trainingSeconds ?? (isCreator ? this.#earlierUptimeSeconds : undefined)
+    return trainedSeconds(this.#record, this.#earlierUptimeSeconds, isCreator)
   }
 
   take(event: PeerEvent): void {

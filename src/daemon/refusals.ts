@@ -55,7 +55,7 @@ export async function requireStartable(settings: PeerSettings, folder: string): 
  * daemon is stopped first.
  */
 async function requirePorts({ listen, http }: PeerSettings, folder: string): Promise<void> {
-  // Daemons up to version 0.3.0 do not know this command, so any port in use may be theirs.
+  // A daemon that is starting, stopping or frozen does not answer, and then any port in use may be its own.
   const held = (await askDaemon(folder, 'ports').catch(() => null)) as readonly number[] | null
   const obstacle = async (at: ReturnType<typeof tcpOf>) => {
     const error = at && (await listenError(at.host, at.port))

@@ -245,9 +245,13 @@ export function numberField(fields: StateFields, name: string, value: number): n
   return held[0]!
 }
 
-/** Saves or restores a list of numbers whose length varies. Restoring does nothing if the saved state is older than the field. */
+/** Like `fields.array`. A saved field without elements stands for a component that has recorded nothing yet, and leaves `array` as it is. */
+export function startedField(fields: StateFields, name: string, array: StateArray): void {
+  if (!fields.has(name, 0)) fields.array(name, array)
+}
+
+/** Saves or restores a list of numbers whose length varies. */
 export function listField(fields: StateFields, name: string, read: () => Float64Array, write: (numbers: Float64Array) => void): void {
-  if (fields.restoring && !fields.has(name)) return
   fields.bytes(
     name,
     () => packArrays([read()]),

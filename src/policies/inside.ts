@@ -112,7 +112,7 @@ function learnedQ({ mask, output }: Seen): number[] | null {
 function softValue({ input, beyond, critics, output }: Seen): number {
   if (critics === undefined) {
     const message =
-      'This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it; a run of version 0.3 or earlier must first train a little further.'
+      'This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it, or train the run a little further.'
     throw usageError(message)
   }
   critics.run(Float32Array.from([...input, ...output('mean')!.map(tanh)]), beyond)
@@ -120,9 +120,8 @@ function softValue({ input, beyond, critics, output }: Seen): number {
 }
 
 /** The one place where the output of a critic becomes a return in the environment's units. */
-function inRewardUnits({ facts: { rewardScale, valueOffset, wrappers }, observation }: Seen, learned: number): number {
-  if (rewardScale === undefined && wrappers.some(({ id }) => id === 'normaliseRewards'))
-    throw usageError("This policy's file is of an earlier version, without the scale of its values; export it again.")
+function inRewardUnits({ facts: { rewardScale, valueOffset }, observation }: Seen, learned: number): number {
+  if (rewardScale === null) throw usageError("This policy's file lacks the scale of its values; export it again.")
   // A forbidden action must keep its infinite Q value. The reward scale is 0 until returns have varied in training, and multiplying by it
   // would turn that value into NaN.
   if (!Number.isFinite(learned)) return learned

@@ -77,21 +77,17 @@ export function scalesOf({ variance, epsilon, constants = [] }: Normalising): nu
   return scales
 }
 
-/**
- * Returns a function that normalises input `k`, and warns once if an input that was constant in training has changed. Policies from version
- * 0.5.0 or earlier do not list their constant inputs, and so do not ignore them.
- */
+/** Returns a function that normalises input `k`, and warns once if an input that was constant in training has changed. */
 function normaliser(stage: Normalising, warn: Warn): (value: number, k: number) => number {
-  const { mean, variance, clip, constants } = stage
+  const { mean, clip, constants = [] } = stage
   const scales = scalesOf(stage)
-  const watched = variance.map((value, k) => (constants === undefined && value === 0 ? `observation[${k}]` : null))
-  for (const { at, name } of constants ?? []) watched[at] = name
+  const watched = mean.map((): string | null => null)
+  for (const { at, name } of constants) watched[at] = name
   const shown = (value: number): number => Number(value.toPrecision(7))
   return (value, k) => {
     if (watched[k] !== null && Math.abs(value - mean[k]!) > ROUNDING * Math.abs(mean[k]!)) {
-      const effect = constants ? 'The policy ignores it' : "The policy's actions may be far off"
       warn(
-        `The input ${watched[k]} was always ${shown(mean[k]!)} in training, and is ${shown(value)} now. ${effect}; if it matters, train with values that vary.`,
+        `The input ${watched[k]} was always ${shown(mean[k]!)} in training, and is ${shown(value)} now. The policy ignores it; if it matters, train with values that vary.`,
       )
       watched.fill(null)
     }

@@ -248,19 +248,19 @@ export interface PolicyFacts {
     | { readonly kind: 'discrete'; readonly n: number }
     | { readonly kind: 'box'; readonly size: number; readonly stages: readonly ActionStage[] }
     | { readonly kind: 'composite'; readonly choices: readonly number[]; readonly size: number; readonly stages: readonly ActionStage[] }
-  /** The factor by which rewards were divided in training. Absent if they were not scaled, or the file is from a version before 0.3. */
-  readonly rewardScale?: number
+  /** The factor by which rewards were divided in training. Absent if they were not scaled, and null if it is unknown. */
+  readonly rewardScale?: number | null
   /** What is added to a value after `rewardScale` is applied. Absent if value targets were not normalised. */
   readonly valueOffset?: ValueOffset
   /** Whether the environment provides action masks. If absent, it does not. */
   readonly masked?: boolean
   /** Set if the agents have different spaces. `observationShape` and `action` then describe the padded spaces that they share. */
   readonly roles?: readonly Role[]
-  /** For a Python environment: one entry, or one for each of `roles`. Absent in files from versions before 0.3. */
+  /** For a Python environment: one entry, or one for each of `roles`. */
   readonly spaces?: readonly StoredSpaces[]
   /**
    * For a JavaScript environment: one entry, or one for each group of agents with the same spaces. They are not in `spaces`, because
-   * earlier versions of Python's loader would then return other actions. Absent in files from version 0.4 and earlier.
+   * Python's loader returns actions in the form of those.
    */
   readonly declaredSpaces?: readonly DeclaredSpaces[]
   /**

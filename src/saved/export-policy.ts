@@ -7,7 +7,6 @@ import { findOwnModel } from '../engines/own-models.ts'
 import { withSeals } from '../envs/privacy/arguments.ts'
 import { writeOutputs } from '../platform/node/output-file.ts'
 import { SAMPLING_NOTE } from '../policies/exports/onnx-action.ts'
-import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { EngineName } from '../ports/learner-settings.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { sealTensors } from '../store/formats/sealed-tensors.ts'
@@ -66,19 +65,9 @@ export async function exportPolicy(
 
 /** What the user of a format that is run without Grapevine must know about its outputs. */
 function readingNote(facts: PolicyFacts, format: ExportFormat): string | null {
-  if (format === 'onnx') return facts.needsSampling ? SAMPLING_NOTE : changedOutput(facts)
-  if (format !== 'tfjs' || !facts.needsSampling) return null
+  if (format === 'safetensors' || !facts.needsSampling) return null
+  if (format === 'onnx') return SAMPLING_NOTE
   return 'This policy works only with sampled actions, so draw them from the softmax of `logits`, or from the Gaussian of `mean` and `logStd`.'
-}
-
-/**
- * A note that the ONNX output `action` of a SAC policy is in the environment's units, whereas it was in [-1, 1] before version 0.5.0.
- * Returns null for a policy whose output is the same in both conventions.
- */
-function changedOutput({ action }: PolicyFacts): string | null {
-  if (action.kind === 'discrete' || action.stages[0]?.kind !== 'squash') return null
-  if (boundsOfPolicy(action).every((pair) => pair?.[0] === -1 && pair[1] === 1)) return null
-  return "The ONNX output `action` is in the environment's units, so do not rescale it. Before 0.5.0 it lay in [-1, 1], as `unit_action` does now."
 }
 
 /** Adds the layer graph of a custom model to `facts`. The TensorFlow.js format already holds the layers and needs no graph. */

@@ -43,8 +43,8 @@ export async function readInitialWeights(path: string, choose = lastIn, warn = (
     const bytes = await readTensorFile(path)
     const file = decodeSafetensors(bytes)
     if (file.metadata.format?.startsWith('grapevine checkpoint')) return ofCheckpoint(checkpointAt(path, bytes))
-    if (file.metadata.format?.startsWith('grapevine policy')) requireWhole(bytes)
     if (!isPolicy(file)) return { tensors: file.tensors, normalisers: [] }
+    requireWhole(bytes)
     const { facts } = decodeExport(bytes)
     const { network, wrappers } = facts
     return {

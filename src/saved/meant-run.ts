@@ -73,7 +73,7 @@ async function isStray(folder: string, { facts, manifest, file }: StoredRun, ear
     for (const other of earlier) if (other.facts.version > 0 || (await hasHosts(other.facts.run))) return true
     return false
   }
-  // A joiner has the weights of its swarm, a training loop ends when it likes, and the ledgers of older releases have no times.
+  // A joiner has the weights of its swarm, a training loop ends when it likes, and without the ledger's terms no times are known.
   const seconds = trusted.byPeer[facts.peer]?.seconds
   if (facts.joined || manifest.program || terms === null || (seconds ?? 0) >= STRAY.seconds) return false
   return earlier.some((other) => {

@@ -193,6 +193,7 @@ export function checkpointAt(path: string, bytes: Uint8Array): Checkpoint {
   try {
     return decodeCheckpoint(bytes)
   } catch (error) {
+    if (error instanceof GrapevineError && error.code === 'later_format') throw error
     const problem = error instanceof GrapevineError ? (error.data.problem ?? error.message) : String(error)
     const message = `${resolve(path)} is no checkpoint or export that can be used (${problem}); name a data folder, a checkpoint or an export.`
     throw new GrapevineError('bad_checkpoint', 'local', message, { path })

@@ -1,7 +1,7 @@
 /**
  * Encodes and decodes one checkpoint: a safetensors file with a checksum ("sealed"). Its tensors are the learner's state, and its metadata
  * holds the run and the training progress as JSON. Decoding throws `bad_checkpoint`, with the problem in `data`, if the bytes are not a
- * valid checkpoint.
+ * valid checkpoint, and `later_format` if a later Grapevine wrote them.
  */
 
 import { fromString as decodeText } from 'uint8arrays/from-string'
@@ -13,11 +13,14 @@ import { GrapevineError } from '../util/errors.ts'
 import { parsedJson } from '../util/json.ts'
 import { decodeSafetensors } from './formats/safetensors.ts'
 import { openSealed, vectors } from './formats/sealed-tensors.ts'
+import { laterFormatText, versionIn } from './formats/version.ts'
 import type { StoredArguments } from './private-arguments.ts'
+import { upgradeState } from './upgrade-checkpoint.ts'
 
-/** The version number in FORMAT changes whenever older programs could not read the new files. */
 const KIND = 'grapevine checkpoint'
-const FORMAT = `${KIND} 1`
+/** Raise this whenever a learner requires a further field, and add that field in upgrade-checkpoint.ts. */
+const VERSION = 2
+const FORMAT = `${KIND} ${VERSION}`
 
 /** The result of evaluating a checkpoint's parameters on whole episodes. */
 export interface Evaluated {
@@ -69,7 +72,7 @@ const schema = z.object({
   ),
   /** Set if the policy was last judged to beat the baselines only with sampled actions. */
   needsSampling: z.optional(z.literal(true)),
-  /** Set if this peer joined the run. Absent for the run's creator, and in older files. */
+  /** Set if this peer joined the run. Absent for the run's creator. */
   joined: z.optional(z.literal(true)),
   /**
    * Set in the last policy that a peer serves to others, if that peer also has an earlier best policy (the "rival") that has not been
@@ -102,7 +105,7 @@ export function checkpointFile({ facts, manifestBytes, state }: Checkpoint): Ten
 /** Whether these bytes declare themselves a checkpoint, of any format version. */
 export function isCheckpoint(bytes: Uint8Array): boolean {
   try {
-    return decodeSafetensors(bytes).metadata.format?.startsWith(KIND) === true
+    return versionIn(decodeSafetensors(bytes).metadata.format, KIND) !== null
   } catch {
     return false
   }
@@ -110,11 +113,14 @@ export function isCheckpoint(bytes: Uint8Array): boolean {
 
 export function decodeCheckpoint(bytes: Uint8Array): Checkpoint {
   const { tensors, metadata } = opened(bytes)
-  return { ...checkpointHeader(metadata), state: Object.fromEntries(Object.entries(tensors).map(([name, { data }]) => [name, data])) }
+  const state = Object.fromEntries(Object.entries(tensors).map(([name, { data }]) => [name, data]))
+  return { ...checkpointHeader(metadata), state: metadata.format === FORMAT ? state : upgradeState(state) }
 }
 
 export function checkpointHeader(metadata: TensorFile['metadata']): CheckpointHeader {
-  if (metadata.format !== FORMAT) throw bad(`it is "${metadata.format ?? 'nothing'}" where "${FORMAT}" is read`)
+  const version = versionIn(metadata.format, KIND)
+  if (version === null) throw bad(`it is "${metadata.format ?? 'nothing'}" where "${FORMAT}" is read`)
+  if (version > VERSION) throw new GrapevineError('later_format', 'local', laterFormatText('The checkpoint', metadata.format!))
   const header = schema.safeParse(parsedJson(metadata.header ?? ''))
   if (!header.success) throw bad(`its header cannot be used (${header.error.issues[0]?.path.join('.') ?? ''})`)
   const { manifest, ...facts } = header.data

@@ -184,7 +184,7 @@ export type ReadCheckpoint =
 
 /**
  * Reads the checkpoint `name`. A missing or damaged file is reported in the result. `run` is the first digits of the id of the run that the
- * checkpoint must belong to.
+ * checkpoint must belong to. Throws `later_format`, because such a file is not damaged, and nothing may take its place.
  */
 export async function readCheckpoint(storage: Storage, name: string, run: string): Promise<ReadCheckpoint> {
   let size = 0
@@ -196,7 +196,7 @@ export async function readCheckpoint(storage: Storage, name: string, run: string
     if (checkpoint.facts.run.startsWith(run)) return { checkpoint, problem: null, missing: false, size }
     return { checkpoint: null, problem: 'it is of another run than its name says', missing: false, size }
   } catch (error) {
-    if (!(error instanceof GrapevineError)) throw error
+    if (!(error instanceof GrapevineError) || error.code === 'later_format') throw error
     return { checkpoint: null, problem: String(error.data.problem ?? error.data.reason ?? error.message), missing: false, size }
   }
 }

@@ -6,7 +6,7 @@ import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
 import { parsedJson } from '../util/json.ts'
 import { SWARM_KEY_BYTES } from '../wire/limits.ts'
-import { loadRoster } from './swarm-policies.ts'
+import { upgradedSwarmKey } from './upgrade-folder.ts'
 
 const FOLDER = 'secrets'
 const ENDING = '.closed.json'
@@ -27,9 +27,7 @@ export const OPEN: Closure = { swarmKey: null, allow: null }
 export async function loadClosure(storage: Storage, run: string): Promise<Closure | null> {
   const bytes = await storage.read(closureName(run))
   if (bytes !== null) return schema.safeParse(parsedJson(bytes)).data ?? null
-  // Releases up to 0.9.0 noted only the key's file, and only in a run that had other trusted peers.
-  const file = (await loadRoster(storage, run)).swarmKeyFile
-  return file == null ? OPEN : { swarmKey: { file }, allow: null }
+  return { ...OPEN, swarmKey: await upgradedSwarmKey(storage, run) }
 }
 
 export function saveClosure(storage: Storage, run: string, closure: Closure): Promise<void> {

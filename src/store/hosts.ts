@@ -118,7 +118,7 @@ export function saveAdvice(storage: Storage, run: string, kind: Advice, text: st
   return storage.write(`${folderOf(run)}/${kind}.txt`, new TextEncoder().encode(`${text}\n`))
 }
 
-/** The stored advice of this kind, or null if there is none, as when the launcher was an older version. */
+/** The stored advice of this kind, or null if there is none. */
 export async function loadAdvice(storage: Storage, run: string, kind: Advice): Promise<string | null> {
   const bytes = await storage.read(`${folderOf(run)}/${kind}.txt`)
   return bytes && new TextDecoder().decode(bytes).trim()

@@ -3,16 +3,15 @@
  * (hosts.ts). A reader makes do without a file that it cannot use. A writer opens the ledger first, so that such a file is not lost.
  */
 
-import * as z from 'zod/mini'
 import type { HeldLedger, Ledger } from '../ports/ledger.ts'
 import type { Storage } from '../ports/storage.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
-import { parsedJson } from '../util/json.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { ledgerText, readLedger } from '../wire/ledger/encoding.ts'
-import { EMPTY_LEDGER, ledgerOf, merged } from '../wire/ledger/merge.ts'
+import { ledgerOf, merged } from '../wire/ledger/merge.ts'
 import { fetchedLedgers, launchedPeers } from './hosts.ts'
 import { digitsOf } from './numbered-files.ts'
+import { upgradedLedger } from './upgrade-folder.ts'
 
 /** `run` is the run's id, or its first digits as used in file names. */
 export function ledgerName(run: string): string {
@@ -26,9 +25,9 @@ export async function loadLedger(storage: Storage, run: string): Promise<HeldLed
 
 async function withOthers(storage: Storage, run: string, own: HeldLedger | null): Promise<HeldLedger> {
   const fetched = await fetchedLedgers(storage, run)
-  // A host also answers for a peer of an earlier release, and for one that was killed before it saved its ledger.
+  // A host also answers for a peer that was killed before it saved its ledger.
   const launched = (await launchedPeers(storage, run)).map(({ id, name, steps }) => [id, { steps, name: { incarnation: 0, text: name } }])
-  const ledgers = [own?.ledger ?? (await releasedSteps(storage, run)), ...fetched.map(({ ledger }) => ledger)]
+  const ledgers = [own?.ledger ?? (await upgradedLedger(storage, run)), ...fetched.map(({ ledger }) => ledger)]
   return { ledger: ledgers.reduce(merged, ledgerOf('trusted', Object.fromEntries(launched))), heard: [] }
 }
 
@@ -61,13 +60,4 @@ export function saveLedger(storage: Storage, run: string, ledger: Ledger): Promi
 /** The steps of all trusted peers but `self`. */
 export function othersSteps({ trusted }: Ledger, self: string): number {
   return Object.entries(trusted.byPeer).reduce((sum, [id, { steps }]) => (id === self ? sum : sum + steps), trusted.summed.steps)
-}
-
-const stepsSchema = z.record(z.string().check(z.regex(/^[A-Za-z0-9]+$/)), z.int().check(z.nonnegative()))
-
-/** Versions 0.5.0 to 0.8.0 stored the other trusted peers' steps in `steps/RUN.json`. */
-async function releasedSteps(storage: Storage, run: string): Promise<Ledger> {
-  const name = (await storage.list('steps')).find((file) => file.startsWith(run))
-  const stored = name === undefined ? undefined : stepsSchema.safeParse(parsedJson(await storage.read(`steps/${name}`))).data
-  return stored ? ledgerOf('trusted', Object.fromEntries(Object.entries(stored).map(([id, steps]) => [id, { steps }]))) : EMPTY_LEDGER
 }

@@ -1,15 +1,19 @@
 /**
  * A trained policy as a safetensors file. It has one tensor for each named slice of the network, and JSON metadata with everything else
- * needed to act. Reading works in Node and in a browser, and throws `bad_policy` if the file is not a valid policy.
+ * needed to act. Reading works in Node and in a browser, and throws `bad_policy` if the file is not a valid policy, or
+ * `later_format` if a later Grapevine wrote it.
  */
 import type { NetworkSpec, Slice } from '../ports/model.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { decodeSafetensors } from './formats/safetensors.ts'
+import { laterFormatText, versionIn } from './formats/version.ts'
 import { malformedField } from './policy-check.ts'
+import { upgradePolicy } from './upgrade-policy.ts'
 
-const FORMAT = 'grapevine policy 1'
+const KIND = 'grapevine policy'
+const FORMAT = `${KIND} 1`
 
 /**
  * The prefix of the tensor names of `PolicyFile.critics`, SAC's Q-networks. It differs from the prefix `critics/` that they have during
@@ -31,8 +35,9 @@ function tensorsOf(parameters: Float32Array, slices: readonly Slice[], prefix: s
   )
 }
 
+/** Whether the file declares itself a policy, of any format version. */
 export function isPolicy({ metadata }: TensorFile): boolean {
-  return metadata.format === FORMAT
+  return versionIn(metadata.format, KIND) !== null
 }
 
 /** Throws `bad_policy` unless the checksum stored in a file (`carried`) equals the checksum computed from its bytes (`actual`). */
@@ -45,7 +50,9 @@ export function requireDigest(carried: string, actual: string): void {
 export function decodePolicy(bytes: Uint8Array, slicesOf: (network: NetworkSpec) => readonly Slice[]): PolicyFile {
   const file = opened(bytes)
   if (!isPolicy(file)) throw badPolicy(`it is "${file.metadata.format ?? 'of another program'}" where "${FORMAT}" is read`)
-  const facts = checked(parsed(file.metadata.policy ?? ''))
+  if (file.metadata.format !== FORMAT)
+    throw new GrapevineError('later_format', 'local', laterFormatText('The policy', file.metadata.format!))
+  const facts = upgradePolicy(checked(parsed(file.metadata.policy ?? '')))
   const parameters = parametersIn(file, slicesIn(facts.network, slicesOf), '')
   if (file.metadata.critics === undefined) return { facts, parameters }
   const network = parsed(file.metadata.critics) as NetworkSpec

@@ -25,11 +25,10 @@ const peerSchema = z.object({
   fetchedAtUnixSeconds: z.nullable(z.number()),
 })
 
-const rosterSchema = z.object({
+/** Further fields are kept when the roster is saved again, because upgrade-folder.ts reads one. */
+const rosterSchema = z.looseObject({
   /** The name of the peer that owns this data folder. */
   name: z.nullable(z.string()),
-  /** The absolute path of the swarm key's file, which only releases up to 0.9.0 wrote. closure.ts reads it. */
-  swarmKeyFile: z.optional(z.nullable(z.string())),
   peers: z.array(peerSchema),
 })
 

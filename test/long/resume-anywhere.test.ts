@@ -9,6 +9,7 @@ import { createLearner } from '../../src/learn/learner.ts'
 import type { LearnerCore } from '../../src/learn/learner-core.ts'
 import { withNewEpisodes } from '../../src/learn/state.ts'
 import type { LearnerState } from '../../src/ports/replica.ts'
+import { upgradeState } from '../../src/store/upgrade-checkpoint.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { settingsOfFlags } from '../support/machine.ts'
 
@@ -95,12 +96,12 @@ test('a run whose episodes cannot continue keeps its ranges, so a runaway in its
   for (const learner of [first, resumed]) learner.dispose()
 })
 
-test('a checkpoint without the fields that earlier releases lack is restored, and its episodes continue', async () => {
+test('a checkpoint without the fields that earlier releases lack is upgraded, and its episodes continue', async () => {
   const [first, resumed] = [await learnerOf('sac', true), await learnerOf('sac', true)]
   const state = stateAt(first, STEPS / 2)
   const earlier = Object.entries(state).filter(([name]) => !/\/(screen\/|faults\/|recentSlots|largestReward)/.test(name))
   assert.equal(Object.keys(state).length - earlier.length, 8)
-  resumed.restoreState(Object.fromEntries(earlier))
+  resumed.restoreState(upgradeState(Object.fromEntries(earlier)))
   assert.deepEqual(resumed.saveState(WITH_REPLAY)['algorithm/environments'], state['algorithm/environments'])
   assert.notDeepEqual(stateAt(resumed, STEPS).parameters, state.parameters)
   for (const learner of [first, resumed]) learner.dispose()

@@ -53,8 +53,8 @@ class Essential(unittest.TestCase):
         for one, other in [(10, 10.5), (1, True), (10, "10"), (long, np.where(np.arange(2000) == 1000, 1, long))]:
             self.assertFalse(self.fits({"n": one}, {"n": other}), (one, other))
 
-    def test_a_new_run_has_the_digest_that_released_peers_compute(self):
-        self.assertEqual(digests({"n": 4, "clip": 10.0})[0], hashlib.sha256(b'{"clip": 10.0, "n": 4}').hexdigest())
+    def test_a_stored_run_that_kept_the_spelling_of_its_numbers_matches(self):
+        self.assertIn(hashlib.sha256(b'{"clip": 10.0, "n": 4}').hexdigest(), digests({"n": 4.0, "clip": 10})[1])
 
 
 class Manifests(unittest.TestCase):

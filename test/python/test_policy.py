@@ -214,6 +214,7 @@ class Refusals(unittest.TestCase):
             (b"\2\0\0\0\0\0\0\0{}", "of another program"),
             (b"\1\0\0\0\0\0\0\0{}", "header"),
             (whole.replace(b'"sha256"', b'"former"').replace(b'\\"observe\\"', b'\\"observed\\"'[:-2] + b'\\"'), "no policy"),
+            (whole.replace(b'"sha256"', b'"former"').replace(b"grapevine policy 1", b"grapevine policy 2"), "so upgrade grapevine-rl"),
         ]:
             damaged.write_bytes(data)
             with self.assertRaisesRegex(BadPolicy, message):

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryStorage } from '../../src/platform/inline/storage.ts'
+import type { LearnerState } from '../../src/ports/replica.ts'
 import { type CheckpointFacts, checkpointFile, decodeCheckpoint } from '../../src/store/checkpoint-file.ts'
 import { CheckpointWriter, listCheckpoints, loadBest, loadCheckpoint } from '../../src/store/checkpoints.ts'
 import { sealTensors, vectors } from '../../src/store/formats/sealed-tensors.ts'
@@ -142,4 +143,38 @@ test('the best stays, until one is as good or better: by evaluation, and without
   assert.equal(await best(), 7)
   storage.files.set('checkpoints/best-abababababababab.safetensors', new Uint8Array(9))
   await assert.rejects(loadBest(storage), { code: 'bad_checkpoint', message: /best.* --of self takes the newest\.$/ })
+})
+
+function inFormat(format: string, state: LearnerState): Uint8Array {
+  const { tensors, metadata } = checkpointFile({ facts: facts(), manifestBytes: MANIFEST, state })
+  return sealTensors({ tensors, metadata: { ...metadata, format } })
+}
+
+test('a checkpoint of format 1 gets the fields that it lacks and keeps those that it has, and its file stays as it was', async () => {
+  const state = {
+    'algorithm/replay/counters': Float64Array.of(2, 0),
+    'algorithm/replay/largestReward': Float64Array.of(3),
+    'algorithm/replay/successors': Int32Array.of(1, -1),
+  }
+  const { storage } = await stored(1)
+  const name = 'checkpoints/00000001-abababababababab.safetensors'
+  storage.files.set(name, inFormat('grapevine checkpoint 1', state))
+  const before = structuredClone(storage.files)
+  assert.deepEqual((await loadCheckpoint(storage, 'here')).state, {
+    ...state,
+    'algorithm/replay/differences': Float32Array.of(Number.NaN, Number.NaN),
+    'algorithm/replay/waiting': new Uint8Array(0),
+  })
+  assert.deepEqual(storage.files, before)
+  assert.deepEqual(decodeCheckpoint(inFormat('grapevine checkpoint 2', state)).state, state)
+})
+
+test('a checkpoint of a later format says what to upgrade, and the one before it is not taken instead', async () => {
+  const { storage } = await stored(1, 2)
+  storage.files.set('checkpoints/00000002-abababababababab.safetensors', inFormat('grapevine checkpoint 3', {}))
+  await assert.rejects(loadCheckpoint(storage, 'here'), {
+    code: 'later_format',
+    message:
+      'The checkpoint has the format "grapevine checkpoint 3" of a later Grapevine, so upgrade Grapevine on this machine to open it.',
+  })
 })

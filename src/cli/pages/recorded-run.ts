@@ -5,7 +5,7 @@
  */
 
 import { addCurves, type PeerRecord } from '../../daemon/host-records.ts'
-import { decodeRecord } from '../../daemon/private-record.ts'
+import { decodeRecord } from '../../daemon/upgrade-record.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import type { RunRecord } from '../../observe/reports/run-record.ts'
 import { hasRunFailed, isFarAhead, runFields, summaryOfHosts } from '../../observe/whole-run.ts'

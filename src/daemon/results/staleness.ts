@@ -55,7 +55,7 @@ function lagOf(saved: Newest, peer: Timed, runSeconds: number): { unsaved: numbe
   const later = peer.steps - saved.steps - (saved.learned?.lostSteps ?? 0)
   // A peer that is present has just been asked to save, so without a failure it is only a moment ahead.
   const isCurrent = isPresent && failureOf(peer) === undefined
-  // The peers of version 0.8.0 or earlier report no times.
+  // A peer that is known only from its host's answer has no times.
   const isTimed = peer.seconds !== null && runSeconds > 0
   return {
     unsaved: isCurrent || later <= 0 ? 0 : (later / peer.steps) * (isTimed ? peer.seconds! / runSeconds : 1),

@@ -1,8 +1,8 @@
-/** Saves and restores what the penalty for faults remembers. A checkpoint of an earlier release lacks these fields, and opens without them. */
+/** Saves and restores what the penalty for faults remembers. */
 import type { FaultAccount } from '../../envs/wrappers/layer.ts'
-import type { StateFields } from '../state.ts'
+import { type StateFields, startedField } from '../state.ts'
 
-/** Saves or restores the totals of each lane. `saved` replaces the current totals when saving. */
+/** Saves or restores the totals of each lane. `saved` replaces them when saving. A lane that the saved learner did not have begins anew. */
 export function faultTotalFields(fields: StateFields, accounts: readonly FaultAccount[], saved?: readonly Float64Array[]): void {
   for (const [lane, { totals }] of accounts.entries()) {
     const name = `faults/totals/${lane}`
@@ -13,5 +13,5 @@ export function faultTotalFields(fields: StateFields, accounts: readonly FaultAc
 
 /** Saves or restores the returns and lengths of the running episodes. Call this only if those episodes continue. */
 export function faultEpisodeFields(fields: StateFields, { episodes }: FaultAccount): void {
-  if (!fields.restoring || fields.has('faults/episodes')) fields.array('faults/episodes', episodes)
+  startedField(fields, 'faults/episodes', episodes)
 }

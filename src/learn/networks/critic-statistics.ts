@@ -30,9 +30,9 @@ export class CriticStatistics {
     for (const values of this.#ofBatch) for (let i = 0; i < values.length; i++, at++) running[at]! += weight * (values[i]! - running[at]!)
   }
 
-  /** Saves or restores the statistics. Checkpoints of version 0.3 and earlier lack the field. */
+  /** Saves or restores the statistics. The field exists only once a batch has been added. */
   state(fields: StateFields): void {
-    if (this.#running.length > 0 && (!fields.restoring || fields.has(FIELD))) fields.array(FIELD, this.#running)
+    if (fields.restoring ? fields.has(FIELD) : isTracked(this.#running)) fields.array(FIELD, this.#running)
   }
 }
 

@@ -7,7 +7,7 @@ import { isSameReward } from '../../envs/goals/module.ts'
 import type { ComputeRewards, GoalRewards } from '../../envs/types.ts'
 import type { GoalWarning } from '../../ports/goals.ts'
 import { allocateShared } from '../../util/memory.ts'
-import { type StateFields, usedField } from '../state.ts'
+import { type StateFields, startedField, usedField } from '../state.ts'
 import { GoalEndings } from './goal-endings.ts'
 import type { GoalQuestions } from './goal-questions.ts'
 import { RewardDifferences } from './reward-differences.ts'
@@ -151,11 +151,6 @@ export class RealSteps {
 
   /** Saves or restores the state that belongs to the replay buffer's contents. */
   state(fields: StateFields, filled: number): void {
-    // A buffer saved by version 0.3.0 lacks the rewards of single steps, so its steps keep their real goals.
-    if (fields.restoring && !fields.has('differences')) {
-      this.differences.fill(Number.NaN)
-      return
-    }
     usedField(fields, 'differences', this.differences, filled)
     this.infos.state(fields.under('infos'), filled)
     fields.bytes(
@@ -171,7 +166,7 @@ export class RealSteps {
 
   /** Saves or restores the state of the running episodes. Needed only if both the buffer and the environments are saved. */
   runningState(fields: StateFields): void {
-    if (!fields.restoring || fields.has('lastSteps')) fields.array('lastSteps', this.#lastSteps)
+    startedField(fields, 'lastSteps', this.#lastSteps)
   }
 
   /** `pair` is the index in `answers` of the step's first goal pair. */

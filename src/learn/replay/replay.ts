@@ -270,7 +270,7 @@ export class PrioritisedReplay implements TransitionSink {
         this.refused = refused!
       },
     )
-    if (!fields.restoring || fields.has('largestReward')) this.largestReward = numberField(fields, 'largestReward', this.largestReward)
+    this.largestReward = numberField(fields, 'largestReward', this.largestReward)
     const { size, capacity } = this
     const filled = (name: string, array: StateArray): void => usedField(fields, name, array, size * (array.length / capacity))
     filled('observations', this.#observations)

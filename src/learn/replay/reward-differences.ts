@@ -56,9 +56,9 @@ export class RewardDifferences {
     return counts[MISSED + 1]! + counts[REACHED + 1]! < WARNING_STEPS ? undefined : { stopped: false, reason: example }
   }
 
-  /** Saves or restores the counts. Checkpoints of version 0.3.0 lack this field. */
+  /** Saves or restores the counts. */
   state(fields: StateFields): void {
-    if (!fields.restoring || fields.has('rewardDifferences')) fields.array('rewardDifferences', this.#counts)
+    fields.array('rewardDifferences', this.#counts)
   }
 
   get #dependsOnGoal(): boolean {

@@ -26,8 +26,8 @@ const LOCK_NAME = 'lock'
 interface LockFile extends ProcessName {
   /** A random id that distinguishes this lock from all others, including earlier locks of the same process. */
   readonly token: string
-  /** The holder's machine and container. Null in locks of older versions, which assumed a single machine. */
-  readonly place: Place | null
+  /** The holder's machine and container. */
+  readonly place: Place
 }
 
 export interface FolderLock {
@@ -73,7 +73,7 @@ export async function acquireLock(folder: string, name = LOCK_NAME): Promise<Fol
 export async function lockHolder(folder: string): Promise<ProcessName | null> {
   const path = join(folder, LOCK_NAME)
   const lock = await readLock(path)
-  if (typeof lock !== 'object' || (lock.place !== null && distance(lock.place, await ownPlace()) === 'elsewhere')) return null
+  if (typeof lock !== 'object' || distance(lock.place, await ownPlace()) === 'elsewhere') return null
   return (await isAlive(path, lock, false)) ? { pid: lock.pid, began: lock.began } : null
 }
 
@@ -89,7 +89,7 @@ interface HolderElsewhere {
 export async function holderElsewhere(folder: string): Promise<HolderElsewhere | null> {
   const path = join(folder, LOCK_NAME)
   const lock = await readLock(path)
-  if (typeof lock !== 'object' || lock.place === null || distance(lock.place, await ownPlace()) !== 'elsewhere') return null
+  if (typeof lock !== 'object' || distance(lock.place, await ownPlace()) !== 'elsewhere') return null
   const renewedUnixMs = await lastHeartbeatUnixMs(path)
   const quietMs = ageOf(renewedUnixMs)
   return quietMs < LOCK_STALE_MS ? { name: nameOf(lock), renewedUnixMs, quietMs } : null
@@ -138,7 +138,7 @@ function hold(folder: string, path: string, mine: LockFile): FolderLock {
  * waits for a new heartbeat. Otherwise the age of the last heartbeat decides.
  */
 async function isAlive(path: string, lock: LockFile, patient: boolean): Promise<boolean> {
-  const far = lock.place === null ? 'here' : distance(lock.place, await ownPlace())
+  const far = distance(lock.place, await ownPlace())
   if (far === 'here' && !(await isRunning(lock))) return false
   const first = await lastHeartbeatUnixMs(path)
   // On Windows the start time of a process is unknown and its id may have been reused, so check the heartbeat and the control pipe too.
@@ -197,7 +197,7 @@ function isFolder(path: string): Promise<boolean> {
 
 function inUse(folder: string, theirs: LockFile, mine: LockFile): GrapevineError {
   const { pid, place } = theirs
-  const away = place !== null && mine.place !== null && distance(place, mine.place) === 'elsewhere'
+  const away = distance(place, mine.place) === 'elsewhere'
   const message = away
     ? `The data folder ${folder} is in use by ${nameOf(theirs)}; choose another folder with ${flag('data-dir')}. If that machine is gone, the folder is free ${LOCK_STALE_MS / 60_000} minutes after its end.`
     : `The data folder ${folder} is in use by process ${pid}; stop that daemon (${commandLine(['stop'], { 'data-dir': folder })}) or choose another folder.`
@@ -211,7 +211,7 @@ function takenOver(folder: string, theirs: LockFile | 'broken'): GrapevineError 
 }
 
 function nameOf({ pid, place }: LockFile): string {
-  return place === null ? `process ${pid}` : `process ${pid} on ${place.host}`
+  return `process ${pid} on ${place.host}`
 }
 
 async function create(path: string, lock: LockFile): Promise<boolean> {
@@ -246,9 +246,10 @@ async function readLock(path: string): Promise<LockFile | 'absent' | 'broken'> {
 }
 
 function parseLock(text: string): LockFile | null {
-  const { pid, began, token, place } = Object(parsedJson(text)) as Record<string, unknown>
-  if (!Number.isSafeInteger(pid) || (pid as number) < 1 || typeof token !== 'string') return null
-  return { pid: pid as number, began: textOrNull(began), token, place: placeOf(place) }
+  const { pid, began, token, place: stated } = Object(parsedJson(text)) as Record<string, unknown>
+  const place = placeOf(stated)
+  if (!Number.isSafeInteger(pid) || (pid as number) < 1 || typeof token !== 'string' || place === null) return null
+  return { pid: pid as number, began: textOrNull(began), token, place }
 }
 
 function placeOf(value: unknown): Place | null {

@@ -35,7 +35,7 @@ import { OnnxTables, padded, paddedSize, withoutSequences } from './onnx-tables.
 
 const LARGEST_FLOAT = 3.4028234663852886e38
 const OPSET = 17
-/** The ONNX file format version that was released with opset 17. */
+/** The ONNX file format version that belongs to opset 17. */
 const IR_VERSION = 8
 
 /** Throws `bad_network` for a custom model whose layers are not described in `facts`. */

@@ -5,8 +5,8 @@
  * - `own`: the array is read as an observation of the environment's space if it fits that space, and otherwise as a flat observation. Every
  *   action has the environment's form.
  * - `flat`: only flat observations are taken, and every action is flat.
- * - absent: the array is a flat observation and gets a flat action, as programs written for version 0.4 and earlier expect. If `own` would
- *   have given another result, the policy warns once. Any other observation gets an action in the environment's form.
+ * - absent: the array is a flat observation and gets a flat action. If `own` would have given another result, the policy warns once.
+ *   Any other observation gets an action in the environment's form.
  */
 import { isList } from '../../envs/module/values.ts'
 import type { DeclaredSpaces, PolicyFacts, PolicyFile, StoredSpaces } from '../../ports/policy.ts'
@@ -61,7 +61,7 @@ export function inOwnForms(
     try {
       return converting(flat, spaces, conversionsOf(flat.facts, spaces, sizes), sizes.width)
     } catch (error) {
-      // Earlier versions did not read the spaces, so a policy must still accept flat observations if its spaces cannot be used.
+      // Flat observations need no spaces, so the policy stays usable unless the caller asked for the environment's forms.
       if (forms === 'own') throw error
     }
   }

@@ -13,7 +13,7 @@ const PYTHON_MASK_KEY = 'action_mask'
 
 /**
  * Rebuilds the declared observation space. `inputShape` is the policy's `observationShape`. An image of exactly that shape is not
- * transposed, because version 0.1.0 trained on channels-first images as they were.
+ * transposed, because the network reads it as it is.
  */
 export function restoredObservations(space: StoredSpace, inputShape: readonly number[]): DeclaredSpace {
   return restored(space, ({ shape, image }) => box(shape, image === true && String(shape) !== String(inputShape)))

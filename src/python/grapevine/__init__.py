@@ -4,7 +4,7 @@
 
 Or your own training loop as a peer of a swarm:
 
->>> with grapevine.start(model) as swarm:                 # founds a run; swarm.invitation lets others join it
+>>> with grapevine.Swarm(model) as swarm:                 # creates a run; swarm.invitation lets others join it
 ...     for batch in batches:
 ...         train(batch)
 ...         swarm.updated(steps=len(batch))
@@ -13,7 +13,7 @@ Or your own training loop as a peer of a swarm:
 from ._checkpoint import load_parameters
 from ._loop.launched import rank
 from ._optimizer import follow
-from ._swarm import Refused, SharedMoments, Swarm, join, start
+from ._swarm import Refused, SharedMoments, Swarm
 from ._training.demonstrations import Demonstrations
 from ._training.errors import TrainingError
 from ._training.record import record
@@ -21,4 +21,4 @@ from ._training.statistics import Evaluation, Statistics, Summary
 from ._training.train import train
 from .policy import Policy, load_policy
 
-__all__ = ["Demonstrations", "Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Summary", "Swarm", "TrainingError", "follow", "join", "load_parameters", "load_policy", "rank", "record", "start", "train"]
+__all__ = ["Demonstrations", "Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Summary", "Swarm", "TrainingError", "follow", "load_parameters", "load_policy", "rank", "record", "train"]

@@ -15,6 +15,7 @@ from ._loop import arrays as _arrays
 from ._loop import cbor as _cbor
 from ._parameters import Parameters, listed, log, plain_name
 from ._tensors import read
+from ._upgrade import is_of_kind
 
 
 def load_parameters(path: str | os.PathLike[str], parameters: Any) -> None:
@@ -33,7 +34,7 @@ def load_parameters(path: str | os.PathLike[str], parameters: Any) -> None:
         tensors, metadata = read(path.read_bytes())
     except ValueError as error:
         raise ValueError(f"{path} cannot be loaded: {error}.") from error
-    if metadata.get("format") != "grapevine checkpoint 1" or "parameters" not in tensors:
+    if not is_of_kind(metadata, "checkpoint") or "parameters" not in tensors:
         raise ValueError(f"{path} is no checkpoint of Grapevine; name a data folder, or a file in its checkpoints/.")
     stored = _named(path, tensors["parameters"], metadata)
     if stored is None:

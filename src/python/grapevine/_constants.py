@@ -21,12 +21,10 @@ def scales_of(stage: Mapping[str, Any]) -> NDArray[Any]:
 
 
 class ConstantWatch:
-    """Warns once where such an input has changed. A policy of version 0.5 or earlier lists none, and still reads them."""
+    """Warns once where such an input has changed."""
 
     def __init__(self, stage: Mapping[str, Any]) -> None:
-        self._is_ignored = "constants" in stage
-        unlisted = [{"at": at, "name": f"observation[{at}]"} for at, variance in enumerate(stage["variance"]) if variance == 0]
-        self._constants = stage.get("constants", unlisted)
+        self._constants = stage.get("constants", ())
         self._places = [each["at"] for each in self._constants]
         self._usual = np.asarray(stage["mean"], np.float64)[self._places]
 
@@ -37,6 +35,6 @@ class ConstantWatch:
         seen = values[:, self._places]
         for row, k in np.argwhere(np.abs(seen - self._usual) > ROUNDING * np.abs(self._usual))[:1]:
             self._places = []
-            effect = "The policy ignores it" if self._is_ignored else "The policy's actions may be far off"
-            message = "Grapevine: The input %s was always %.7g in training, and is %.7g now. %s; if it matters, train with values that vary."
-            logging.getLogger("grapevine").warning(message, self._constants[k]["name"], self._usual[k], seen[row, k], effect)
+            message = "Grapevine: The input %s was always %.7g in training, and is %.7g now. The policy ignores it; "
+            message += "if it matters, train with values that vary."
+            logging.getLogger("grapevine").warning(message, self._constants[k]["name"], self._usual[k], seen[row, k])

@@ -74,8 +74,8 @@ def _soft_values(outputs: Outputs, critics: Network | None) -> NDArray[Any]:
     """Of SAC: the smaller of the two critics' Q values for the deterministic action."""
     if critics is None:
         raise ValueError(
-            "This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it; "
-            "a run of version 0.3 or earlier must first train a little further."
+            "This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it, "
+            "or train the run a little further."
         )
     q = critics(np.concatenate([outputs[INPUT], np.tanh(outputs["mean"])], axis=1), None, outputs[BEYOND])
     smaller: NDArray[Any] = np.minimum(q["q1"], q["q2"])[:, 0]
@@ -84,8 +84,8 @@ def _soft_values(outputs: Outputs, critics: Network | None) -> NDArray[Any]:
 
 def _in_reward_units(facts: Mapping[str, Any], outputs: Outputs, learned: NDArray[Any]) -> NDArray[Any]:
     """The one place where the output of a critic becomes a return in the environment's units."""
-    if "rewardScale" not in facts and any(wrapper["id"] == "normaliseRewards" for wrapper in facts["wrappers"]):
-        raise ValueError("This policy's file is of an earlier version, without the scale of its values; export it again with `grapevine export`.")
+    if facts.get("rewardScale", 1) is None:
+        raise ValueError("This policy's file lacks the scale of its values; export it again with `grapevine export`.")
     offsets = _offsets(facts["valueOffset"], outputs[OBSERVED]) if "valueOffset" in facts else 0
     # Rows of Q values are infinite where an action is forbidden, and the scale is 0 while returns have not varied.
     scaled = np.multiply(learned, facts.get("rewardScale", 1), out=learned.astype(np.float64), where=np.isfinite(learned))

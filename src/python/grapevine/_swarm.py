@@ -493,15 +493,5 @@ class Swarm:
             warnings.warn(f"Grapevine: {visible(event['message'])}", stacklevel=5)
 
 
-def start(parameters: Any, **options: Any) -> Swarm:
-    """Founds a run; the options are those of `Swarm`."""
-    return Swarm(parameters, **options)
-
-
-def join(address: str, parameters: Any, **options: Any) -> Swarm:
-    """Takes part in the run that `address` leads to; the options are those of `Swarm`."""
-    return Swarm(parameters, join=address, **options)
-
-
 def _every_for(parameters: int) -> float:
     return min(MOST_EVERY_SECONDS, max(LEAST_EVERY_SECONDS, EVERY_SECONDS_PER_PARAMETER * parameters))

@@ -36,6 +36,7 @@ from ._training import saved
 from ._training.environment import Environment, EnvLike
 from ._training.statistics import Evaluation, Summary
 from ._trial import Trial
+from ._upgrade import is_of_kind, upgrade_policy
 
 FORMAT = "grapevine policy 1"
 # As CRITICS_PREFIX in store/policy-file.ts.
@@ -86,11 +87,11 @@ def policy_of(data: bytes, seed: int | None = None) -> Policy:
         tensors, metadata = read(data)
     except ValueError as error:
         raise _bad(str(error)) from error
-    if metadata.get("format") != FORMAT:
+    if not is_of_kind(metadata, "policy", BadPolicy):
         raise _bad(f'it is "{metadata.get("format", "of another program")}" where "{FORMAT}" is read')
     try:
         of_critics = {name.removeprefix(CRITICS_PREFIX): tensors.pop(name) for name in list(tensors) if name.startswith(CRITICS_PREFIX)}
-        policy = Policy(json.loads(metadata["policy"]), tensors, seed)
+        policy = Policy(upgrade_policy(json.loads(metadata["policy"])), tensors, seed)
         if "critics" in metadata:
             policy._critics = Network(json.loads(metadata["critics"]), None, of_critics)
             policy.value(np.zeros(policy.facts["observationShape"]))
@@ -112,7 +113,6 @@ def policy_of(data: bytes, seed: int | None = None) -> Policy:
 class Policy:
     """`facts`: what the file says of it: environment, algorithm, network, steps, return. `data_dir`: of its run, where that is known."""
 
-    # Defaults, also for policies that an earlier version pickled.
     _file_spaces: Mapping[Role | None, Spaces | None] = {}
     # The roles that were trained with masks, until a missing one was warned of.
     _masked: Sequence[Role | None] = ()

@@ -41,7 +41,7 @@ test('the lock of a process that is gone is taken over', async (context) => {
   const folder = await temporaryFolder(context)
   const child = spawn(process.execPath, ['-e', ''])
   await once(child, 'exit')
-  await writeFile(join(folder, 'lock'), JSON.stringify({ pid: child.pid, began: null, token: 'old' }))
+  await writeFile(join(folder, 'lock'), JSON.stringify({ pid: child.pid, began: null, token: 'old', place: await ownPlace() }))
   assert.equal(await lockHolder(folder), null)
   const lock = await acquireLock(folder)
   assert.equal((await lockHolder(folder))?.pid, process.pid)
@@ -52,7 +52,7 @@ test('a process id that was given to another process since does not hold the loc
   skip: process.platform === 'win32',
 }, async (context) => {
   const folder = await temporaryFolder(context)
-  await writeFile(join(folder, 'lock'), JSON.stringify({ pid: process.pid, began: 'long ago', token: 'old' }))
+  await writeFile(join(folder, 'lock'), JSON.stringify({ pid: process.pid, began: 'long ago', token: 'old', place: await ownPlace() }))
   await (await acquireLock(folder)).release()
 })
 
@@ -83,7 +83,7 @@ test('a crash while a dead lock was taken over does not keep the folder', async 
 
 test('of many who want one dead folder exactly one gets it', async (context) => {
   const folder = await temporaryFolder(context)
-  await writeFile(join(folder, 'lock'), JSON.stringify({ pid: 2 ** 30, began: null, token: 'old' }))
+  await writeFile(join(folder, 'lock'), JSON.stringify({ pid: 2 ** 30, began: null, token: 'old', place: await ownPlace() }))
   const outcomes = await Promise.allSettled(Array.from({ length: 8 }, () => acquireLock(folder)))
   const won = outcomes.filter((outcome) => outcome.status === 'fulfilled')
   assert.equal(won.length, 1)
@@ -95,7 +95,7 @@ test('of many who want one dead folder exactly one gets it', async (context) => 
 test('releasing does not touch the lock of a successor', async (context) => {
   const folder = await temporaryFolder(context)
   const lock = await acquireLock(folder)
-  const theirs = JSON.stringify({ pid: process.pid, began: null, token: 'successor' })
+  const theirs = JSON.stringify({ pid: process.pid, began: null, token: 'successor', place: await ownPlace() })
   await writeFile(join(folder, 'lock'), theirs)
   await lock.release()
   assert.equal(await readFile(join(folder, 'lock'), 'utf8'), theirs)
@@ -196,5 +196,5 @@ test('a Mac takes over its own lock under another host name, and not that of ano
   const now: Place = JSON.parse(await readFile(join(folder, 'lock'), 'utf8')).place
   assert.deepEqual([now.machine, now.host === place.host], ['A-1', false])
   assert.equal(distance(place, { ...place, machine: 'B-2' }), 'elsewhere')
-  assert.equal(distance(place, { host: place.host, boot: null, container: null }), 'here', 'an earlier version names no machine')
+  assert.equal(distance(place, { host: place.host, boot: null, container: null }), 'here', 'a place may name no machine')
 })

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import hashlib
-import itertools
 import json
 from collections.abc import Callable, Mapping
 
 import numpy as np
 
-#: Whole numbers up to which a run's digest keeps their spelling, as version 0.1.0 needs it to join. A peer then tries all 2 ** n spellings.
-MOST_SPELLED_NUMBERS = 10
+from .upgrade import stored_digests
 
 #: From here on a float does not hold every whole number.
 _EXACT_BELOW = 2**53
@@ -18,25 +16,7 @@ _EXACT_BELOW = 2**53
 
 def digests(essential: Mapping[str, object]) -> tuple[str, list[str]]:
     """The digest for a new run, and all that an existing run of the same settings may have."""
-    numbers: list[float] = []
-
-    def as_given(number: float) -> float:
-        numbers.append(number)
-        return number
-
-    given = _digest(_plain(essential, as_given))
-    # Version 0.1.0 digested NumPy's numbers as text.
-    alike = {given, _digest(essential)}
-    if len(numbers) > MOST_SPELLED_NUMBERS:
-        return _digest(_plain(essential, int)), sorted(alike)
-    for spelling in itertools.product(*((int(number), float(number)) for number in numbers)):
-        alike.add(_spelled(essential, spelling))
-    return given, sorted(alike)
-
-
-def _spelled(essential: Mapping[str, object], numbers: tuple[float, ...]) -> str:
-    left = iter(numbers)
-    return _digest(_plain(essential, lambda _: next(left)))
+    return _digest(_plain(essential, int)), stored_digests(essential, _plain, _digest)
 
 
 def _plain(value: object, whole: Callable[[float], float]) -> object:

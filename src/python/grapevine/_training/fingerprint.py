@@ -3,8 +3,7 @@ A digest of what makes an environment, equal in every process that defines the s
 
 A pickle's bytes differ with file names, line numbers, addresses and the order of sets. This digest covers code that is pickled by value (by its syntax
 tree, or without a source by its bytecode), the values that it uses, and the names of what is imported. It leaves out what changes by itself: random
-generators, globals that the code assigns, and the state of an instance's episode. Runs of version 0.2.0 have this digest, and newer ones
-that of sameness.py.
+generators, globals that the code assigns, and the state of an instance's episode. sameness.py adds the data of instances.
 """
 
 from __future__ import annotations

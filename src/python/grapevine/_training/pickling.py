@@ -2,7 +2,7 @@
 Writes an environment that no file or id names as a file for `--env`, with cloudpickle. The bridge's pickled.py loads it.
 
 The file's first line states its digest, which stands for the file wherever peers and checkpoints compare environments (envs/files/digest.ts).
-The third has the digest of version 0.2.0, for the runs which that created, and the fourth what origin.py found.
+The next two are those of upgrade.py, and the fourth has what origin.py found.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from .fingerprint import Fingerprint, below, names_in
 from .origin import origin_of
 from .sameness import Sameness
 from .surroundings import OwnModules, is_users, registrations
+from .upgrade import as_stored, digest_lines
 from .values import bridge, is_generator
 
 # Hex digits of the digest in the name of the file's folder: 64 bits tell accidents apart.
@@ -32,13 +33,9 @@ DIGEST_DIGITS = 16
 # Characters of a text in the code that may name a file.
 PATH_CHARACTERS_MAX = 200
 
-# In place of the digest of version 0.2.0 where that must match no run.
-NO_DIGEST = "0" * 64
-
 TEMPLATE = '''\
 # grapevine-digest: {digest}
-# contents: {digest}
-# released: {released}
+{digests}
 # origin: {origin}
 """An environment that grapevine.train pickled. Commands take this file as --env; do not edit it."""
 
@@ -84,18 +81,9 @@ class Pickled:
         return replace(self, text=f"{self.text}\n\nvector, make.vector_size = True, {size}\n", original=original)
 
     def stored_in(self, folder: pathlib.Path, stem: str) -> Pickled:
-        """With the digest of version 0.2.0, if that stored it in `folder`. From then on the file's second line says which data it had."""
-        others = [path for path in folder.glob(f"environments/*/{stem}.py") if path.parent.name != self.digest]
-        released = self.text.split("\n", 3)[2].removeprefix("# released: ")
-        had_other_data = False
-        for path in others:
-            with path.open(encoding="utf-8") as file:
-                stated, contents, earlier = file.readline(), file.readline(), file.readline()
-            if self.digest in contents if contents.startswith("# contents: ") else released in stated:
-                rest = self.text.partition("\n")[2].replace(repr(self.digest), repr(path.parent.name), 1)
-                return replace(self, digest=path.parent.name, text=stated + rest)
-            had_other_data = had_other_data or released in earlier
-        return replace(self, text=self.text.replace(f"# released: {released}", f"# released: {NO_DIGEST}", 1)) if had_other_data else self
+        """With the digest by which the runs in `folder` know this environment."""
+        digest, text = as_stored(folder, stem, self.digest, self.text)
+        return replace(self, digest=digest, text=text)
 
     def write(self, folder: pathlib.Path, stem: str) -> pathlib.Path:
         """Below `folder`, whole or not at all, and for this user only."""
@@ -118,7 +106,7 @@ def pickled(create: Callable[..., Any], folder: str | None = None, options: obje
     pickler.dumps(options)
     data = pickler.dumps(create)
     has_instance = pickler.has_instance
-    released = _digest(Fingerprint(create, root))
+    lines_of = digest_lines(create, root)
     values, specs, counted, changes = _surroundings(pickler)
     surroundings = pickler.dumps((values, specs))
     shared = pickler.drawn
@@ -132,7 +120,7 @@ def pickled(create: Callable[..., Any], folder: str | None = None, options: obje
     modules = sorted(name for name in names_in(found.code, "IMPORT_NAME") if name)
     text = TEMPLATE.format(
         digest=digest,
-        released=released,
+        digests=lines_of(digest),
         origin=json.dumps(origin_of(create, values, names_in(found.code, "LOAD_GLOBAL"))),
         short=digest[:DIGEST_DIGITS],
         python="{}.{}".format(*sys.version_info[:2]) if found.code else None,

@@ -1,7 +1,7 @@
 """
 Two environments are the same if their code and data are. Caches, generators and the running episode do not count.
 
-This adds the data of instances to Fingerprint, whose own digests must stay as they are: version 0.2.0 stored them.
+This adds the data of instances to Fingerprint, whose own digests must stay as they are: stored runs hold them (upgrade.py).
 """
 
 from __future__ import annotations

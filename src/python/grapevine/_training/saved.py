@@ -20,7 +20,7 @@ from .statistics import Evaluation, game_results, info_metrics
 # A name, a path, the bytes of a policy, or None for that of the run.
 Opponent = str | os.PathLike[str] | bytes | None
 
-CHECKPOINT = b'"grapevine checkpoint 1"'
+CHECKPOINT = b'"grapevine checkpoint '
 # The digits of a run's id in the names of its files.
 RUN_DIGITS = 16
 # Part of the error for an argument that an environment does not take.
@@ -104,7 +104,7 @@ def kept_export(folder: Path, keep: str, run: str = "") -> bytes | None:
 
 def _warn_of_failed_checkpoints(folder: Path, newest: str) -> None:
     """A kept export is loaded without the command line, which would otherwise give this warning: daemon/results/staleness.ts."""
-    # A folder of an earlier release has no ledger. wire/ledger/encoding.ts has the order of an entry's fields.
+    # A folder may have no ledger. wire/ledger/encoding.ts has the order of an entry's fields.
     with contextlib.suppress(OSError, ValueError, KeyError, IndexError, TypeError):
         ledger = json.loads((folder / "ledgers" / f"{Path(newest).stem.partition('-')[2]}.json").read_bytes())["ledger"]
         entries = {**ledger["guests"]["byPeer"], **ledger["trusted"]["byPeer"]}

@@ -15,7 +15,7 @@ from typing import Any
 
 from ..life.instances import Leave
 from . import ledger, writes
-from .copies import copy_into, unreported_leftovers
+from .copies import copy_into
 from .ledger import Claim, place
 from .recorders import Recorders
 
@@ -162,8 +162,6 @@ def guard_files(request: Mapping[str, Any], refuse: Callable[[str], None] = prin
     os.environ.pop(INHERITED, None)
     if {"file", "module"} & set(request["task"]) and os.environ.get("GRAPEVINE_PROTECT_LOGS") != "0":
         ledger.forget_ended()
-        for sentence in unreported_leftovers():
-            _tell(sentence)
         os.environ[INHERITED] = json.dumps({"role": "check", **request.get("use", {}), "worker": ledger.identity(os.getpid())})
         inherit_guard(refuse)
 

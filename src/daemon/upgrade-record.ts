@@ -1,4 +1,7 @@
-/** Reads a run's record without private values (envs/privacy). A stored record may hold them in its manifest, settings and events. */
+/**
+ * Reads a run's record as today's peers write it. Releases up to 0.9.0 kept private values (envs/privacy) in its manifest, settings and
+ * events, and those before 0.9.0 recorded no training time.
+ */
 import { privateOptions, withSeals } from '../envs/privacy/arguments.ts'
 import { withoutPrivateText } from '../envs/privacy/text.ts'
 import { RunRecord } from '../observe/reports/run-record.ts'
@@ -23,4 +26,9 @@ export function decodeRecord(bytes: Uint8Array): RunRecord {
     .map((line) => JSON.parse(line, hide))
     .map((line) => (line.kind === 'run' ? { ...line, manifest: withSeals(manifest, nonce), settings } : line))
   return RunRecord.parse(lines.map((line) => JSON.stringify(line)).join('\n'))
+}
+
+/** The seconds for which the recorded run has trained. Where the record has no training time, the uptime of the run's creator stands in. */
+export function trainedSeconds(record: RunRecord, uptimeSeconds: number, isCreator: boolean): number | undefined {
+  return record.lastStatus?.status.trainingSeconds ?? (isCreator ? uptimeSeconds : undefined)
 }
