@@ -412,11 +412,8 @@ export interface EnvironmentSpec {
   readonly id: string
   /** Changes whenever the environment's behaviour does. All peers of a run must have the same version. */
   readonly version: string
-  /**
-   * The version that Grapevine 0.4.0 computed for an environment given as a class or function. That version hashed the code as it was
-   * loaded, and so depended on the TypeScript loader.
-   */
-  readonly earlierVersion?: string | undefined
+  /** Of a class or function: the digest of its code as it was loaded, which a stored run may state (files/upgrade-versions.ts). */
+  readonly loadedVersion?: string | undefined
   /** Of a class or function that was given to `train`. */
   readonly origin?: Origin | undefined
   /** One line for `grapevine envs`: task, reward, end of an episode. */

@@ -142,7 +142,7 @@ function sourceOf(env: unknown): Omit<Source, 'files'> {
   const members = typeof env === 'function' ? Object.assign({}, ...ancestry(env).reverse(), { default: env }) : (env as Exported)
   const exported = { ...members, id: id ?? `${name}-env-v0` }
   const code = [env, make].flatMap(ancestry)
-  return { name, exported, version: versionOf(code.map(writtenSource)), earlierVersion: versionOf(code.map(String)) }
+  return { name, exported, version: versionOf(code.map(writtenSource)), loadedVersion: versionOf(code.map(String)) }
 }
 
 function versionOf(texts: readonly string[]): string {

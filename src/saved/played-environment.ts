@@ -4,14 +4,13 @@
  */
 
 import { listFiles } from '../envs/files/listing.ts'
-import { withCurrentDigest } from '../envs/files/pickled.ts'
+import { hasVersion, withCurrentDigest } from '../envs/files/upgrade-versions.ts'
 import { statedBounds, withinBounds } from '../envs/fit/bounds.ts'
 import { clausesOf, differencesOf } from '../envs/fit/fit.ts'
 import { inOrderOf, probeSpaces, trainedEnvironment } from '../envs/fit/spaces.ts'
 import { asSingle } from '../envs/life/single.ts'
 import { MAX_ROWS_OPTION } from '../envs/max-rows.ts'
-import { asTrained } from '../envs/module/one-agent.ts'
-import { hasVersion } from '../envs/module/version.ts'
+import { asTrained } from '../envs/module/upgrade-players.ts'
 import type { Options } from '../envs/options.ts'
 import { localOrigin } from '../envs/origin.ts'
 import { comparableOptions, optionsHere, readArguments, requireNamed } from '../envs/python/tasks/arguments.ts'

@@ -26,7 +26,7 @@ function warnings(
   const texts: string[] = []
   const manifest = { ...planRun(resolved.run.newRun, seededRandom(1, 'nonce'), 'creator'), initialDigest: '' }
   warnOfIdleSettings(
-    { manifest, environment: { ...findEnvironment('CartPole-v1'), files: { used, earlierVersions: () => [] } } },
+    { manifest, environment: { ...findEnvironment('CartPole-v1'), files: { used, rawVersions: () => [] } } },
     { isNew: true, implied },
     { settings, warn: (_, text) => void texts.push(text) },
   )

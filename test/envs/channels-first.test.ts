@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { BoxSpace, VectorEnvironment } from '../../src/envs/types.ts'
-import { wrapFor } from '../../src/envs/wrappers/channels-first.ts'
+import { wrapFor } from '../../src/envs/wrappers/upgrade-images.ts'
 
 /** Pictures of 2 x 3 with two channels: pixel i has the values 10 i and 10 i + 1. */
 function pictures(): VectorEnvironment {

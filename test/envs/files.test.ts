@@ -29,7 +29,7 @@ test('installed packages, caches and data folders do not count, and the most spe
   const folder = dirname(named)
   const used = { named, folder, modules: [], opened: [...names.map((name) => join(folder, name)), import.meta.filename] }
   const list = (include: string[], exclude: string[], byRun: string[] = []) =>
-    listFiles({ version: '1', files: { used: () => used, earlierVersions: () => [] } }, {}, { include, exclude }, byRun)!.files
+    listFiles({ version: '1', files: { used: () => used, rawVersions: () => [] } }, {}, { include, exclude }, byRun)!.files
   const listed = (...args: Parameters<typeof list>) => list(...args).digests.map(([name]) => name)
   assert.deepEqual(listed([], []), ['data/a.csv', 'data/b.csv', 'task.py'])
   assert.deepEqual(listed([folder], ['data', 'maps/old']), ['maps/1.txt', 'task.py'])

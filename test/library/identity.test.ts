@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { pathToFileURL } from 'node:url'
 import { transformSync } from 'esbuild'
-import { hasVersion } from '../../src/envs/module/version.ts'
+import { hasVersion } from '../../src/envs/files/upgrade-versions.ts'
 import { named } from '../../src/library/environments.ts'
 import { LibraryThread } from '../../src/library/thread/thread.ts'
 import { lend } from '../../src/platform/node/modules/remote/lending.ts'
@@ -24,7 +24,7 @@ export const arrow = (_options: object) => new Pay()
 export const object = { make(): Pay { return new Pay() } }
 `
 
-function lent(env: unknown): { version: string; earlierVersion: string } {
+function lent(env: unknown): { version: string; loadedVersion: string } {
   return Reflect.get(named(env), 'lent')
 }
 

@@ -2,7 +2,7 @@
 
 import { resolve } from 'node:path'
 import type { UsedFiles } from '../../envs/files/used.ts'
-import { asTrained } from '../../envs/module/one-agent.ts'
+import { asTrained } from '../../envs/module/upgrade-players.ts'
 import { optionsHere, pathOptions } from '../../envs/python/tasks/arguments.ts'
 import { COPIES_FOLDER } from '../../envs/role.ts'
 import type { RunSample } from '../../envs/sample/format.ts'

@@ -64,7 +64,7 @@ export function codeClauses(trained: StatedEnvironment, here: StatedEnvironment)
   if (trained.id !== here.id) return [`the environment is ${here.id} here and was ${trained.id} in training`]
   if (trained.files !== undefined && here.files !== undefined) return fileClauses(fileDifference(trained.files.digests, here.files.digests))
   if (trained.version === here.version) return []
-  // A single-file run, or a run of an earlier release, has no file list, only one digest over all its files.
+  // A run without a file list, such as one of a single file, has only one digest over all its files.
   const names = here.files?.digests.map(([name]) => name) ?? []
   if (names.length > 0) return [`${names.length === 1 ? '' : 'at least one of '}${shownNames(names)} differs from the run's copy`]
   return [`${here.id} has changed: it is version ${here.version} here and was ${trained.version} in training`]

@@ -4,12 +4,12 @@
  */
 
 import { createHash } from 'node:crypto'
-import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs'
-import { DIGEST_CHUNK_BYTES, DIGEST_DIGITS } from './limits.ts'
-import type { PickleDigests, PickleOrigin } from './used.ts'
+import { closeSync, existsSync, openSync, readSync } from 'node:fs'
+import { DIGEST_CHUNK_BYTES } from './limits.ts'
+import type { PickleOrigin } from './used.ts'
 
 /** UTF-8's byte-order mark, read as Latin-1: in that encoding every byte is one character, whatever the text's own encoding is. */
-const BOM = '\xef\xbb\xbf'
+export const BOM = '\xef\xbb\xbf'
 
 /**
  * Matches the first line of the file in which Python's `grapevine.train` stores a pickled environment. A pickle's bytes differ between
@@ -17,30 +17,18 @@ const BOM = '\xef\xbb\xbf'
  */
 const STATED = /^# grapevine-digest: ([0-9a-f]{64})\r?\n/
 
-/**
- * Matches the first three lines of a pickled environment's file since version 0.3.0. The two groups capture the current digest and
- * `released`, the digest as version 0.2.0 computed it.
- */
-const HEADER = /^# grapevine-digest: ([0-9a-f]{64})\s+# contents: \w+\s+# released: ([0-9a-f]{64})/
-
 /** The bytes that are read as the header. They have room for the names of hundreds of arguments. */
 const HEADER_BYTES = 16_384
 
-/** Matches the fourth line of a pickled environment's file since version 0.10.0. */
+/** Matches the fourth line of a pickled environment's file. */
 const ORIGIN = /^# grapevine-digest: (?:.*\r?\n){3}# origin: (\{.*\})\r?\n/
 
-/** The digests in the header of a file written by `grapevine.train`. Null for any other file, or a missing one. Read errors are thrown. */
-export function pickleDigests(path: string): PickleDigests | null {
-  const [, current, released] = HEADER.exec(headerOf(path)) ?? []
-  return current && released ? { current: current.slice(0, DIGEST_DIGITS), released: released.slice(0, DIGEST_DIGITS) } : null
-}
-
-/** Like `pickleDigests`, for the origin that the header states. Empty if it states none. */
+/** The origin in the header of a file written by `grapevine.train`. Empty for any other file, or a missing one. Read errors are thrown. */
 export function pickleOrigin(path: string): PickleOrigin {
   return JSON.parse(ORIGIN.exec(headerOf(path))?.[1] ?? '{}')
 }
 
-function headerOf(path: string): string {
+export function headerOf(path: string): string {
   if (!existsSync(path)) return ''
   const buffer = Buffer.alloc(HEADER_BYTES)
   const file = openSync(path, 'r')
@@ -78,17 +66,4 @@ export function fileDigest(path: string): string {
   } finally {
     closeSync(file)
   }
-}
-
-/**
- * Earlier releases hashed a source file's raw bytes. Those bytes depend on the system on which the run was created, so this returns the
- * SHA-256 in hex of each possible form: the file as it is, with LF, with CRLF, and the last two with a byte-order mark. Empty if the file
- * is missing.
- */
-export function earlierDigests(path: string): readonly string[] {
-  if (!existsSync(path)) return []
-  const raw = readFileSync(path, 'latin1')
-  const lf = (raw.startsWith(BOM) ? raw.slice(BOM.length) : raw).replaceAll('\r\n', '\n')
-  const crlf = lf.replaceAll('\n', '\r\n')
-  return [raw, lf, crlf, BOM + lf, BOM + crlf].map((text) => createHash('sha256').update(text, 'latin1').digest('hex'))
 }

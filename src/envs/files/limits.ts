@@ -40,12 +40,6 @@ export const TRACKING_MS = 120_000
 export const TRACKING_ATTEMPTS = 3
 
 /**
- * The number of forms in which an earlier release may have hashed a text file: unchanged, and with LF or CRLF, each with and without a
- * byte-order mark.
- */
-export const EARLIER_FORMS = 5
-
-/**
  * The most files and bytes of a folder that counts whole because the environment lists it. Copying and hashing that much takes about a
  * minute, and a larger data set should move only if its user asks.
  */

@@ -13,9 +13,10 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import type { EnvironmentSpec } from '../types.ts'
 import { SkippedFolders } from './counted.ts'
-import { earlierDigests, fileDigest } from './digest.ts'
+import { fileDigest } from './digest.ts'
 import { folded, listDigest, printableName } from './fold.ts'
 import { DIGEST_DIGITS } from './limits.ts'
+import { rawDigests } from './upgrade-digests.ts'
 import type { FileChoice, UsedFiles } from './used.ts'
 
 export interface Listing {
@@ -24,10 +25,7 @@ export interface Listing {
   readonly files: ListedFiles
   /** The listed name of the file given to `--env`. Null if there is none, in which case all files come from `--include`. */
   readonly named: string | null
-  /**
-   * True if the file given to `--env` is the only file. The version then identifies that file, so the manifest needs no file list. Peers of
-   * earlier releases, which cannot read such a list, can then join.
-   */
+  /** True if the file given to `--env` is the only file. The version then identifies that file, so the manifest needs no file list. */
   readonly isSingle: boolean
   /** The folder that names are relative to. `paths` maps each name to its local path, and `included` has the names given to `--include`. */
   readonly folder: string
@@ -78,12 +76,9 @@ export function listFiles(
   return { version, files, named, isSingle, folder, paths: counted, included }
 }
 
-/**
- * The digest that replaces the path of a file named by an argument. Earlier releases hashed a file's raw bytes, so their digests depend on
- * its line endings; `earlierForm` selects one of those possible digests (see `earlierDigests`).
- */
-export function argumentDigest(path: string, earlierForm?: number): string {
-  return (earlierForm === undefined ? fileDigest(path) : earlierDigests(path)[earlierForm]!).slice(0, DIGEST_DIGITS)
+/** The digest that replaces the path of a file named by an argument. `rawForm` selects one of the file's `rawDigests` instead. */
+export function argumentDigest(path: string, rawForm?: number): string {
+  return (rawForm === undefined ? fileDigest(path) : rawDigests(path)[rawForm]!).slice(0, DIGEST_DIGITS)
 }
 
 const OUTPUTS = 'grapevine: output arguments'
@@ -104,11 +99,9 @@ function outputs(): ReadonlySet<string> {
   return (getEnvironmentData(OUTPUTS) as ReadonlySet<string> | undefined) ?? new Set()
 }
 
-/**
- * Whether a module's file has the SHA-256 `digest`, either as computed today or as an earlier release computed it with other line endings.
- */
+/** Whether `digest` is the SHA-256 of a module's file, or one of that file's `rawDigests`. */
 export function isFileOf({ file, version }: { readonly file: string; readonly version: string }, digest: string): boolean {
-  return version === digest || earlierDigests(file).includes(digest)
+  return version === digest || rawDigests(file).includes(digest)
 }
 
 /** The files that count before `--include` and `--exclude` apply, as paths by name. `sources` has the names of the modules among them. */

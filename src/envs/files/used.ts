@@ -31,11 +31,8 @@ export interface UsedFiles {
 export interface FileSource {
   /** The files used with these options, or null if the environment is an installed package. The first call creates one instance. */
   used(options: Readonly<Record<string, unknown>>): UsedFiles | null
-  /**
-   * The versions that a manifest without a file list may state for these files. Earlier releases hashed raw bytes, so there is one version
-   * for each style of line endings that the run's creator may have had.
-   */
-  earlierVersions(): readonly string[]
+  /** Further versions that a stored run or policy without a file list may state for these files (upgrade-digests.ts). */
+  rawVersions(): readonly string[]
   /** The module names of the installed Python packages that the environment imports. */
   packages?(options: Readonly<Record<string, unknown>>): readonly string[]
   /** The digests of the pickle, or null if `grapevine.train` did not pickle the environment. */
@@ -51,10 +48,10 @@ export interface PickleOrigin {
   readonly takes?: readonly string[] | undefined
 }
 
-/** A pickled environment's digests, shortened as in manifests. `released` is the digest as version 0.2.0 computed it. */
+/** A pickled environment's digests, shortened as in manifests. `withoutData` leaves out most of the pickle's data. */
 export interface PickleDigests {
   readonly current: string
-  readonly released: string
+  readonly withoutData: string
 }
 
 /** The paths given to `--include` and `--exclude`, as the user typed them. */

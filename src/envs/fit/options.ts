@@ -8,7 +8,7 @@ import { INTEGER_FORMS } from './integers.ts'
 import { OFFSETS } from './offsets.ts'
 import { PART_ORDER } from './order.ts'
 
-/** Keeps the infinite action bounds that Gymnasium's ClipAction declares, with which versions up to 0.9.0 trained (clipped.py). */
+/** Keeps the infinite action bounds that Gymnasium's ClipAction declares (upgrade-bounds.ts, and clipped.py in the bridge). */
 export const DECLARED_BOUNDS = 'declared bounds'
 
 export const FIT_OPTIONS: readonly string[] = [PART_ORDER, INTEGER_FORMS, DECLARED_BOUNDS, OFFSETS]

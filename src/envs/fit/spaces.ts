@@ -11,12 +11,13 @@ import { sourceOf } from '../source.ts'
 import { withoutTrials } from '../trials/option.ts'
 import type { Space } from '../types.ts'
 import { actionBounds } from '../wrappers/actions.ts'
-import { isClipped, statedBounds } from './bounds.ts'
+import { statedBounds } from './bounds.ts'
 import { describedVector } from './described.ts'
 import { formsOf, integerParts } from './integers.ts'
 import { OFFSETS, offsetsIn } from './offsets.ts'
-import { DECLARED_BOUNDS, withoutFitOptions } from './options.ts'
+import { withoutFitOptions } from './options.ts'
 import { PART_ORDER } from './order.ts'
+import { withTrainedBounds } from './upgrade-bounds.ts'
 
 /** Bounds beyond this count as infinite, because Gymnasium's versions write either infinity or the largest float. */
 const UNBOUNDED = 1e38
@@ -79,12 +80,6 @@ export function inOrderOf(trained: StatedSpaces | undefined, id: string, given: 
     return isShuffled && !(side === 'action' && here.masked) ? wanted.map((name) => name.replace(/ of role \d+$/, '')) : []
   })
   return { ...options, ...formsOf(trained.integers ?? [], here), ...(order.length > 0 && { [PART_ORDER]: order }) }
-}
-
-/** A policy that was trained on the infinite bounds that ClipAction declares keeps them. */
-function withTrainedBounds(trained: StatedSpaces | undefined, id: string, options: Options): Options {
-  if (trained?.actionRange !== '-inf to inf' || !sourceOf(id).inPython) return options
-  return isClipped(findEnvironment(id, options).storedSpaces?.[0]?.action) ? { ...options, [DECLARED_BOUNDS]: true } : options
 }
 
 function hasParts({ observation, action }: StatedSpaces): boolean {

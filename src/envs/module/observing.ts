@@ -111,8 +111,8 @@ function formOf(declared: unknown, maxRows: number | undefined, tooMany: RowsErr
 }
 
 /**
- * The shape of an observation with a single part. Images and other three-dimensional boxes keep their shape, because the networks of
- * earlier runs expect it. Anything else is flat.
+ * The shape of an observation with a single part. Images and other three-dimensional boxes keep their shape, because convolutions
+ * read it. Anything else is flat.
  */
 function shapeAlone(leaf: Leaf, { part, size }: Piece): readonly number[] {
   if (part.kind === 'picture') return part.shape

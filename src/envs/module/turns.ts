@@ -11,7 +11,7 @@ import { isList } from './values.ts'
 const ZERO_SUM_TOLERANCE = 1e-5
 
 /**
- * An internal option that makes an environment single-agent, whatever players it declares (one-agent.ts). It is never passed to the user's
+ * An internal option that makes an environment single-agent, whatever players it declares (upgrade-players.ts). It is never passed to the user's
  * code.
  */
 export const ONE_AGENT = 'asOneAgent'
@@ -22,7 +22,7 @@ const SUPPORTED = 'games in turns must have two players whose rewards sum to zer
 const withoutMovers = new Set<string>()
 
 /**
- * Resets `own`, and returns whether the reset gives `info.player`. An environment written for an earlier release may declare `players: 2`
+ * Resets `own`, and returns whether the reset gives `info.player`. An environment may declare `players: 2`
  * without being a game, for example if it has a built-in opponent; such an environment still trains as one agent. If `reset` throws, this
  * function returns true and leaves the error to the next reset.
  */

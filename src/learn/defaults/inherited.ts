@@ -3,7 +3,7 @@
  * function. The user's choices take precedence.
  */
 import type { VectorEnvironment } from '../../envs/types.ts'
-import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import { wrapFor } from '../../envs/wrappers/upgrade-images.ts'
 import { emptyNormalisers, normalisersByWrapper, type WrapperUse } from '../../envs/wrappers/wrap.ts'
 import type { LayerSpec, NetworkSpec } from '../../ports/model.ts'
 import type { Architecture, InitialWeights } from '../../ports/tensors.ts'

@@ -2,7 +2,7 @@
 
 import { describedVector } from '../../envs/fit/described.ts'
 import type { VectorEnvironment } from '../../envs/types.ts'
-import { wrapFor } from '../../envs/wrappers/channels-first.ts'
+import { wrapFor } from '../../envs/wrappers/upgrade-images.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import type { Architecture } from '../../ports/tensors.ts'
 import { policyOutputs } from './policy-head.ts'

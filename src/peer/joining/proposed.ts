@@ -6,7 +6,7 @@
  */
 
 import { pooling } from '../../cooperation/manifest.ts'
-import { asStoredRead } from '../../envs/python/tasks/arguments.ts'
+import { asStoredRead } from '../../envs/python/tasks/upgrade-arguments.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import { privateNames } from '../../settings/machines/private-flags.ts'
 import type { ProposedRun } from '../../settings/run-choice.ts'

@@ -5,7 +5,7 @@
 import { fromString as decodeText } from 'uint8arrays/from-string'
 import { cooperationOf } from '../../cooperation/manifest.ts'
 import type { Cooperation } from '../../cooperation/types.ts'
-import { asTrained } from '../../envs/module/one-agent.ts'
+import { asTrained } from '../../envs/module/upgrade-players.ts'
 import type { Options } from '../../envs/options.ts'
 import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { thresholdOf } from '../../envs/registry.ts'

@@ -6,7 +6,7 @@
 
 import { consensusLevels } from '../../average/period.ts'
 import { layout } from '../../engines/layout/layout.ts'
-import { asTrained } from '../../envs/module/one-agent.ts'
+import { asTrained } from '../../envs/module/upgrade-players.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import { createLearner } from '../../learn/learner.ts'
 import { createNetwork } from '../../network/host.ts'

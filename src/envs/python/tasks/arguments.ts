@@ -9,10 +9,9 @@
 
 import { statSync } from 'node:fs'
 import { GrapevineError } from '../../../util/errors.ts'
-import { EARLIER_FORMS } from '../../files/limits.ts'
 import { argumentDigest, isOutput } from '../../files/listing.ts'
 import { withoutFitOptions } from '../../fit/options.ts'
-import { indexedOptions, isIndex, sameButOffsets } from '../../indexed.ts'
+import { indexedOptions, isIndex } from '../../indexed.ts'
 import { MAX_ROWS_OPTION } from '../../max-rows.ts'
 import { ONE_AGENT } from '../../module/turns.ts'
 import type { Options } from '../../options.ts'
@@ -30,10 +29,11 @@ import { rangesOf } from '../../singles/varying.ts'
 import { sourceOf } from '../../source.ts'
 import { TRIAL_EPISODES } from '../../trials/option.ts'
 import { FILE_ARGUMENT_BYTES_MAX } from '../limits.ts'
-import { floatIn, isMap, itemsIn, mapBeside, withoutKinds } from './kinds.ts'
-import { assignedText, booleanWord, isModuleLiteral, isScalarText, readLiteral } from './literals.ts'
+import { isMap, withoutKinds } from './kinds.ts'
+import { assignedText, isModuleLiteral, readLiteral } from './literals.ts'
 import { GYMNASIUM_VERSION, isOwnTask, taskOf, wordsOfVersion } from './names.ts'
 import type { Argument } from './options.ts'
+import { asStoredRead, isStoredForm } from './upgrade-arguments.ts'
 
 /** Options that Grapevine handles itself, and never passes to the environment. */
 export const GRAPEVINE_OPTIONS = ['maxEpisodeSteps', TRIAL_EPISODES, MAX_ROWS_OPTION]
@@ -52,21 +52,6 @@ export function readArguments(options: Options, inPython = true): Options {
   return Object.fromEntries(entries)
 }
 
-/**
- * Returns `typed` as the run with the options `stored` has read it. Version 0.9.0 and earlier stored `100.0` as an integer, a tuple as a
- * list, a settings file's `"007"` as a number and its `no` as text. Such a run continues with its command, on the task that it had.
- */
-export function asStoredRead(stored: Options, typed: Options): Options {
-  return mapBeside(typed, stored, (value, before) => {
-    if (floatIn(value) !== undefined && floatIn(value) === before) return before
-    if (Array.isArray(before) && itemsIn(value) !== undefined) return itemsIn(value)
-    if (typeof before === 'string') return typeof value === 'boolean' && booleanWord(before) === value ? before : value
-    if (typeof value !== 'string' || before === undefined) return value
-    const unquoted = isScalarText(value) ? (readLiteral(`[${value}]`) as readonly Argument[])[0] : readLiteral(value)
-    return sameButOffsets(withoutKinds(unquoted), before) ? before : value
-  }) as Options
-}
-
 /** The options as a run's manifest stores them: without machine-specific options, and with digests in place of file paths. */
 export function manifestOptions(id: string, { [ONE_AGENT]: _, ...given }: Options): Options {
   const options = withoutFitOptions(given)
@@ -74,23 +59,17 @@ export function manifestOptions(id: string, { [ONE_AGENT]: _, ...given }: Option
   return Object.fromEntries(Object.entries(withoutLocalOptions(options)).map(([name, value]) => [name, withDigests(value as Argument)]))
 }
 
-/**
- * Like `manifestOptions`, but for a comparison with the stored options `trained`. Earlier releases stored a file argument as its plain
- * path, or as a digest that depends on line endings, and stored a JavaScript environment's `False` as text. An option that matches in such
- * an old form gets the value from `trained`. So does the path of a file that the environment writes, whose digest earlier releases stored.
- */
+/** Like `manifestOptions`, but an option gets the value from the stored options `trained` if that is a form of the same value. */
 export function comparableOptions(trained: Options, id: string, typed: Options): Options {
   const options = asStoredRead(trained, typed)
   const entries = Object.entries(manifestOptions(id, options)).map(([name, value]) => {
-    const isTheirs = (form: unknown) => isSameArgument(name, form, trained[name])
-    const isEarlier = (_: unknown, form: number) => isTheirs(withDigests(options[name] as Argument, form))
-    const isSame =
-      isTheirs(value) ||
-      isTheirs(options[name]) ||
-      (isDigest(trained[name]) && isOutput(String(value)) && digestOf(String(value)) !== null) ||
-      (sourceOf(id).inPython
-        ? Array.from({ length: EARLIER_FORMS }).some(isEarlier)
-        : [false, true].some((asPython) => sameButOffsets(readArguments(trained, asPython)[name], value)))
+    const forms = {
+      typed: options[name],
+      isOutputFile: () => isOutput(String(value)) && digestOf(String(value)) !== null,
+      withRawDigests: (form: number) => withDigests(options[name] as Argument, form),
+      readStored: (inPython: boolean) => readArguments(trained, inPython)[name],
+    }
+    const isSame = isSameArgument(name, value, trained[name]) || isStoredForm(id, [name, trained[name]], value, forms)
     return [name, isSame ? trained[name] : value]
   })
   return Object.fromEntries(entries)
@@ -175,8 +154,8 @@ export function untypedOptions({ id, version, options }: Stated, typed: Options,
 }
 
 /** Replaces each path of an input file in `value` with the digest of the file's contents. */
-function withDigests(value: Argument, earlierForm?: number): Argument {
-  return mapFiles(value, (_, digest) => digest, earlierForm)
+function withDigests(value: Argument, rawForm?: number): Argument {
+  return mapFiles(value, (_, digest) => digest, rawForm)
 }
 
 /** Applies `change` to each path in the options that a manifest would store as a digest. */
@@ -184,20 +163,20 @@ export function withFileArguments(options: Options, change: (path: string) => st
   return { ...options, ...(mapFiles(withoutLocalOptions(options) as Argument, change) as Options) }
 }
 
-function mapFiles(value: Argument, change: (path: string, digest: string) => string, earlierForm?: number): Argument {
-  if (Array.isArray(value)) return value.map((one) => mapFiles(one, change, earlierForm))
+function mapFiles(value: Argument, change: (path: string, digest: string) => string, rawForm?: number): Argument {
+  if (Array.isArray(value)) return value.map((one) => mapFiles(one, change, rawForm))
   if (value !== null && typeof value === 'object')
-    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapFiles(one, change, earlierForm)]))
-  const digest = typeof value === 'string' && /[./\\]/.test(value) && !isOutput(value) ? digestOf(value, earlierForm) : null
+    return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapFiles(one, change, rawForm)]))
+  const digest = typeof value === 'string' && /[./\\]/.test(value) && !isOutput(value) ? digestOf(value, rawForm) : null
   return digest === null ? value : change(value as string, digest)
 }
 
 /** The digest of the file at `path`. Null if there is no such file, or it is larger than FILE_ARGUMENT_BYTES_MAX. */
-function digestOf(path: string, earlierForm?: number): string | null {
+function digestOf(path: string, rawForm?: number): string | null {
   try {
     const found = statSync(path)
     if (!found.isFile() || found.size > FILE_ARGUMENT_BYTES_MAX) return null
-    return `sha256:${argumentDigest(path, earlierForm)}`
+    return `sha256:${argumentDigest(path, rawForm)}`
   } catch {
     return null
   }

@@ -2,8 +2,9 @@
  * The files that a custom Python environment uses, which peers compare. The Python process that first inspects the environment reports them
  * (bridge/python/grapevine_bridge/files.py).
  */
-import { earlierDigests, pickleDigests, pickleOrigin } from '../../files/digest.ts'
+import { pickleOrigin } from '../../files/digest.ts'
 import { DIGEST_DIGITS } from '../../files/limits.ts'
+import { pickleDigests, rawDigests } from '../../files/upgrade-digests.ts'
 import type { FileSource } from '../../files/used.ts'
 import type { Description } from './form.ts'
 import { type PythonTask, versionOf } from './names.ts'
@@ -14,7 +15,6 @@ export function pythonSources(task: PythonTask, described: (options: Readonly<Re
     packages: ({ maxEpisodeSteps: _, ...options }) => described(options).packages ?? [],
     pickle: () => ('file' in task ? pickleDigests(task.file) : null),
     origin: () => ('file' in task ? pickleOrigin(task.file).origin : undefined),
-    earlierVersions: () =>
-      'file' in task ? earlierDigests(task.file).map((digest) => versionOf(task, digest.slice(0, DIGEST_DIGITS))) : [],
+    rawVersions: () => ('file' in task ? rawDigests(task.file).map((digest) => versionOf(task, digest.slice(0, DIGEST_DIGITS))) : []),
   }
 }

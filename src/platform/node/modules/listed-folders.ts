@@ -1,7 +1,7 @@
 /**
  * Finds the files in the folders that an environment lists. An environment that draws one of `days/*.txt` at each reset opens only one file
  * while it is watched, but needs them all. These files are copied to hosts, and compared through the run's sample. They stay out of the
- * manifest, because peers of earlier releases do not see them, and would be refused for that.
+ * manifest, because such a folder may lie in another place on each machine.
  */
 import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { basename, extname, isAbsolute, relative, resolve, sep } from 'node:path'

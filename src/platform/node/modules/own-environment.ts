@@ -16,7 +16,7 @@ import { loadOwnModule, untriedModule } from './own-module.ts'
  * Python process failed to describe the environment.
  *
  * `options` come from `--set env.NAME`. `isNew` says whether a run will be created. If not, a module that is invalid as a two-player game
- * is tried again as a single-agent environment, because runs created by older versions train it that way.
+ * is tried again as a single-agent environment, because the run may train it that way (envs/module/upgrade-players.ts).
  */
 export async function ownEnvironment(
   env: unknown,

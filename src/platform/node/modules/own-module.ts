@@ -5,7 +5,8 @@
 
 import { realpathSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
-import { earlierDigests, fileDigest } from '../../../envs/files/digest.ts'
+import { fileDigest } from '../../../envs/files/digest.ts'
+import { rawVersions } from '../../../envs/files/upgrade-digests.ts'
 import { asProgram } from '../../../envs/life/instances.ts'
 import { CLOSE_TIMEOUT_MS } from '../../../envs/life/limits.ts'
 import { moduleParts, registerModule } from '../../../envs/module/module.ts'
@@ -52,15 +53,15 @@ export async function loadOwnModule(
   const file = lentName(path) === null ? resolve(path) : path
   const isRemote = tried.isRemote === true || lentName(path) !== null || remoteFiles.has(file)
   const own = lentName(path) === null ? digestOf(path, file) : ''
-  const { exported, files, version: stated, earlierVersion, origin } = await exportsOf(file, isRemote)
+  const { exported, files, version: stated, loadedVersion, origin } = await exportsOf(file, isRemote)
   const others = files.slice(1)
   const nameOf = (other: string) => relative(dirname(realpathSync(file)), other).replaceAll('\\', '/')
   const digests = others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`)
   const version = stated ?? moduleVersion(own, digests)
   const module: OwnModule = { file, version, ...tried, ...(isRemote && { isRemote }), ...(idSuffix && { idSuffix }) }
-  const sources = { used: usedFilesOf(file, isRemote), earlierVersions: () => earlierVersions(file, others) }
+  const sources = { used: usedFilesOf(file, isRemote), rawVersions: () => rawVersions(file, others) }
   if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadOwnModule(file, options, tried, idSuffix) })
-  const known = { earlierVersion, origin, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
+  const known = { loadedVersion, origin, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
   return { id: registerModule(lentName(file) ?? file, exported, version, tried.masked, known, idSuffix), module }
 }
 
@@ -137,19 +138,6 @@ function digestOf(path: string, file: string): string {
   } catch (error) {
     throw moduleError(path, `it cannot be read (${messageOf(error)}).`)
   }
-}
-
-/**
- * The versions that earlier releases may have computed for the same files. Those releases hashed the bytes without normalising them, and
- * used the path separator of the system on which the run was created.
- */
-function earlierVersions(file: string, others: readonly string[]): readonly string[] {
-  const own = earlierDigests(file)
-  const imported = others.map((other) => ({ name: relative(dirname(file), other), digests: earlierDigests(other) }))
-  const lists = ['/', '\\'].flatMap((slash) =>
-    own.map((_, form) => imported.map(({ name, digests }) => `${name.replace(/[/\\]/g, slash)} ${digests[form]}`)),
-  )
-  return own.flatMap((digest) => lists.map((list) => moduleVersion(digest, list)))
 }
 
 function moduleError(file: string, what: string): GrapevineError {

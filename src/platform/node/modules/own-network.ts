@@ -43,8 +43,7 @@ export async function registerOwn(settings: Pick<LearnerSettings, 'modules' | 'n
   for (const module of settings.modules) await registerOwnModule(module)
   const { network, networkModule, weightsSeed } = settings
   if (network.own === undefined || networkModule === undefined || networkModule === null) return
-  // Register the model under the manifest's digest, by which engines look it up. An earlier release may have computed a different digest
-  // for the same file.
+  // Register the model under the manifest's digest, by which engines look it up. That may be any digest that `isFileOf` accepts.
   const here = await buildOwnNetwork({ ...networkModule, version: network.own.digest }, network, weightsSeed)
   const difference = describeDifference(layout(here).slices, layout(network).slices)
   if (difference === null) return

@@ -32,7 +32,7 @@ const SETTLING_MS = 1_000
  */
 const ABANDONED_MS = 0.9 * LEARNER_HANG_MS
 
-export interface Source extends Pick<ModuleFacts, 'files' | 'version' | 'earlierVersion' | 'origin'> {
+export interface Source extends Pick<ModuleFacts, 'files' | 'version' | 'loadedVersion' | 'origin'> {
   /** The name of the module in messages. */
   readonly name: string
   readonly exported: Exported

@@ -18,7 +18,7 @@ export interface ModuleFacts {
   readonly files: readonly string[]
   /** The version of an environment without files. */
   readonly version?: string
-  readonly earlierVersion?: string
+  readonly loadedVersion?: string
   readonly origin?: Origin | undefined
 }
 

@@ -1,5 +1,5 @@
 /**
- * Keeps old runs single-agent: whether an environment is a game is fixed when a run is created. A game has two players who take turns, and
+ * Keeps stored runs single-agent: whether an environment is a game is fixed when a run is created. A game has two players who take turns, and
  * is trained by self-play. Version 0.1.0 had no games, so it trained a JavaScript environment with `players` and `info.player` as one
  * agent, and its runs and policies stay that way. The same holds for version 0.2.0 with a PettingZoo game that declares
  * `is_parallelizable`, whose players it moved simultaneously.

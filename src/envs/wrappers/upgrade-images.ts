@@ -1,5 +1,5 @@
 /**
- * Compatibility with runs that version 0.1.0 created on channels-first images. Their networks read [channels, height, width], but
+ * Plays and resumes the runs that release 0.1.0 created on channels-first images. Their networks read [channels, height, width], but
  * environments now give every image channels-last, so the image is transposed back for such a network.
  */
 import type { BoxSpace, VectorEnvironment } from '../types.ts'
