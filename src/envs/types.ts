@@ -437,12 +437,6 @@ export interface EnvironmentSpec {
    */
   readonly resetMs?: number
   /**
-   * True for a turn-based PettingZoo game that Grapevine 0.2.0 would play wrongly: either its metadata declares simultaneous moves
-   * (`is_parallelizable`), or its rewards are available only through `last()`. A run records the flag so that peers of that version cannot
-   * join.
-   */
-  readonly unconventional?: boolean | undefined
-  /**
    * True for a PettingZoo environment whose agents take turns although its metadata declares simultaneous moves, and which is not suitable
    * for self-play.
    */

@@ -28,6 +28,7 @@ import type { Population } from './search/population.ts'
 import type { Sizer } from './sizes/sizer.ts'
 import { type Room, restoreFields, saveFields } from './state.ts'
 import { UpdateCounts } from './update-counts.ts'
+import { upgradeHorizon, upgradeNormalisers } from './upgrade-horizon.ts'
 
 /** The caller's arrays into which a snapshot is written. */
 export interface SnapshotTarget {
@@ -343,7 +344,8 @@ export class LearnerCore {
     this.#algorithm.actor?.follow(parameters)
     if (target !== null) network.write(target, replica.target ?? replica.parameters)
     this.place(replica.version, replica.steps)
-    for (const [i, moments] of this.#normalisers.entries()) moments.adopt(replica.normalisers[i] ?? noMoments(moments.size), this.steps > 0)
+    const theirs = upgradeNormalisers(replica.normalisers, this.#normalisers)
+    for (const [i, moments] of this.#normalisers.entries()) moments.adopt(theirs[i] ?? noMoments(moments.size), this.steps > 0)
     this.population?.adopted()
   }
 
@@ -360,7 +362,7 @@ export class LearnerCore {
 
   /** Restores a learner that has not updated yet. Throws `state` if the saved state does not fit, after which the learner is unusable. */
   restoreState(state: LearnerState): void {
-    restoreFields(fitted(state, this.parts), (fields) => learnerFields(fields, this, false))
+    restoreFields(fitted(upgradeHorizon(state, this.#normalisers), this.parts), (fields) => learnerFields(fields, this, false))
     for (const moments of this.#normalisers) moments.keepOthers()
   }
 

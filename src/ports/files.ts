@@ -55,14 +55,11 @@ export interface StatedEnvironment {
   readonly options: Readonly<Record<string, unknown>>
   /** Set for a turn-based two-player game. */
   readonly players?: 2 | undefined
-  /**
-   * Set for a Python environment that Grapevine 0.3.0 or later pickled. Version 0.2.0 left most of a pickle's data out of the digest by
-   * which peers compare environments. This field says whether the current digest covers `more` data than the old digest, or the `same`.
-   */
+  /** Set for a pickled Python environment whose digest covers its data. envs/files/upgrade-versions.ts explains the two values. */
   readonly coversData?: 'same' | 'more' | undefined
   /** For a game: the opponent against which returns are measured. If absent, the opponent plays randomly. */
   readonly opponent?: string | undefined
-  /** Absent if the environment has at most one file, and in runs created by earlier releases. */
+  /** Absent if `version` alone identifies the environment's files. */
   readonly files?: ListedFiles | undefined
   /** Absent if the run does not state them, for example because they are too large for a manifest. */
   readonly spaces?: StatedSpaces | undefined

@@ -70,6 +70,7 @@ function ofOwnLearner(stored: Fields, minor: number): Fields {
   const isDriven = typeof environment.id === 'string' && environment.id.startsWith('program:')
   return {
     environment,
+    wrappers: Array.isArray(stored.wrappers) ? stored.wrappers.map(upgradeWrapper) : stored.wrappers,
     algorithm: { ...upgradeAlgorithm(fieldsOf(stored.algorithm), fieldsOf(stored.network)), ...horizonIn(marked) },
     averaging: {
       ...averaging,
@@ -107,6 +108,12 @@ function withoutMarkers({ unconventional: _, ...environment }: Fields): Fields {
   if (environment.spaces === undefined) return environment
   const { reordered: _reordered, rounded: _rounded, ...spaces } = fieldsOf(environment.spaces)
   return { ...environment, spaces }
+}
+
+/** Without `keepsEnds`, a run of early 0.4.0 took some truncations for terminations. Every run now keeps its environment's flags. */
+function upgradeWrapper(wrapper: unknown): unknown {
+  const { keepsEnds, ...options } = fieldsOf(fieldsOf(wrapper).options)
+  return keepsEnds === undefined ? wrapper : { ...fieldsOf(wrapper), options }
 }
 
 /** Lists every hyperparameter. PPO's `recipeVersion` and `revision` become the values that they stood for. */

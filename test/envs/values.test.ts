@@ -11,8 +11,6 @@ interface Script {
   /** Of episode number `episode`. */
   length?(episode: number): number
   readonly terminates?: boolean
-  /** False as in a run of version 0.4.0. */
-  readonly keepsEnds?: boolean
   /** `step` counts within the episode, and `total` over all episodes. */
   reward?(step: number, total: number): number
   observed?(step: number, total: number): number
@@ -20,7 +18,7 @@ interface Script {
 
 /** Runs one scripted row in the wrapper `id`, and returns what came out of each step. */
 function played(id: string, script: Script, steps: number, inTraining = true) {
-  const { length = () => 4, terminates = false, keepsEnds = true, reward = () => 1, observed = (_, total) => Math.sin(total) } = script
+  const { length = () => 4, terminates = false, reward = () => 1, observed = (_, total) => Math.sin(total) } = script
   let [episode, step, total] = [0, 0, 0]
   const inner: VectorEnvironment = {
     ...{ count: 1, observationSpace: boxSpace([2], -Infinity, Infinity), actionSpace: { kind: 'discrete', n: 2 }, close() {} },
@@ -36,7 +34,7 @@ function played(id: string, script: Script, steps: number, inTraining = true) {
   }
   const warnings: string[] = []
   const training = inTraining ? { warn: (finding: string) => void warnings.push(finding) } : null
-  const wrapped = wrapVector(inner, [{ id, options: id === 'normaliseValues' ? { gamma: 0.5, keepsEnds } : {} }], [], training)
+  const wrapped = wrapVector(inner, [{ id, options: id === 'normaliseValues' ? { gamma: 0.5 } : {} }], [], training)
   const out = allocateBuffers(wrapped)
   wrapped.reset(0, out.observations)
   const rows = Array.from({ length: steps }, () => {
@@ -80,17 +78,11 @@ test('a time limit stays a truncation, and a hint names an element that is then 
   assert.deepEqual(played('normaliseValues', { observed: (step) => step % 4 }, 40).warnings, [])
 })
 
-test('in a run of 0.4.0, a time limit terminates in training where the observation has a clock', () => {
-  const endsOf = (script: Script, steps = 12, inTraining = true) =>
-    played('normaliseValues', { ...script, keepsEnds: false }, steps, inTraining).ends
-  const clock = { observed: (step: number) => 1 - step / 4 }
-  assert.equal(endsOf(clock), '...t...T...T')
-  assert.equal(endsOf(clock, 12, false), '...t...t...t')
-  assert.equal(endsOf({}), '...t...t...t')
-  // A count that continues across episodes does not tell how many steps are left.
-  assert.equal(endsOf({ observed: (_, total) => total }), '...t...t...t')
-  // Faults cut the second and third episodes short.
-  assert.equal(endsOf({ ...clock, length: (episode) => [4, 3, 3, 4][episode]! }, 14), '...t..t..t...T')
+test('a stored policy of early 0.4.0 keeps the length and the clock of its episodes', () => {
+  const { values } = played('normaliseValues', { terminates: true }, 40)
+  const horizon = { count: 9, mean: Float64Array.of(4, 1, 1, -0.25), m2: new Float64Array(4) }
+  const { length, clock } = valueFacts([values.moments[0].all(), values.moments[1].all(), horizon], values.options).valueOffset!
+  assert.deepEqual([length, clock], [4, { index: 1, start: 1, tick: -0.25 }])
 })
 
 test('a policy gets what it needs to add the centre back', () => {
@@ -103,8 +95,7 @@ test('a policy gets what it needs to add the centre back', () => {
     return JSON.parse(JSON.stringify(valueOffset, (_, value) => (typeof value === 'number' ? Number(value.toFixed(9)) : value)))
   }
   const usual = { mean: 0, centre: 3, gamma: 0.5, length: 4 }
-  for (const keepsEnds of [true, false])
-    assert.deepEqual(offsetOf({ observed: (step) => 1 - step / 4, keepsEnds }), { ...usual, clock: { index: 1, start: 1, tick: -0.25 } })
+  assert.deepEqual(offsetOf({ observed: (step) => 1 - step / 4 }), { ...usual, clock: { index: 1, start: 1, tick: -0.25 } })
   assert.deepEqual(offsetOf({ observed: (step) => Number(step === 2) }), { ...usual, clock: null, flags: [{ index: 1, steps: 2 }] })
   assert.deepEqual(offsetOf({}), { ...usual, clock: null })
 })

@@ -19,7 +19,7 @@ const SETTINGS = settingsOfFlags({ env: 'Pendulum-v1', algo: 'ppo', preset: 'mod
 
 function peerWith(own: typeof CENTRED) {
   const network = createWasmEngine({ deterministic: true }).build(SETTINGS.network, 1)
-  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true, keepsEnds: true }, [], 1)
+  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true }, [], 1)
   for (const [i, each] of own.entries()) normaliser.moments[i]!.setOwn(each)
   const parameters = network.allocate()
   const popArt = new PopArt(normaliser, network, parameters)

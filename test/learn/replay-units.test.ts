@@ -12,7 +12,7 @@ import { assertClose } from './helpers.ts'
 
 /** Rewards have the mean 10, and returns the deviation 2. */
 function unitsOf(lengthsVary: boolean): RewardUnits {
-  const values = new ValueNormaliser({ gamma: 0.5, popArt: false, keepsEnds: true }, [], 1)
+  const values = new ValueNormaliser({ gamma: 0.5, popArt: false }, [], 1)
   values.moments[0].add(Float64Array.of(10, Number(lengthsVary), 0), 1)
   values.moments[1].add(Float64Array.of(-2, 4, 2, 4), 2)
   return new RewardUnits({ values, scaleRewards: null }, 0.5, 3)

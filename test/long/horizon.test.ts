@@ -46,7 +46,7 @@ test('PopArt standardises the targets, and the values of the critic stay what th
   const network = createWasmEngine({ deterministic: true }).build(spec, 3)
   const parameters = network.allocate()
   network.write(parameters, initialParameters(spec, 1))
-  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true, keepsEnds: true }, [], 1)
+  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true }, [], 1)
   normaliser.moments[1].add(Float32Array.of(-1, 0, 3, 0), 2)
   const values = () => {
     const { mean, deviation } = normaliser.units()
@@ -65,7 +65,7 @@ test('PopArt standardises the targets, and the values of the critic stay what th
 
 test('the first termination of an endless task ends the centring, and leaves the values what they were', () => {
   const network = createWasmEngine({ deterministic: true }).build(later({}, 1_000).network, 2)
-  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true, keepsEnds: true }, [], 1)
+  const normaliser = new ValueNormaliser({ gamma: 0.99, popArt: true }, [], 1)
   normaliser.moments[0].add(Float64Array.of(-1, 0, 0), 1)
   normaliser.moments[1].add(Float32Array.of(-2, 0, 2, 0), 2)
   const popArt = new PopArt(normaliser, network, network.allocate())

@@ -83,11 +83,6 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
       // Gymnasium registers no turn-based games of two players, so Python need not be started to ask.
       return known.version === GYMNASIUM_VERSION && !isPettingZooId(id) ? 1 : (facts().players ?? 1)
     },
-    // True for a turn-based PettingZoo game that Grapevine 0.2.0 would play wrongly: its metadata declares simultaneous moves, or its
-    // rewards are available only through `last()`.
-    get unconventional() {
-      return facts().unconventional
-    },
     get goals() {
       // Built-in environments and Atari games have no goals, so Python is not started to ask about their ids.
       return isGame(id) || sourceOf(gymnasiumId(id) ?? id).kind === 'builtin' ? undefined : facts().goals

@@ -220,7 +220,7 @@ export function withGamma(
 ): readonly WrapperUse[] {
   return wrappers.map((wrapper) => {
     const { id, options } = wrapper
-    if (id === 'normaliseValues') return { id, options: { keepsEnds: true, ...options, gamma: endlessGamma ?? gamma } }
+    if (id === 'normaliseValues') return { id, options: { ...options, gamma: endlessGamma ?? gamma } }
     if (id !== 'normaliseRewards' || typeof gamma !== 'number') return wrapper
     const stays = from === null ? options.gamma !== undefined : from.hyperparameters.gamma === gamma && options.gamma !== undefined
     return stays ? wrapper : { id, options: { ...options, gamma } }

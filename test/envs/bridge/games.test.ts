@@ -52,7 +52,6 @@ describe('games of PettingZoo', { skip: withoutGymnasium() }, () => {
     for (const bent of [{ cleared: true }, { cleared: true, restarts: true, parallel: true }]) {
       const options = { ...bent, toll: 5 }
       const game = makeEnv(idOf('sticks.py', options), options)
-      assert.equal(findEnvironment(idOf('sticks.py', options), options).unconventional, true)
       context.after(() => game.close())
       for (const seed of [0, 1]) {
         game.reset({ seed })

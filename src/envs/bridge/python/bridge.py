@@ -247,7 +247,6 @@ def describe(request, answer):
 
         if single is None:
             try_game(world, found)
-        description["unconventional"] = world.is_unconventional
     answer(description)
     return opened, lambda: stopwatch.measure(found)
 

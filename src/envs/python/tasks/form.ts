@@ -70,11 +70,6 @@ export interface Description extends Form {
   /** The names of the scripted opponents that a game provides, if any. */
   readonly opponents?: readonly string[]
   /**
-   * True for a turn-based PettingZoo game that Grapevine 0.2.0 would play wrongly: either its metadata declares simultaneous moves
-   * (`is_parallelizable`), or its rewards are available only through `last()`.
-   */
-  readonly unconventional?: boolean
-  /**
    * True for a PettingZoo environment whose agents take turns although its metadata declares simultaneous moves, and which is not suitable
    * for self-play.
    */

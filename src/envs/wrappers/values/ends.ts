@@ -11,17 +11,6 @@ import { spansOf } from '../spans.ts'
 import { LastObservations } from './last-observations.ts'
 import { watchedElements, writeSample } from './steps-left.ts'
 
-export interface EpisodeEnds {
-  /** The arrays that are saved and restored with the environment's state. */
-  readonly memory: readonly StateArray[]
-  /** Records one step, after which the rows' episodes have lasted `elapsed` steps. Returns whether the lengths of episodes have varied. */
-  measure(out: VectorBuffers, elapsed: Int32Array): boolean
-  /** Records the observation in which `row` acts next, after `steps` steps of its episode. */
-  see(observations: Float32Array, row: number, steps: number): void
-  /** Records an episode that terminated after `length` steps, while no peer has yet seen episode lengths vary. */
-  terminatedOnTime?(length: number): void
-}
-
 /**
  * Episodes count as truncated at varying steps once at least `count` truncations, and at least the `share` of all episodes, came at another
  * step than the previous truncation. A crash of the environment also truncates an episode, so a few such truncations prove nothing.
@@ -34,8 +23,9 @@ const VARYING = { count: 5, share: 0.03 }
  */
 const [LONGEST, SHORTEST_TERMINATED, LONGEST_TRUNCATED, LAST_TRUNCATED, EPISODES, CHANGES] = [0, 1, 2, 3, 4, 5]
 
-export class ReportedEnds implements EpisodeEnds {
+export class EpisodeEnds {
   readonly #counts = Float64Array.of(0, Number.POSITIVE_INFINITY, 0, 0, 0, 0)
+  /** The arrays that are saved and restored with the environment's state. */
   readonly memory: readonly StateArray[] = [this.#counts]
   readonly #inner: VectorEnvironment
   readonly #horizon: RunningMoments
@@ -63,6 +53,7 @@ export class ReportedEnds implements EpisodeEnds {
     this.#last = new LastObservations(this.#watched.filter((at) => !sequences.some(({ from, size }) => at >= from && at < from + size)))
   }
 
+  /** Records one step, after which the rows' episodes have lasted `elapsed` steps. Returns whether the lengths of episodes have varied. */
   measure({ terminated, truncated, finalObservations }: VectorBuffers, elapsed: Int32Array): boolean {
     const counts = this.#counts
     const { team } = this.#inner
@@ -79,6 +70,7 @@ export class ReportedEnds implements EpisodeEnds {
     return this.#lengthsVary
   }
 
+  /** Records the observation in which `row` acts next, after `steps` steps of its episode. */
   see(observations: Float32Array, row: number, steps: number): void {
     this.#last.seeOther(observations, row * this.#width)
     const length = this.#counts[SHORTEST_TERMINATED]!

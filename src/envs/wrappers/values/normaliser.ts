@@ -3,7 +3,6 @@
  * that follow from them.
  */
 import { RunningMoments } from '../moments.ts'
-import { GUESSED_HORIZON_SIZE } from './released/horizon.ts'
 import { sampleSize } from './steps-left.ts'
 import { isCentred, RETURN, STEP, type ValueOptions, type ValueUnits, valueUnits } from './units.ts'
 
@@ -14,7 +13,7 @@ export class ValueNormaliser {
 
   /** `width` is the number of elements in an observation. */
   constructor(options: ValueOptions, shared: readonly RunningMoments[], width: number) {
-    const sizes = [STEP.size, RETURN.size, options.keepsEnds ? sampleSize(width) : GUESSED_HORIZON_SIZE]
+    const sizes = [STEP.size, RETURN.size, sampleSize(width)]
     const [steps, returns, horizon] = sizes.map((size, i) => shared[i] ?? new RunningMoments(size))
     this.moments = [steps!, returns!, horizon!]
     this.options = options

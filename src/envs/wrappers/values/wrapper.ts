@@ -6,9 +6,8 @@ import { wasIdle } from '../../agents/team-rows.ts'
 import { readOptions, wrongOption } from '../../options.ts'
 import type { VectorBuffers, VectorEnvironment } from '../../types.ts'
 import { type Layer, overlay, type WrapContext } from '../layer.ts'
-import { type EpisodeEnds, ReportedEnds } from './ends.ts'
+import { EpisodeEnds } from './ends.ts'
 import { ValueNormaliser } from './normaliser.ts'
-import { GuessedEnds } from './released/guessed-ends.ts'
 import { RETURN, STEP, VALUE_OPTIONS, type ValueOptions } from './units.ts'
 
 export function readValueOptions(options: Readonly<Record<string, unknown>>): ValueOptions {
@@ -22,8 +21,7 @@ export function normaliseValues(inner: VectorEnvironment, options: Readonly<Reco
   const layer = { environment: inner, moments: values.moments, values }
   if (context.training === null) return layer
   const [, , horizon] = values.moments
-  const ends = values.options.keepsEnds ? new ReportedEnds(inner, horizon, context.training) : new GuessedEnds(inner, horizon)
-  const counter = new StepCounter(inner, values, ends)
+  const counter = new StepCounter(inner, values, new EpisodeEnds(inner, horizon, context.training))
   const environment = overlay(
     inner,
     {
@@ -85,7 +83,6 @@ class StepCounter {
     const lengthsVary = this.#countSteps(out, this.#ends.measure(out, elapsed))
     if (!this.#values.options.popArt) this.#countReturns(out, lengthsVary)
     for (let row = 0; row < elapsed.length; row++) {
-      if (terminated[row] === 1 && !lengthsVary && !wasIdle(this.#inner.team, row)) this.#ends.terminatedOnTime?.(elapsed[row]!)
       if ((terminated[row]! | truncated[row]!) === 0) this.#ends.see(observations, row, elapsed[row]!)
       else this.begin(row, observations)
     }

@@ -37,8 +37,6 @@ class GameWorld:
         self.spaces = [(env.observation_space(name), env.action_space(name)) for name in self.names]
         #: Of its one row: who is to move.
         self.seats = [0]
-        #: Whether it declares that its players move at once, or has paid a reward that only `last()` gives.
-        self.is_unconventional = bool((getattr(env, "metadata", None) or {}).get("is_parallelizable"))
         self._limit = limit
         self._moves = 0
         self._observation: Any = None
@@ -78,7 +76,6 @@ class GameWorld:
             terminated = truncated = False
         else:
             terminated, truncated, info = self._end(rewards)
-        self.is_unconventional |= any(rewards) and not self._payments.uses_rewards
         if self.players == 2 and not is_zero_sum(rewards):
             raise NotZeroSum(list(map(str, self.names)), rewards, mover, terminated or truncated)
         return self._observation, rewards[mover], terminated, truncated or self._moves == self._limit, info
