@@ -14,7 +14,8 @@ import { ReplayFeed } from '../../src/learn/replay/replay-feed.ts'
 import { replayBytes } from '../../src/learn/replay/size.ts'
 import { StepInfos } from '../../src/learn/replay/step-infos.ts'
 import { SharedReplay } from '../../src/learn/sharing/shared-replay.ts'
-import { restoreFields, saveFields } from '../../src/learn/state.ts'
+import { restoreFields, type StateFields, saveFields } from '../../src/learn/state.ts'
+import { upgradeState } from '../../src/store/upgrade-checkpoint.ts'
 import { seededRandom } from '../../src/util/random.ts'
 
 const PLACE = { kind: 'box', shape: [1], low: 0, high: 9 } as const
@@ -145,9 +146,10 @@ test("computeReward gets each step's own info, also from a restored buffer", () 
 
 test('a buffer of 0.3.0 opens, and its steps keep their real goals and rewards', () => {
   const { replay } = filled(9, 'truncated')
-  const { differences, ...released } = saveFields((fields) => replay.state(fields))
-  assert.ok(differences)
-  restoreFields(released, (fields) => replay.state(fields))
+  const describe = (fields: StateFields) => replay.state(fields.under('algorithm/replay'))
+  const { 'algorithm/replay/differences': differences, 'algorithm/replay/waiting': waiting, ...stored } = saveFields(describe)
+  assert.ok(differences && waiting)
+  restoreFields(upgradeState(stored), describe)
   assert.deepEqual(drawn(replay), MISSING_9)
 })
 

@@ -126,7 +126,7 @@ test('a value has the units of the rewards, or is refused', () => {
   const normalisers = [{ count: 4, mean: Float64Array.of(1), m2: Float64Array.of(36) }]
   const { rewardScale = 1 } = policyFacts({ ...linear(ODDS).facts, environment: { id: 'CartPole-v1', options: {} }, wrappers, normalisers })
   assert.equal(linear(ODDS, { wrappers, rewardScale }).value(ONE), 6)
-  assert.throws(() => linear(ODDS, { wrappers }).value(ONE), /export it again/)
+  assert.throws(() => linear(ODDS, { wrappers, rewardScale: null }).value(ONE), /export it again/)
   const sac = linear({ mean: [1], logStd: [1] }, { action: { kind: 'box', size: 1, stages: [] } })
   assert.throws(() => sac.value(ONE), /without its critics/)
   assert.throws(() => sac.probabilities(ONE), /Continuous actions/)

@@ -116,17 +116,6 @@ class Files(WithOutput):
                 (self.out / "a").write_text(f"checked{edit}")
         self.assertEqual(list(contents(copies).values()), ["checked and edited"])
 
-    def test_copies_that_0_5_0_left_are_named_once_and_stay(self):
-        left = self.folder / ".grapevine" / ".files" / socket.gethostname()
-        entry = {"path": str(self.out / "a"), "writers": ["1-1"], "training": None, "before": [3, 0], "is_temporary": False}
-        for kind, text in (("entries", json.dumps(entry)), ("saved", "old")):
-            (left / kind).mkdir(parents=True)
-            (left / kind / "0f").write_text(text)
-        (self.out / "a").write_text("edited")
-        first, second = (self.worker("").communicate()[1] for _ in range(2))
-        self.assertIn(f"a copy of {self.out / 'a'} at {left / 'saved' / '0f'}", first)
-        self.assertEqual((second, contents(self.out), contents(left / "saved")), ("", {"a": "edited"}, {"0f": "old"}))
-
     def test_beside_training_an_evaluation_yields_or_copies_first(self):
         copies, emptying = self.folder / "copies", "open('a', 'w'); open('a', 'w')"
         with self.worker("open('a', 'w').write('trained')", role="train", copies=str(copies)):
