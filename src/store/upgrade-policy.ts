@@ -4,10 +4,20 @@
  */
 import type { ObservationStage, PolicyFacts } from '../ports/policy.ts'
 
+type Wrapper = PolicyFacts['wrappers'][number]
+
 export function upgradePolicy(facts: PolicyFacts): PolicyFacts {
+  // The wrappers have not been validated, because acting does not need them.
+  const wrappers = Array.isArray(facts.wrappers) ? facts.wrappers.map(withoutKeepsEnds) : undefined
   // Releases before 0.3.0 did not store the factor by which they had divided rewards.
-  const lacksScale = facts.rewardScale === undefined && facts.wrappers?.some?.((wrapper) => wrapper?.id === 'normaliseRewards')
-  return { ...facts, observe: facts.observe.map(withConstants), ...(lacksScale && { rewardScale: null }) }
+  const lacksScale = facts.rewardScale === undefined && wrappers?.some((wrapper) => wrapper?.id === 'normaliseRewards')
+  return { ...facts, observe: facts.observe.map(withConstants), ...(wrappers && { wrappers }), ...(lacksScale && { rewardScale: null }) }
+}
+
+/** From late 0.4.0 to 0.9.0, normaliseValues had this option for what it now always does. */
+function withoutKeepsEnds(wrapper: Wrapper): Wrapper {
+  const { keepsEnds, ...options } = wrapper?.options ?? {}
+  return keepsEnds === undefined ? wrapper : { ...wrapper, options }
 }
 
 /** Releases up to 0.5.0 did not list the inputs that never varied. While those keep their values, listing them changes no action. */

@@ -4,7 +4,6 @@ import contextlib
 import json
 import mmap
 import os
-import socket
 import sqlite3
 import subprocess
 import sys

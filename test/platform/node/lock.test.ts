@@ -68,7 +68,8 @@ test('a crash while a dead lock was taken over does not keep the folder', async 
   const folder = await temporaryFolder(context)
   const child = spawn(process.execPath, ['-e', ''])
   await once(child, 'exit')
-  const gone = (token: string) => JSON.stringify({ pid: child.pid, began: null, token })
+  const place = await ownPlace()
+  const gone = (token: string) => JSON.stringify({ pid: child.pid, began: null, token, place })
   // Of the holder of the guard, its name or half of it.
   for (const guard of [gone('later'), '', gone('later').slice(0, 9)]) {
     await writeFile(join(folder, 'lock'), gone('old'))
