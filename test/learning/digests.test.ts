@@ -28,19 +28,19 @@ const OF_PPO = 'learning/collapse training/delayed training/invariance python/de
 
 /** The algorithm, the environment, the steps, the digests of the weights and of the plan, and the learning tests that stand behind them. */
 const RUNS = [
-  ['ppo', 'Small/Lottery', 20_000, '1531d778f4c8 e34c0ac28bce', OF_PPO],
-  ['ppo', 'Small/Dispatch', 4_000, '9ef0c9aebd40 2fd5e1beed4d', OF_PPO],
-  ['ppo', 'Small/Acrobot', 4_000, '736843e82ba3 64f29145048f', OF_PPO],
-  ['ppo', 'Small/Arm', 4_000, 'fee48811cda8 8269b2a15cee', OF_PPO],
-  ['ppo', 'Small/WideDials', 4_000, '5e3c9bf4623e a0d34175fac2', OF_PPO],
-  ['ppo', 'Small/Portfolio', 2_000, '34a643e0fe1e 1621a2857adc', 'learning/'],
+  ['ppo', 'Small/Lottery', 20_000, '1531d778f4c8 e20e586448a9', OF_PPO],
+  ['ppo', 'Small/Dispatch', 4_000, '9ef0c9aebd40 454c444bc215', OF_PPO],
+  ['ppo', 'Small/Acrobot', 4_000, '736843e82ba3 ec318e6f7bf6', OF_PPO],
+  ['ppo', 'Small/Arm', 4_000, 'fee48811cda8 dd4896463307', OF_PPO],
+  ['ppo', 'Small/WideDials', 4_000, '5e3c9bf4623e e277c27dd7c8', OF_PPO],
+  ['ppo', 'Small/Portfolio', 2_000, '34a643e0fe1e f8e45226a2f8', 'learning/'],
   ['ppo', 'CartPole-v1', 2_000, '57893ad4e376 d400d868a51c', 'learning/'],
   ['ppo', 'MinAtar/Breakout-v0', 1_000, 'fa4d0f73fbc9 52ebcb322b22', 'learning/ e2e/environments'],
   ['a2c', 'CartPole-v1', 4_000, 'c1c04d044bcf a7128bff920c', 'learning/ training/algorithms'],
   ['a3c', 'CartPole-v1', 4_000, 'ebe6ecc5cfdd fb663ac57688', 'learning/ training/algorithms'],
   ['impala', 'CartPole-v1', 4_000, 'dea9d27c1f09 78c9e8deca58', 'learning/ training/algorithms'],
-  ['apex', 'Small/Dispatch', 1_600, '4c7f29d58011 4cd0afae2613', 'training/apex training/invariance'],
-  ['sac', 'Small/Arm', 1_200, '08a1d14b4739 c4cbe974255d', 'learning/sac training/invariance'],
+  ['apex', 'Small/Dispatch', 1_600, '4c7f29d58011 69d9de5e61df', 'training/apex training/invariance'],
+  ['sac', 'Small/Arm', 1_200, '08a1d14b4739 45e637c49f2d', 'learning/sac training/invariance'],
 ] as const
 
 async function digestOf(algo: string, env: string, steps: number) {
