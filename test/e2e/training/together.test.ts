@@ -129,7 +129,7 @@ test('a peer that does not know the others joins such a run, takes and gives no 
   const swarm = new VirtualSwarm()
   const a = await swarm.add({ flags: { ...FLAGS, 'share-experience': 'adaptive', period: 8 }, set: SET, ...paced(50) })
   const b = await swarm.add({ join: a.network.addresses(), ...paced(50) })
-  const stranger = await swarm.add({ join: a.network.addresses(), flags: { lan: true }, ...paced(50) })
+  const stranger = await swarm.add({ join: a.network.addresses(), credential: { secret: null, name: 'guest' }, ...paced(50) })
   await swarm.until(() => share(a) > 0.35 && share(a) < 0.6, 60_000, 'half are the other one')
   await swarm.until(() => [a, stranger].every((peer) => peer.of('mix').length > 0), 120_000, 'both average')
   assert.match(stranger.of('warning')[0]!.message, /only its own transitions and averages, .* add --trust\.$/)
