@@ -10,7 +10,7 @@ export interface PeerFlags {
   readonly env?: string
   /** Algorithm (chosen for the environment). */
   readonly algo?: 'a2c' | 'a3c' | 'apex' | 'impala' | 'ppo' | 'sac' | (string & {})
-  /** 'default' takes the environment's tuned hyperparameters if it has any; 'classic' takes the defaults of earlier versions. */
+  /** 'default' takes the environment's tuned hyperparameters if it has any; 'classic' takes plain ones, which do not adapt. */
   readonly preset?: string
   /** Seed of the weights and of the run (random). */
   readonly seed?: number

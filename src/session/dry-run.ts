@@ -25,10 +25,10 @@ import type { PeerSettings } from '../settings/settings.ts'
 /** The placeholder for the creator's peer id, which is unknown until its data folder is open. */
 const NO_PEER_YET = 'this peer'
 
-/** The name that the JSON output has for peers that train as a synchronous group. It is kept because earlier releases printed this name. */
+/** The name that the JSON output has for peers that train as a synchronous group. It is also the value of `--outer` that asks for one. */
 const GROUP_IN_JSON = 'rounds'
 
-const CHANGES_NOTE = 'the gossip of changes; the values below serve only the snapshots of versions up to 0.5.0'
+const CHANGES_NOTE = 'the gossip of changes; another period or codec below selects snapshots instead'
 
 /** Returns the output as YAML, or as one line of JSON. Throws the errors that creating the run would throw before it allocates anything. */
 export function dryRun(settings: PeerSettings, sources: Sources, json: boolean, machine?: MachineUse): string {

@@ -1,5 +1,5 @@
 /**
- * Messages by which peers share transitions or rollouts, over /grapevine/experience/2, or /grapevine/experience/2/masked with action masks.
+ * Messages by which peers share transitions or rollouts, over /grapevine/experience/2.
  *
  * The receiver pulls. It names the last batch (offer) that it has from the sender, and gets either a whole newer batch of at most
  * MAX_EXPERIENCE_BYTES, or `nothing`. It can also ask for all newer batches, and gets as many as fit.

@@ -77,12 +77,6 @@ export const EXCHANGE_PROTOCOL = `/grapevine/exchange/${PROTOCOL_VERSION[0]}`
 export const EXPERIENCE_PROTOCOL = `/grapevine/experience/${PROTOCOL_VERSION[0]}`
 
 /**
- * Shares experience that has action masks. This protocol has its own name, so that 1.0 peers, which know no masks, never reply in the wrong
- * format and get penalised for it.
- */
-export const MASKED_EXPERIENCE_PROTOCOL = `${EXPERIENCE_PROTOCOL}/masked`
-
-/**
  * Carries heartbeats, one per request, to peers that can be reached only through a relay. A prefix of the run id is enough to tell runs
  * apart.
  */
@@ -90,7 +84,7 @@ export function relayedHeartbeatProtocol(run: string): string {
   return `/grapevine/beacon/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
-/** Gossip topic of a run's heartbeats, whose released name ends in `beacon`. `run` is the run id in hex. */
+/** Gossip topic of a run's heartbeats. `run` is the run id in hex. */
 export function heartbeatTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/beacon`
 }
@@ -115,19 +109,12 @@ export function changeTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/changes`
 }
 
-/**
- * The version of the messages within a group (peers that train synchronously by all-reduce). The version is part of their topic and
- * protocol names. Grapevine 0.7.0 and earlier use other names and messages, so their peers never form a group with newer ones, and only
- * average parameters with them.
- */
-const GROUP_VERSION = 4
-
 /** Gossip topic on which a run's peers announce that they can be in a group: see group/messages.ts. */
 export function groupTopic(run: string): string {
-  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/${GROUP_VERSION}/gradients`
+  return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/gradients`
 }
 
 /** The protocol for all messages of a group that are not gossiped. */
 export function groupProtocol(run: string): string {
-  return `/grapevine/gradients/${GROUP_VERSION}/${run.slice(0, 16)}`
+  return `/grapevine/gradients/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }

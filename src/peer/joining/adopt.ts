@@ -31,10 +31,7 @@ export type Warn = (code: string, message: string) => void
 export interface Adopted {
   readonly from: PeerId
   readonly version: number
-  /**
-   * The environment steps that the replica has learned from. Older versions do not send this count, so the step count of their
-   * hyperparameter schedules is used instead.
-   */
+  /** The environment steps that the replica has learned from. */
   readonly steps: number
   /** SHA-256 (hex) of the parameters that the learner now holds. */
   readonly digest: string

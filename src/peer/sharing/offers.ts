@@ -19,9 +19,10 @@ import {
   type OfferNumber,
 } from '../../wire/experience.ts'
 import { MAX_REQUEST_BYTES } from '../../wire/limits.ts'
+import { EXPERIENCE_PROTOCOL } from '../../wire/protocol.ts'
 import { MAX_REMOTE_PEERS } from '../membership/limits.ts'
 import { isNewer } from '../membership/remote-peers.ts'
-import { protocolOf, type SharingOptions } from './options.ts'
+import type { SharingOptions } from './options.ts'
 
 interface OfferLimits {
   /** The number of offers that are kept. */
@@ -58,9 +59,9 @@ export class Offers {
   }
 
   serve(): void {
-    const { network, format, signal } = this.#options
+    const { network, signal } = this.#options
     signal.addEventListener('abort', () => this.#next.resolve(), { once: true })
-    network.serve(protocolOf(format), MAX_REQUEST_BYTES, async (peer, bytes) => this.#answer(peer, bytes))
+    network.serve(EXPERIENCE_PROTOCOL, MAX_REQUEST_BYTES, async (peer, bytes) => this.#answer(peer, bytes))
   }
 
   /** Asks the learner for up to `count` offers, which others may pull from now on. */

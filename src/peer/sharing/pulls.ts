@@ -17,8 +17,9 @@ import {
   splitAnswers,
 } from '../../wire/experience.ts'
 import { MAX_EXPERIENCE_BYTES } from '../../wire/limits.ts'
+import { EXPERIENCE_PROTOCOL } from '../../wire/protocol.ts'
 import { isNewer } from '../membership/remote-peers.ts'
-import { protocolOf, type SharingOptions } from './options.ts'
+import type { SharingOptions } from './options.ts'
 
 /** The number before any offer. `incarnation` rises at each restart of the sender, and `sequence` with each offer. */
 const NONE: OfferNumber = { incarnation: 0, sequence: 0 }
@@ -54,7 +55,7 @@ export class Pulls {
     let bytes: Uint8Array
     try {
       const limits = { maxResponseBytes: MAX_EXPERIENCE_BYTES, timeoutMs, signal }
-      bytes = await network.request(peer, protocolOf(format), encodeExperienceRequest(request), limits)
+      bytes = await network.request(peer, EXPERIENCE_PROTOCOL, encodeExperienceRequest(request), limits)
     } catch (error) {
       // An oversized response counts like any other message that no honest peer would send.
       if (error instanceof GrapevineError && error.code === 'too_large') this.#refuse(peer, 'bad_experience')
