@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encode } from 'cborg'
 import { cooperationOf, needsTrust } from '../../src/cooperation/manifest.ts'
+import { settingsIn } from '../../src/settings/printed.ts'
 import { decodeManifest, requireOwn, runId } from '../../src/wire/manifest.ts'
 import { EXAMPLE_MANIFEST } from '../support/manifest.ts'
 import { refusal } from '../support/refusal.ts'
@@ -96,6 +97,13 @@ test('a training loop switches to changes if it had the marker and the default a
     decodeManifest(encode({ protocol: [1, 0], name: 'toy', seed: 1, nonce: '0'.repeat(32), program, averaging })).averaging
   assert.deepEqual(of({ ...usual, outer: NO_STEP }), { ...usual, rule: 'snapshots', group: false, switches: true })
   assert.deepEqual([of(usual).switches, of({ ...usual, outer: NO_STEP, codec: 'int8' }).switches], [undefined, undefined])
+})
+
+test('a saved dry run of protocol 1 gives the settings of today', () => {
+  const averaging = { ...AVERAGING, boost: true, outer: NO_STEP }
+  const manifest = { ...STORED, ...algorithm('ppo', { recipeVersion: 2, gamma: 0.9 }, { revision: 1 }), protocol: [1, 2], averaging }
+  const { outer, set } = Object(settingsIn({ manifest, settings: {}, derived: {} }))
+  assert.deepEqual([outer, set.gamma, set.smoothAmounts, set.recipeVersion], ['rounds', 0.9, true, undefined])
 })
 
 test('a damaged manifest of protocol 1 is refused like any other', () => {

@@ -59,7 +59,7 @@ test('an opponent that is unknown, has other spaces or is no policy is refused b
   writeFileSync(at('notes.txt'), 'no policy')
   for (const [policy, opponent, message] of [
     [data, 'search-3', /has no opponent "search-3"; it has random, search-2, search-4, and no policy file/],
-    [data, at('cart'), /cart cannot be the opponent\. It does not fit the spaces of ConnectFour-v0: .*shape \[4\]/],
+    [data, at('cart'), /cart cannot be the opponent\. It does not fit the spaces of ConnectFour-v0: .*was Box\(4\) in training/],
     [data, at('cart.safetensors'), /cart\.safetensors cannot be the opponent\. It does not fit .* was Box\(4\) in training/],
     [data, at('notes.txt'), /notes\.txt cannot be the opponent\./],
     [at('cart'), 'random', /CartPole-v1 is not a two-player game/],
