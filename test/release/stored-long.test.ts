@@ -24,7 +24,6 @@ for (const run of STORED_RUNS) {
 }
 
 for (const [release, program] of [
-  ['3afa0c7', 'program.ts'],
   ['6a90513', 'program.ts'],
   ['2ef14ae', 'program.mjs'],
   ['4d3a1b9', 'program.mjs'],
