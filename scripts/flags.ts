@@ -37,7 +37,7 @@ const HELP: Readonly<Record<string, string>> = {
   search: 'tune hyperparameters in place of averaging: true, or ranges such as { learningRate: [1e-5, 1e-2] }',
   cooperation: "with 'gossip', every peer trains on its own and averages parameters, and none waits for another (auto)",
   partner: "partners: all, random, matching, exponential, ring, groups, or along a graph: 'graph:0-1 1-2'",
-  preset: "'default' takes the environment's tuned hyperparameters if it has any; 'classic' takes the defaults of earlier versions",
+  preset: "'default' takes the environment's tuned hyperparameters if it has any; 'classic' takes plain ones, which do not adapt",
   server: "with `strategy: 'server'`, the peer that acts as parameter server (this peer)",
   outer: 'the outer optimiser, which turns the averaged change into a step; `rounds` makes it synchronous (auto)',
   'share-experience': "which experience peers send to each other: 'auto', 'adaptive', 'all', 'none', or a fraction of it up to 0.2",
