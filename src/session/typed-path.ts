@@ -7,7 +7,7 @@ import type { PathKind } from '../util/shell/command.ts'
 /** Matches the help placeholders that stand for a path, and the flags that also accept a path although their placeholder says otherwise. */
 export const TAKES_PATH = /[<[|](file|folder|module|path)\b|^--(env|check|partner) /
 
-/** Expands a leading `~`, unless a path with that literal name exists. Earlier releases created such folders. */
+/** Expands a leading `~`, unless a path with that literal name exists. */
 export function meantPath(typed: string, platform: string): string {
   // Drop a trailing quote, which no Windows file name can contain. cmd and PowerShell 5.1 produce it from the final backslash that
   // completion adds to "a folder\".

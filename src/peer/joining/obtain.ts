@@ -71,7 +71,7 @@ export async function obtainRun(obtaining: Obtaining): Promise<Obtained & { read
   const known = await knownSecret(settings.run, id, ports.storage)
   await rememberAccess(settings, id, ports.storage, obtained.joined?.from)
   const isLocal = await staysOnMachine(settings, id, ports.storage)
-  // The creator of a run that predates secrets makes one now, for its user's other peers.
+  // If the data folder has no secret of its own run, the creator makes one now, for its user's other peers.
   const secret = known ?? (obtained.isNew || (isLocal && !obtained.run.joined) ? await createSecret(id, ports) : null)
   if (isLocal && secret !== null) await ports.sameUser?.offer(id, secret)
   return { ...obtained, secret }

@@ -111,7 +111,7 @@ test('evaluation and export take other options and changed files and report them
   ]) {
     const { code, err, out: printed } = await run(...words, ...changed)
     assert.equal(code, 0, err)
-    assert.match(err, /differs from training: option env\.part is "test" here and was not set in training; lib\/tax\.ts differs/)
+    assert.match(err, /differs from training: option env\.part is private text here and was not set in training; lib\/tax\.ts differs/)
     if (words[0] === 'eval') assert.equal(JSON.parse(printed).mean, 12)
   }
   const wider = await said(['export', dataDir, '--out', out, '--env', file, '--set', 'env.width=3'])
