@@ -201,7 +201,6 @@ function switchedNetwork(network: Network, gossip: { readonly on: boolean }): Ne
     publish: async (topic, bytes) => (gossip.on ? network.publish(topic, bytes) : 0),
     subscribe: (topic, maxBytes, validator) =>
       network.subscribe(topic, maxBytes, (publisher, bytes) => (gossip.on ? validator(publisher, bytes) : 'ignore')),
-    unsubscribe: (topic) => network.unsubscribe(topic),
     subscribers: (topic) => (gossip.on ? network.subscribers(topic) : []),
     request: (peer, protocol, body, options) => network.request(peer, protocol, body, options),
     serve: (protocol, maxRequestBytes, handler) => network.serve(protocol, maxRequestBytes, handler),

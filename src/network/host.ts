@@ -159,11 +159,6 @@ class Libp2pNetwork implements Network {
     if (this.#running !== null) this.#discover()
   }
 
-  unsubscribe(topic: string): void {
-    this.#gossip.unsubscribe(topic)
-    this.#topics.delete(topic)
-  }
-
   subscribers(topic: string): readonly PeerId[] {
     return this.#gossip.subscribers(topic)
   }

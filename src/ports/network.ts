@@ -148,7 +148,6 @@ export interface Network {
   publish(topic: string, bytes: Uint8Array): Promise<number>
   /** Messages over `maxBytes` are rejected before `validator` sees them. */
   subscribe(topic: string, maxBytes: number, validator: Validator): void
-  unsubscribe(topic: string): void
   /** Connected peers known to be subscribed. */
   subscribers(topic: string): readonly PeerId[]
   request(peer: PeerId, protocol: string, body: Uint8Array, options: RequestOptions): Promise<Uint8Array>

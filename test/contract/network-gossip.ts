@@ -34,20 +34,6 @@ export function gossipContract(on: NetworkFixture): void {
     assert.equal(await on.say(a, 'anyone?'), 0)
   })
 
-  test('a peer that unsubscribed is not written to', async () => {
-    const [a, b] = (await on.started(2)) as [Network, Network]
-    on.listen(b)
-    await on.connect(a, b)
-    await on.knows(a, 1)
-    b.unsubscribe(TOPIC)
-    await on.knows(a, 0)
-    assert.equal(await on.say(a, 'gone?'), 0)
-    const heard = on.listen(b)
-    await on.knows(a, 1)
-    assert.equal(await on.say(a, 'back'), 1)
-    await on.until(() => heard.length === 1)
-  })
-
   test('a rejected message is not forwarded', async () => {
     const [a, b, c] = (await on.started(3)) as [Network, Network, Network]
     on.listen(a)

@@ -31,8 +31,7 @@ import { SETTINGS, TOPIC_SCORE } from './settings.ts'
 
 interface Topic {
   readonly maxBytes: number
-  /** Null after unsubscribing. Late messages are then ignored, without penalising their sender. */
-  readonly validator: Validator | null
+  readonly validator: Validator
   /** Delays the forwarding of the topic's small messages. */
   readonly holding: Holding
 }
@@ -116,7 +115,7 @@ export class Gossip {
   /** Call once libp2p is running. Joins the topics that were subscribed to before the start. */
   started(): void {
     this.#running = true
-    for (const [name, topic] of this.#topics) if (topic.validator !== null) this.#join(name)
+    for (const name of this.#topics.keys()) this.#join(name)
   }
 
   /** Call before libp2p stops. */
@@ -155,13 +154,6 @@ export class Gossip {
     this.#urgentTopic = name
     this.#outboxes.dependents = neighbours
     this.#outboxes.isForwarder = isForwarder
-  }
-
-  unsubscribe(name: string): void {
-    const topic = this.#topics.get(name)
-    if (topic === undefined) return
-    this.#topics.set(name, { ...topic, validator: null })
-    if (this.#running) this.#service?.unsubscribe(name)
   }
 
   subscribers(name: string): readonly PeerId[] {
@@ -240,8 +232,8 @@ export class Gossip {
   }
 
   #validate(name: string, neighbour: PeerId, message: Message): TopicValidatorResult | Promise<TopicValidatorResult> {
-    const validator = this.#topics.get(name)?.validator ?? null
-    if (validator === null || message.type !== 'signed') return RESULTS.ignore
+    const validator = this.#topics.get(name)?.validator
+    if (validator === undefined || message.type !== 'signed') return RESULTS.ignore
     if (message.from.type !== 'Ed25519') return RESULTS.reject
     this.#outboxes.received(neighbour, message.data.length)
     const publisher = message.from.toString()

@@ -155,10 +155,6 @@ class LockstepNetwork implements Network {
     this.#topics.set(topic, { maxBytes, validator })
   }
 
-  unsubscribe(topic: string): void {
-    this.#topics.delete(topic)
-  }
-
   subscribers(topic: string): readonly PeerId[] {
     if (!this.#hub.options.carries(topic)) return []
     return this.#hub.networks.filter((network) => network.#topics.has(topic) && this.#reaches(network)).map(({ id }) => id)

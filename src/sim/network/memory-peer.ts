@@ -150,10 +150,6 @@ export class MemoryPeer implements Network {
     this.#topics.set(topic, { maxBytes, validator })
   }
 
-  unsubscribe(topic: string): void {
-    this.#topics.delete(topic)
-  }
-
   subscribers(topic: string): readonly PeerId[] {
     return [...this.#links.values()].filter(({ peer }) => peer.#topics.has(topic) && !this.#isRelayed(peer)).map(({ peer }) => peer.id)
   }
