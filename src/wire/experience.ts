@@ -1,8 +1,8 @@
 /**
  * Messages by which peers share transitions or rollouts, over /grapevine/experience/2.
  *
- * The receiver pulls. It names the last batch (offer) that it has from the sender, and gets either a whole newer batch of at most
- * MAX_EXPERIENCE_BYTES, or `nothing`. It can also ask for all newer batches, and gets as many as fit.
+ * The receiver pulls. It names the last batch (offer) that it has from the sender, and gets either as many whole newer batches as
+ * fit into MAX_EXPERIENCE_BYTES, or `nothing`.
  *
  * Before anything is allocated, a response must have exactly the length that the run's format implies. Then every value is checked: numbers
  * must be finite, actions within the action space and allowed by their mask, flags 0 or 1, log-probabilities of discrete actions at most 0,
@@ -38,11 +38,9 @@ export interface OfferNumber {
   readonly sequence: number
 }
 
-/** Asks for a batch newer than `after`. Zeros ask for any batch. */
+/** Asks for all batches newer than `after`, in one response that `splitAnswers` separates. Zeros ask for every batch. */
 export interface ExperienceRequest {
   readonly after: OfferNumber
-  /** Asks for all newer batches, in one response that `splitAnswers` separates. */
-  readonly all?: boolean
 }
 
 /**
@@ -57,7 +55,6 @@ export type ExperienceResponse =
   | { readonly kind: 'error'; readonly code: ExperienceRefusal }
 
 const PULL = 1
-const PULL_ALL = 2
 const EXPERIENCE = 1
 const NOTHING = 2
 /** The response kind that contains several complete responses, each preceded by its length. */
@@ -104,9 +101,9 @@ function discreteSizesOf(format: ExperienceFormat): readonly number[] {
   return (format.kind === 'rollout' ? format.choices : undefined) ?? []
 }
 
-export function encodeExperienceRequest({ after, all }: ExperienceRequest): Uint8Array {
+export function encodeExperienceRequest({ after }: ExperienceRequest): Uint8Array {
   const writer = new Writer(REQUEST_BYTES)
-  writer.u8(all === true ? PULL_ALL : PULL)
+  writer.u8(PULL)
   writer.u53(after.incarnation)
   writer.u53(after.sequence)
   return writer.bytes
@@ -115,9 +112,8 @@ export function encodeExperienceRequest({ after, all }: ExperienceRequest): Uint
 /** Throws `unknown_request` for a request kind from a later version, and `bad_message` (the sender's fault) for anything malformed. */
 export function decodeExperienceRequest(bytes: Uint8Array): ExperienceRequest {
   return decodeWhole(bytes, 'a request', MAX_REQUEST_BYTES, badMessage, (kind, reader) => {
-    if (kind !== PULL && kind !== PULL_ALL) return null
-    const after = { incarnation: reader.u53(), sequence: reader.u53() }
-    return kind === PULL ? { after } : { after, all: true }
+    if (kind !== PULL) return null
+    return { after: { incarnation: reader.u53(), sequence: reader.u53() } }
   })
 }
 

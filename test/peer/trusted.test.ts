@@ -51,7 +51,7 @@ test('peers with the secret share transitions; a bare address, a wrong secret an
   }
   assert.deepEqual([a, ...guests].map(codesOf), [['wrong_secret'], ['collects_alone'], ['wrong_secret', 'wrong_secret'], []])
 
-  // As a released peer with --trust asks.
+  // A guest that asks all the same is refused.
   const request = encodeExperienceRequest({ after: { incarnation: 0, sequence: 0 } })
   const asked = guests[0]!.network.request(a.network.id, EXPERIENCE_PROTOCOL, request, { maxResponseBytes: 65_536, timeoutMs: 5_000 })
   assert.deepEqual(decodeExperienceResponse(await swarm.during(asked), a.peer.run.learner.describe().experience!), {

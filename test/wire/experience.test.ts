@@ -51,8 +51,6 @@ test('what was written is read, and takes the bytes it should', () => {
 })
 
 test('several answers travel as one, as far as they fit', () => {
-  const request = { after: { incarnation: 3, sequence: 4 }, all: true }
-  assert.deepEqual(decodeExperienceRequest(encodeExperienceRequest(request)), request)
   const answers = [Uint8Array.of(1, 7), Uint8Array.of(1, 8, 9)]
   const { bytes, count } = joinAnswers([...answers, new Uint8Array(MAX_EXPERIENCE_BYTES - 17)])
   assert.deepEqual([bytes, count], [Uint8Array.of(3, 2, 0, 0, 0, 1, 7, 3, 0, 0, 0, 1, 8, 9), 2])

@@ -109,13 +109,9 @@ export class Offers {
     return answer.bytes
   }
 
-  /**
-   * The offers to send. A requester names the last offer that it has (`after`). With `all` it gets every newer offer, and otherwise the
-   * oldest of those. A new requester gets the newest offer, or with `all`, every offer that is kept.
-   */
-  #due({ after, all = false }: ExperienceRequest): readonly Offer[] {
-    const offers = this.#offers
-    if (after.incarnation !== this.#options.incarnation) return all ? offers : offers.slice(-1)
-    return offers.filter(({ number }) => isNewer(number, after)).slice(0, all ? undefined : 1)
+  /** The offers to send: those that are newer than the requester's last one (`after`). A new requester gets every offer that is kept. */
+  #due({ after }: ExperienceRequest): readonly Offer[] {
+    if (after.incarnation !== this.#options.incarnation) return this.#offers
+    return this.#offers.filter(({ number }) => isNewer(number, after))
   }
 }

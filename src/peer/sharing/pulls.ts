@@ -51,7 +51,7 @@ export class Pulls {
   /** Fetches new experience from `peer` and passes it to `use`. Returns false if there was no usable response. */
   async from(peer: PeerId, timeoutMs: number, use: Use): Promise<boolean> {
     const { network, remotes, format, signal } = this.#options
-    const request = { after: remotes.get(peer)?.experience ?? NONE, all: this.#most > 1 }
+    const request = { after: remotes.get(peer)?.experience ?? NONE }
     let bytes: Uint8Array
     try {
       const limits = { maxResponseBytes: MAX_EXPERIENCE_BYTES, timeoutMs, signal }
