@@ -7,7 +7,7 @@ import type { PeerStatus } from '../observe/events.ts'
 import type { Manifest } from '../wire/manifest.ts'
 
 /** `search`, `rollouts` (all transitions are shared), `samples` (some are), `gradients` or `averaging`. */
-export type WayName = Exclude<NonNullable<PeerStatus['way']>, 'rounds'>
+export type WayName = NonNullable<PeerStatus['way']>
 
 /** Why a way of cooperating was chosen or rejected. texts.ts has a sentence for each reason. */
 export type Reason =

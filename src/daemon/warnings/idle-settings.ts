@@ -1,11 +1,11 @@
 /** Finds given settings that have no effect. Only an option of the environment changes the task by being ignored, so only that is refused. */
 
-import { readFileSync } from 'node:fs'
 import { type OptionWarning, ownOptions, unnamedOptions, unnamedReadsOf } from '../../envs/module/misspelt.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { algorithmNamed, isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
 import type { Run } from '../../peer/run/run.ts'
 import { packagesOf } from '../../platform/node/modules/sources.ts'
+import { textOf } from '../../platform/node/modules/variables.ts'
 import { withoutDefaults } from '../../settings/averaging.ts'
 import { withoutPooling } from '../../settings/cooperation.ts'
 import type { NewRun } from '../../settings/new-run.ts'
@@ -77,12 +77,4 @@ function unnamedInFiles({ environment: id, environmentOptions }: NewRun, environ
   if (!used) return []
   const whole = [used.named, ...used.modules.map(({ path }) => path)].map(textOf).join('\n')
   return unnamedOptions(id, names, whole, unnamedReadsOf(textOf(used.named), whole, packagesOf(used.named).length > 0))
-}
-
-function textOf(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch {
-    return ''
-  }
 }

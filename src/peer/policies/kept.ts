@@ -51,7 +51,7 @@ const SILENT = 'it does not answer'
 const PROBLEMS: Readonly<Record<string, string>> = {
   refused: SILENT,
   timeout: SILENT,
-  reset: 'it broke off, or its version of Grapevine serves no policies',
+  reset: 'it broke off',
   wrong_peer: SILENT,
   swarm_key: 'its swarm key is not known here',
   not_admitted: 'it does not admit this peer',
