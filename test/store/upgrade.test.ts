@@ -20,7 +20,7 @@ function folderWith(name: string, content: unknown): MemoryStorage {
   return storage
 }
 
-test("the steps of a folder without a ledger enter its ledger, which is saved beside them", async () => {
+test('the steps of a folder without a ledger enter its ledger, which is saved beside them', async () => {
   const name = `steps/${RUN}.json`
   const storage = folderWith(name, { other: 700 })
   const before = storage.files.get(name)!.slice()
@@ -30,7 +30,7 @@ test("the steps of a folder without a ledger enter its ledger, which is saved be
   assert.deepEqual([storage.files.size, storage.files.get(name)], [2, before])
 })
 
-test("a run whose roster names a swarm key stays closed, also after the roster was saved again", async () => {
+test('a run whose roster names a swarm key stays closed, also after the roster was saved again', async () => {
   const storage = folderWith('swarm/abababababababab/peers.json', { name: null, swarmKeyFile: '/keys/ours', peers: [] })
   await saveRoster(storage, RUN, await loadRoster(storage, RUN))
   assert.deepEqual(await loadClosure(storage, RUN), { swarmKey: { file: '/keys/ours' }, allow: null })
