@@ -232,7 +232,7 @@ test('a report of a folder whose record or checkpoints are damaged or gone says 
   const report = () => grapevine('report', copy, '--out', at('report.html'))
   assert.match((await report()).out, /\nThere are no curves, events or peers: records\/\S+ is damaged\.\n/)
   rmSync(join(copy, 'records'), { recursive: true })
-  assert.match((await report()).out, /\nThere are no curves, events or peers: this run was trained by a version that kept no record\.\n/)
+  assert.match((await report()).out, /\nThere are no curves, events or peers: the data folder has no record of this run\.\n/)
   for (const name of readdirSync(join(copy, 'checkpoints'))) writeFileSync(join(copy, 'checkpoints', name), 'nonsense')
   assert.match((await report()).err, /^grapevine: Nothing of the run in .*damaged can be read: it has no checksum\.$/m)
   cpSync(join(data, 'records'), join(copy, 'records'), { recursive: true })
