@@ -12,10 +12,15 @@ const FILE = 'incarnation'
  * reused. Throws `bad_incarnation` if the file is damaged, because a guess could repeat an earlier number.
  */
 export async function nextIncarnation(storage: Storage, unixSeconds: number): Promise<number> {
-  const stored = await storage.read(FILE)
-  const next = Math.max(stored === null ? 0 : parse(stored) + 1, Math.floor(unixSeconds))
+  const next = await dueIncarnation(storage, unixSeconds)
   await storage.write(FILE, new TextEncoder().encode(`${next}\n`))
   return next
+}
+
+/** The number that `nextIncarnation` would return now. Nothing is written. */
+export async function dueIncarnation(storage: Storage, unixSeconds: number): Promise<number> {
+  const stored = await storage.read(FILE)
+  return Math.max(stored === null ? 0 : parse(stored) + 1, Math.floor(unixSeconds))
 }
 
 function parse(file: Uint8Array): number {

@@ -93,6 +93,8 @@ test('trust and names pass through an untrusted peer between two that have no co
 test("neither many untrusted peers nor an older credential undo a peer's standing", () => {
   const trusted = new TrustedPeers(new RemotePeers(), 'invited')
   trusted.note('friend', { ...PROVED, incarnation: 2 })
+  const renamed = (incarnation: number, name: string) => trusted.note('friend', { ...PROVED, incarnation, name })
+  assert.deepEqual([renamed(2, 'bob'), renamed(2, 'bob'), renamed(1, 'ada')], [true, false, false])
   for (let i = 0; i <= MAX_REMOTE_PEERS; i++) trusted.note(`guest ${i}`, { ...PROVED, proved: false })
   assert.deepEqual([trusted.note('friend', { ...PROVED, proved: false }), trusted.has('friend')], [false, true])
   assert.deepEqual([trusted.note('friend', { ...PROVED, incarnation: 3, proved: false }), trusted.has('friend')], [true, false])

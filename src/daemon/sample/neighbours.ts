@@ -11,6 +11,7 @@ import { systemClock } from '../../platform/node/clock.ts'
 import type { PeerId } from '../../ports/network.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { loadAddresses } from '../../store/addresses.ts'
+import { dueIncarnation } from '../../store/incarnation.ts'
 import { loadRunAccess } from '../../store/run-access.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { decodeCredential, encodeCredential } from '../../wire/credential.ts'
@@ -36,8 +37,9 @@ export class Neighbours {
     const [secret, access] = await Promise.all([knownSecret(settings.run, run, ports.storage), loadRunAccess(ports.storage, run)])
     const scope = trustScope(manifest, trustsAll(settings), secret !== null)
     const name = sentName(settings.peerName ?? access.name ?? defaultName(hostname(), sender), sender, scope)
-    // The number is below this start's incarnation (store/incarnation.ts), whose credential therefore replaces this one.
-    const shown = { incarnation: Math.floor(systemClock.unixSeconds()) - 1, trustsAll: scope === 'all', name }
+    // The number is below this start's incarnation, whose credential therefore replaces this one, and not below the previous start's.
+    const incarnation = (await dueIncarnation(ports.storage, systemClock.unixSeconds())) - 1
+    const shown = { incarnation, trustsAll: scope === 'all', name }
     const credential = encodeCredential(shown, { run, sender, secret })
     const given = 'join' in settings.run ? settings.run.join : []
     const neighbours = new Neighbours(run, ports, { credential, secret, trustsAll: shown.trustsAll, given })

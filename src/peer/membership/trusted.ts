@@ -134,11 +134,14 @@ export class TrustedPeers {
   }
 
   /**
-   * Records a peer's credential, unless one from the same or a later start (`incarnation`) of that peer is known. Returns whether it was
-   * new.
+   * Records a peer's credential, unless one from a later start (`incarnation`) of that peer is known, or one from the same start with the
+   * same name. Returns whether it was new.
    */
   note(peer: PeerId, credentialState: KnownCredential): boolean {
-    if (credentialState.incarnation <= (this.#trustOf(peer)?.incarnation ?? -1)) return false
+    const last = this.#trustOf(peer)
+    // A start that is refused writes no incarnation, so it may show a new name with the number of the start before it.
+    const isRenamed = credentialState.incarnation === last?.incarnation && credentialState.name !== last.name
+    if (credentialState.incarnation <= (last?.incarnation ?? -1) && !isRenamed) return false
     this.#proved.delete(peer)
     this.#unproved.delete(peer)
     const known = credentialState.proved ? this.#proved : this.#unproved
