@@ -5,6 +5,7 @@
  */
 import type { IntegerPart, StatedSpaces } from '../../ports/files.ts'
 import type { StoredSpace } from '../../ports/policy.ts'
+import { sumOf } from '../../util/numbers.ts'
 import type { Options } from '../options.ts'
 
 /**
@@ -39,19 +40,15 @@ export function integerParts(action: StoredSpace): IntegerPart[] {
   let outputs = 0
   const walk = (space: StoredSpace, name: string): IntegerPart[] => {
     if ('parts' in space) return space.parts.flatMap((part, i) => walk(part, `${name}.${space.kind === 'Dict' ? space.keys[i] : i}`))
-    if ('n' in space) outputs += sum([space.n].flat(Infinity) as number[])
+    if ('n' in space) outputs += sumOf([space.n].flat(Infinity) as number[])
     if (space.kind === 'MultiBinary') outputs += space.shape.reduce((all, length) => all * length, 2)
     if (space.kind !== 'Box' || !space.low || !space.high || space.dtype?.startsWith('float')) return []
     const part = { name, low: space.low.map(Number), high: space.high.map(Number) }
     if (space.rounded || Math.max(...countsOf(part)) > CHOICES_MAX) return [part]
-    outputs += sum(countsOf(part))
-    return [{ ...part, firstOutput: outputs - sum(countsOf(part)) }]
+    outputs += sumOf(countsOf(part))
+    return [{ ...part, firstOutput: outputs - sumOf(countsOf(part)) }]
   }
   return walk(action, 'action')
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((all, each) => all + each, 0)
 }
 
 /**

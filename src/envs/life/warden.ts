@@ -64,15 +64,15 @@ export class Warden {
   }
 
   /** Like `sweep`, but blocking, for a thread that cannot return to its event loop. */
-  sweepNow(group?: number): void {
+  sweepNow(): void {
     if (this.#shell === null) return
-    spawnSync(...command(this.#mark, group), { stdio: 'ignore', ...detachedOptions() })
+    spawnSync(...command(this.#mark), { stdio: 'ignore', ...detachedOptions() })
     this.#shell.kill('SIGKILL')
     this.#shell.stdin?.destroy()
   }
 }
 
-function command(mark: string, group: number | undefined): [string, string[]] {
+function command(mark: string, group?: number): [string, string[]] {
   // If no process started, Node reports pid 0. Group 0 holds the kernel's threads, so that pid must not be passed to the script.
   return ['/bin/sh', ['-c', SCRIPT, 'grapevine-warden', mark, group ? String(group) : '']]
 }

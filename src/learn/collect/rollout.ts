@@ -219,7 +219,7 @@ export class Rollout {
 
   /** Generalised advantages and value targets of the complete rollout [rows]. */
   estimate(lambda: number, advantages: Float32Array, returns: Float32Array, units?: ValueUnits): void {
-    generalisedAdvantages(this.trajectory, lambda, advantages, returns, null, units)
+    generalisedAdvantages(this.trajectory, lambda, advantages, returns, units)
   }
 
   state(fields: StateFields): boolean {

@@ -43,16 +43,14 @@ export function requireTrajectory(trajectory: Trajectory): number {
  * Writes generalised advantage estimates into `advantages` [T, B], and the value targets A + v_tm1 into `returns` [T, B]: delta_t = r_t +
  * d_t v_t - v_tm1; A_t = delta_t + d_t lambda A_{t+1}, where the sum stops after a truncated step. [Schulman et al. 2016, arXiv 1506.02438]
  *
- * On entry, `ahead` [B] holds the advantages of the step after the last one, or zeros if they are unknown. On return it holds those of the
- * first step. The last argument undoes value normalisation: each value v is read as deviation * v + mean, and `centre` is subtracted from
- * each reward. So the results are in the rewards' units.
+ * The last argument undoes value normalisation: each value v is read as deviation * v + mean, and `centre` is subtracted from each reward.
+ * So the results are in the rewards' units.
  */
 export function generalisedAdvantages(
   trajectory: Trajectory,
   lambda: number,
   advantages: Float32Array,
   returns: Float32Array,
-  ahead: Float64Array | null = null,
   { centre, mean, deviation }: ValueUnits = RAW_UNITS,
 ): void {
   const size = requireTrajectory(trajectory)
@@ -60,7 +58,7 @@ export function generalisedAdvantages(
   requireLength('returns', returns, size)
   const { environments, rewards, discounts, truncated, values, nextValues } = trajectory
   for (let column = 0; column < environments; column++) {
-    let next = ahead === null ? 0 : ahead[column]!
+    let next = 0
     for (let i = size - environments + column; i >= 0; i -= environments) {
       const discount = discounts[i]!
       const v_tm1 = deviation * values[i]! + mean
@@ -72,7 +70,6 @@ export function generalisedAdvantages(
       advantages[i] = next
       returns[i] = next + v_tm1
     }
-    if (ahead !== null) ahead[column] = next
   }
 }
 

@@ -26,10 +26,10 @@ export function returnBridgeThread(worker: Worker): void {
   preloaded.unshift(worker)
 }
 
-/** Starts `count` threads now, so that they have loaded their code when this thread next calls `startBridgeThread`. */
-export function loadBridgeAhead(count = 1): void {
+/** Starts a thread now, so that it has loaded its code when this thread next calls `startBridgeThread`. */
+export function loadBridgeAhead(): void {
   try {
-    while (preloaded.length < count) preloaded.push(loadingThread())
+    if (preloaded.length === 0) preloaded.push(loadingThread())
   } catch {
     // The system allows no further thread. `startBridgeThread` will try again, and will report the error.
   }

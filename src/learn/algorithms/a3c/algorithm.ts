@@ -167,7 +167,7 @@ class InlineWorkers implements A3CWorkers {
     if (turn.pending && update.apply(worker.gradient)) this.#lags.add(this.#updates++ - turn.version)
     copyArena(copy, parameters)
     turn.version = this.#updates
-    worker.rollout.collect(copy, 0)
+    worker.rollout.collect(copy)
     turn.pending = worker.differentiate(copy)
     this.#last = worker
     if (!turn.pending) update.skip(worker.loss.badTerms())

@@ -172,7 +172,7 @@ export function workFreely({ settings, addresses, buffers }: ActorJob, engine: W
         } finally {
           gate.leave(life.index)
         }
-        worker.rollout.collect(copy, 0)
+        worker.rollout.collect(copy)
         finite = worker.differentiate(copy)
         if (!finite) skip(worker.loss.badMask)
         describe(worker)

@@ -139,7 +139,7 @@ export class CriticReplay {
       for (let i = 0, final = 0; i < values.length; i++) if (truncated[i] === 1) nextValues[i] = finals[final++]!
       // Rewards are no longer centred once the lengths of episodes have varied.
       const centre = units.centre === 0 ? 0 : kept.centre
-      generalisedAdvantages(kept, lambda, new Float32Array(values.length), targets, null, { ...units, centre })
+      generalisedAdvantages(kept, lambda, new Float32Array(values.length), targets, { ...units, centre })
       for (let i = 0; i < targets.length; i++) targets[i] = kept.absent?.[i] ? values[i]! : (targets[i]! - units.mean) / units.deviation
     }
     this.#drawn = this.#drawn.filter(({ targets }) => targets.every(Number.isFinite))
