@@ -290,5 +290,5 @@ function isUnanswered(error: unknown): boolean {
 }
 
 function isUnreachable(error: unknown): boolean {
-  return error instanceof GrapevineError && error.fault === 'network' && error.code !== 'no_donor'
+  return error instanceof GrapevineError && error.fault === 'network' && !['no_donor', 'protocol_version'].includes(error.code)
 }
