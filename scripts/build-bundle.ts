@@ -120,7 +120,7 @@ function bundled(options: BuildOptions) {
     ...options,
     bundle: true,
     platform: 'node',
-    target: 'node22',
+    target: 'node24',
     mainFields: ['module', 'main'],
     // Its ES module has another default export than the CommonJS file that Node loads for the source tree.
     alias: { gifenc: 'gifenc/dist/gifenc.js' },

@@ -12,6 +12,7 @@ import { copyFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync }
 import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { OLDEST_NODE } from '../src/launch/limits.ts'
 import { BUILT_FROM, sourcesId } from '../src/launch/package.ts'
 import { bundle } from './build-bundle.ts'
 import { declarationOf, licences, TAB_LIBRARIES, writeLibraryManifests } from './build-libraries.ts'
@@ -23,8 +24,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 })
 const out = resolve(positionals[0] ?? join(root, 'dist'))
-/** JavaScript needs no type stripping, so any Node 22 will do. */
-const NODE_RANGE = '>=22'
+const NODE_RANGE = `>=${OLDEST_NODE}`
 
 /** What may be imported of the package, and the modules behind it. */
 const ENTRIES = [

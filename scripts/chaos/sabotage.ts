@@ -14,7 +14,7 @@ export async function strike(daemon: TestDaemon, deadlineMs: number): Promise<vo
   const done = () => daemon.log.filter((line) => line.startsWith(SABOTAGE_DONE)).length
   const before = done()
   daemon.signal('SIGURG')
-  for (const began = performance.now(); done() === before; ) {
+  for (const began = performance.now(); done() === before;) {
     if (performance.now() - began > deadlineMs) throw new Error('the saboteur did not answer')
     await sleep(20)
   }

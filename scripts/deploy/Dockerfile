@@ -3,13 +3,13 @@
 #   docker build -t grapevine -f scripts/deploy/Dockerfile .
 #   docker run --rm -it -p 4001:4001 grapevine start --listen 0.0.0.0:4001 --announce ADDRESS-OF-THIS-MACHINE:4001 --data-dir /data
 # The full image has the C compiler for the native kernels.
-FROM node:22 AS build
+FROM node:26 AS build
 WORKDIR /source
 COPY . .
 # Builds the package, which needs no other.
 RUN npm ci
 
-FROM node:22-slim
+FROM node:26-slim
 WORKDIR /app
 COPY --from=build /source/dist ./
 RUN mkdir /data /key && chown node /data /key

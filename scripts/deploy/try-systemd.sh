@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs grapevine.service under a real systemd on two machines made of namespaces, and checks that their peers trust each other.
-# It needs root, a mounted cgroup2, Debian's systemd and iproute2, Node 22 on the PATH, and a clone in which `npm ci` has run.
+# It needs root, a mounted cgroup2, Debian's systemd and iproute2, Node 26 on the PATH, and a clone in which `npm ci` has run.
 # This machine gets a temporary folder and a cgroup, which are removed afterwards.
 set -euo pipefail
 script=$(realpath "$0")

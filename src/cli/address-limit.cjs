@@ -39,10 +39,10 @@ module.exports = function fitAddressLimit(mayRestart) {
   if (kib < LEAST_KIB) return `${limited}: raise that to ${LEAST_KIB} (KiB) or more.`
   if (process.execArgv.includes(NO_GUARDS)) return null
   const flags = [NO_GUARDS, `--wasm-max-mem-pages=${Math.min(MOST_PAGES, Math.floor((MEMORY_SHARE * kib) / PAGE_KIB))}`]
-  if (mayRestart && process.execve) {
+  if (mayRestart) {
     const words = [process.execPath, ...flags, ...process.execArgv, ...process.argv.slice(1)]
     process.execve(process.execPath, words, { MALLOC_ARENA_MAX, ...process.env })
   }
   if (kib >= LEAST_GUARDED_KIB || String(process.env.NODE_OPTIONS).includes(NO_GUARDS)) return null
-  return `${limited}: lift the limit, or ${mayRestart ? 'use Node 22.15 or newer' : `start node with ${flags.join(' ')}`}.`
+  return `${limited}: lift the limit, or start node with ${flags.join(' ')}.`
 }

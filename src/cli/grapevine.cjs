@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /**
  * The `grapevine` command. A Node that is too old must get a clear message instead of a syntax error. So this file is plain JavaScript that
- * Node 8 can parse, and it loads nothing of Grapevine until it has checked the version. The source tree needs a Node that runs TypeScript;
- * the built package does not. An npm install from a git URL contains this file, and the built package in dist.
+ * Node 8 can parse, and it loads nothing of Grapevine until it has checked the version. An npm install from a git URL contains this
+ * file, and the built package in dist.
  *
  * The exit code is 2 if Node is too old or `ulimit -v` is too low, and otherwise what `main(arguments, takeOver)` resolves to. Ctrl-C while
  * a daemon is still loading exits with 0, because there is nothing to clean up yet. `main` calls `takeOver` once the daemon handles signals
@@ -23,14 +23,6 @@ function resolved(file) {
   }
 }
 
-/** Hides the warning about type stripping that Node 23.6 to 24.2 prints. All other warnings are still shown. */
-function hideTypeStrippingWarning() {
-  const emitWarning = process.emitWarning
-  process.emitWarning = (warning, ...rest) => {
-    if (!String(warning).startsWith('Type Stripping is an experimental feature')) emitWarning.call(process, warning, ...rest)
-  }
-}
-
 function leaveOnSignals() {
   const signals = ['SIGINT', 'SIGTERM', 'SIGBREAK', 'SIGUSR1', 'SIGUSR2']
   const leave = () => process.exit(0)
@@ -47,10 +39,7 @@ function leaveOnSignals() {
 function run() {
   const commandLine = process.argv.slice(2)
   const takeOver = commandLine[0] === 'start' || commandLine[0] === 'join' ? leaveOnSignals() : () => {}
-  if (fromSource) {
-    hideTypeStrippingWarning()
-    require('../platform/node/strip-cache.cjs')
-  }
+  if (fromSource) require('../platform/node/strip-cache.cjs')
   // Node 8 treats `import()` as a syntax error, so it is hidden in a string until the version has been checked.
   const load = new Function('specifier', 'return import(specifier)')
   const { pathToFileURL } = require('node:url')

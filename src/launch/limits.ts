@@ -30,8 +30,8 @@ export const QUESTION_MS = 20_000
 export const ALIVE_SECONDS = 10
 export const ALIVE_QUESTIONS = 3
 
-/** Major version of the oldest Node that runs the built package. */
-export const OLDEST_NODE = 22
+/** Major version of the oldest Node that runs the built package. It is the newest that pip can install. */
+export const OLDEST_NODE = 24
 
 /** The number of characters kept from the end of the output of ssh, a build or a peer. The last lines give the cause of a failure. */
 export const KEPT_OUTPUT_CHARACTERS = 8_192

@@ -28,7 +28,7 @@ export async function untilTraining(hosts: readonly LaunchedHost[], watch: Hosts
     ).some((peer) => !hasEnded(peer) && peer.steps === 0)
   while (isWaiting()) await systemClock.sleep(POLL_MS, signal)
   const isRaising = () => peersOf(hosts, watch).some((peer) => !hasEnded(peer) && peer.exceptions.length > 0)
-  for (const endMs = systemClock.now() + RAISING_MS; isRaising() && systemClock.now() < endMs; ) await systemClock.sleep(POLL_MS, signal)
+  for (const endMs = systemClock.now() + RAISING_MS; isRaising() && systemClock.now() < endMs;) await systemClock.sleep(POLL_MS, signal)
   return peersOf(hosts, watch)
 }
 

@@ -41,8 +41,7 @@ const QUICK_STATE_BYTES = 64 * 1_048_576
 
 /** What became of a last checkpoint that is not in the data folder: it is in another `folder`, or nowhere. `reason` has whole sentences. */
 export type Unsaved =
-  | { readonly reason: string; readonly folder: string }
-  | { readonly reason: string; readonly isLate: boolean; readonly savedSteps: number }
+  { readonly reason: string; readonly folder: string } | { readonly reason: string; readonly isLate: boolean; readonly savedSteps: number }
 
 /** An encoded checkpoint. `slack` is the margin within which two mean returns count as equal when the best checkpoint is chosen. */
 interface Sealed {

@@ -49,8 +49,7 @@ export interface Copy {
 
 /** An event of one of this peer's own candidates. */
 export type SearchEvent =
-  | ({ readonly event: 'score'; readonly member: number; readonly values: SearchValues } & Score)
-  | ({ readonly event: 'copy' } & Copy)
+  ({ readonly event: 'score'; readonly member: number; readonly values: SearchValues } & Score) | ({ readonly event: 'copy' } & Copy)
 
 export interface SearchStatus {
   readonly space: SearchSpace

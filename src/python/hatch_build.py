@@ -58,14 +58,6 @@ def copy_for_building(npm: str, copy: Path) -> Path:
     # It would build a second time.
     del package["scripts"]["prepare"]
     needed = {name: version for name, version in package["devDependencies"].items() if not name.startswith(NOT_FOR_BUILDING)}
-    if runs_typescript():
-        del needed["node"]
     (copy / "package.json").write_text(json.dumps({**package, "devDependencies": needed}), "utf8")
     subprocess.run([npm, "install", "--include=dev", "--no-audit", "--no-fund"], cwd=copy, check=True, stdout=sys.stderr)
     return copy
-
-
-def runs_typescript() -> bool:
-    """Whether the Node in the PATH runs the build's scripts itself, as it does from 22.18 on."""
-    node = shutil.which("node")
-    return node is not None and subprocess.run([node, "-e", "process.exit(process.features.typescript ? 0 : 1)"], check=False).returncode == 0

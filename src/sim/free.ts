@@ -85,7 +85,7 @@ class FreeSwarm implements Swarm {
   async round(number: number): Promise<void> {
     const { untilSteps } = this.#settings
     if (number === 1 && this.#isPaced) await this.#until(this.#started)
-    for (let left = this.averaging.period; left > 0; ) {
+    for (let left = this.averaging.period; left > 0;) {
       // A scenario's percentages refer to the whole run, so such a run ends as soon as it has made its steps, even in the middle of a
       // round.
       if (this.#hasShares && untilSteps !== undefined && left < this.averaging.period && honestSteps(this.nodes) >= untilSteps) return

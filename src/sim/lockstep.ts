@@ -71,7 +71,7 @@ async function learn(
   to: number,
 ): Promise<void> {
   const period = nodes[0]!.peer!.way(SampledSharing)?.period ?? Number.POSITIVE_INFINITY
-  for (let at = from; at < to; ) {
+  for (let at = from; at < to;) {
     const look = between === null ? to : at + Math.max(1, between.updates())
     const share = (Math.floor(at / period) + 1) * period
     const next = Math.min(to, look, share)
@@ -98,7 +98,7 @@ async function learnInGroups(clock: VirtualClock, hub: LockstepHub, nodes: reado
     await learner!.hold()
     return made
   }
-  for (let taking = nodes.filter(({ peer }) => peer!.way(GradientAveraging)); taking.some(({ pacedUpdates }) => pacedUpdates < number); ) {
+  for (let taking = nodes.filter(({ peer }) => peer!.way(GradientAveraging)); taking.some(({ pacedUpdates }) => pacedUpdates < number);) {
     hub.step()
     const made = await clock.during(Promise.all(taking.map(round)), Number.MAX_VALUE)
     taking = taking.filter((_, i) => made[i])

@@ -320,7 +320,7 @@ function readFlags(reader: Reader, length: number, largest = 1): Uint8Array {
 /** Reads action masks, and checks that each allows at least one option in every discrete component. */
 function readMasks(reader: Reader, rows: number, format: ExperienceFormat): Uint8Array {
   const masks = readFlags(reader, rows * maskBytes(format))
-  for (let first = 0; first < masks.length; ) {
+  for (let first = 0; first < masks.length;) {
     for (const n of discreteSizesOf(format)) {
       const allowed = masks.indexOf(1, first)
       if (allowed === -1 || allowed >= first + n) throw badMessage('a mask forbids every action')

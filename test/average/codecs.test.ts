@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { codecNamed } from '../../src/average/codecs.ts'
 import { arrayMaths } from '../../src/engines/wasm/kernels/arrays.ts'
 import { readCodecName } from '../../src/wire/codec-names.ts'

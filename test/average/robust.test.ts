@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { broadcastDelta } from '../../src/average/broadcast.ts'
 import { squaredDistance, sumOfSquares } from '../../src/average/distance.ts'
 import { CLIP_FACTOR, CLIP_PATIENCE_MIXES, MAX_CLIP_BOOST } from '../../src/average/limits.ts'

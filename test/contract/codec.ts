@@ -1,7 +1,7 @@
 /** What every codec promises (src/average/codecs.ts). */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { broadcastDelta } from '../../src/average/broadcast.ts'
 import { type Codec, codecNamed } from '../../src/average/codecs.ts'
 import { meanOf } from '../../src/average/distance.ts'

@@ -1,7 +1,7 @@
 /** What every robust rule promises (src/average/combine.ts). */
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ROBUST_RULES, type RobustRule, robustDelta } from '../../src/average/combine.ts'
 import { squaredDistance, sumOfSquares } from '../../src/average/distance.ts'
 import { clipFactor } from '../../src/average/robust.ts'

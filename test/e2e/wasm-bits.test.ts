@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { newerNodes, without } from '../support/platforms.ts'
+import { otherNodes, without } from '../support/platforms.ts'
 
 const script = join(import.meta.dirname, '../support/wasm-digest.ts')
 const run = (node: string, flags: readonly string[]) =>
@@ -32,8 +32,8 @@ for (const flags of [
   })
 }
 
-test('the same bits on newer Nodes', { skip: without('nodes') }, () => {
-  for (const node of newerNodes()) {
+test('the same bits on other Nodes', { skip: without('nodes') }, () => {
+  for (const node of otherNodes()) {
     assert.equal(run(node, []).digest, expected.digest)
     assert.equal(run(node, ['--liftoff-only']).digest, expected.digest)
   }
@@ -41,7 +41,7 @@ test('the same bits on newer Nodes', { skip: without('nodes') }, () => {
 
 test('compiling the kernels does not abort a V8 that is optimising another module', { skip: without('nodes') }, () => {
   const beside = join(import.meta.dirname, '../support/compile-beside.ts')
-  for (const node of newerNodes()) assert.doesNotThrow(() => execFileSync(node, [beside], { stdio: 'pipe' }))
+  for (const node of otherNodes()) assert.doesNotThrow(() => execFileSync(node, [beside], { stdio: 'pipe' }))
 })
 
 test('the wide build has no more functions than V8 14 optimises at once', () => {

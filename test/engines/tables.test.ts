@@ -1,7 +1,7 @@
 /** The layers of tables on the kernels, against a reference in float64 and its numerical derivatives. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { EngineNetwork } from '../../src/engines/engine.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
 import { createWasmEngine } from '../../src/engines/wasm/wasm.ts'

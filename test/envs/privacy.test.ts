@@ -1,7 +1,7 @@
 /** Which arguments are private, their seals, and what is taken out of messages. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { clausesOf, differencesOf } from '../../src/envs/fit/fit.ts'
 import { isSeal, privateOptions, withSeals } from '../../src/envs/privacy/arguments.ts'
 import { withSealsOpened } from '../../src/envs/privacy/opening.ts'

@@ -26,10 +26,10 @@ test('Node is taken from the PATH, the Python package, a version manager or node
   assert.equal(started(), 'nvm')
   const odd = `it's "$(touch made)"`
   program(join(home, odd, 'python'), '#!/bin/sh\necho "$HOME/wheel/node"\n')
-  program(join(home, 'wheel/node'), node('v22.0.0', 'wheel'))
+  program(join(home, 'wheel/node'), node('v24.0.0', 'wheel'))
   assert.equal(started({ python: `~/${odd}/python` }), 'wheel')
   assert.equal(existsSync(join(home, 'made')), false)
-  program(join(home, 'bin/node'), node('v22.0.0', 'path'))
+  program(join(home, 'bin/node'), node('v24.0.0', 'path'))
   assert.equal(started(), 'path')
   assert.equal(started({ node: 'wheel/node' }), 'wheel')
 })
@@ -45,8 +45,8 @@ test('a host that cannot be used gives its cause and the fix', async (context) =
     'my $(host)': /^unreachable \(ssh: Could not resolve hostname my \$\(host\): .*that `ssh 'my \$\(host\)'` logs in/,
     password: /^ssh cannot log in without a password .* `ssh-copy-id password`/,
     new: /^its host key is not known; log in once with `ssh new`/,
-    bare: /^no Node was found; install Node 22 or newer there, .* or give --requirements FILE/,
-    old: /^its Node v18.19.0 is too old; install Node 22/,
+    bare: /^no Node was found; install Node 24 or newer there, .* or give --requirements FILE/,
+    old: /^its Node v18.19.0 is too old; install Node 24/,
     '-oProxyCommand=x': /^ssh takes no such host name/,
   }
   const ssh = new Ssh({ command: hosts.ssh })

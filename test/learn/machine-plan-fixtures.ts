@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Workload } from '../../src/learn/machine/plan.ts'
 
 export const MIB = 1_048_576

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { stepCostOf } from '../../src/envs/step-cost.ts'
 import { evaluationWorkers } from '../../src/learn/evaluate/workers.ts'
 import { choose, planMachine, type Workload } from '../../src/learn/machine/plan.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { sumTreeBytes } from '../../src/learn/replay/size.ts'
 import { SumTree } from '../../src/learn/replay/sum-tree.ts'
 import { seededRandom } from '../../src/util/random.ts'

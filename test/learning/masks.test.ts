@@ -41,7 +41,7 @@ for (const [algorithm, steps] of [
     let sum = 0
     for (let episode = 0; episode < 300; episode++) {
       let { observation, info } = game.reset({ seed: episode })
-      for (let over = false; !over; ) {
+      for (let over = false; !over;) {
         // Some of the moves are drawn, so that unlikely ones come up.
         const step = game.step(policy.act(observation, { deterministic: episode % 3 > 0, actionMask: info.actionMask as Uint8Array }))
         ;({ observation, info } = step)

@@ -1,7 +1,7 @@
 /** Properties of the machine's plan over many machines and environments. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { choose, type Workload } from '../../src/learn/machine/plan.ts'
 import { between, RUNS, workloads } from '../learn/machine-plan-fixtures.ts'
 

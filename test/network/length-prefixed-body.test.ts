@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Stream } from '@libp2p/interface'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { REQUEST_PIECE_BYTES } from '../../src/network/limits.ts'
 import { Operation } from '../../src/network/operation.ts'
 import { BodyReader, writeBody } from '../../src/network/streams/length-prefixed-body.ts'

@@ -17,7 +17,7 @@ function behindOneLine(names: readonly string[], bytesPerSecond: number) {
   const unarrived = (peer: string) => queue.filter(({ to }) => to === peer).reduce((sum, { bytes }) => sum + bytes, 0)
   const outboxes = new Outboxes(clock, seededRandom('lanes'), (peer) => ({ unarrivedBytes: unarrived(peer), roundTripMs: 20 }))
   const carry = (ms: number) => {
-    for (let left = (bytesPerSecond * ms) / 1_000; left > 0 && queue.length > 0; ) {
+    for (let left = (bytesPerSecond * ms) / 1_000; left > 0 && queue.length > 0;) {
       // As TCP shares a line: a packet of each at a time.
       const packet = queue.shift()!
       const carried = Math.min(left, packet.bytes, 1_400)
@@ -81,7 +81,7 @@ test('several peers that send to one behind a slow line take turns', async () =>
         own.sent('b', SNAPSHOT_BYTES)
       }
       await clock.run(10)
-      for (let left = 1_250; left > 0 && queue.length > 0; ) {
+      for (let left = 1_250; left > 0 && queue.length > 0;) {
         const packet = queue.shift()!
         const carried = Math.min(left, packet.bytes)
         left -= carried

@@ -12,7 +12,7 @@ const log = Object.assign(() => {}, { error() {}, trace() {}, enabled: false, ne
 
 test('what is sent in one turn of the event loop leaves together', async (context) => {
   const chunks: Buffer[] = []
-  const server = createServer((socket) => socket.on('data', (chunk) => chunks.push(chunk))).listen(0, '127.0.0.1')
+  const server = createServer((socket) => socket.on('data', (chunk: Buffer) => chunks.push(chunk))).listen(0, '127.0.0.1')
   context.after(() => server.close())
   await once(server, 'listening')
   let connection: MultiaddrConnection | undefined

@@ -1,7 +1,7 @@
 /** The gossip of changes converges: as pure equations on a faulty network, and among whole peers on virtual time. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { addRepair, pay, pieceGap, pieceOf, pieceStart, weightOf } from '../../src/average/changes.ts'
 import { squaredDistance } from '../../src/average/distance.ts'
 import { arrayMaths } from '../../src/engines/wasm/kernels/arrays.ts'
@@ -53,7 +53,7 @@ test('replicas reach the optimum and each other although messages are lost, repe
       assert.ok(error < 0.01 && gap < 1e-4, `${error} from the optimum, and ${gap} from the first peer`)
     }
   })
-  fc.assert(converges, { seed: 1, numRuns: 20, includeErrorInReport: true })
+  fc.assert(converges, { seed: 1, numRuns: 20 })
 })
 
 async function pair() {

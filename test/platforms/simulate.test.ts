@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { test } from 'node:test'
 import { promisify } from 'node:util'
-import { ARM, newerNodes, without } from '../support/platforms.ts'
+import { ARM, otherNodes, without } from '../support/platforms.ts'
 import { LAUNCHER, onWindows } from './wine.ts'
 
 /** Discrete and continuous actions, three algorithms' losses, a codec, and messages that are late. */
@@ -31,8 +31,8 @@ test('each simulation has a digest of its own', () => {
   assert.equal(new Set(expected).size, SIMULATIONS.length)
 })
 
-test('newer Nodes give the same digests', { skip: without('nodes') }, async () => {
-  for (const node of newerNodes()) assert.deepEqual(await digests([node, LAUNCHER]), expected, node)
+test('other Nodes give the same digests', { skip: without('nodes') }, async () => {
+  for (const node of otherNodes()) assert.deepEqual(await digests([node, LAUNCHER]), expected, node)
 })
 
 test('Windows gives the same digests', { skip: without('wine') }, async () => {

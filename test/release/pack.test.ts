@@ -32,7 +32,7 @@ import { TestDaemon } from '../support/daemon.ts'
 import { withoutNative } from '../support/kernel-builds.ts'
 import { NatNetwork } from '../support/nat.ts'
 import { olderNode } from '../support/older-node.ts'
-import { newerNodes, without } from '../support/platforms.ts'
+import { otherNodes, without } from '../support/platforms.ts'
 import { readmeCommands, typeCommand } from '../support/readme.ts'
 import { WITH_TENSORFLOW } from '../support/tensorflow.ts'
 
@@ -42,7 +42,7 @@ const fromGit = join(folder, 'from-git')
 const fromTarball = join(folder, 'from-tarball')
 const fromFolder = join(folder, 'from-folder')
 /** The newest that the package is for, which .ci/release installs. */
-const newerNode = without('nodes') ? process.execPath : newerNodes().at(-1)!
+const otherNode = without('nodes') ? process.execPath : otherNodes().at(-1)!
 /** Seconds that npm took, by project. */
 const installing = new Map<string, number>()
 /** Where npm keeps its cache and its clones. */
@@ -120,7 +120,7 @@ before(async () => {
   packed = (JSON.parse(report) as Packed[])[0]!
   await Promise.all([
     install(fromFolder, '../repository', undefined, ['--ignore-scripts']),
-    install(fromTarball, join(folder, packed.filename), newerNode),
+    install(fromTarball, join(folder, packed.filename), otherNode),
   ])
 })
 after(() => rmSync(folder, { recursive: true, force: true }))
@@ -177,12 +177,11 @@ test('the tarball holds JavaScript, types and data files, and nothing of develop
     assert.ok(bytes < MAX_INSTALLED_BYTES, `${bytes} bytes in ${modules}`)
   }
   const manifest = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'))
-  assert.deepEqual(manifest.engines, { node: '>=22' })
+  assert.deepEqual(manifest.engines, { node: '>=24' })
   // So npm fetches none of them.
   assert.deepEqual(manifest.bundleDependencies, Object.keys(manifest.dependencies))
   assert.deepEqual([manifest.scripts, manifest.devDependencies], [undefined, undefined])
-  // A clone installs its own Node 22.
-  assert.deepEqual(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines, { node: '>=20' })
+  assert.deepEqual(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines, { node: '>=26' })
 })
 
 test('the installed command tells its version', () => {
@@ -243,7 +242,7 @@ test("its types check without skipLibCheck and without Node's types, however it 
 const older = olderNode()
 
 test('a Node that is too old hears of it from the library as from the command', {
-  skip: older === null && 'the PATH has no Node older than 22',
+  skip: older === null && 'the PATH has no Node older than 24',
 }, () => {
   const program = join(fromTarball, 'old.mjs')
   writeFileSync(program, "import 'grapevine-rl'")
@@ -251,7 +250,7 @@ test('a Node that is too old hears of it from the library as from the command', 
     const { status, stderr } = spawnSync(older!, [file], { encoding: 'utf8' })
     return [
       status !== 0,
-      /grapevine needs Node 22\.0 or newer and was started by Node [\d.]+: install a newer Node from .*\./.exec(stderr)?.[0],
+      /grapevine needs Node 24 or newer and was started by Node [\d.]+: install a newer Node from .*\./.exec(stderr)?.[0],
     ]
   })
   assert.deepEqual(said[0], said[1])
@@ -261,7 +260,7 @@ test('a Node that is too old hears of it from the library as from the command', 
 test('what was installed any way trains and leaves, also on another Node', async (context) => {
   const args = ['start', '--until', `steps=${TRAINING_STEPS}`]
   const daemons = [fromGit, fromTarball, fromFolder].map((project) => {
-    const node = project === fromTarball ? newerNode : process.execPath
+    const node = project === fromTarball ? otherNode : process.execPath
     return {
       daemon: TestDaemon.spawn(context, args, { launcher: join(project, 'node_modules/.bin/grapevine'), node, stepsPerSecond: 1_000 }),
       name: `${basename(project)} on Node ${run(node, ['--version'], folder).trim()}`,
@@ -288,7 +287,7 @@ function assertGif(path: string): void {
 }
 
 test('the installed package trains, evaluates with --gif and exports on every Node, in silence', { skip: without('nodes') }, () => {
-  for (const node of [process.execPath, ...newerNodes()]) {
+  for (const node of [process.execPath, ...otherNodes()]) {
     const cwd = mkdtempSync(join(folder, 'node-'))
     const grapevine = (...args: readonly string[]) => {
       const { status, stdout, stderr } = spawnSync(node, [join(installed, 'lib/cli/grapevine.cjs'), ...args], { cwd, encoding: 'utf8' })

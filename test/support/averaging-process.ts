@@ -145,7 +145,7 @@ async function approach(atMost: number): Promise<{ readonly track: readonly Look
   }
   await look()
   // Nobody rests before all are near: a partner that is named for a round is waited for.
-  for (let seen = mixes.length; !enough && rounds() < atMost; ) {
+  for (let seen = mixes.length; !enough && rounds() < atMost;) {
     await peer.round()
     if (mixes.length === seen) continue
     seen = mixes.length

@@ -46,7 +46,7 @@ export async function inlineShards(settings: LearnerSettings, division: Division
     for (const { member } of cores) restoreFields(state, (fields) => member!.commonState(fields))
     const assignment = { sizes: sizer.alone(), share: 1, scheduleAt: 0, rateFactor: 1, inGroup: false, needsMore: true }
     const works = cores.map(({ member }, rank) => member!.iterate({ ...assignment, rank }))
-    for (let parts = works.map((work) => work.next().value); parts[0]; ) {
+    for (let parts = works.map((work) => work.next().value); parts[0];) {
       const total = sumOf(parts as Part[], parts[0])
       parts = works.map((work) => work.next(total).value)
     }

@@ -1,9 +1,9 @@
-/** A real Node older than 22 on this machine, if the PATH has one outside of node_modules. */
+/** A real Node older than 24 on this machine, if the PATH has one outside of node_modules. */
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 
-const OLDEST_USABLE = 22
+const OLDEST_USABLE = 24
 
 export function olderNode(): string | null {
   const files = (process.env.PATH ?? '')

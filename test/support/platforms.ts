@@ -22,7 +22,7 @@ export function withoutFirefox(): string | false {
 }
 
 /** Nodes beside the one that runs the tests, the newest last. */
-export function newerNodes(): string[] {
+export function otherNodes(): string[] {
   const folder = join(PLATFORMS, 'nodes')
   return readdirSync(folder)
     .sort()

@@ -29,9 +29,10 @@ export function parsePrometheus(text: string): Map<string, Family> {
       families.set(...current)
     } else {
       const [, name, labelText = '', value] = SAMPLE.exec(line) ?? []
-      assert.ok(name !== undefined && current !== null, `not understood: ${line}`)
-      const [family, { samples, type: kind }] = current
-      const names = kind === 'histogram' ? ['_bucket', '_sum', '_count'].map((end) => family + end) : [family]
+      if (name === undefined || current === null) throw new Error(`not understood: ${line}`)
+      const family: string = current[0]
+      const { samples, type: kind }: Family = current[1]
+      const names: string[] = kind === 'histogram' ? ['_bucket', '_sum', '_count'].map((end) => family + end) : [family]
       assert.ok(names.includes(name), `${name} among ${family}`)
       assert.ok(!seen.has(`${name}{${labelText}}`), `${line} twice`)
       seen.add(`${name}{${labelText}}`)

@@ -1,6 +1,6 @@
 /** What decoders owe: a value or a GrapevineError, whatever the bytes. */
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { GrapevineError } from '../../src/util/errors.ts'
 
 /** Runs `action`, which must throw a GrapevineError with a whole sentence, and returns that. */

@@ -26,7 +26,7 @@ async function over(badness: Badness) {
   socket.on('error', (failure: NodeJS.ErrnoException) => {
     error = failure.code
   })
-  await once(socket, 'close')
+  await new Promise((resolve) => socket.on('close', resolve))
   const ms = performance.now() - began
   await line.close()
   server.close()

@@ -40,7 +40,7 @@ test('from V8 14 on a mask chooses the optimising compiler, and neither inlining
 })
 
 test('V8 for Arm does not get the flag that only V8 for x86 knows', () => {
-  const { flags } = onV8('12.4.254.21-node.33', 'arm64')
+  const { flags } = onV8('13.6.233.10-node.27', 'arm64')
   assert.ok(flags.includes('--no-liftoff'))
   assert.doesNotMatch(String(flags), /revectorize/)
 })

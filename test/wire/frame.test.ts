@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { sha256 } from '../../src/util/sha256.ts'
 import type { FrameErrorCode } from '../../src/wire/frame.ts'
 import { decodeFrame, decodeFrameHeader, encodedFrameBytes, encodeFrame, RUN_PREFIX_BYTES } from '../../src/wire/frame.ts'

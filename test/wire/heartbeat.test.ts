@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Heartbeat } from '../../src/wire/heartbeat.ts'
 import { decodeHeartbeat, encodeHeartbeat } from '../../src/wire/heartbeat.ts'
 import { MAX_ADDRESS_CHARACTERS, MAX_HEARTBEAT_ADDRESSES, MAX_HEARTBEAT_BYTES, SKETCH_BUCKETS } from '../../src/wire/limits.ts'

@@ -1,7 +1,7 @@
 /** The ledger as a value: its merge, its bound and its encoding. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describeRun } from '../../src/observe/run-description.ts'
 import { ENTRY_STATES, type Entries, type Ledger } from '../../src/ports/ledger.ts'
 import { bounded } from '../../src/wire/ledger/bound.ts'

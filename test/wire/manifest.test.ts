@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encode } from 'cborg'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MAX_MANIFEST_DEPTH, MAX_MANIFEST_TEXT } from '../../src/wire/limits.ts'
 import type { Manifest } from '../../src/wire/manifest.ts'
 import { decodeManifest, encodeManifest, requireOwn, runId } from '../../src/wire/manifest.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parameterDigest } from '../../src/util/sha256.ts'
 import { decodeReplica, encodeReplica } from '../../src/wire/replica.ts'
 import { accepts, refusal, survivesDamage } from '../support/refusal.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeSafetensors, encodeSafetensors } from '../../src/store/formats/safetensors.ts'
 import { openSealed, sealTensors, vectors } from '../../src/store/formats/sealed-tensors.ts'
 import { GrapevineError } from '../../src/util/errors.ts'

@@ -70,7 +70,7 @@ export function prepare(
 /** The CPU time of one `run`, after a warm-up. */
 export function microsecondsOf(run: () => void): number {
   run()
-  for (let spent = 0; spent < WARM_UP_MS * 1e3; ) spent += stretch(run, 1)
+  for (let spent = 0; spent < WARM_UP_MS * 1e3;) spent += stretch(run, 1)
   const count = Math.ceil((STRETCH_MS * 1e3) / stretch(run, 3))
   return median(Array.from({ length: STRETCHES }, () => stretch(run, count)))
 }

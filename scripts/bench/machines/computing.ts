@@ -6,7 +6,7 @@ const STEP_MS = 2
 const GAP_MS = 0.05
 
 function compute(): void {
-  for (let busyMs = 0, lastMs = performance.now(); busyMs < STEP_MS; ) {
+  for (let busyMs = 0, lastMs = performance.now(); busyMs < STEP_MS;) {
     const nowMs = performance.now()
     busyMs += Math.min(GAP_MS, nowMs - lastMs)
     lastMs = nowMs

@@ -57,7 +57,7 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
   const storage = folderStorage(folder)
   const record = (await recordedRun(storage))?.record ?? null
   const launcher = own?.steps ? record?.lastStatus?.status : undefined
-  for (let isWatching = !(isOver && json); isWatching; ) {
+  for (let isWatching = !(isOver && json); isWatching;) {
     const hosts = await run.ask()
     const wholeRun = await describeFolder({ folder, storage, run: own?.run ?? '', record }, run.answers())
     const facts = factsOf(own, launcher, hosts, wholeRun, await exportAdvice(storage, own?.run, dataDir))

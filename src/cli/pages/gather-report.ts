@@ -83,8 +83,7 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
     )
   }
   const missing = []
-  if (record === null)
-    missing.push(`There are no curves, events or peers: ${problem ?? 'the data folder has no record of this run'}.`)
+  if (record === null) missing.push(`There are no curves, events or peers: ${problem ?? 'the data folder has no record of this run'}.`)
   if (newest === null) missing.push('There is no whole checkpoint of this run.')
   if (host !== null) missing.push(`The launcher trained less than its hosts, so "this peer" is peer ${host.name}.`)
   const ofHost = host && (await readCheckpoint(storage, fetchedName(run, host.id, 'newest'), run)).checkpoint

@@ -140,7 +140,7 @@ export class SampleWatch {
       sample = known
     })
     const isPending = () => sample === undefined || (sample !== null && peers.some((one) => !this.#reports.has(one)))
-    for (const beganMs = ports.clock.now(); isPending() && ports.clock.now() - beganMs < SETTLE_MS && !signal.aborted; )
+    for (const beganMs = ports.clock.now(); isPending() && ports.clock.now() - beganMs < SETTLE_MS && !signal.aborted;)
       await ports.clock.sleep(LOOK_MS, signal).catch(() => undefined)
     if (signal.aborted) return
     const names = peer.membership.names()

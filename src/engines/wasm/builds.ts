@@ -85,7 +85,7 @@ export function chooseKernels(
   const build = options.kernels ?? allowed[0]
   const kernels = build === undefined ? null : loadKernels(memory, build)
   if (kernels === null) {
-    throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use Node 22 or newer on a 64-bit CPU.')
+    throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use a 64-bit CPU.')
   }
   return { kernels, relaxed: !options.deterministic && ranking.some(usesFusedMultiplyAdd) }
 }

@@ -29,7 +29,7 @@ export function repack(
   const stage = stages.get(heap)!
   for (const { slice, rows, columns, run, paddedRun, offset, panel, column } of blocks) {
     const unbroken = run === paddedRun ? rows : run
-    for (let row = 0; row < rows; ) {
+    for (let row = 0; row < rows;) {
       // A piece is whole rows with no padding between them, or a part of one long row.
       const height = Math.max(1, Math.min(unbroken - (row % unbroken), Math.floor(PIECE_FLOATS / columns)))
       const packed = arena + 4 * (offset + 8 * (Math.floor(row / run) * paddedRun + (row % run)))

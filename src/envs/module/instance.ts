@@ -124,7 +124,7 @@ export function allInstances(
       if (count === 1) return
       made[0]!.ahead?.created()
       hasFirst = true
-      for (makesCopy = areCopies; made.length < count; ) made.push(make(made.length))
+      for (makesCopy = areCopies; made.length < count;) made.push(make(made.length))
       for (const one of made) one.ahead?.create()
       for (const one of made) one.ahead?.created()
     })

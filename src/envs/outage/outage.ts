@@ -59,7 +59,7 @@ export class Outage {
    * `environment_failed` when the time is up.
    */
   retry<Result>(error: unknown, attempt: () => Result): Result {
-    for (let failure = error; ; ) {
+    for (let failure = error; ;) {
       if (!this.covers(failure)) throw failure
       this.#pause(failure)
       try {

@@ -152,7 +152,7 @@ export class DirectSteps {
 /** Writes the whole frame. A broken pipe is ignored: it means that the process has ended, which the bridge thread handles. */
 function writeWhole(descriptor: number, frame: Uint8Array): void {
   try {
-    for (let at = 0; at < frame.length; ) at += writeSync(descriptor, frame, at, frame.length - at)
+    for (let at = 0; at < frame.length;) at += writeSync(descriptor, frame, at, frame.length - at)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EPIPE') throw error
   }

@@ -106,7 +106,7 @@ class MendedVector implements VectorEnvironment {
 
   /** Recreates `inner` and begins new episodes. Throws if the environment has failed too often. */
   #recreate(error: unknown, observations: Float32Array, failedSeed?: number): void {
-    for (let failure = error, seed = failedSeed; ; ) {
+    for (let failure = error, seed = failedSeed; ;) {
       const told = this.#patience.failed(failure, seed)
       seed = undefined
       closeBroken(this.inner)

@@ -21,7 +21,7 @@ export class PeerLog {
 
   /** Shows the lines that were added since the last call. With `isLast`, also shows an unfinished last line. */
   async read(link: Pick<Link, 'call'>, isLast: boolean): Promise<void> {
-    for (let end = Number.POSITIVE_INFINITY; this.#offset < end; ) {
+    for (let end = Number.POSITIVE_INFINITY; this.#offset < end;) {
       const { start, size, base64 } = await inTime(link.call('log', this.#folder, this.#offset), CHUNK_MS)
       const bytes = Buffer.from(base64, 'base64')
       const lines = (this.#rest + this.#decoder.decode(bytes, { stream: true })).split('\n')

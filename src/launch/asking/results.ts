@@ -49,7 +49,7 @@ async function download(link: Link, folder: string, what: Packed): Promise<Uint8
   const size = await inTime(link.call('pack', folder, what), PACK_MS)
   if (size > MAX_CHECKPOINT_BYTES) throw new Error(`a file in ${folder} is too large`)
   const bytes = new Uint8Array(size)
-  for (let offset = 0; offset < size; ) {
+  for (let offset = 0; offset < size;) {
     const chunk = Buffer.from(await inTime(link.call('chunk', offset), CHUNK_MS), 'base64')
     if (chunk.length === 0) throw new Error(`a file in ${folder} arrived incomplete`)
     bytes.set(chunk, offset)

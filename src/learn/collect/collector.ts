@@ -213,7 +213,7 @@ export class Collector {
     this.#take(into, version, parameters)
     this.#early = null
     for (const part of parts) if (!part.stepping && part.at < limit) this.#act(part, version)
-    for (let done = this.#record(0); done < length; ) {
+    for (let done = this.#record(0); done < length;) {
       const part = parts[split?.next() ?? 0]!
       this.#step(part)
       done = this.#record(done)

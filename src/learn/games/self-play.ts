@@ -55,7 +55,7 @@ export class SelfPlay {
   /** Plays the games that are due. Passes on the errors of the environments and the opponent. */
   afterIteration(): void {
     const { episodes } = this.#algorithm
-    for (let played = 0; this.#dueSteps < episodes.steps && played < EPISODE_WINDOW; ) played += this.#score(played)
+    for (let played = 0; this.#dueSteps < episodes.steps && played < EPISODE_WINDOW;) played += this.#score(played)
     // Drop any backlog: more games of the same policy would only push these out of the last EPISODE_WINDOW returns.
     this.#dueSteps = Math.max(this.#dueSteps, episodes.steps)
     // With long games the first rating is delayed, because it would otherwise take longer than all training before it.

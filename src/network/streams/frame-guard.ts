@@ -37,7 +37,7 @@ export class FrameGuard {
 
   /** Inspects the next bytes of the connection. They may be split at any point, even within a header. */
   look(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#bodyBytes > 0) {
         const skipped = Math.min(this.#bodyBytes, bytes.length - at)
         this.#bodyBytes -= skipped

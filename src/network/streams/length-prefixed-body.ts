@@ -180,7 +180,7 @@ function* piecesOf(parts: readonly Uint8Array[]): Generator<Uint8Array> {
   let bytes = 0
   const piece = () => (gathered.length === 1 ? gathered[0]! : concat(gathered, bytes))
   for (const part of parts) {
-    for (let at = 0; at < part.length; ) {
+    for (let at = 0; at < part.length;) {
       const next = part.subarray(at, at + REQUEST_PIECE_BYTES - bytes)
       gathered.push(next)
       at += next.length

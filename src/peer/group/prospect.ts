@@ -29,7 +29,7 @@ export function prospectOf(own: readonly PeerId[], announced: ReadonlyMap<PeerId
   const free = others.filter((id) => !full.has(id))
 
   // Fill the groups one by one, best first, with the ungrouped peers that have the lowest ids, until this peer has a slot.
-  for (let left = own.length === 1 && free.length >= MAX_GROUP_PEERS ? [...own, ...free].sort() : []; left.length > 1; ) {
+  for (let left = own.length === 1 && free.length >= MAX_GROUP_PEERS ? [...own, ...free].sort() : []; left.length > 1;) {
     const group = best(left)!
     const single = left.filter((id) => !group.includes(id) && (announced.get(id)?.length ?? 1) === 1)
     const taken = [...group, ...single].slice(0, MAX_GROUP_PEERS)

@@ -87,7 +87,7 @@ export async function adoptFrom(
   const limitMs = JOIN_TIMEOUT_MS + 2 * freezeMs(maxBodyBytes(run))
   const late = new GrapevineError('timeout', 'network', `It took more than ${Math.round(limitMs / 1_000)} s.`)
   const adopted = await withDeadline(ports.clock, limitMs, signal, late, async (inTime) => {
-    for (let source: PeerId | null = first; !inTime.aborted; ) {
+    for (let source: PeerId | null = first; !inTime.aborted;) {
       if (source !== null && !asked.has(source)) {
         const from = source
         asked.add(from)

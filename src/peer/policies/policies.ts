@@ -84,7 +84,7 @@ export class SwarmPolicies {
   async #fetchNowAndThen(): Promise<never> {
     const { clock } = this.#options.ports
     let asked: readonly PeerId[] = []
-    for (let askedAtMs = clock.now(), restMs = FIRST_FETCH_MS; ; ) {
+    for (let askedAtMs = clock.now(), restMs = FIRST_FETCH_MS; ;) {
       await clock.sleep(restMs, this.#ending.signal)
       const connected = this.#connected()
       const isDue = clock.now() - askedAtMs >= FETCH_PERIOD_MS

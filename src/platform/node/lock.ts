@@ -50,7 +50,7 @@ export async function acquireLock(folder: string, name = LOCK_NAME): Promise<Fol
   const mine: LockFile = { ...(await ownName()), token: randomUUID(), place: await ownPlace() }
   try {
     await makeFolder(folder)
-    for (const untilMs = performance.now() + LOCK_MAX_MS; performance.now() < untilMs; ) {
+    for (const untilMs = performance.now() + LOCK_MAX_MS; performance.now() < untilMs;) {
       if (await create(path, mine)) return hold(folder, path, mine)
       const theirs = await readLock(path)
       if (theirs === 'absent') continue

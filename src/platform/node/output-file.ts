@@ -51,7 +51,7 @@ async function targetOf(path: string): Promise<Target> {
   if (found?.isDirectory()) await (await open(path, 'a')).close()
   if (found !== null && !found.isFile() && !found.isSocket()) return { stream: path }
   // Links are followed one at a time, because the last one may lead to a file that does not exist yet. `stat` has ruled out a loop.
-  for (let file = path; ; ) {
+  for (let file = path; ;) {
     file = join(await realpath(dirname(file)).catch(() => dirname(resolve(file))), basename(file))
     const descriptor = DESCRIPTOR.exec(file)?.[1]
     if (descriptor !== undefined) return { stream: Number(descriptor) }

@@ -25,8 +25,7 @@ def command() -> list[str]:
     if BUNDLED.exists():
         return [_packaged_node(), str(BUNDLED)]
     # Not npm's node.cmd, whose cmd.exe would read the arguments again and be killed in Node's place.
-    pinned = HERE.parents[2] / "node_modules/node/bin"
-    node = shutil.which("node.exe" if sys.platform == "win32" else "node", path=os.pathsep.join([str(pinned), os.environ.get("PATH", os.defpath)]))
+    node = shutil.which("node.exe" if sys.platform == "win32" else "node")
     if CLONED.exists() and node is not None:
         return [node, str(CLONED)]
     raise FileNotFoundError(f"Grapevine's daemon is not beside {HERE}; install the package with pip, or run npm ci in the clone.")

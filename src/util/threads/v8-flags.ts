@@ -7,10 +7,10 @@ import { setFlagsFromString } from 'node:v8'
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
 
 /**
- * The V8 versions of Node 22 to 26. Add a version once the built package's tests and the bit-exactness tests of the WebAssembly kernels
+ * The V8 versions of Node 24 to 26. Add a version once the built package's tests and the bit-exactness tests of the WebAssembly kernels
  * pass on it.
  */
-const TRIED_V8 = ['12.4', '12.9', '13.6', '14.1', '14.6']
+const TRIED_V8 = ['13.6', '14.1', '14.6']
 
 /**
  * Milliseconds after which a thread that still holds the lock is assumed to have been terminated. It is a hundred times as long as the

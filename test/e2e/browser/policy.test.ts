@@ -272,7 +272,7 @@ function positionsOfGames(policy: Policy, games: number) {
   const positions: { observation: number[]; actionMask: number[]; seed: number; move: number }[] = []
   for (let seed = 0; seed < games; seed++) {
     let { observation, info } = game.reset({ seed })
-    for (let over = false; !over; ) {
+    for (let over = false; !over;) {
       const actionMask = [...(info.actionMask as Uint8Array)]
       const move = policy.act(observation, { actionMask, seed }) as number
       positions.push({ observation: [...observation], actionMask, seed, move })

@@ -5,7 +5,6 @@ import { once } from 'node:events'
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { olderNode } from '../../support/older-node.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 
 const folder = scratchFolder()
@@ -46,27 +45,21 @@ test('a Node that is new enough runs main with the arguments and leaves with its
 })
 
 test('an older Node gets one sentence with both versions and the way out, and 2', () => {
-  for (const version of ['8.17.0', '20.20.2', '22.17.1', '23.5.0']) {
-    assert.deepEqual(run(process.execPath, ...pretend(version), source), {
-      status: 2,
-      stdout: '',
-      stderr:
-        `grapevine needs Node 22.18 or newer and was started by Node ${version}: start it through npm ` +
-        '(npm start, or npm run grapevine -- COMMAND), which uses the Node that npm ci put in node_modules.\n',
-    })
-  }
-  assert.deepEqual(run(process.execPath, ...pretend('21.7.3'), built), {
-    status: 2,
-    stdout: '',
-    stderr: 'grapevine needs Node 22.0 or newer and was started by Node 21.7.3: install a newer Node from https://nodejs.org.\n',
-  })
+  for (const [launcher, needed, versions] of [
+    [source, 26, ['8.17.0', '20.20.2', '25.9.0']],
+    [built, 24, ['8.17.0', '23.11.0']],
+  ] as const)
+    for (const version of versions)
+      assert.deepEqual(run(process.execPath, ...pretend(version), launcher), {
+        status: 2,
+        stdout: '',
+        stderr: `grapevine needs Node ${needed} or newer and was started by Node ${version}: install a newer Node from https://nodejs.org.\n`,
+      })
 })
 
 test('the lowest versions and all later ones will do', () => {
-  for (const version of ['22.18.0', '23.6.0', '24.0.0', '26.1.0'])
-    assert.equal(run(process.execPath, ...pretend(version), source).status, 7, version)
-  for (const version of ['22.0.0', '22.17.1', '23.0.0', '24.0.0'])
-    assert.equal(run(process.execPath, ...pretend(version), built).status, 7, version)
+  for (const version of ['26.0.0', '28.1.0']) assert.equal(run(process.execPath, ...pretend(version), source).status, 7, version)
+  for (const version of ['24.0.0', '26.1.0']) assert.equal(run(process.execPath, ...pretend(version), built).status, 7, version)
 })
 
 test('a main that fails leaves with 1 and says why', () => {
@@ -94,14 +87,4 @@ test('Ctrl-C while a daemon is being loaded leaves with 0; afterwards the daemon
   for (const command of ['start', 'join']) assert.deepEqual(await ended(loading, command), [0, null])
   assert.deepEqual(await ended(loading, 'status'), [null, 'SIGTERM'])
   assert.deepEqual(await ended(tree('src', 'main.ts', main('takeOver()')), 'start'), [null, 'SIGTERM'])
-})
-
-const older = olderNode()
-
-test('a real older Node gets the sentence, too', {
-  skip: older === null && 'the PATH has no Node older than 22; the faked versions above stand in',
-}, () => {
-  const { status, stdout, stderr } = run(older!, source)
-  assert.deepEqual([status, stdout], [2, ''])
-  assert.match(stderr, /^grapevine needs Node 22\.18 or newer and was started by Node [\d.]+: start it through npm .*\.\n$/)
 })

@@ -44,7 +44,7 @@ async function movesOf(choose: Choose): Promise<number[]> {
   const moves: number[] = []
   for (let seed = 0; seed < GAMES; seed++) {
     let { observation, info } = board.reset({ seed })
-    for (let over = false; !over; ) {
+    for (let over = false; !over;) {
       const move = await choose(observation, info.actionMask as Uint8Array)
       moves.push(move)
       const step = board.step(move)

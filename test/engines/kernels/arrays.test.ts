@@ -1,7 +1,7 @@
 /** The kernels' array maths against plain TypeScript: the same bits (dot: to rounding), for lengths around every block and tail. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { arrayMaths } from '../../../src/engines/wasm/kernels/arrays.ts'
 import { plain } from '../../../src/engines/wasm/kernels/plain.ts'
 import { seededRandom } from '../../../src/util/random.ts'

@@ -23,7 +23,7 @@ const form = JSON.parse(process.env.FAKE_FORM!)
 
 function read(length: number): Buffer {
   const bytes = Buffer.alloc(length)
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const got = readSync(0, bytes, at, length - at, null)
     if (got === 0) process.exit(0)
     at += got
@@ -32,7 +32,7 @@ function read(length: number): Buffer {
 }
 
 function write(bytes: Uint8Array): void {
-  for (let at = 0; at < bytes.length; ) at += writeSync(1, bytes, at)
+  for (let at = 0; at < bytes.length;) at += writeSync(1, bytes, at)
 }
 
 const [ANSWER_FILE, RECEIPTS] = [3, 4]

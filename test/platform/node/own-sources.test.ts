@@ -1,7 +1,6 @@
 /** Modules as people write them, and what their version covers. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
-import nodeModule from 'node:module'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -66,18 +65,12 @@ test('an import that is only spread is kept', async (context) => {
   assert.equal((await rewardOf(file)).reward, 7)
 })
 
-test('on a Node that only strips types, as Node 26, enums and parameter properties load, and the rest is refused with its line', async (context) => {
-  const strip = nodeModule.stripTypeScriptTypes
-  const asked = context.mock.method(nodeModule, 'stripTypeScriptTypes', (source: string, options?: object) => {
-    if (options === undefined) return strip(source)
-    throw Object.assign(new TypeError("The property 'options.mode' must be one of: 'strip'"), { code: 'ERR_INVALID_ARG_VALUE' })
-  })
+test('enums and parameter properties load, and a namespace is refused with its line', async (context) => {
   assert.equal((await rewardOf(write(context, { 'newest.ts': classOf('this.bonus') }))).reward, 3)
-  assert.ok(asked.mock.calls.some(({ error }) => error instanceof TypeError))
   const spaced = write(context, { 'spaced.ts': `${classOf('1')}namespace Rules { export const size = 1 }` })
   await assert.rejects(loadOwnModule(spaced), {
     code: 'environment_module',
-    message: /namespace.*write it without that, or use Node 24" \(spaced\.ts, line 10\)/,
+    message: /namespace.*write it without that" \(spaced\.ts, line 10\)/,
   })
 })
 
@@ -141,5 +134,5 @@ test('hosts get the files behind subpath imports, with the package.json that def
 
 test('a Node that cannot run TypeScript is named as the cause', (context) => {
   context.mock.getter(process.features, 'typescript', () => false)
-  assert.match(importFault(new TypeError('Unknown file extension ".ts" for /env.ts')), /too old for TypeScript.*use Node 22\.18/)
+  assert.match(importFault(new TypeError('Unknown file extension ".ts" for /env.ts')), /TypeScript turned off.*--no-strip-types/)
 })

@@ -2,7 +2,7 @@
  * Compiles kernels with V8's optimising compiler at once, instead of after a warm-up. The first call is then as fast as later ones, so
  * timing right after loading measures the code that will run. Compiling all kernels takes 20 ms.
  *
- * With `wide`, V8 also merges adjacent 128-bit operations into 256-bit ones (on x86 with AVX2, from Node 22 on; elsewhere nothing happens).
+ * With `wide`, V8 also merges adjacent 128-bit operations into 256-bit ones (on x86 with AVX2; elsewhere nothing happens).
  * That V8 pass is experimental. So its flag is set only while this one module is compiled, and the module's results are compared with an
  * ordinary build's before it is used (engines/wasm/builds.ts).
  *

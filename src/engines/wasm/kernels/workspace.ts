@@ -70,7 +70,7 @@ export class Workspace {
   constructor() {
     const kernels = loadKernels(this.#heap.memory, 'deterministic')
     if (kernels === null) {
-      throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use Node 22 or newer on a 64-bit CPU.')
+      throw new GrapevineError('no_simd', 'local', 'This machine runs no WebAssembly SIMD; use a 64-bit CPU.')
     }
     this.kernels = kernels.exports as unknown as MathsKernels
   }

@@ -103,7 +103,7 @@ function shareFlags(): void {
 
 const [saves, draws] = [vector.saveState !== undefined, vector.render !== undefined]
 respond(link, { id, value: { observationSpace, actionSpace, rows, saves, draws } satisfies Created })
-for (let turnedAtMs = 0; ; ) {
+for (let turnedAtMs = 0; ;) {
   const answered = id
   id = (id + 1) | 0
   // Yield to the event loop as often as the learner thread does, so that the module's timers and callbacks run.

@@ -358,7 +358,7 @@ class LearnerThread {
 }
 
 function post(reply: LearnerReply, handedOver: readonly ArrayBuffer[] = []): void {
-  port.postMessage(reply, handedOver)
+  port.postMessage(reply, [...handedOver])
 }
 
 /** The buffers of a saved state, which are transferred instead of being copied again. */

@@ -153,7 +153,7 @@ export class WatchedThread {
   }
 
   post(message: LearnerMessage, handedOver: readonly MessagePort[] = []): void {
-    this.#thread.port.postMessage(message, handedOver)
+    this.#thread.port.postMessage(message, [...handedOver])
     this.#wake()
   }
 

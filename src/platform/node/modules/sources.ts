@@ -44,7 +44,7 @@ export async function importOwn(
 /** Why an import failed, as the end of a sentence. A syntax error comes with its location, such as "(task.ts, line 3)". */
 export function importFault(error: unknown): string {
   if (!process.features.typescript && /^Unknown file extension "\.[cm]?ts"/.test(messageOf(error)))
-    return `Node ${process.versions.node} is too old for TypeScript, or has it turned off; use Node 22.18, 24 or newer, or compile the file to JavaScript.`
+    return 'Node has TypeScript turned off; start it without --no-strip-types, or compile the file to JavaScript.'
   const [, file, line] = (error instanceof SyntaxError && /^file:.*\/(.+):(\d+)\n/.exec(error.stack ?? '')) || []
   return `importing it threw "${messageOf(error)}"${file === undefined ? '' : ` (${decodeURIComponent(file)}, line ${line})`}.`
 }
@@ -167,15 +167,10 @@ function stripped(source: string): string {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX') throw error
   }
   try {
-    return nodeModule.stripTypeScriptTypes(source, { mode: 'transform' })
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_INVALID_ARG_VALUE') throw error
-  }
-  try {
     return nodeModule.stripTypeScriptTypes(lowered(source))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX')
-      (error as Error).message += `, the only one of Node ${process.versions.node}; write it without that, or use Node 24`
+      (error as Error).message += ', the only mode that Node has; write it without that'
     throw error
   }
 }

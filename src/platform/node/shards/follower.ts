@@ -30,7 +30,7 @@ export async function follow(core: LearnerCore, link: SharedLink, watch: Rollout
       // A custom environment may fail to save its state. The checkpoint then holds this shard's previous state, or none.
     }
   }
-  for (let turnedAtMs = 0; ; ) {
+  for (let turnedAtMs = 0; ;) {
     core.member!.shard!.follow()
     if (performance.now() - turnedAtMs < PROGRESS_INTERVAL_MS) continue
     link.showCpuTime()

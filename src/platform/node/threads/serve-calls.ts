@@ -33,7 +33,7 @@ export function serveCalls<Api extends Calls>(api: Api | Promise<Api>, { transfe
     const { id, name, args } = message
     try {
       const result = await (await api)[name]!(...(args as never[]))
-      port.postMessage({ id, result } satisfies ReplyMessage, transfer?.[name]?.(result as never) as ArrayBuffer[] | undefined)
+      port.postMessage({ id, result } satisfies ReplyMessage, (transfer?.[name]?.(result as never) ?? []) as ArrayBuffer[])
     } catch (error) {
       port.postMessage({ id, error: plainError(error) } satisfies ReplyMessage)
     }

@@ -18,7 +18,7 @@ import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import IO, Any, NamedTuple
+from typing import IO, Any, NamedTuple, Self
 
 from .. import _daemon
 from .errors import Raised, TrainingError, error_of, with_class_names
@@ -67,7 +67,7 @@ class Command:
             reader.start()
         self._deadline = float("inf")
 
-    def __enter__(self) -> Command:  # noqa: PYI034 (Python 3.10 has no Self)
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:

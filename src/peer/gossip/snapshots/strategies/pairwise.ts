@@ -48,7 +48,7 @@ async function propose(context: StrategyContext, exchanges: Exchanges, lockStep:
   // rounds at once (lock step), the one with the lower id.
   if (choice.mutual && (lockStep ? choice.id < network.id : exchanges.turns.hasAnswered(choice.id, context.epoch()))) return
   const tried = new Set<PeerId>()
-  for (let next: PeerId | null = choice.id; next !== null && tried.size <= FALLBACK_PARTNERS; ) {
+  for (let next: PeerId | null = choice.id; next !== null && tried.size <= FALLBACK_PARTNERS;) {
     if (context.isMate(next)) return
     tried.add(next)
     // `paired` peers wait for each other. `mayGoAside` lets an exchange with a slow partner continue in the background.

@@ -114,7 +114,7 @@ export class Connection {
   #await(id: number, method: string): Answer | undefined {
     const { words } = this.#link
     // Sleeps are counted instead of reading a clock, so time in which the process was suspended does not count.
-    for (let waitedMs = 0; ; ) {
+    for (let waitedMs = 0; ;) {
       const [life, answered] = [Atomics.load(words, LIFE), Atomics.load(words, ANSWERED)]
       this.look()
       if (answered === this.#lastId || this.#answers.has(id)) return this.#answers.get(id)
