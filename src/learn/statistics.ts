@@ -96,7 +96,7 @@ export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   },
   'train/clip_range': { meaning: 'epsilon of the clipped surrogate, where its schedule stands', unit: '1' },
   'train/policy_learning_rate': { meaning: "the policy's learning rate, where adaptiveKl lowers it", unit: '1' },
-  'train/gamma': { meaning: 'discount factor, where PPO adapts', unit: '1' },
+  'train/gamma': { meaning: 'discount factor, which may rise during the run', unit: '1' },
   'train/gae_lambda': { meaning: 'lambda of the advantages, where PPO adapts', unit: '1' },
   'train/novelty_bonus': { meaning: 'weight of the bonus for first visits; 0 once rewards are no longer rare', unit: '1' },
   'train/epochs': {

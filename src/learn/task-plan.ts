@@ -77,7 +77,7 @@ export function planTask(task: Task): TaskPlan {
   requireLayout(task, network)
   requireChosen(network, task.convolves, task.criticLayers !== undefined)
   const untunedValues = limitedForSpaces({ ...task, hyperparameters: large?.hyperparameters ?? hyperparameters }, wrapped)
-  const unfitted = tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen)
+  const unfitted = tuned ? hyperparameters : withSuitedRules(untunedValues, task, chosen, wrapped.actionSpace)
   const values = fitted === null ? unfitted : fittedToNetwork(fitted.hyperparameters, network, task.given)
   return {
     ...(fitted !== null && collectsAlone(task) && !task.given?.includes('rolloutLength') && { sizing: fitted.sizing }),

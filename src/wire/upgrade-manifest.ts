@@ -45,7 +45,7 @@ const OMITTED = new Map<unknown, Fields>(
       ...{ adaptiveKl: null, logStdRate: 2, explorationSteps: 0, logBarrier: 0, noveltyBonus: 0, criticWarmupSteps: 0 },
       ...{ adaptiveLambda: false, leastLambda: null, gammaWarmupSteps: 0, endlessGamma: null, endlessLambda: null },
     },
-    sac: { ...NOISE, ...REPLAY, criticWarmupSteps: 0, imitationUpdates: 0, actorPeriod: 1, entropyPerAction: -1 },
+    sac: { ...NOISE, ...REPLAY, gammaWarmupSteps: 0, criticWarmupSteps: 0, imitationUpdates: 0, actorPeriod: 1, entropyPerAction: -1 },
   }),
 )
 

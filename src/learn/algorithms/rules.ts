@@ -146,6 +146,13 @@ export const COMMON = {
     max: 1,
     about: '1: the next rollout is collected during the update, with the weights from before it; 0: collecting and updating take turns',
   },
+  gammaWarmupSteps: {
+    kind: 'integer',
+    initial: 0,
+    min: 0,
+    max: 1e12,
+    about: 'steps over which gamma rises to its value; with PPO only where episodes are short',
+  },
   noiseCorrelation: {
     kind: 'number',
     initial: 0,

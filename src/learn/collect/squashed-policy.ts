@@ -1,6 +1,6 @@
 /**
  * SAC's rollout policy: samples from a squashed Gaussian. Before the first update it acts uniformly at random, so the replay buffer covers
- * all actions.
+ * all actions. With correlated noise the untrained policy acts instead, whose actions cover the range nearly as evenly.
  */
 
 import { squashedActions } from '../maths/squashed.ts'
@@ -22,7 +22,8 @@ export function squashedPolicy(
   return {
     act({ observations, actions }, { environment, into, parameters, first }) {
       if (environment.taken !== undefined) environment.taken(actions)
-      else if (into.version === 0 && startsRandomly()) for (let i = 0; i < actions.length; i++) actions[i] = 2 * random.uniform() - 1
+      else if (into.version === 0 && !noise && startsRandomly())
+        for (let i = 0; i < actions.length; i++) actions[i] = 2 * random.uniform() - 1
       else {
         const scaled = prefix(room, observations.length)
         scaled.set(observations)

@@ -1,4 +1,5 @@
-/** Turns off the rules of SAC's and Ape-X's general preset that do not suit a run. */
+/** Fits the general presets of SAC and Ape-X to a run. */
+import type { Space } from '../../envs/types.ts'
 import type { HyperValue } from '../../ports/learner-settings.ts'
 import type { Preset } from '../algorithms/definition.ts'
 import type { Task } from '../task.ts'
@@ -6,11 +7,25 @@ import type { Task } from '../task.ts'
 type Values = Readonly<Record<string, HyperValue>>
 
 /**
- * A given `nStep` keeps Stable-Baselines3's meaning, so its returns are not cut. A trained network has the level of its values in its
- * weights already, and centring would disturb them. What the user gave stays.
+ * With more continuous actions than this, the noise is not correlated. Correlated noise drives a system far from its resting state. In few
+ * dimensions that finds goals. In many it only fills the replay buffer with states that a good policy never sees.
  */
-export function withSuitedRules(planned: Values, { given = [], source }: Task, { hyperparameters: usual }: Preset): Values {
-  const unsuited = [...(planned.nStep === usual.nStep ? [] : ['greedyReturns']), ...(source === undefined ? [] : ['centreValues'])]
-  const off = unsuited.filter((name) => name in planned && !given.includes(name))
-  return { ...planned, ...Object.fromEntries(off.map((name) => [name, false])) }
+const MOST_CORRELATED_ACTIONS = 8
+
+/** Lowers or turns off those of the `planned` hyperparameters that do not suit the run. What the user gave stays. */
+export function withSuitedRules(planned: Values, task: Task, { hyperparameters: usual, horizonSteps }: Preset, actions: Space): Values {
+  const { given = [], search = {}, source, isCloned, horizonSteps: budget = horizonSteps } = task
+  const isGammaChosen = given.includes('gamma') || 'gamma' in search
+  const width = actions.kind === 'discrete' ? 0 : actions.low.length
+  const suited: Values = {
+    // A given `nStep` keeps Stable-Baselines3's meaning, so its returns are not cut.
+    ...(planned.nStep !== usual.nStep && { greedyReturns: false }),
+    // A trained network has the level of its values in its weights already, and centring would disturb them.
+    ...(source !== undefined && { centreValues: false }),
+    // A short horizon would undo what a trained or cloned policy does for late rewards.
+    gammaWarmupSteps: isGammaChosen || source !== undefined || isCloned ? 0 : Math.min(Number(planned.gammaWarmupSteps), budget),
+    noiseCorrelation: width > MOST_CORRELATED_ACTIONS ? 0 : Math.min(Number(planned.noiseCorrelation), 1 / width),
+  }
+  const open = Object.entries(suited).filter(([name]) => name in usual && !given.includes(name))
+  return { ...planned, ...Object.fromEntries(open) }
 }

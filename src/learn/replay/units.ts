@@ -42,7 +42,7 @@ export function storedGamma(gamma: number, { search, wrappers }: LearnerSettings
 }
 
 export class RewardUnits {
-  /** The gamma used for learning, which a hyperparameter search may change. */
+  /** The gamma used for learning, which its warm-up or a hyperparameter search may change. */
   gamma: number
   readonly #stored: number
   readonly #nStep: number

@@ -85,7 +85,7 @@ export interface Hyperparameters {
   readonly gaeLambda?: number
   /** Discount factor. */
   readonly gamma?: number
-  /** Steps of the schedule over which gamma rises to its value, where episodes are short. */
+  /** Steps over which gamma rises to its value; with PPO only where episodes are short. */
   readonly gammaWarmupSteps?: number
   readonly gradientSteps?: Value
   /** End an n-step return before an exploring action, as Watkins's Q(lambda) does; off by default if another nStep is given. */

@@ -138,13 +138,7 @@ export const HYPERPARAMETERS = {
     max: 1,
     about: 'with adaptiveLambda, lambda falls as far as this while rewards are immediate; null: never below the given one',
   },
-  gammaWarmupSteps: {
-    kind: 'integer',
-    initial: 0,
-    min: 0,
-    max: 1e12,
-    about: 'steps of the schedule over which gamma rises to its value, where episodes are short',
-  },
+  gammaWarmupSteps: COMMON.gammaWarmupSteps,
   stopOnEntropyRise: { kind: 'boolean', initial: false, about: "the updates on a rollout stop if a discrete policy's entropy jumps" },
   smoothAmounts: { kind: 'boolean', initial: false, about: 'neighbouring values of an integer Box share their gradient' },
   flatCopyScale: {

@@ -25,6 +25,7 @@ import { type ReplayBatch, replayBatch } from '../../replay/replay.ts'
 import { deferScaling, RewardUnits, storedGamma } from '../../replay/units.ts'
 import type { StateFields } from '../../state.ts'
 import type { AlgorithmContext } from '../algorithm.ts'
+import { warmedGamma } from '../gamma-warmup.ts'
 import { OffPolicy } from '../off-policy.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration } from '../update.ts'
@@ -32,10 +33,14 @@ import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 const CRITICS = ['q1', 'q2'] as const
 
+/** The horizon at which gamma's warm-up begins, in steps. */
+const FIRST_HORIZON = 25
+
 export class SAC extends OffPolicy<Hyperparameters> {
   /** Normalises the replay buffer's raw observations when a batch is drawn. Null if observations are not normalised. */
   readonly #scaling: Scaling | null
   readonly #units: RewardUnits
+  readonly #horizonSteps: number
   readonly #critics: Critics
   readonly #criticStatistics: CriticStatistics
   readonly #nextQ1: Float32Array
@@ -81,6 +86,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
     super(context, own, { environment, network, source, episodes, format, batch, biases, alpha: 0, rows: count, nStep: 1, gamma })
     this.#scaling = scaling
     this.#units = new RewardUnits(environment, gamma, 1)
+    this.#horizonSteps = settings.algorithm.horizonSteps
     this.#critics = critics
     this.#criticStatistics = new CriticStatistics(critics)
     this.#bothObservations = both
@@ -97,6 +103,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
   iterate(steps: number, rateFactor: number): Iteration {
     const iteration = this.update.begin(steps, rateFactor)
     const { criticWarmupSteps, learningStarts } = this.settings
+    this.#units.gamma = this.#gammaAfter(steps)
     if (this.collect()) this.#descend(criticWarmupSteps > 0 && steps < learningStarts + criticWarmupSteps)
     return iteration
   }
@@ -106,7 +113,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
   }
 
   tune(hyperparameters: object): void {
-    this.#units.gamma = Object.assign(this.settings, hyperparameters).gamma
+    Object.assign(this.settings, hyperparameters)
   }
 
   override statistics(): Record<string, number> {
@@ -116,6 +123,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
       'train/critic_loss': last.criticLoss,
       'train/ent_coef': last.temperature,
       'train/entropy_loss': last.logProb,
+      'train/gamma': this.#units.gamma,
       ...this.update.statistics(),
       ...super.statistics(),
     }
@@ -124,6 +132,16 @@ export class SAC extends OffPolicy<Hyperparameters> {
   override state(fields: StateFields, replay: boolean): void {
     super.state(fields, replay)
     this.#criticStatistics.state(fields)
+  }
+
+  /**
+   * Gamma once the replica has learned from `steps` steps. Unlike the schedules' position, that count does not fall back when a run is
+   * continued with a larger budget. The warm-up also ends with the schedules, so that a run with a time limit reaches the full horizon.
+   */
+  #gammaAfter(steps: number): number {
+    const { gamma, gammaWarmupSteps } = this.settings
+    if (gammaWarmupSteps === 0) return gamma
+    return warmedGamma(gamma, FIRST_HORIZON, Math.max(steps / gammaWarmupSteps, this.update.scheduleSteps / this.#horizonSteps))
   }
 
   /** Makes one update. With `criticsOnly`, the actor and the temperature get no gradient. */

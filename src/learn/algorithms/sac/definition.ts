@@ -26,7 +26,7 @@ export const sac: AlgorithmDefinition<Hyperparameters> = {
   consensus: { target: 0.15, danger: 0.5 },
   widens: 'replay',
   statistics: [
-    ...['train/actor_loss', 'train/critic_loss', 'train/ent_coef', 'train/entropy_loss'],
+    ...['train/actor_loss', 'train/critic_loss', 'train/ent_coef', 'train/entropy_loss', 'train/gamma'],
     ...['replay/size', 'replay/foreign_size', 'replay/foreign_share', 'replay/sample_age'],
   ],
   load: async () => (await import('./algorithm.ts')).SAC,

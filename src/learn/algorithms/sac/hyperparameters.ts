@@ -29,6 +29,7 @@ export const HYPERPARAMETERS = {
   hindsight: OFF_POLICY.hindsight,
   centreValues: OFF_POLICY.centreValues,
   gamma: COMMON.gamma,
+  gammaWarmupSteps: COMMON.gammaWarmupSteps,
   targetShare: {
     kind: 'number',
     initial: 0.005,
