@@ -26,7 +26,7 @@ export const study: Study<RaceRun> = {
     ppo: { algo: 'ppo', peers: 1, ...lasting(30_000) },
     sac: { algo: 'sac', peers: 4, ...lasting(10_000), flags: { listen: LISTEN } },
   },
-  seeds: { first: 1, count: 5 },
+  seeds: { first: 1, count: 3 },
   figure: { name: 'finalReturn', better: 'higher' },
   measure: measureRace,
   overall: (rows) => ({ text: [HEAD, HEAD.replace(/[^|]+/g, '---'), ...rows.flatMap((row) => lineOf(row, rows))].join('\n') }),

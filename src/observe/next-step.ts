@@ -1,6 +1,6 @@
 /** The advice at the end of a summary, and the findings that it rests on. */
 import type { Findings, RunSummary } from '../ports/summary.ts'
-import { assignment, byCaller } from '../util/advice.ts'
+import { assignment, byCaller, flag } from '../util/advice.ts'
 import { count, percent, plural } from './format.ts'
 
 type Figures = Omit<RunSummary, 'lines'>
@@ -66,11 +66,13 @@ export function nextStep(figures: Figures, taking: string, wasSolved = false): s
   if (successRate !== 0 && ((wasSolved && learned === null) || (mean !== null && hasReachedGoal && learned !== false))) return taking
   if (mean === null) return 'train for longer. If the episodes never end, give them a time limit.'
   if (opponent !== undefined && !learned) return gameAdvice(figures)
-  const pieces = remedies(figures).map((piece) => `${piece}.`)
+  const orSac = figures.findings?.suitsSac ? `, or try a new run with ${flag('algo', 'sac')}, which often needs fewer steps` : ''
+  const longer = `${ADVICE.longer}${orSac}.`
+  const pieces = remedies(figures).map((piece) => (piece === ADVICE.longer ? longer : `${piece}.`))
   // The policy may be as good as the task allows, so advice that begins with "if" is followed by the usual step.
-  if (learned && pieces.length === 0) pieces.push(...doubts(figures).map((piece) => `${piece}.`), improving ? `${ADVICE.longer}.` : taking)
+  if (learned && pieces.length === 0) pieces.push(...doubts(figures).map((piece) => `${piece}.`), improving ? longer : taking)
   if (pieces.length > 0) return pieces.slice(0, MOST_PIECES).join(' Otherwise ')
-  if (improving) return `${ADVICE.longer}.`
+  if (improving) return longer
   if (randomMean !== null) return 'train for longer, which also leaves time for more episodes.'
   return 'compare the return with that of random actions or a rule, because the policy may be no better.'
 }

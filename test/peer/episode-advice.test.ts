@@ -19,6 +19,7 @@ interface Story {
   readonly learned: boolean
   readonly progress?: object
   readonly environment?: object
+  readonly stepMs?: number
 }
 
 const STEPS = 40_000
@@ -33,9 +34,14 @@ function told({ own, random, constant, learned, ...more }: Story, isEvaluated = 
   const signs = { window: { count: 100, std: 1 }, lengthsDiffer: true, onlyReturn: null, atBounds: 0.9 }
   const counters = { steps: STEPS, updates: 9, episodes: 900, returnMean: own[0], lengthMean: own[1], successRate: own[2], solved: null }
   const progress = { ...counters, signs, statistics: {}, ...more.progress }
-  const learner = { progress: () => progress, onProgress: () => () => {}, describe: () => ({}) }
+  const learner = { progress: () => progress, onProgress: () => () => {}, describe: () => ({ machine: { step: { stepMs: more.stepMs } } }) }
   const environment = { id: 'Task', options: {}, ...more.environment }
-  const manifest = { algorithm: { id: 'ppo', hyperparameters: {} }, environment, network: {}, wrappers: [{ id: 'normaliseObservations' }] }
+  const manifest = {
+    algorithm: { id: 'ppo', hyperparameters: {}, fitted: true },
+    environment,
+    network: { heads: [{ name: 'mean', size: 1 }] },
+    wrappers: [{ id: 'normaliseObservations' }],
+  }
   const baselines = { random: score(random), constant: score(constant), hasAllConstants: true }
   const latest = { greedy: score(own), sampled: null, needsSampling: false, baselines, learned, steps: STEPS }
   const evaluations = isEvaluated ? { latest } : null
@@ -197,4 +203,18 @@ test("a launcher keeps the new facts of a host's summary", () => {
   const summary = JSON.parse(JSON.stringify(told(TRAPS).summary))
   const row = { name: 'a', folder: '', id: null, state: 'stopped', steps: 1, returnMean: null, cause: null, exceptions: [], summary }
   assert.deepEqual(hostPeersSchema.parse([row])[0]!.summary, summary)
+})
+
+test('where slow steps and continuous actions call for more training, the summary also suggests SAC', () => {
+  const story: Story = {
+    own: [50, 100],
+    random: [0, 100],
+    constant: [10, 100],
+    learned: true,
+    environment: { spaces: { actionRange: '-1 to 1' } },
+  }
+  const next = (stepMs: number, improving: boolean) => nextStep({ ...told({ ...story, stepMs }).summary, improving }, 'save it.')
+  assert.equal(next(20, true), 'train for longer, or try a new run with --algo sac, which often needs fewer steps.')
+  assert.equal(next(1, true), 'train for longer.')
+  assert.equal(next(20, false), 'save it.')
 })

@@ -227,3 +227,14 @@ test('a new run says what was chosen', () => {
     settings: 'adaptive defaults for 5,000 steps; MLP 8-4, GRU 16',
   })
 })
+
+test('the start suggests SAC for slow steps with bounded continuous actions, unless the user has chosen otherwise', async () => {
+  const suggests = async (flags: Flags, stepMs = 20) => /--algo sac/.test(printOf(await surveyed(flags, stepMs)).choice.settings)
+  const { manifest, choice } = printOf(await surveyed({}))
+  assert.equal(manifest.algorithm.id, 'ppo')
+  assert.match(choice.settings, /; a step takes 20 ms, so also try --algo sac, /)
+  assert.deepEqual([await suggests({}, 5), await suggests({}, 4)], [true, false])
+  const unbounded = custom('Unbounded-v0', [3], boxSpace([2], -Infinity, Infinity))
+  for (const flags of [{ env: SWITCH }, { env: unbounded }, { algo: 'sac' }, { algo: 'a2c' }, { set: ['memory=16'] }])
+    assert.equal(await suggests(flags), false, JSON.stringify(flags))
+})

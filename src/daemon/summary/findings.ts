@@ -5,6 +5,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { createEngine } from '../../engines/create.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
+import { suitsSac } from '../../learn/defaults/slow-steps.ts'
 import { hasHiddenState } from '../../learn/hidden-state.ts'
 import type { Verdict } from '../../peer/evaluating/baselines.ts'
 import type { Run } from '../../peer/run/run.ts'
@@ -67,6 +68,7 @@ export class Examiner {
       quits: signs?.lengthsDiffer === true && isShort && successRate < MOSTLY_SUCCEEDS,
       // An episode is also truncated when its environment fails.
       ...('truncations_vary' in hints && !actors?.restarts && { truncationsVary: true }),
+      ...(!manifest.program && suitsSac(manifest, learner.describe().machine?.step?.stepMs) && { suitsSac: true }),
       ...(verdict && episodeFindings(verdict)),
     }
   }
