@@ -24,7 +24,7 @@ export function installTools(): void {
 }
 
 interface Followed {
-  /** Whether `import type` counts. */
+  /** Whether `import type` and `await import()` count, which only the type checker always follows. */
   readonly types: boolean
   /** The files whose own imports count. */
   readonly through: RegExp
@@ -32,9 +32,10 @@ interface Followed {
 
 /** The files and packages that `path` imports, directly or not. */
 export function importsOf(path: string, followed: Followed, found = new Set<string>()): Set<string> {
-  for (const [, isType, specifier = ''] of read(path).matchAll(/^(?:import|export) (type )?(?:[\w\s{},*]+ from )?'([^']+)'$/gm)) {
+  const imports = /(?:^(?:import|export) (type )?(?:[\w\s{},*]+ from )?|(await import\())'([^']+)'\)?$/gm
+  for (const [, isType, isLate, specifier = ''] of read(path).matchAll(imports)) {
     const target = specifier.startsWith('.') ? posix.join(posix.dirname(path), specifier) : specifier
-    if (found.has(target) || (isType !== undefined && !followed.types)) continue
+    if (found.has(target) || ((isType ?? isLate) !== undefined && !followed.types)) continue
     found.add(target)
     if (followed.through.test(target) && existsSync(join(ROOT, target))) importsOf(target, followed, found)
   }
