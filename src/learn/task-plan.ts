@@ -97,7 +97,8 @@ function requireSuitedSpaces(task: Task, wrapped: VectorEnvironment): void {
       'local',
       `${assignedName('convolutions')} are for image observations, and the observations of this environment have none.`,
     )
-  if (Number(task.hyperparameters.noiseCorrelation) > 0 && wrapped.actionSpace.kind === 'discrete')
+  const isCorrelated = task.given?.includes('noiseCorrelation') && Number(task.hyperparameters.noiseCorrelation) > 0
+  if (isCorrelated && wrapped.actionSpace.kind === 'discrete')
     throw new GrapevineError(
       'usage',
       'local',

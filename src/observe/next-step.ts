@@ -66,8 +66,9 @@ export function nextStep(figures: Figures, taking: string, wasSolved = false): s
   if (successRate !== 0 && ((wasSolved && learned === null) || (mean !== null && hasReachedGoal && learned !== false))) return taking
   if (mean === null) return 'train for longer. If the episodes never end, give them a time limit.'
   if (opponent !== undefined && !learned) return gameAdvice(figures)
-  const orSac = figures.findings?.suitsSac ? `, or try a new run with ${flag('algo', 'sac')}, which often needs fewer steps` : ''
-  const longer = `${ADVICE.longer}${orSac}.`
+  const suggested = figures.findings?.suggestedAlgorithm
+  const instead = suggested ? `, or try a new run with ${flag('algo', suggested)}, which often needs fewer steps` : ''
+  const longer = `${ADVICE.longer}${instead}.`
   const pieces = remedies(figures).map((piece) => (piece === ADVICE.longer ? longer : `${piece}.`))
   // The policy may be as good as the task allows, so advice that begins with "if" is followed by the usual step.
   if (learned && pieces.length === 0) pieces.push(...doubts(figures).map((piece) => `${piece}.`), improving ? longer : taking)

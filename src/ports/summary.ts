@@ -83,8 +83,8 @@ export interface Findings {
   readonly randomSuccessRate?: number | undefined
   /** True if episodes are truncated at varying steps, as when a failure is reported as a truncation. */
   readonly truncationsVary?: boolean | undefined
-  /** True if PPO has trained on slow steps with bounded continuous actions, where SAC often needs fewer steps. */
-  readonly suitsSac?: boolean | undefined
+  /** An algorithm that often needs fewer steps than the run's. Present only if steps are slow. */
+  readonly suggestedAlgorithm?: string | undefined
 }
 
 /** What one trusted peer has contributed to a run, whether it is running or has finished. */

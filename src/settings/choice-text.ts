@@ -1,6 +1,6 @@
 /** Explains what was chosen for a new run and why, for `start`, `--dry-run` and `train`. */
 
-import { type Planned, suitsSac } from '../learn/defaults/slow-steps.ts'
+import { type Planned, suggestedAlgorithm } from '../learn/defaults/slow-steps.ts'
 import { isConvolutional } from '../learn/networks/pictures.ts'
 import { hasTables, isFlatCopy } from '../learn/networks/tables.ts'
 import { DEFAULT_PRESET, hasPreset } from '../learn/presets.ts'
@@ -28,9 +28,10 @@ function rangeText(wrappers: Architecture['wrappers']): string {
   return `; exploration begins within ${within} of the action nearest to 0, since wider random actions scored far worse (${assignedName('logStdInit')} explores the whole range)`
 }
 
-function sacText({ reason, survey }: NewRun, plan: Planned): string {
-  if (reason !== 'general' || !survey || !suitsSac(plan, survey.stepMs)) return ''
-  return `; a step takes ${Math.round(survey.stepMs)} ms, so also try ${flag('algo', 'sac')}, which often needs a quarter of the steps, but fails more often`
+function suggestionText({ reason, survey }: NewRun, plan: Planned): string {
+  const suggested = suggestedAlgorithm(plan, survey?.stepMs)
+  if (reason !== 'general' || !survey || suggested === undefined) return ''
+  return `; a step takes ${Math.round(survey.stepMs)} ms, so also try ${flag('algo', suggested)}, which often needs a quarter of the steps, but fails more often`
 }
 
 export function choiceText(newRun: NewRun, plan: Architecture & Planned): ChoiceText {
@@ -42,7 +43,7 @@ export function choiceText(newRun: NewRun, plan: Architecture & Planned): Choice
   const isFlattened = newRun.lacksTables && hasRows && isDense && !isWindow
   return {
     algorithm: `${newRun.algorithm}, ${reasonText(newRun)}`,
-    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${rangeText(wrappers)}${sacText(newRun, plan)}`,
+    settings: `${settingsText(newRun)}; ${isWindow ? 'time window, ' : ''}${networkText(network)}${isFlattened ? `, also for tables, whose row layers need ${flag('engine', 'wasm')}` : ''}${rangeText(wrappers)}${suggestionText(newRun, plan)}`,
     ...(isTimed && { schedule: scheduleText(newRun) }),
   }
 }

@@ -34,7 +34,12 @@ const stuck = z.object({ action: z.number(), bound: z.enum(['lower', 'upper']) }
 
 const findings = z.object({
   ...{ hiddenState: z.boolean(), stuck, quits: z.boolean(), endsEarly: z.object({ length: z.number(), randomLength: z.number() }) },
-  ...{ narrowWin: z.boolean(), likeConstant: z.boolean(), actionsMatter: z.boolean(), suitsSac: z.boolean() },
+  ...{
+    narrowWin: z.boolean(),
+    likeConstant: z.boolean(),
+    actionsMatter: z.boolean(),
+    suggestedAlgorithm: z.string().check(z.regex(/^[a-z0-9]{1,16}$/)),
+  },
   ...{ randomSuccessRate: z.number(), truncationsVary: z.boolean(), staysEnded: z.boolean(), rarelySucceeds: z.boolean() },
 })
 

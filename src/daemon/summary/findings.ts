@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { createEngine } from '../../engines/create.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
-import { suitsSac } from '../../learn/defaults/slow-steps.ts'
+import { suggestedAlgorithm } from '../../learn/defaults/slow-steps.ts'
 import { hasHiddenState } from '../../learn/hidden-state.ts'
 import type { Verdict } from '../../peer/evaluating/baselines.ts'
 import type { Run } from '../../peer/run/run.ts'
@@ -62,13 +62,14 @@ export class Examiner {
     if (verdict?.learned !== true && staysEnded(progress, environmentsOf(this.#run)))
       return { hiddenState: this.#hiddenState, staysEnded: true }
     const isShort = lengthMean !== null && lengthMean <= QUITTING_STEPS[verdict?.learned ? 'learned' : 'otherwise']
+    const suggested = manifest.program ? undefined : suggestedAlgorithm(manifest, learner.describe().machine?.step?.stepMs)
     return {
       hiddenState: this.#hiddenState,
       stuck: signs?.stuck,
       quits: signs?.lengthsDiffer === true && isShort && successRate < MOSTLY_SUCCEEDS,
       // An episode is also truncated when its environment fails.
       ...('truncations_vary' in hints && !actors?.restarts && { truncationsVary: true }),
-      ...(!manifest.program && suitsSac(manifest, learner.describe().machine?.step?.stepMs) && { suitsSac: true }),
+      ...(suggested && { suggestedAlgorithm: suggested }),
       ...(verdict && episodeFindings(verdict)),
     }
   }

@@ -32,6 +32,9 @@ export const ALGORITHM_OF_HEAD: Readonly<Record<string, string>> = { logStd: sac
 /** The plainest algorithm. It is chosen if the user's settings are valid for it, but not for the usual algorithm. */
 export const PLAIN_ALGORITHM = a2c.id
 
+/** The algorithm that often needs the fewest steps for bounded continuous actions. */
+export const SAMPLE_EFFICIENT_ALGORITHM = sac.id
+
 /** Undefined for an id that this thread does not know, such as one from another peer's manifest. */
 export function findAlgorithm(id: string): AlgorithmDefinition | undefined {
   return definitions.find((definition) => definition.id === id)

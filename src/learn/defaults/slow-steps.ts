@@ -2,6 +2,7 @@
 import { statedBounds } from '../../envs/fit/bounds.ts'
 import type { StatedEnvironment } from '../../ports/files.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
+import { SAMPLE_EFFICIENT_ALGORITHM } from '../algorithms/registry.ts'
 
 /** From this many milliseconds a step on, the steps that SAC saves take longer than its updates, which cost about 2 ms a step. */
 const SLOW_STEP_MS = 5
@@ -12,9 +13,13 @@ export interface Planned {
   readonly algorithm: { readonly fitted?: true | undefined }
 }
 
-/** `stepMs` is the time of one step of one instance, or undefined if it was not measured. */
-export function suitsSac({ environment, network, algorithm }: Planned, stepMs = 0): boolean {
-  if (stepMs < SLOW_STEP_MS || !algorithm.fitted || network.memory !== undefined || network.own !== undefined) return false
+/** The id of the algorithm to try too, if any. `stepMs` is the time of one step of one instance, or undefined if it was not measured. */
+export function suggestedAlgorithm(plan: Planned, stepMs = 0): string | undefined {
+  return stepMs >= SLOW_STEP_MS && suitsSac(plan) ? SAMPLE_EFFICIENT_ALGORITHM : undefined
+}
+
+function suitsSac({ environment, network, algorithm }: Planned): boolean {
+  if (!algorithm.fitted || network.memory !== undefined || network.own !== undefined) return false
   const { spaces } = environment
   const sizeOf = (name: string): number | undefined => network.heads.find((head) => head.name === name)?.size
   // PPO may round continuous outputs to integers, which SAC does not.
