@@ -53,10 +53,10 @@ test('the warm-up of gamma lasts for the budget, and for at most 50,000 steps', 
   assert.equal(steps({ horizonSteps: 8_000, hyperparameters: { gammaWarmupSteps: 20_000 } }), 20_000)
 })
 
-test('a gamma that is given or searched, and a policy that comes trained, get no warm-up', () => {
+test('another gamma, a search for gamma, and a policy that comes trained, get no warm-up', () => {
   const tasks: Partial<Task>[] = [
     { hyperparameters: { gamma: 0.99 } },
-    { hyperparameters: { gamma: 0.997 } },
+    { hyperparameters: { gamma: 0.999 } },
     { search: { gamma: { scale: 'log', low: 0.9, high: 0.999 } } },
     { source: plan() },
     { isCloned: true },

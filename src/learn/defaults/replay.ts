@@ -15,7 +15,7 @@ const MOST_CORRELATED_ACTIONS = 8
 /** Lowers or turns off those of the `planned` hyperparameters that do not suit the run. What the user gave stays. */
 export function withSuitedRules(planned: Values, task: Task, { hyperparameters: usual, horizonSteps }: Preset, actions: Space): Values {
   const { given = [], search = {}, source, isCloned, horizonSteps: budget = horizonSteps } = task
-  const isGammaChosen = given.includes('gamma') || 'gamma' in search
+  const isGammaChosen = planned.gamma !== usual.gamma || 'gamma' in search
   const width = actions.kind === 'discrete' ? 0 : actions.low.length
   const suited: Values = {
     // A given `nStep` keeps Stable-Baselines3's meaning, so its returns are not cut.
