@@ -38,16 +38,17 @@ for (const [algorithm, learn] of Object.entries(LEARNERS)) {
       })
 
     test('a constant taken from rewards, in episodes that terminate', async () => {
-      // With such an end, the seeds' scores differ by more than `SAME`.
-      const medianScore = async (changes: Changes) => {
+      // With such an end, the seeds' scores differ by more than `SAME`, so ten paired seeds are compared.
+      const meanScore = async (changes: Changes) => {
         const runs = []
-        for (const seed of [1, 2, 3, 4, 5]) runs.push(await learn({ ...changes, terminates: true }, seed))
+        for (let seed = 1; seed <= 10; seed++) runs.push(await learn(changes, seed))
         assert.ok(runs.every(({ absurd }) => absurd === undefined))
-        return runs.map(({ score }) => score).sort((a, b) => a - b)[2]!
+        return runs.reduce((sum, { score }) => sum + score, 0) / runs.length
       }
-      const [plain, shifted] = [await medianScore({}), await medianScore({ rewardOffset: -1_000 })]
+      const [truncated, plain] = [await meanScore({}), await meanScore({ terminates: true })]
+      const shifted = await meanScore({ terminates: true, rewardOffset: -1_000 })
       assert.ok(Math.abs(shifted - plain) < SAME, `score ${shifted} against ${plain}`)
-      assert.ok(usual - shifted < SAME, `score ${shifted} against ${usual}`)
+      assert.ok(truncated - shifted < SAME, `score ${shifted} against ${truncated}`)
     })
 
     for (const [kind, changes] of Object.entries({ reward: { absurdRewardAt: 300 }, observation: { absurdObservationAt: 300 } }))
