@@ -65,7 +65,9 @@ export async function independenceOf(
   if (last.clash === null) return canIsolate ? { sharing: 'shared', clash: together.clash } : { sharing: 'unproven' }
   if (last.isFatal) return { sharing: 'exclusive', clash: last.clash }
 
-  // 5. Such a run will be refused, so make sure that the difference is not chance.
+  // 5. Such a run will be refused, so make sure that the difference comes from the second instance, and not from the move or from chance.
+  if (canIsolate && (await replay('one instance repeats its steps', { beside, isSingle: true, isPatient: true })).differs)
+    return { sharing: 'unproven' }
   for (let left = CONFIRMATIONS; left > 0; left--) {
     await stage.clear()
     if (!(await repeats()) || !(await tried()).differs) return { sharing: 'unproven', randomness: 'unseeded' }

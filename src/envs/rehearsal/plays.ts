@@ -73,6 +73,8 @@ export interface Alone {
 export interface Replay {
   /** Where a second instance plays meanwhile: in the same process and thread, in its own, or nowhere. */
   readonly beside: 'together' | 'apart' | null
+  /** If set, the first instance is placed as `beside` says, and the second is left out. */
+  readonly isSingle?: true
   /** If set, the two instances are also compared with each other (twins.ts). */
   readonly seeksTwins?: true
   /** If set, the instances share the global random generators as they do in training. */
@@ -215,14 +217,14 @@ export function aloneOf(
 
 /** Repeats the steps of `alone` in a new instance. A hung call throws an error whose data has `stalled`, a clause. */
 export function playAgain(id: string, given: Options, alone: Alone, replay: Replay, player: Player): Replayed {
-  const { beside, sharesChance, seeksTwins } = replay
+  const { beside, isSingle, sharesChance, seeksTwins } = replay
   const { nowMs, chance } = sharesChance ? { ...player, chance: undefined } : player
   const { stepMs } = alone.findings
   const own = { ...given, ...addedOptions(alone.findings) }
   const options = alone.inPython ? { ...own, ...inPython(id, own, alone, replay) } : own
   const environment = { id, sharing: beside === 'apart' ? 'shared' : 'independent' } as const
   const repeats = (begun?: Recorder['begun']): boolean => {
-    const make = () => makeInstances(environment, beside === null ? 1 : 2, options, faultsOf(alone))
+    const make = () => makeInstances(environment, beside === null || isSingle ? 1 : 2, options, faultsOf(alone))
     const vector = madeAlike(id, own, { nowMs, ...(chance && { chance }) }, make)
     const { digests } = closing(vector, () => record(vector, { nowMs, chance, repeats: alone.recording, begun }))
     // In other threads Math.random cannot be seeded, so the steps of a module that draws from it say nothing there.
