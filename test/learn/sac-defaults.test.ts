@@ -67,7 +67,7 @@ test('another gamma, a search for gamma, and a policy that comes trained, get no
 test('the correlated share of the noise falls with the number of actions, unless it is given', () => {
   const share = (actions: number, hyperparameters = {}) =>
     plan({ environmentOptions: { actions }, hyperparameters }).hyperparameters.noiseCorrelation
-  assert.deepEqual([share(1), share(2), share(8), share(9), share(9, { noiseCorrelation: 0.7 })], [0.9, 0.5, 0.125, 0, 0.7])
+  assert.deepEqual([share(1), share(2), share(8), share(9), share(9, { noiseCorrelation: 0.7 })], [0.9, 0.5, 0.031, 0, 0.7])
 })
 
 test('the plain preset and stored runs have neither the warm-up nor correlated noise', () => {

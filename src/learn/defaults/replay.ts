@@ -12,6 +12,12 @@ type Values = Readonly<Record<string, HyperValue>>
  */
 const MOST_CORRELATED_ACTIONS = 8
 
+/**
+ * The correlated share of the noise is at most this, divided by the square of the number of actions. With three times that for its six actions,
+ * HalfCheetah ended at a third of its usual return in four runs of five.
+ */
+const CORRELATED_SHARE = 2
+
 /** Lowers or turns off those of the `planned` hyperparameters that do not suit the run. What the user gave stays. */
 export function withSuitedRules(planned: Values, task: Task, { hyperparameters: usual, horizonSteps }: Preset, actions: Space): Values {
   const { given = [], search = {}, source, isCloned, horizonSteps: budget = horizonSteps } = task
@@ -24,7 +30,10 @@ export function withSuitedRules(planned: Values, task: Task, { hyperparameters: 
     ...(source !== undefined && { centreValues: false }),
     // A short horizon would undo what a trained or cloned policy does for late rewards.
     gammaWarmupSteps: isGammaChosen || source !== undefined || isCloned ? 0 : Math.min(Number(planned.gammaWarmupSteps), budget),
-    noiseCorrelation: width > MOST_CORRELATED_ACTIONS ? 0 : Math.min(Number(planned.noiseCorrelation), 1 / width),
+    noiseCorrelation:
+      width > MOST_CORRELATED_ACTIONS
+        ? 0
+        : Math.min(Number(planned.noiseCorrelation), Number((CORRELATED_SHARE / (width * width)).toPrecision(2))),
   }
   const open = Object.entries(suited).filter(([name]) => name in usual && !given.includes(name))
   return { ...planned, ...Object.fromEntries(open) }
