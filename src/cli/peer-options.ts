@@ -48,7 +48,7 @@ const SECTIONS: Readonly<Record<string, readonly FlagName[]>> = {
     'exclude',
     'accept',
   ],
-  'Stopping and evaluating': ['until', 'threshold', 'eval-every', 'eval-env'],
+  'Stopping and evaluating': ['until', 'threshold', 'eval-every', 'eval-env', 'baseline'],
   'Saving and resuming': ['name', 'data-dir', 'resume', 'continue', 'checkpoint-replay'],
   'Other machines': [
     'hosts',

@@ -14,12 +14,24 @@ import { flag } from '../util/advice.ts'
 import { usageError } from '../util/errors.ts'
 import { evaluatorSettings } from './eval-env/evaluator-settings.ts'
 import type { LoadedEnvironment } from './eval-env/load.ts'
+import { triedRule } from './rule.ts'
 
 /**
  * Returns how this peer evaluates its policy, or a text that says why it does not. Throws `usage` if `--until plateau` needs evaluations of
  * an environment that may be a real system, such as a robot, and the user has not allowed them with `--eval-every` or by giving `evalEnv`.
+ * Also throws if the rule of `--baseline` cannot be played.
  */
-export async function evaluationOf(
+export async function evaluationOf(...asked: Parameters<typeof withoutRule>): Promise<EvaluationChoice | string> {
+  const [choice, { baseline }] = [await withoutRule(...asked), asked[1]]
+  if (baseline === null) return choice
+  if (typeof choice === 'string')
+    throw usageError(
+      `${flag('baseline')} needs evaluations, and there are none, because ${choice}. Leave it out, and give it to grapevine eval afterwards.`,
+    )
+  return { ...choice, settings: { ...choice.settings, rule: await triedRule(baseline, choice.settings.environment) } }
+}
+
+async function withoutRule(
   run: Run,
   settings: PeerSettings,
   self: PeerId,

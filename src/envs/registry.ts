@@ -21,6 +21,8 @@ import { ONE_AGENT } from './module/turns.ts'
 import { type Options, wrongOption } from './options.ts'
 import { pettingZooMeant } from './pettingzoo-names.ts'
 import { gymEnvironment } from './python/gym.ts'
+import { RULE } from './rules/option.ts'
+import { ruled } from './rules/ruled.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
 import { mendedVector } from './singles/mended-vector.ts'
 import { Mended } from './singles/mending.ts'
@@ -146,7 +148,11 @@ export function makeEnv(id: string, options: Options = {}): Environment {
   const spec = findEnvironment(id, options)
   const { limit, rest } = splitLimit(spec, options)
   const keeping = variantKeeping(id, options)
-  const make = (drawn: Options) => spec.make(drawn)
+  const make = (drawn: Options): Environment => {
+    const { [RULE]: rule, ...own } = drawn
+    // A custom environment applies the rule itself, to its own observations.
+    return typeof rule === 'string' && sourceOf(id).kind === 'builtin' ? ruled(spec.make(own), rule) : spec.make(drawn)
+  }
   const made = hasRanges(rest) ? varied(id, make, rest, (name) => wholeOption(spec, name), hasTrials(options)) : make(rest)
   const environment = keeping === null ? made : keepingVariant(made, keeping)
   return limit === null ? environment : new TimeLimited(environment, limit)

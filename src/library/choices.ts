@@ -130,6 +130,8 @@ export interface PeerFlags {
   readonly evalEvery?: number
   /** The id or file of the environment in which policies are evaluated; its options are `set: { 'evalEnv.NAME': ... }`. */
   readonly evalEnv?: string
+  /** Your own controller, for the summary to compare: FILE or FILE:NAME. */
+  readonly baseline?: string
 }
 
 // biome-ignore format: generated

@@ -34,6 +34,7 @@ export const ADVICE = {
   generalising: 'if the training return is good, the policy does not generalise, so train on more varied data',
   observation: 'check that the observation shows what the policy needs',
   reward: 'check that the reward depends on the actions, and that the observation shows what the policy needs',
+  cloning: 'begin a new run from episodes of the rule, as demonstrations',
   longer: 'train for longer',
 } as const
 
@@ -123,6 +124,7 @@ function remedies(figures: Figures): string[] {
     else if (likeConstant) causes.push(ADVICE.constant)
     else causes.push(actionsMatter ? ADVICE.observation : ADVICE.reward)
   }
+  if (causes.length === 0 && figures.baseline?.verdict === 'worse') return [ADVICE.longer, ADVICE.cloning]
   // More steps do not help a policy that the reward leads astray.
   const mayNeedSteps = causes.length > 0 && !endsEarly && !isMisled && (improving || !learned) && !causes.includes(ADVICE.longer)
   return mayNeedSteps ? [...causes, ADVICE.longer] : causes

@@ -1,9 +1,9 @@
 /** A run's summary in sentences. */
 import type { Bound } from '../ports/info.ts'
-import type { RunSummary } from '../ports/summary.ts'
+import type { RuleComparison, RunSummary } from '../ports/summary.ts'
 import { assignment, byCaller } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
-import { bounded, count, duration, mean, percent, plural } from './format.ts'
+import { bounded, count, duration, mean, percent, plural, terminalSafe } from './format.ts'
 import { findingsText, nextStep } from './next-step.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
@@ -103,6 +103,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   const counted = episodes === 0 ? '' : ', and counted their returns so far'
   const keeping = byCaller({ shell: '--of best', python: 'keep="best"', typescript: 'keep: "best"' })
   const sentences = [
+    figures.baseline && ruleText(figures.baseline),
     verdictText(figures, notes),
     figures.exploitability !== undefined && `Its exploitability is ${mean(figures.exploitability)}, where 0 is an equilibrium.`,
     figures.inEvalEnv && figures.source === 'evaluation' && evalEnvText(figures),
@@ -115,6 +116,12 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
     figures.learned === null && notes.judging,
   ]
   return sentences.filter(Boolean).join(' ')
+}
+
+function ruleText({ name, mean: ofRule, difference, error, episodes, verdict }: RuleComparison): string {
+  const opening = { better: 'beats', worse: 'is worse than', unclear: 'does not clearly beat' }[verdict]
+  const by = `${mean(Math.abs(difference))}${episodes > 1 ? ` ± ${mean(error)}` : ''} ${difference < 0 ? 'less' : 'more'}`
+  return `The policy ${opening} the rule ${terminalSafe(name)}: on the same ${plural(episodes, 'episode')} the rule returns ${mean(ofRule)}, and the policy ${by}.`
 }
 
 function verdictText(figures: SummaryFigures, notes: ResultNotes): string {

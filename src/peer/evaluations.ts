@@ -14,6 +14,7 @@ import { infoMetrics } from '../envs/infos/metrics.ts'
 import { seedingWarnings } from '../learn/evaluate/warnings.ts'
 import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
+import type { RuleComparison } from '../ports/summary.ts'
 import type { BaselinesStore } from '../store/baselines.ts'
 import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
@@ -36,6 +37,7 @@ import {
 } from './evaluating/limits.ts'
 import { contestAfter, type PolicyContest } from './evaluating/policy-contest.ts'
 import { ASKED, hasCut, type Played, type Policy, Referee } from './evaluating/referee.ts'
+import { comparedWithRule } from './evaluating/rule.ts'
 import type { Measured } from './evaluating/trend.ts'
 import { sampleOf } from './evaluating/verdict.ts'
 import type { PeerContext } from './membership/context.ts'
@@ -47,6 +49,8 @@ export type EvaluationListener = (evaluated: EvaluationReturns & Policy) => void
 export interface Judged extends Verdict {
   readonly steps: number
   readonly version: number
+  /** Present only at the end of a run that has a rule. */
+  readonly againstRule?: RuleComparison
 }
 
 interface EvaluationsOptions extends PeerContext {
@@ -65,6 +69,8 @@ interface EvaluationsOptions extends PeerContext {
   readonly inEvalEnv?: boolean | undefined
   /** Describes the environment in which the evaluator plays. */
   readonly playedIn?: string
+  /** The name of the user's rule, if the evaluator can play one. */
+  readonly rule?: string | undefined
 }
 
 export class Evaluations {
@@ -139,7 +145,7 @@ export class Evaluations {
     if (this.#isAway) return 'its environment was failing'
     if (this.#failures > 0) return 'its last evaluation failed'
     if (this.inEvalEnv) return null
-    if (learner.progress().steps < LEAST_JUDGED_STEPS) return 'the run has been too short for that'
+    if (learner.progress().steps < LEAST_JUDGED_STEPS && !this.#options.rule) return 'the run has been too short for that'
     return budget?.final() ? null : 'its episodes take too long'
   }
 
@@ -217,11 +223,11 @@ export class Evaluations {
   }
 
   async #conclude(reachedGoal: boolean): Promise<void> {
-    const { budget, everySteps, learner, clock } = this.#options
+    const { budget, everySteps, learner, clock, rule } = this.#options
     // Evaluations that the user asked for are part of the run, however long they take.
     if (everySteps !== null) await this.settled()
     this.#concluding = true
-    if (budget === undefined || (!reachedGoal && !this.inEvalEnv && learner.progress().steps < LEAST_JUDGED_STEPS)) return
+    if (budget === undefined || (!reachedGoal && !rule && !this.inEvalEnv && learner.progress().steps < LEAST_JUDGED_STEPS)) return
     const patienceMs = (plannedMs: number): number => FINAL_PATIENCE.times * plannedMs + FINAL_PATIENCE.moreMs
     await within(clock, this.inEvalEnv ? budget.slowFinalMs : patienceMs(budget.finalMs), this.settled())
     const final = budget.final()
@@ -229,8 +235,8 @@ export class Evaluations {
     if (this.#running === null && !this.#stopped && this.#failures < MOST_FAILURES && (needsTiming || final !== null)) {
       this.#start(() => this.#judgeLast(needsTiming))
       await within(clock, patienceMs(needsTiming ? budget.slowFinalMs : final!.mostMs), this.settled())
-      // An environment with a fixed sequence of episodes is recreated for each compared policy, and the plan does not include that time.
-      if (this.#referee.seeding === 'ordered') await within(clock, budget.slowFinalMs, this.settled())
+      // The plan has no time for a rule, nor for recreating an environment with a fixed sequence of episodes for each compared policy.
+      if (rule || this.#referee.seeding === 'ordered') await within(clock, budget.slowFinalMs, this.settled())
     }
     if (this.#running !== null)
       this.#failed(new Error('The final evaluation took too long and was given up; grapevine eval has no time limit.'))
@@ -372,15 +378,29 @@ export class Evaluations {
     this.latest = await verdictOn(last)
     const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
     await contest.played(atItsBest)
+    this.latest = await this.#withRule(this.latest, atItsBest, contest, mostMs)
     const winner = await this.#best?.settle(atItsBest, contest, budget.patience(budget.finalMs, mostMs))
     this.#warnOfFall()
     if (winner === undefined || winner === atItsBest) return
     const greedy = winner.samples ? { replica: winner.replica, steps: winner.steps } : winner
     this.earlierBest = await verdictOn(greedy)
     const judged: Policy = this.earlierBest.needsSampling ? { ...greedy, samples: true } : greedy
+    this.earlierBest = await this.#withRule(this.earlierBest, judged, contest, mostMs)
     if (judged.samples === winner.samples || this.earlierBest.baselines === null) return
     await contest.played(judged)
     await this.#best!.keepAsJudged(judged, last, contest)
+  }
+
+  /** `verdict` with the comparison of its `policy` with the user's rule, if there is one. A rule that fails costs only that comparison. */
+  async #withRule(verdict: Judged, policy: Policy, contest: PolicyContest, mostMs: number): Promise<Judged> {
+    const { rule, budget } = this.#options
+    if (rule === undefined) return verdict
+    try {
+      return { ...verdict, againstRule: await comparedWithRule(contest, policy, rule, budget!.patience(budget!.finalMs, mostMs)) }
+    } catch (error) {
+      this.#warnOnce({ code: 'evaluation_failed', message: messageOf(error) })
+      return verdict
+    }
   }
 
   /**

@@ -3,6 +3,7 @@
  *
  * A peer's `incarnation` rises at each restart.
  */
+import { ruleName } from '../envs/rules/option.ts'
 import { evaluationWorkers } from '../learn/evaluate/workers.ts'
 import { messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'
@@ -63,5 +64,14 @@ export function evaluationsOf(context: PeerContext, choice: EvaluationChoice): E
   const evaluator = context.workers.evaluator(settings)
   const budget = allowance && new EvaluationBudget(context.clock, context.learner, allowance, evaluationWorkers(settings), inEvalEnv)
   const playedIn = JSON.stringify([settings.environment, settings.wrappers, settings.modules.map(({ version }) => version)])
-  return new Evaluations({ ...context, ...choice, evaluator, seed, inEvalEnv, playedIn, ...(budget && { budget }) })
+  return new Evaluations({
+    ...context,
+    ...choice,
+    evaluator,
+    seed,
+    inEvalEnv,
+    playedIn,
+    rule: settings.rule && ruleName(settings.rule),
+    ...(budget && { budget }),
+  })
 }

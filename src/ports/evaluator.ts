@@ -43,9 +43,9 @@ export interface EvaluationReturns extends InfoMetrics {
 /**
  * Actions that ignore the observation: random ones, or a constant one. A number in [0, 1) selects the constant action: it is the action's
  * relative position in the list of allowed discrete actions, or between the lower and upper bounds of continuous ones. A list has
- * a position for each continuous component, and then one for each discrete component.
+ * a position for each continuous component, and then one for each discrete component. `rule` stands for the user's own rule.
  */
-export type Baseline = 'random' | number | readonly number[]
+export type Baseline = 'random' | 'rule' | number | readonly number[]
 
 /** How many episodes an evaluation plays, and how it chooses actions. Actions are greedy by default. */
 export interface EvaluationPlan {

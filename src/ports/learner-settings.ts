@@ -43,6 +43,8 @@ export type BackendName = 'tensorflow' | 'wasm' | 'cpu'
 export interface LearnerSettings {
   /** Set for an evaluator whose `environment` is that of `--eval-env`. */
   readonly inEvalEnv?: true
+  /** In an evaluator's settings: the user's rule, which plays as the baseline `rule` (envs/rules/option.ts). */
+  readonly rule?: string
   /** Modules that the learner's thread registers before it builds anything. */
   readonly modules: readonly OwnModule[]
   /** In a two-player game, returns are measured against `opponent`. If `opponent` is absent, they are measured against random play. `sharing` says whether instances need a process or a thread each. */

@@ -37,6 +37,8 @@ export interface RunSummary {
   readonly learned: boolean | null
   /** True if the return was still rising, and false if it was flat while the learning rate was high. Otherwise null. */
   readonly improving: boolean | null
+  /** The comparison with the rule of `--baseline`. Absent without one. */
+  readonly baseline?: RuleComparison | undefined
   readonly findings?: Findings | undefined
   /** The steps of all peers. */
   readonly steps: number
@@ -54,6 +56,19 @@ export interface RunSummary {
   readonly reason: string | null
   /** This summary in sentences for the user. Once the run has ended, the last sentence suggests what to do next. */
   readonly lines: readonly string[]
+}
+
+/** The policy against the user's rule, on the same `episodes`. */
+export interface RuleComparison {
+  readonly name: string
+  /** The rule's mean return. */
+  readonly mean: number
+  /** The policy's return minus the rule's, and its standard error. */
+  readonly difference: number
+  readonly error: number
+  readonly episodes: number
+  /** What the policy is, by about three standard errors. */
+  readonly verdict: 'better' | 'worse' | 'unclear'
 }
 
 /** Possible problems that were noticed during training, apart from what the return shows. */

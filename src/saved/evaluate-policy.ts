@@ -20,8 +20,13 @@ import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 export interface PolicyPlay extends EvaluationOptions {
   /** The opponent in a two-player game. Defaults to the opponent of the policy's run. */
   readonly opponent?: OpponentChoice | undefined
-  /** The number of environment copies that share the episodes. By default as many as are useful, and no more than in training. */
+  /**
+   * The number of environment copies that share the episodes. By default as many as are useful, and no more than in training. A given 1
+   * plays the episodes in order.
+   */
   readonly nEnvs?: number | undefined
+  /** The user's rule, which then plays in place of the policy, in the policy's environment. */
+  readonly rule?: string | undefined
 }
 
 export interface PlayedPolicy extends PolicyFile {
@@ -53,19 +58,24 @@ function copiesFor({ facts }: PolicyFile, { episodes, nEnvs }: PolicyPlay): numb
  */
 export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: PolicyPlay): PolicyEvaluation {
   const rows = copiesFor(policy, options)
-  const evaluator = new SavedEvaluator(policy.facts, engine, rows, options.opponent)
+  const { nEnvs, opponent, rule } = options
+  const evaluator = new SavedEvaluator(policy.facts, engine, rows, opponent, rule)
   const exact = Exploitability.of(policy.facts, engine)
   try {
     const replica = replicaOf(policy)
-    const { games, ...evaluation } = evaluator.evaluate(replica, options)
-    const isWarned = evaluation.warnings.some(({ code }) => code === 'evaluation_repeats')
-    const repeats = !isWarned && evaluator.opened().describe().seeding === 'ordered' ? [repeatsWarning(rows - 1, rows)] : []
+    const how = { ...options, inOrder: nEnvs === 1, ...(rule !== undefined && { baseline: 'rule' as const }) }
+    const first = evaluator.evaluate(replica, how)
+    // Each copy of such an environment begins with the same entry of its set, whatever the seed.
+    const isOrdered = !first.inOrder && evaluator.opened().describe().seeding === 'ordered'
+    const { games, ...evaluation } = isOrdered && nEnvs === undefined ? evaluator.evaluate(replica, { ...how, inOrder: true }) : first
+    const isWarned = evaluation.inOrder || evaluation.warnings.some(({ code }) => code === 'evaluation_repeats')
+    const repeats = isOrdered && !isWarned ? [repeatsWarning(rows - 1, rows)] : []
     const measured = exact && { exploitability: exact.measure(replica, options.deterministic) }
     return {
       ...evaluation,
       ...(games && { games: { ...games, ...measured } }),
-      sampled: evaluator.opened().samples && !options.deterministic,
-      nEnvs: rows,
+      sampled: rule === undefined && evaluator.opened().samples && !options.deterministic,
+      nEnvs: evaluation.inOrder ? 1 : rows,
       warnings: [...evaluation.warnings, ...repeats, ...keptLimitWarnings(evaluation.lengths, policy.keptLimit)],
     }
   } finally {

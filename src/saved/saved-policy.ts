@@ -9,7 +9,7 @@ import { layout } from '../engines/layout/layout.ts'
 import { afterMove } from '../envs/files/moved.ts'
 import { asSingle } from '../envs/life/single.ts'
 import { withSealsOpened } from '../envs/privacy/opening.ts'
-import { trainedInstances } from '../learn/collect/instances.ts'
+import { playedInstances } from '../learn/collect/instances.ts'
 import { networkFor } from '../learn/evaluate/more-rows.ts'
 import { singleOf } from '../learn/instance-limits.ts'
 import { savedCriticStatistics } from '../learn/networks/critic-statistics.ts'
@@ -237,7 +237,7 @@ export function policyOfState(manifest: Manifest, state: Checkpoint['state'], or
     environment: played,
     wrappers: playedWrappers(manifest, played),
     algorithm: algorithm.id,
-    ...trainedInstances(environment.id, algorithm),
+    ...playedInstances(environment, algorithm),
     network: networkFor(network, played.options),
     normalisers,
     run,

@@ -229,6 +229,7 @@ export const LOCAL_FLAGS = {
     inherited: 'adapted',
     combined: true,
   },
+  baseline: { value: '<rule>', type: 'file', help: 'your own controller, for the summary to compare: FILE or FILE:NAME' },
   'wait-for-peers': { value: '<n>', type: { min: 0, max: MAX_WAIT_FOR_PEERS }, help: 'peers to wait for', default: 0, hidden: true },
   'planned-peers': {
     value: '<n>',

@@ -152,7 +152,16 @@ test('the pool keeps 16 snapshots across the run, and one that wins its rematch 
       const sign = isLuck && games === REMATCH_GAMES ? 0 : Math.sign(own! - other!)
       const returns = Float64Array.from({ length: games }, (_, game) => (game % 4 === 0 ? -sign : sign))
       matches.push(games)
-      return { returns, lengths: new Int32Array(games).fill(1), mean: sign / 2, deviation: 0.87, outcomes: [], warnings: [] }
+      return {
+        returns,
+        lengths: new Int32Array(games).fill(1),
+        mean: sign / 2,
+        deviation: 0.87,
+        outcomes: [],
+        inOrder: false,
+        areAlike: false,
+        warnings: [],
+      }
     }
     matches.length = 0
     for (let i = 0; i < 20; i++) pool.advance(steps, () => Float32Array.of(strength), play)

@@ -1,14 +1,16 @@
-/** `grapevine eval PATH`: plays whole episodes with a trained policy. */
+/** `grapevine eval PATH...`: plays whole episodes with a trained policy, or with several policies and rules for one table. */
 
 import { Option } from 'commander'
 import type { Engine } from '../../engines/engine.ts'
 import { infoMetrics } from '../../envs/infos/metrics.ts'
 import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
 import { endTemplate, startTemplate } from '../../envs/python/life/template.ts'
+import { isRule } from '../../envs/rules/option.ts'
 import { namedSource } from '../../envs/source.ts'
 import { mean as shownMean, terminalSafe } from '../../observe/format.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
+import type { RunAt } from '../../ports/hosts.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import type { PolicyPlay } from '../../saved/evaluate-policy.ts'
@@ -18,8 +20,10 @@ import type { Output } from '../../session/io.ts'
 import { hinted, reportedPlay, warningsTo } from '../../session/results/hints.ts'
 import { withProgress } from '../../session/results/progress.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
+import { usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
 import { EVAL_EPISODES, EVAL_SEED, GIF_FRAME_MS, GIF_PIXELS, MAX_EVAL_EPISODES, MAX_GIF_FRAMES } from '../limits.ts'
+import { collected } from '../peer-options.ts'
 import { repeatedText, seatLines } from '../policies/game-text.ts'
 import { addSavedArguments, chosenReplica, environmentChoice, namedRuns, savedPolicy, usualReplica, wholeFlag } from '../policies/saved.ts'
 
@@ -38,12 +42,18 @@ interface Flags {
   readonly set?: readonly string[]
   readonly network?: string
   readonly explain?: boolean
+  readonly baseline?: string
+  readonly vary?: readonly string[]
+  readonly names?: string
   readonly json?: boolean
 }
 
 export const addEval: AddCommand = (program, { io }) => {
   const command = addSavedArguments(program.command('eval'))
-    .description('Evaluate a trained policy and report its episode returns.')
+    .argument('[others...]', 'further policies, or rules as .py, .ts or .js files, which play the same episodes')
+    .description('Evaluate trained policies and report their episode returns.')
+    .option('--baseline <path>', 'the rule or policy against which the others are measured')
+    .option('--vary <key=a,b>', 'env.OPTION with several values, a situation each; repeatable', collected)
     .option('--episodes <n>', `number of episodes (${EVAL_EPISODES})`, String(EVAL_EPISODES))
     .option('--n-envs <n>', 'copies of the environment; 1 plays a test set in order')
     .option('--seed <n>', `seed of environments and actions (${EVAL_SEED})`, String(EVAL_SEED))
@@ -56,17 +66,24 @@ export const addEval: AddCommand = (program, { io }) => {
     .addOption(new Option('--as-judged').hideHelp())
     // Python's `evaluate` passes an export, and with this flag the data folder that keeps its private arguments.
     .addOption(new Option('--arguments-in <folder>').hideHelp())
+    // Python's `evaluate` names the players in a JSON list.
+    .addOption(new Option('--names <json>').hideHelp())
     .addHelpText(
       'after',
-      examples('grapevine eval ~/.grapevine/default --deterministic', 'grapevine eval policy.safetensors --gif play.gif'),
+      examples(
+        'grapevine eval ~/.grapevine/default --deterministic',
+        'grapevine eval ppo sac --baseline ./pid.py --env ./room.py --deterministic',
+      ),
     )
-  const evaluate = async (path: string | undefined, { run, of: asked, env, set, gif, explain, network, json, ...flags }: Flags) => {
+  const evaluate = async (
+    path: string | undefined,
+    others: readonly string[],
+    { run, of: asked, env, set, gif, explain, network, json, ...flags }: Flags,
+  ) => {
     const wanted = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
     const copies = flags.nEnvs === undefined ? undefined : wholeFlag('--n-envs', flags.nEnvs, 1, VECTOR_ROWS_MAX)
     const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
     const isGreedy = ({ needsSampling }: PolicyFacts): boolean => flags.deterministic ?? (flags.asJudged === true && !needsSampling)
-    const [at] = await namedRuns('eval', path, run, io.err)
-    const of = asked ?? (await usualReplica(at))
     if (env !== undefined && namedSource(env)?.inPython) {
       startTemplate(earlyOptions([set]).python, env)
       // Compile the WebAssembly kernels now, while the Python process from which the workers are forked (the template) is still importing
@@ -77,7 +94,24 @@ export const addEval: AddCommand = (program, { io }) => {
     const named = await environmentChoice(env, set, io.err)
     const choice = { ...named, needsArguments: true as const }
     const { hostFetcher, missingHostsNote } = await import('../hosts/whole-run.ts')
-    const request = { ...at, choice, network, fetchHosts: hostFetcher(io), warn: warningsTo(io.err) }
+    const requestFor = (at: RunAt) => ({ ...at, choice, network, fetchHosts: hostFetcher(io), warn: warningsTo(io.err) })
+    const { baseline, vary = [], names } = flags
+    const players = [...new Set([baseline, path, ...others].filter((one) => one !== undefined))]
+    if (players.length > 1 || vary.length > 0 || names !== undefined || players.some(isRule)) {
+      const [single] = Object.entries({ run, gif, explain, opponent: flags.opponent }).find(([, value]) => value !== undefined) ?? []
+      if (single !== undefined)
+        throw usageError(`--${single} is for one policy in one situation; leave it out, or evaluate that policy alone.`)
+      const load = async (given: string) => {
+        const request = requestFor((await namedRuns('eval', given, undefined, io.err))[0])
+        return withArgumentsIn(flags.argumentsIn, await savedPolicy(await chosenReplica(asked ?? 'best', request, io.err), request))
+      }
+      const { printPlayers } = await import('../policies/players.ts')
+      const how = { episodes: wanted, seed, nEnvs: copies, network, isGreedy, json }
+      return printPlayers({ ...how, players, names: names && JSON.parse(names), vary, choice, load }, io)
+    }
+    const [at] = await namedRuns('eval', players[0], run, io.err)
+    const of = asked ?? (await usualReplica(at))
+    const request = requestFor(at)
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
       const usual = { episodes: wanted, nEnvs: copies, deterministic: isGreedy(facts), seed }
       if (flags.opponent === undefined) return usual
@@ -132,15 +166,19 @@ export const addEval: AddCommand = (program, { io }) => {
     const { trialEpisodes } = environment.options
     const unit = trialEpisodes === undefined ? 'episodes' : `trials of ${trialEpisodes} episodes`
     const played = games === undefined ? unit : `games against ${terminalSafe(games.opponent)}`
-    const result = `${terminalSafe(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation)} over ${episodes} ${played} with ${sampled ? 'sampled actions' : 'greedy actions'}`
+    const result = `${terminalSafe(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation / Math.sqrt(episodes))} (standard error) over ${episodes} ${played} with ${sampled ? 'sampled actions' : 'greedy actions'}`
     const seats = games === undefined ? [] : seatLines(games, mean)
-    const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')
+    const text = [
+      [result, ...successText(metrics)].join('; '),
+      ...seats,
+      ...infoTexts(metrics).map((line) => `  info/${line} (in the last step)`),
+    ].join('\n')
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(
       json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}${hostsNote.text}`,
     )
   }
-  command.action((path, flags) => evaluate(path, flags).finally(endTemplate))
+  command.action((path, others, flags) => evaluate(path, others, flags).finally(endTemplate))
 }
 
 async function warnOfStatistics({ facts: { environment } }: PolicyFile, err: Pick<Output, 'write'>): Promise<void> {

@@ -176,7 +176,7 @@ export class Summariser {
 }
 
 function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFigures, 'improving' | 'steps' | 'reason'> {
-  const { baselines, learned, needsSampling, version } = judged
+  const { baselines, learned, needsSampling, version, againstRule } = judged
   const { mean, std, count, cut, success } = needsSampling ? judged.sampled! : judged.greedy
   return {
     source: 'evaluation',
@@ -191,6 +191,7 @@ function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFig
     randomMean: baselines?.random.mean ?? null,
     constantMean: baselines?.constant.mean ?? null,
     learned,
+    ...(againstRule && { baseline: againstRule }),
   }
 }
 

@@ -12,6 +12,8 @@ import { besideOthers } from '../indexed.ts'
 import { callInstance, openInstance } from '../life/instances.ts'
 import { maxRowsIn, withoutMaxRows } from '../max-rows.ts'
 import { ATTRIBUTES_FILE } from '../python/tasks/attributes.ts'
+import { RULE } from '../rules/option.ts'
+import { ruled } from '../rules/ruled.ts'
 import { closeBroken } from '../singles/patience.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 import { adaptEnvironment } from './adapt.ts'
@@ -41,7 +43,7 @@ export function isEnvironmentClass(value: unknown): boolean {
  * `make` and `adaptEnvironment` are passed on.
  */
 export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
-  const { [ONE_AGENT]: isOneAgent, ...own } = withoutFitOptions(withoutMaxRows(options))
+  const { [ONE_AGENT]: isOneAgent, [RULE]: rule, ...own } = withoutFitOptions(withoutMaxRows(options))
   const maxRows = maxRowsIn(options)
   const opened = openInstance(own, (given) => notingErrors(make, given))
   const { made } = opened
@@ -53,7 +55,7 @@ export function ownInstance(id: string, options: Options, make: (options: Option
   }
   const environment = closingOnError([{ close }], () =>
     adaptEnvironment(
-      made,
+      typeof rule === 'string' ? ruled(made as object, rule) : made,
       id,
       isOneAgent === true ? null : players,
       maxRows,

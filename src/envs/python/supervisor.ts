@@ -10,6 +10,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { showPrinted } from '../../util/prints.ts'
 import { indexedOptions, withIndex, withRole } from '../indexed.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
+import { RULE, ruleParts } from '../rules/option.ts'
 import { seedAfter } from '../seeds.ts'
 import type { AnswerFile } from './answer-file.ts'
 import { ChildFailure, PythonChild } from './child.ts'
@@ -203,9 +204,10 @@ export class Supervisor {
     this.#child = await this.#starting
     const given = withRole(options.arguments, options.use)
     const indexed = indexedOptions(given)
+    const rule = options.rule && ruleParts(options.rule)
     const request = {
       task,
-      arguments: given,
+      arguments: { ...given, ...(rule && { [RULE]: [rule.file, rule.name ?? null] }) },
       count: this.#worlds.length,
       answerFile: this.#answerFile && {
         addresses: this.#answerFile.addresses,

@@ -5,7 +5,7 @@
  *     const evaluator = new Evaluator(wrapVector(makeVectorEnv(id, 20), wrappers), spec, engine)
  *     const { returns } = evaluator.evaluate(replica, { episodes: 100, deterministic: true, seed: 7 })
  *
- * Each environment plays a fixed share of the episodes, because taking those that end first would favour short ones. With several agents,
+ * Episodes are played in rounds, in which all copies are reset together and each plays one episode (episode-order.ts). With several agents,
  * an episode's return is the mean over them. In a game, the policy is player k % 2 in episode k. This module never reads a clock.
  */
 
@@ -23,8 +23,8 @@ import type { NetworkSpec } from '../../ports/model.ts'
 import type { Random, RowRandom } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
 import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
+import { type Probe, variedWay } from './episode-order.ts'
 import { type ActingReplica, EpisodeRunner } from './episode-runner.ts'
-import { keepsSeed, OwnRepeats, type Way } from './kept-seed.ts'
 import type { Played, PlayedVector } from './match.ts'
 import { withMoreRows } from './more-rows.ts'
 import { type GameResults, gameResults } from './results.ts'
@@ -42,10 +42,7 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
   readonly episodes: number
   /** Takes the most probable actions instead of sampling. Policies of the algorithms with a replay buffer act greedily either way. */
   readonly deterministic: boolean
-  /**
-   * The seed for environments and actions; environment i gets `seed` + i. In an environment that keeps its seed (kept-seed.ts), episode k
-   * gets `seed` + k. Equal seeds give equal evaluations.
-   */
+  /** The seed for environments and actions. Episode k gets `seed` + k, unless the episodes are played in order. */
   readonly seed: number
   /** In a game: parameters for the same network that play in place of the opponent. */
   readonly snapshot?: Float32Array
@@ -58,7 +55,7 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
 }
 
 export interface Evaluation extends InfoMetrics {
-  /** The raw returns [episodes], ordered by environment and then by time, or by seed if each episode has its own. */
+  /** The raw returns [episodes], in the order of their seeds. */
   readonly returns: Float64Array
   /** An entry for each episode that was asked for, or null if it was not played. */
   readonly outcomes: readonly (Outcome | null)[]
@@ -70,7 +67,14 @@ export interface Evaluation extends InfoMetrics {
   /** Set for a game. */
   readonly games?: GameResults
   readonly warnings: readonly EvaluationWarning[]
+  /** True if one copy played all episodes, with one seed. */
+  readonly inOrder: boolean
+  /** True if there were several episodes, and nothing told them apart. */
+  readonly areAlike: boolean
 }
+
+/** Seeds below this stay as they are. Simulators such as SUMO take only seeds that fit a signed 32-bit integer, also for later episodes. */
+const FIRST_SEED_LIMIT = SEED_LIMIT - (1 << 24)
 
 export class Evaluator {
   readonly #engine: Engine
@@ -88,12 +92,16 @@ export class Evaluator {
   #seeding: Seeding | (() => Seeding) | null = 'seeded'
   /** False if the seeds must stay below SEED_LIMIT. */
   #takesAnySeed = true
-  /** Whether the environment keeps its seed (kept-seed.ts). Null while that is unknown. */
-  #keepsSeed: boolean | null = false
-  /** False if the environment may be a real system, in which no episode is played only to find out whether it keeps its seed. */
+  /** Whether only play in order, or only a seed for each episode, gives this environment different episodes. Null if that is not known. */
+  #needsOrder: boolean | null = null
+  #mayRepeat = false
+  /** The user's rule, and whether the open environments take its actions. */
+  #rule: string | undefined
+  #isRuled = false
+  /** False if the environment may be a real system, whose episodes may begin alike without being alike. */
   #mayProbe = false
   /** [rows] 1 once a row has played all its episodes. */
-  readonly #isRowDone: Uint8Array
+  #isRowDone = new Uint8Array(0)
   /** The end-of-episode handler of the evaluation in progress. */
   #finish: EpisodeEnd | null = null
 
@@ -103,19 +111,20 @@ export class Evaluator {
    */
   constructor(environment: PlayedVector, network: NetworkSpec, engine: Engine) {
     this.#engine = engine
-    this.#isRowDone = new Uint8Array(environment.count)
     this.#runner = this.#runnerOf(environment, network)
   }
 
   /**
    * An evaluator in the environments that `open` creates. If a Sequence observation has more rows than it is padded to, the evaluation
-   * starts again in new environments with more room.
+   * starts again in new environments with more room. `open` gets the rule of `played` while the baseline `rule` plays.
    */
-  static growing<P extends Played & { readonly inEvalEnv?: boolean | undefined; readonly instances?: number | undefined }>(
-    played: P,
-    open: (played: P) => PlayedVector,
-    engine: Engine,
-  ): Evaluator {
+  static growing<
+    P extends Played & {
+      readonly inEvalEnv?: boolean | undefined
+      readonly instances?: number | undefined
+      readonly rule?: string | undefined
+    },
+  >(played: P, open: (played: P, rule?: string) => PlayedVector, engine: Engine): Evaluator {
     const evaluator = new Evaluator(open(played), played.network, engine)
     evaluator.#takesAnySeed = sourceOf(played.environment.id).kind === 'builtin'
     let current = played
@@ -123,7 +132,7 @@ export class Evaluator {
       if (error !== undefined) current = withMoreRows(current, error)
       // Close the old environments first, because a simulator may not allow further instances.
       evaluator.dispose()
-      evaluator.#runner = evaluator.#runnerOf(open(current), current.network)
+      evaluator.#runner = evaluator.#runnerOf(open(current, evaluator.#isRuled ? evaluator.#rule : undefined), current.network)
       evaluator.#isUsed = false
     }
     const { count, team, match } = evaluator.#runner.environment
@@ -131,7 +140,8 @@ export class Evaluator {
     // count their distinct games instead.
     const limits = { options: played.environment.options, instances: played.inEvalEnv ? undefined : count / (team?.agents ?? 1) }
     if (refusal('seeding', limits) === null && match === undefined) evaluator.#seeding = null
-    if (sourceOf(played.environment.id).kind !== 'builtin' && match === undefined) evaluator.#keepsSeed = null
+    evaluator.#mayRepeat = !evaluator.#takesAnySeed && match === undefined
+    evaluator.#rule = played.rule
     // A saved policy states training's instances, of which an evaluation may use fewer.
     evaluator.#mayProbe = refusal('seeding', { ...limits, instances: played.instances ?? limits.instances }) === null
     return evaluator
@@ -139,6 +149,7 @@ export class Evaluator {
 
   #runnerOf(environment: PlayedVector, network: NetworkSpec): EpisodeRunner {
     const runner = new EpisodeRunner(environment, network, this.#engine, (...episode) => this.#finish?.(...episode))
+    this.#isRowDone = new Uint8Array(environment.count)
     environment.ignore?.(this.#isRowDone)
     if (environment.match !== undefined) environment.match.idle = this.#isRowDone
     return runner
@@ -172,11 +183,13 @@ export class Evaluator {
 
   /** Like `evaluate`, but yields after each vector step, so that the caller can do other work. Only one evaluation may run at a time. */
   *play(replica: ActingReplica, options: EvaluationOptions): Generator<undefined, Evaluation> {
-    if (options.inOrder && this.#isUsed) this.#renew!()
+    const wasRuled = this.#isRuled
+    this.#isRuled = options.baseline === 'rule' && this.#rule !== undefined
+    if ((options.inOrder && this.#isUsed) || wasRuled !== this.#isRuled) this.#renew?.()
     for (;;) {
       try {
         const trace = this.#seeding === null ? [] : null
-        const evaluation = yield* this.#playDistinct(replica, options, trace)
+        const evaluation = yield* this.#playVaried(replica, options, trace)
         if (trace !== null) this.#seeding = () => seedingOf(trace.join(), () => this.#replay(replica, options), this.#renew!)
         return evaluation
       } catch (error) {
@@ -186,24 +199,30 @@ export class Evaluator {
     }
   }
 
-  /** Plays one evaluation. If it turns out that the environment keeps its seed, plays it again with a seed for each episode. */
-  *#playDistinct(replica: ActingReplica, options: EvaluationOptions, trace: number[] | null): Generator<undefined, Evaluation> {
-    if (this.#keepsSeed !== null || options.inOrder) return yield* this.#playOnce(replica, options, trace)
-    const { count, team } = this.#runner.environment
+  /** Plays one evaluation. If its episodes are all alike, and would not be if they were chosen the other way, plays it again that way. */
+  *#playVaried(replica: ActingReplica, options: EvaluationOptions, trace: number[] | null): Generator<undefined, Evaluation> {
+    const evaluation = yield* this.#playOnce(replica, options, trace)
+    const isSampled = this.#isSampled(options)
+    if (!this.#mayRepeat || !evaluation.areAlike || (isSampled && !this.#mayProbe)) return evaluation
+    this.#mayRepeat = false
     const { ended: _, progress: __, ...quiet } = options
-    const isSampled = options.baseline === undefined ? !options.deterministic && this.samples : options.baseline === 'random'
-    const repeats = new OwnRepeats(count / (team?.agents ?? 1), isSampled)
-    const evaluation = yield* repeats.untilProven(this.#playOnce(replica, options, trace, { repeats }))
-    const probe = (episodes: number, way: Way) => this.#playOnce(replica, { ...quiet, episodes }, null, { ...way, repeatsDraws: true })
+    const play = this.#playOnce.bind(this)
+    const areAlike: Probe = function* (episodes, inOrder) {
+      return (yield* play(replica, { ...quiet, episodes, inOrder }, null, true)).areAlike
+    }
     try {
-      this.#keepsSeed = yield* keepsSeed(repeats, this.#mayProbe ? probe : null)
+      if ((yield* variedWay(evaluation.inOrder, isSampled, areAlike)) === evaluation.inOrder) return evaluation
     } catch {
       // A test set may have run out of entries. The evaluation itself is complete, and a lasting fault recurs in the next one.
-      this.#keepsSeed = false
+      return evaluation
     }
-    if (evaluation !== null && !this.#keepsSeed) return evaluation
+    this.#needsOrder = !evaluation.inOrder
     trace?.splice(0)
     return yield* this.#playOnce(replica, options, trace)
+  }
+
+  #isSampled({ baseline, deterministic }: EvaluationOptions): boolean {
+    return baseline === undefined ? !deterministic && this.samples : baseline === 'random'
   }
 
   #replay(replica: ActingReplica, { ended: _, progress: __, ...options }: EvaluationOptions): string {
@@ -217,14 +236,18 @@ export class Evaluator {
     return trace.join()
   }
 
-  /** Plays one evaluation. The observations' hashes and the returns of its first TRACED_STEPS steps are appended to `trace`. */
+  /**
+   * Plays one evaluation. The observations' hashes and the returns of its first TRACED_STEPS steps are appended to `trace`. With
+   * `repeatsDraws`, all episodes sample their actions with the same random numbers, so that only the environment can make them differ.
+   */
   *#playOnce(
     replica: ActingReplica,
     options: EvaluationOptions,
     trace: number[] | null,
-    { repeats, repeatsDraws, seedsEach = this.#keepsSeed === true && !options.inOrder }: Way = {},
+    repeatsDraws = false,
   ): Generator<undefined, Evaluation> {
-    const { episodes, deterministic, seed, snapshot, ended, progress, baseline, inOrder, mostLength = EVALUATION_EPISODE_STEPS } = options
+    const { episodes, deterministic, seed, snapshot, ended, progress, baseline, mostLength = EVALUATION_EPISODE_STEPS } = options
+    const inOrder = this.#needsOrder ?? options.inOrder === true
     const runner = this.#runner
     const { environment, running } = runner
     const { count: rows, match } = environment
@@ -233,10 +256,9 @@ export class Evaluator {
     const agents = environment.team?.agents ?? 1
     const count = rows / agents
     // Environment i plays the episodes from next[i] up to, but not including, end[i].
-    const end = Int32Array.from({ length: count }, (_, i) => (inOrder ? episodes : Math.ceil(((i + 1) * episodes) / count)))
-    const next = Int32Array.of(0, ...end.subarray(0, count - 1))
+    const [next, end] = [new Int32Array(count), new Int32Array(count)]
     // With a stream for each episode, the actions do not depend on the number of copies either.
-    const streams: Random[] | undefined = seedsEach || repeatsDraws ? [] : undefined
+    const streams: Random[] = []
     const random = deterministic ? null : Object.assign(seededRandom(seed, 'evaluation'), { rows: streams })
     const blind = baseline === undefined ? null : drawsOf(baseline, seed, streams)
     const idle = this.#isRowDone
@@ -248,11 +270,12 @@ export class Evaluator {
     // equal episodes end differently, and together with return and length, because some environments always start alike and differ only
     // later. Games count `distinct` games instead.
     const [starts, outcomes] = [new Repeats(count), new Repeats(count)]
+    const [marks, comparesEnds] = [new Set<string>(), repeatsDraws || !this.#isSampled(options)]
     const began = new Int32Array(count)
     const begun = (i: number) => {
       began[i] = runner.seen(i * agents, agents)
       starts.add(i, String(began[i]))
-      for (let agent = 0; streams !== undefined && agent < agents; agent++)
+      for (let agent = 0; agent < agents; agent++)
         streams[i * agents + agent] = seededRandom(seed, 'episode', repeatsDraws ? 0 : next[i]!, agent)
     }
     const leave = (i: number) => idle.fill(1, i * agents, (i + 1) * agents)
@@ -270,30 +293,32 @@ export class Evaluator {
       if (idle[row] === 1) return
       const i = row / agents
       record(row, episodeReturn, length, info)
-      repeats?.end(i, began[i]!, episodeReturn, length)
+      marks.add(comparesEnds ? `${began[i]} ${episodeReturn} ${length}` : `${began[i]}`)
       outcomes.add(i, `${began[i]} ${episodeReturn} ${length}`)
-      if (!seedsEach) begun(i)
       if (next[i] === end[i]) leave(i)
+      else begun(i)
     }
-    /** The number of episodes that rounds have begun. Without `seedsEach`, one round has all episodes. */
+    const first = this.#takesAnySeed ? seed : seed % FIRST_SEED_LIMIT
+    /** The number of episodes that rounds have begun. In order, one round has all episodes. */
     let dealt = 0
     const beginRound = () => {
-      for (let i = 0; seedsEach && i < count; i++) [next[i], end[i]] = [Math.min(dealt + i, episodes), Math.min(dealt + i + 1, episodes)]
+      const dealing = inOrder ? episodes : 1
+      for (let i = 0; i < count; i++)
+        [next[i], end[i]] = [Math.min(dealt + i * dealing, episodes), Math.min(dealt + (i + 1) * dealing, episodes)]
       idle.fill(0)
-      // Simulators such as SUMO take only seeds that fit a signed 32-bit integer.
-      runner.reset(dealt === 0 && (this.#takesAnySeed || seed + count <= SEED_LIMIT) ? seed : (seed + dealt) % (SEED_LIMIT - count))
-      dealt += seedsEach ? count : episodes
+      runner.reset(first + dealt)
+      match?.seats.set(next.map((episode) => episode % 2))
+      dealt += count * dealing
       for (let i = 0; i < count; i++) begun(i)
       for (let i = 0; i < count; i++) if (next[i] === end[i]) leave(i)
     }
+    environment.restAtEnds?.(!inOrder)
     runner.load(replica, snapshot)
     beginRound()
     if (!this.#isUsed) options.started?.()
     this.#isUsed = true
-    match?.seats.set(next.map((episode) => episode % 2))
     for (let step = 0; idle.includes(0) || dealt < episodes; step++) {
       if (!idle.includes(0)) beginRound()
-      for (let i = 0; repeats?.needsSteps && i < count; i++) if (idle[i * agents] === 0) repeats.see(i, runner.seen(i * agents, agents))
       const traced = step < TRACED_STEPS ? trace : null
       for (let row = 0; traced !== null && row < rows; row += agents)
         if (idle[row] === 0) traced.push(runner.seen(row, agents), running.returnOf(row, agents))
@@ -327,6 +352,8 @@ export class Evaluator {
       deviation: played.length < 2 ? 0 : Math.sqrt(squares / (played.length - 1)),
       ...infos?.means(),
       ...(match && { games: gameResults(match.opponent.name, returns, lengths, distinct) }),
+      inOrder,
+      areAlike: marks.size === 1 && now.played - cut.size > 1,
       warnings: [
         ...(cut.size > 0 ? [cutWarning(cut.size, played.length, episodes, mostLength)] : []),
         ...(repeating > 0 ? [repeatsWarning(repeating, count)] : []),
@@ -341,6 +368,8 @@ export class Evaluator {
 
 /** The source of the numbers from which `sampleAction` makes a baseline's actions: random numbers, or constants for a constant action. */
 function drawsOf(baseline: Baseline, seed: number, rows: RowRandom['rows']): Pick<RowRandom, 'uniform' | 'rows'> {
+  // The environment itself takes the actions of a rule.
+  if (baseline === 'rule') return { uniform: () => 0 }
   if (baseline === 'random') return Object.assign(seededRandom(seed, 'baseline'), { rows })
   const positions = [baseline].flat()
   let drawn = 0

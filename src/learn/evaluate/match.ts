@@ -16,12 +16,13 @@ import type { Random } from '../../ports/random.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Actions } from '../networks/heads/head.ts'
+import type { EvaluatedVector } from './instances.ts'
 import { type NamedOpponent, type OpponentChoice, opponentOf } from './opponents.ts'
 
 /** The settings that define a policy's network and the environment in which it acts. */
 export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
 
-export interface PlayedVector extends WrappedVector {
+export interface PlayedVector extends WrappedVector, Pick<EvaluatedVector, 'restAtEnds'> {
   /** Set for a game. */
   readonly match?: Match
   /** Whether the environment has a time limit, so that every episode ends. */
@@ -34,7 +35,7 @@ export interface PlayedVector extends WrappedVector {
  */
 export function playedVector(
   { environment, wrappers, network }: Played,
-  inner: VectorEnvironment,
+  inner: EvaluatedVector,
   opponent?: OpponentChoice,
   disturbed = (seen: VectorEnvironment) => seen,
 ): PlayedVector {
@@ -42,10 +43,11 @@ export function playedVector(
     const { maxEpisodeSteps = findEnvironment(environment.id, environment.options).maxEpisodeSteps } = environment.options
     return maxEpisodeSteps !== null
   }
+  const { restAtEnds } = inner
   try {
-    if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), hasTimeLimit }
+    if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), hasTimeLimit, restAtEnds }
     const match = new Match(inner, opponentOf(environment, inner.actionSpace, opponent))
-    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, hasTimeLimit }
+    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, hasTimeLimit, restAtEnds }
   } catch (error) {
     inner.close()
     throw error

@@ -9,8 +9,10 @@ import { numberApart } from '../../envs/life/threads.ts'
 import { statusOf } from '../../observe/status.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { serveCalls } from '../../platform/node/threads/serve-calls.ts'
+import type { EvaluationTable } from '../../ports/evaluation-table.ts'
 import type { TrainRequest } from '../../session/train/request.ts'
 import type { Flags } from '../daemon.ts'
+import type { PlayersJob } from '../players.ts'
 import type { Job, JobResult, Loading } from '../results.ts'
 import type { Notice } from './protocol.ts'
 import type { Trained } from './training.ts'
@@ -60,6 +62,9 @@ const calls = {
   },
 
   finished: (): PeerDaemon['finished'] => daemon!.finished,
+
+  players: async (job: PlayersJob): Promise<EvaluationTable> =>
+    (await import('../players.ts')).playersTable(job, (remark) => say({ remark })),
 
   async result(loading: Loading, job: Job): Promise<JobResult<Job>> {
     const { loadedResult } = await import('../results.ts')

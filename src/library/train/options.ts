@@ -11,6 +11,7 @@ import { snakeCase } from '../../util/advice.ts'
 import { usageError } from '../../util/errors.ts'
 import type { PeerFlags } from '../choices.ts'
 import type { EnvironmentLike, Kwargs } from '../environments.ts'
+import type { Rule } from '../rules.ts'
 import type { Hyperparameters } from './hyperparameters.ts'
 
 /**
@@ -63,7 +64,7 @@ export interface Statistics {
 }
 
 /** The flags that `train` sets itself, or with which it could not return a policy. */
-type NotInTrain = 'env' | 'evalEnv' | 'dataDir' | 'set' | 'resume' | 'continue' | 'observe' | 'network'
+type NotInTrain = 'env' | 'evalEnv' | 'baseline' | 'dataDir' | 'set' | 'resume' | 'continue' | 'observe' | 'network'
 
 export interface OwnOptions<EnvKwargs = Kwargs> {
   /**
@@ -87,6 +88,8 @@ export interface OwnOptions<EnvKwargs = Kwargs> {
    * training.
    */
   readonly evalEnv?: EnvironmentLike
+  /** Your own controller. The summary says first whether the policy beats it, on the same episodes. */
+  readonly baseline?: Rule
   /** The options of `evalEnv`. Without `evalEnv`, they override `envKwargs` in evaluations. */
   readonly evalEnvKwargs?: Kwargs
   /** The folder for checkpoints. If it already holds a run, that run is continued. The default is a new folder in ~/.grapevine. */
@@ -124,7 +127,7 @@ export function requestOf(options: TrainOptions): Omit<TrainRequest, 'env' | 'se
   if (typeof options !== 'object' || options === null)
     throw usageError(`train() takes its options as an object, such as { steps: 100_000 }, not ${String(options)}.`)
   const { steps, totalSteps, minutes, config, dataDir, callback, keep = 'last', join: joined, signal, ...others } = options
-  const { envKwargs: _, evalEnv: __, evalEnvKwargs: ___, processes, restartEnvs, verbose, ...settings } = others
+  const { envKwargs: _, evalEnv: __, evalEnvKwargs: ___, baseline: ____, processes, restartEnvs, verbose, ...settings } = others
   if (callback !== undefined && typeof callback !== 'function') throw usageError(`callback must be a function, not ${shown(callback)}.`)
   if (signal !== undefined && !(signal instanceof AbortSignal))
     throw usageError('signal must be an AbortSignal, such as controller.signal.')

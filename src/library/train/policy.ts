@@ -56,6 +56,13 @@ interface Training {
 
 const EVALUATE_OPTIONS: readonly (keyof EvaluateOptions)[] = ['episodes', 'deterministic', 'seed', 'env', 'envKwargs', 'opponent', 'nEnvs']
 
+const origins = new WeakMap<object, { readonly file: PolicyFile; readonly training: Training }>()
+
+/** The weights and the environment of a policy that `train` or `simulate` returned, or undefined for any other value. */
+export function originOfPolicy(policy: unknown): ReturnType<typeof origins.get> {
+  return origins.get(policy as object)
+}
+
 export function trainedPolicy({ policy, summary, dataDir }: Trained, training: Training): TrainedPolicy {
   const { last: _, lines, ...figures } = summary
   return Object.assign(usablePolicy(policy, training), { summary: { ...figures, text: withNames(lines.join('\n')) }, dataDir })
@@ -64,22 +71,25 @@ export function trainedPolicy({ policy, summary, dataDir }: Trained, training: T
 export function usablePolicy(trained: PolicyFile, training: Training): UsablePolicy {
   const policy = ownPolicy(trained)
   const file = { ...trained, facts: policy.facts }
+  origins.set(policy, { file, training })
   return Object.assign(policy, {
     evaluate: (options = {}) => evaluate(file, training, options),
     save: (path) => save(file, path),
   } satisfies Results)
 }
 
-async function evaluate(policy: PolicyFile, training: Training, options: EvaluateOptions): Promise<EvaluatedPolicy> {
+/** Throws `usage` unless `options` is an object with only these `names`. */
+export function requireOptions(options: object, names: readonly string[]): void {
   if (typeof options !== 'object' || options === null)
     throw usageError('evaluate() takes its options as an object, such as { episodes: 100 }.')
-  const unknown = Object.keys(options).find((name) => !EVALUATE_OPTIONS.includes(name as never))
-  if (unknown !== undefined) {
-    const [close] = nearest(unknown, EVALUATE_OPTIONS, 1)
-    throw usageError(
-      `evaluate() has no option "${unknown}"; ${close ? `did you mean ${close}?` : `it takes ${EVALUATE_OPTIONS.join(', ')}.`}`,
-    )
-  }
+  const unknown = Object.keys(options).find((name) => !names.includes(name))
+  if (unknown === undefined) return
+  const [close] = nearest(unknown, names, 1)
+  throw usageError(`evaluate() has no option "${unknown}"; ${close ? `did you mean ${close}?` : `it takes ${names.join(', ')}.`}`)
+}
+
+async function evaluate(policy: PolicyFile, training: Training, options: EvaluateOptions): Promise<EvaluatedPolicy> {
+  requireOptions(options, EVALUATE_OPTIONS)
   const { env, envKwargs, opponent, ...others } = options
   const played = env === undefined ? named(training.env, { ...training.envKwargs, ...envKwargs }) : named(env, envKwargs)
   for (const message of unreadKwargs(env ?? training.env, envKwargs)) throw usageError(message)

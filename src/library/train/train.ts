@@ -7,6 +7,7 @@ import type { AnyEnvironment } from '../../envs/module/declared.ts'
 import { namedSource } from '../../envs/source.ts'
 import { usageError } from '../../util/errors.ts'
 import { type EnvironmentLike, type KwargsFor, livesHere, type Named, named, requireReadKwargs, travels } from '../environments.ts'
+import { namedRule } from '../rules.ts'
 import { requireUsableInThread } from '../thread/usable.ts'
 import { Call } from './call.ts'
 import { configFile, pathOf, requestOf, type TrainOptions } from './options.ts'
@@ -36,6 +37,7 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
   const { config, dataDir, envKwargs, processes, keep, signal } = options
   const trained = named(env, envKwargs)
   const evaluated = evalEnvOf(env, options)
+  const rule = options.baseline === undefined ? null : namedRule(options.baseline)
   requireUsableInThread({ ...asked.keywords, env, evalEnv: options.evalEnv })
   if (processes !== undefined && !('flag' in trained && namedSource(trained.flag)?.inPython)) {
     const message = `processes is for an environment in Python, which ${trained.name} is not; cores limits the threads.`
@@ -54,7 +56,11 @@ export async function train(env: EnvironmentLike, options: TrainOptions = {}): P
       ...(keep && { keep }),
       env: thread.flagOf(trained),
       set: [...[...trained.options, ...local].map((one) => `env.${one}`), ...(evaluated?.options.map((one) => `evalEnv.${one}`) ?? [])],
-      keywords: { ...asked.keywords, ...(evaluated?.named && { evalEnv: thread.flagOf(evaluated.named) }) },
+      keywords: {
+        ...asked.keywords,
+        ...(evaluated?.named && { evalEnv: thread.flagOf(evaluated.named) }),
+        ...(rule && { baseline: thread.flagOf(rule) }),
+      },
       config: config === undefined ? null : configFile(config, thread.notes),
       dataDir: folder,
     }

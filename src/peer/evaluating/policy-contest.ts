@@ -18,12 +18,14 @@ export function contestAfter(referee: Referee, evaluated: Player, evaluation: Pl
   const { mostLength } = evaluation.plan
   const isOrdered = referee.seeding === 'ordered'
   const usesSavedBaselines = evaluation.seed === referee.savedBaselines.first?.seed && !isOrdered
+  // The user may edit a rule between two starts.
+  const isSaved = (baseline: Baseline): boolean => usesSavedBaselines && baseline !== 'rule'
   /** A policy that needed a higher step limit in the first round keeps that limit in later rounds. */
   const stepLimits = new Map<Player, number>()
   const seedOf = (round: number): number => (round === 0 ? evaluation.seed : seededRandom(evaluation.seed, 'round', round).uint32())
 
   function savedRound(player: Player | Baseline, round: number, episodes: number): Round | undefined {
-    if (!usesSavedBaselines || !isBaseline(player)) return undefined
+    if (!isBaseline(player) || !isSaved(player)) return undefined
     const result = referee.savedBaselines.find(player, seedOf(round), { episodes, mostLength })
     return result && { outcomes: completed(result), ms: result.ms }
   }
@@ -38,7 +40,7 @@ export function contestAfter(referee: Referee, evaluated: Player, evaluation: Pl
   }
 
   async function baselineRound(baseline: Baseline, round: number, episodes: number): Promise<Round['outcomes']> {
-    const play = usesSavedBaselines ? playAndSaveBaseline : playBaseline
+    const play = isSaved(baseline) ? playAndSaveBaseline : playBaseline
     return completed(await play(referee, evaluated, baseline, seedOf(round), { episodes, mostLength }))
   }
 

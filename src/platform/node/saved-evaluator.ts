@@ -8,11 +8,12 @@ import { hasIndex } from '../../envs/indexed.ts'
 import { timeDescribedTasks } from '../../envs/python/tasks/description.ts'
 import { SEPARATE_RANDOM } from '../../envs/python/tasks/options.ts'
 import { findEnvironment, stepsInThreads } from '../../envs/registry.ts'
-import { isIsolated, makeInstances } from '../../envs/rehearsal/instances.ts'
+import { isIsolated } from '../../envs/rehearsal/instances.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { USUAL_WORKER_BYTES } from '../../envs/step-cost.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { type Evaluation, type EvaluationOptions, type EvaluationProgress, Evaluator } from '../../learn/evaluate/evaluate.ts'
+import { evaluatedInstances } from '../../learn/evaluate/instances.ts'
 import { type PlayedVector, playedVector } from '../../learn/evaluate/match.ts'
 import type { OpponentChoice } from '../../learn/evaluate/opponents.ts'
 import { LEAST_STEP_MS, workersFor } from '../../learn/evaluate/workers.ts'
@@ -35,10 +36,13 @@ export class SavedEvaluator {
   readonly #engine: Engine
   readonly #copies: number
   readonly #opponent: OpponentChoice | undefined
+  readonly #rule: string | undefined
   readonly #key: string
   #evaluator: Evaluator | null = null
 
-  constructor(facts: PolicyFacts, engine: Engine, copies: number, opponent?: OpponentChoice) {
+  /** With a `rule`, that plays in place of the policy. */
+  constructor(facts: PolicyFacts, engine: Engine, copies: number, opponent?: OpponentChoice, rule?: string) {
+    this.#rule = rule
     this.#facts = facts
     this.#engine = engine
     this.#copies = copies
@@ -49,7 +53,7 @@ export class SavedEvaluator {
   /** Evaluates `replica`. Throws the environment's errors, and `network_mismatch` if the environment's spaces do not fit the network. */
   evaluate(replica: ActingReplica, options: EvaluationOptions): Evaluation {
     const { environment } = this.#facts
-    const isPlaced = environment.options.processes !== undefined || isIsolated(environment, environment.options)
+    const isPlaced = this.#rule !== undefined || environment.options.processes !== undefined || isIsolated(environment, environment.options)
     const mayAddWorkers = this.#canSpread() && !isPlaced && !chosenWorkers.has(this.#key)
     if (!mayAddWorkers) return this.opened().evaluate(replica, options)
     const found = unlessSlow(this.opened().play(replica, options), this.#copies)
@@ -118,7 +122,7 @@ export class SavedEvaluator {
       // The instances of a process would share Python's global generators, and their draws would depend on the number of workers.
       ...(kind === 'python-file' && this.#canSpread() && { [SEPARATE_RANDOM]: true }),
     }
-    const vector = makeInstances(facts.environment, this.#copies, placed, undefined, workers)
+    const vector = evaluatedInstances(facts.environment, placed, { copies: this.#copies, workers, rule: this.#rule })
     return playedVector(facts, vector, this.#opponent)
   }
 }

@@ -16,9 +16,10 @@ from ._optimizer import follow
 from ._swarm import Refused, SharedMoments, Swarm
 from ._training.demonstrations import Demonstrations
 from ._training.errors import TrainingError
+from ._training.evaluate import EvaluationRow, EvaluationTable, evaluate
 from ._training.record import record
 from ._training.statistics import Evaluation, Statistics, Summary
 from ._training.train import train
 from .policy import Policy, load_policy
 
-__all__ = ["Demonstrations", "Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Summary", "Swarm", "TrainingError", "follow", "load_parameters", "load_policy", "rank", "record", "train"]
+__all__ = ["Demonstrations", "Evaluation", "EvaluationRow", "EvaluationTable", "Policy", "Refused", "SharedMoments", "Statistics", "Summary", "Swarm", "TrainingError", "evaluate", "follow", "load_parameters", "load_policy", "rank", "record", "train"]

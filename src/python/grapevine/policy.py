@@ -298,7 +298,7 @@ class Policy:
         and need the same spaces; by default they are those of training, or the environment that `load_policy` was given. The environment of
         training gets the arguments of training, unless it is an instance; a ValueError asks for those that the policy lacks. A game is played against
         `opponent`, half of the episodes in each seat: "random", one that the environment brings, a policy or its file; by default that of training.
-        `n_envs` copies share the episodes, and copy i is seeded with `seed` + i; with 1, one instance plays them in order, as a test set needs.
+        Episode k is seeded with `seed` + k, however many copies (`n_envs`) share the episodes; with n_envs=1, one instance plays them in order, as a test set needs.
         By default actions are greedy, unless only sampled ones worked in training (`summary.sampled`).
         """
         against = opponent._data if isinstance(opponent, Policy) else opponent

@@ -8,6 +8,7 @@
 import type { InstanceUse } from '../../../ports/files.ts'
 import { useOf } from '../../indexed.ts'
 import { wrongOption } from '../../options.ts'
+import { RULE } from '../../rules/option.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { hasTrials, withoutTrials } from '../../trials/option.ts'
 import { defaultPython } from '../command.ts'
@@ -46,6 +47,8 @@ export interface BridgeOptions {
    * The file through which the values of a callback's `set_attr` reach the instances. Absent for instances that are not used for training.
    */
   readonly attributesFile?: string
+  /** The user's rule, which then chooses the actions. */
+  readonly rule?: string
   readonly use: InstanceUse
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>
@@ -68,7 +71,8 @@ export type Argument = string | number | boolean | null | readonly Argument[] | 
  * `option` for an invalid value.
  */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
-  const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...rest } = options
+  const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...others } = options
+  const { [RULE]: rule, ...rest } = others
   const { [SEPARATE_RANDOM]: separateRandom, [FIRST_ENVIRONMENT]: firstEnvironment, [HASH_SEED]: hashSeed, ...given } = withoutTrials(rest)
   if (!isCommand(python)) throw wrongOption(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))
@@ -85,6 +89,7 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
     ...(typeof hashSeed === 'number' && { hashSeed }),
     keepsVariant: hasTrials(options),
     ...(ATTRIBUTES_FILE in options && { attributesFile: String(options[ATTRIBUTES_FILE]) }),
+    ...(typeof rule === 'string' && { rule }),
     use: useOf(options),
     arguments: given as BridgeOptions['arguments'],
   }

@@ -81,6 +81,8 @@ export function refused(words: string, python: string, refusal: unknown, isIndex
       )
     case 'file':
       return fail('environment_failed', `This instance of ${words} was closed, because it ${said.reason}.`)
+    case 'rule':
+      return fail('rule', `The rule ${said.name} ${said.why}.`, { isFinal: true })
     case 'version':
       return fail(
         'python_package_missing',

@@ -14,6 +14,7 @@ import type { LearnerSettings } from '../../../ports/learner-settings.ts'
 import type { Replica } from '../../../ports/replica.ts'
 import { LEARNER_NICENESS } from '../limits.ts'
 import { registerOwn } from '../modules/own-network.ts'
+import { loadRule } from '../modules/own-rule.ts'
 import { dedicateThread } from '../modules/records/guard.ts'
 import { lowerPriority } from '../priority.ts'
 import { inheritKernelRanking } from '../threads/kernel-ranking.ts'
@@ -34,6 +35,7 @@ async function prepare({ settings, beats }: EvaluatorData) {
   inheritKernelRanking()
   dedicateThread({ ...settings.files, role: 'eval' }, settings.environment.options)
   await registerOwn(settings)
+  if (settings.rule !== undefined) await loadRule(settings.rule)
   const evaluator = await evaluatorFor(settings)
   return {
     describe: (): EvaluatorFacts => evaluator.describe(),

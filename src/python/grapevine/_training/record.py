@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import inspect
 import itertools
 import numbers
 import operator
@@ -30,7 +29,7 @@ def record(env: EnvLike, function: Any, episodes: int = 50, *, seed: int | None 
 
     env: a Gymnasium environment: its class, a function that returns one, an id, a Python file, or an instance, which is played itself and left open
     function: takes an observation and returns an action; or a model with Stable-Baselines3's `predict`, which acts greedily unless it is
-        a policy that needs sampling. A parameter `action_masks` gets the allowed actions as flags
+        a policy that needs sampling. A parameter `action_masks` gets the allowed actions as flags. A method `reset` is called before each episode
     seed: of the first episode
     env_kwargs: keyword arguments of the environment
 
@@ -39,14 +38,14 @@ def record(env: EnvLike, function: Any, episodes: int = 50, *, seed: int | None 
     """
     if isinstance(episodes, bool) or not isinstance(episodes, numbers.Integral) or episodes < 1:
         raise ValueError(f"episodes must be a whole number above 0, not {episodes!r}.")
-    act = getattr(function, "predict", function)
-    if not callable(act):
+    rules = bridge("rules")
+    if rules.acting(function) is None:
         raise TypeError(f"record() needs a function from an observation to an action, or a model with predict(), not {function!r:.100}.")
     try:
         with _opened(env, dict(env_kwargs or {})) as instance:
             recorder = _Recorder(instance)
             for episode in range(episodes):
-                recorder.play(episode, _player(act), seed if episode == 0 else None)
+                recorder.play(episode, rules.player(function), seed if episode == 0 else None)
     except bridge("refusal").Refusal as refusal:
         raise ValueError(f"Cannot record in this environment ({', '.join(map(str, refusal.json.values()))}); grapevine.train says more.") from None
     return Demonstrations(recorder.arrays.joined())
@@ -89,28 +88,6 @@ def _make(gymnasium: Any, env: Any, arguments: dict[str, Any], limit: int | None
     return task.make(arguments, limit or task.limit)
 
 
-def _player(act: Callable[..., Any]) -> Callable[[Any, Any], Any]:
-    """For one episode: from an observation and its mask to the action."""
-    try:
-        taken = set(inspect.signature(act).parameters)
-    except ValueError:
-        taken = set()
-    predicts = {"state", "episode_start", "deterministic"} <= taken
-    facts = getattr(getattr(act, "__self__", None), "facts", None)
-    is_greedy = not (isinstance(facts, Mapping) and facts.get("needsSampling"))
-    state, steps = None, itertools.count()
-
-    def play(observation: Any, mask: Any) -> Any:
-        nonlocal state
-        masks = {"action_masks": mask.astype(bool)} if "action_masks" in taken and mask.size > 0 else {}
-        if not predicts:
-            return act(observation, **masks)
-        action, state = act(observation, state=state, episode_start=np.array([next(steps) == 0]), deterministic=is_greedy, **masks)
-        return action[()] if isinstance(action, np.ndarray) else action
-
-    return play
-
-
 class _Recorder:
     def __init__(self, env: Any) -> None:
         form, self._format = bridge("form"), bridge("demonstrations")
@@ -124,9 +101,9 @@ class _Recorder:
         with _at(episode, 0):
             mask = self._observe(observation, info, False)
         for step in range(EPISODE_STEPS_MAX):
-            action = player(observation, mask)
+            action = player(observation, functools.partial(np.asarray, mask))
             with _at(episode, step):
-                action = _clipped(self._env.action_space, action)
+                action = bridge("rules").clipped(self._env.action_space, action)
                 self._act(action, mask)
             observation, reward, terminated, truncated, info = self._env.step(action)
             with _at(episode, step):
@@ -176,22 +153,6 @@ class _Recorder:
             raise ValueError(f'"{name}" has the shape {list(array.shape)} where its space has {list(shape)}')
         self.arrays.add(name, array.reshape((1, *shape)))
         return array
-
-
-def _clipped(space: Any, action: Any) -> Any:
-    """An action that is malformed or within its bounds is returned as it is."""
-    from gymnasium import spaces
-
-    with contextlib.suppress(KeyError, IndexError, TypeError, ValueError):
-        if isinstance(space, spaces.Dict):
-            return {**action, **{key: _clipped(part, action[key]) for key, part in space.items()}}
-        if isinstance(space, spaces.Tuple):
-            return tuple(_clipped(part, action[i]) for i, part in enumerate(space))
-        if isinstance(space, spaces.Box) and np.issubdtype(space.dtype, np.floating):
-            values = np.asarray(action, float).reshape(space.shape)
-            if np.isfinite(values).all() and ((values < space.low) | (values > space.high)).any():
-                return np.clip(values, space.low, space.high).astype(space.dtype).reshape(np.shape(action))
-    return action
 
 
 @contextlib.contextmanager

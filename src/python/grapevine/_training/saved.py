@@ -139,7 +139,7 @@ def exported(path: Path, environment: Environment | None, keep: str, run: str, s
 
 def _export(path: Path, environment: Environment | None, keep: str, run: str, *more: str) -> Answer:
     words = ["export", os.path.abspath(path), *(["--of", "self"] if keep == "last" else []), *([f"--run={run}"] if run else []), *more]
-    return answer(lambda folder: [*words, "--out", str(folder / "out"), *_flags(environment, folder)], remarks=False)
+    return answer(lambda folder: [*words, "--out", str(folder / "out"), *environment_flags(environment, folder)], remarks=False)
 
 
 def _warned(result: Answer) -> Answer:
@@ -231,13 +231,11 @@ def _with_agents(spaces: Mapping[Any, tuple[Any, Any]], is_masked: bool) -> Envi
 def evaluated(
     data: bytes, environment: Environment, episodes: int, deterministic: bool | None, seed: int | None, opponent: Opponent, n_envs: int | None, data_dir: str | None
 ) -> tuple[Evaluation, range]:
-    """With the seeds of its environments."""
+    """With the seeds of its episodes."""
 
     def words(folder: Path) -> list[str]:
-        acting = ["--as-judged"] if deterministic is None else ["--deterministic"] if deterministic else []
-        how = [*acting, *(f"--{name}={n}" for name, n in (("seed", seed), ("n-envs", n_envs)) if n is not None)]
-        of_run = [] if data_dir is None else [f"--arguments-in={data_dir}"]
-        return ["eval", _written(data, folder), f"--episodes={episodes}", *how, *of_run, *_against(opponent, folder), *_flags(environment, folder)]
+        how = playing_flags(episodes, deterministic, seed, n_envs, data_dir)
+        return ["eval", _written(data, folder), *how, *_against(opponent, folder), *environment_flags(environment, folder)]
 
     try:
         said, _, raised = answer(words, data_dir=data_dir)
@@ -252,14 +250,21 @@ def evaluated(
     returns = [float(one) for one in said["returns"]]
     games = game_results({**said, "opponent": "a policy"} if isinstance(opponent, bytes) else said)
     result = Evaluation(statistics.fmean(returns), statistics.pstdev(returns), returns=returns, lengths=said["lengths"], **info_metrics(said), **games)
-    return result, range(said["seed"], said["seed"] + said["nEnvs"])
+    return result, range(said["seed"], said["seed"] + (1 if n_envs == 1 else episodes))
+
+
+def playing_flags(episodes: int, deterministic: bool | None, seed: int | None, n_envs: int | None, data_dir: str | None) -> list[str]:
+    """The flags of `grapevine eval` for these arguments of `evaluate`."""
+    acting = ["--as-judged"] if deterministic is None else ["--deterministic"] if deterministic else []
+    given = (("episodes", episodes), ("seed", seed), ("n-envs", n_envs), ("arguments-in", data_dir))
+    return [*acting, *(f"--{name}={value}" for name, value in given if value is not None)]
 
 
 def warn_of_overlap(seeds: range, earlier: Collection[range]) -> None:
-    """Evaluations with different seeds look independent, and are not where their environments share seeds."""
+    """Evaluations with different seeds look independent, and are not where their episodes share seeds."""
     near = next((other for other in earlier if other.start != seeds.start and (other.start in seeds or seeds.start in other)), None)
     if near is not None and seeds not in earlier:
-        message = "Grapevine: The evaluations with seed=%d and seed=%d share episodes, because copy i of the environment gets seed + i; use seeds %d or more apart."
+        message = "Grapevine: The evaluations with seed=%d and seed=%d share episodes, because episode k gets seed + k; use seeds %d or more apart."
         log.warning(message, near.start, seeds.start, max(len(near), len(seeds)))
 
 
@@ -290,7 +295,7 @@ def _written(data: bytes, folder: Path, name: str = "policy") -> str:
     return str(path)
 
 
-def _flags(environment: Environment | None, folder: Path) -> list[str]:
+def environment_flags(environment: Environment | None, folder: Path) -> list[str]:
     if environment is None:
         return []
     named = [] if environment.is_stated else [f"--env={environment.env_flag(folder)}"]

@@ -74,6 +74,21 @@ def _curriculum(method: str) -> Curriculum:
 
 
 @dataclass(frozen=True)
+class RuleComparison:
+    """The policy against the user's rule, on the same `episodes`."""
+
+    name: str
+    #: The rule's mean return.
+    mean: float
+    #: The policy's return minus the rule's, and its standard error.
+    difference: float
+    error: float
+    episodes: int
+    #: "better", "worse" or "unclear", of the policy.
+    verdict: str
+
+
+@dataclass(frozen=True)
 class Summary:
     """The result of a run, available as `policy.summary`. It describes the policy that was returned."""
 
@@ -110,6 +125,8 @@ class Summary:
     alone_steps_per_second: float | None = None
     #: The mean of `is_success` over the episodes that reported it. None if none did.
     success_rate: float | None = None
+    #: The comparison with the rule of `baseline=`. None without one.
+    baseline: RuleComparison | None = None
 
     def __str__(self) -> str:
         return self.text
@@ -121,6 +138,7 @@ def summary_of(said: Mapping[str, Any]) -> Summary:
     same = {name: said[name] for name in ("learned", "improving", "steps", "reason", "episodes", "source")}
     same["training_mean"] = None if said.get("trainingMean") is None else float(said["trainingMean"])
     same["success_rate"] = None if said.get("successRate") is None else float(said["successRate"])
+    same["baseline"] = RuleComparison(**said["baseline"]) if "baseline" in said else None
     same["peer_steps"] = tuple(said.get("peerSteps", ()))
     same.update(seconds=said.get("seconds"), alone_steps_per_second=said.get("aloneStepsPerSecond"))
     return Summary(mean, std, random, constant, text="\n".join(said["lines"]), sampled=said.get("sampled", False), cut_episodes=said.get("cutEpisodes", 0), **same)

@@ -26,6 +26,7 @@ from .display import Display
 from .environment import VECTOR_CALL, Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
 from .eval_env import eval_environment_of, with_code_of_evaluations
+from .rules import in_python, rule_flag
 from .signals import before_termination
 from .statistics import Statistics, info_metrics, summary_of
 from .zoo_entry import id_for_entry
@@ -51,6 +52,7 @@ def train(
     config: str | os.PathLike[str] | Mapping[str, Any] | None = None,
     env_kwargs: Mapping[str, Any] | None = None,
     vector: bool = False,
+    baseline: Any = None,
     eval_env: EnvLike | None = None,
     eval_env_kwargs: Mapping[str, Any] | None = None,
     eval_vector: bool | None = None,
@@ -88,6 +90,7 @@ def train(
     env_kwargs: keyword arguments of the environment
     vector: `env` is a function of n that returns n environments as a Gymnasium VectorEnv, a Stable-Baselines3 VecEnv or an EnvPool. An instance of
         these is recognised without it, and sets `n_envs`
+    baseline: your own controller, as `record` takes it, or its file. The summary says first whether the policy beats it, on the same episodes
     eval_env: where evaluations, baselines, the best policy and the summary are measured, in any form that `env` takes. Nothing is learned from it
     eval_env_kwargs: its keyword arguments; without `eval_env`, they override `env_kwargs` in evaluations
     eval_vector: `vector` for `eval_env`; by default the same, if `eval_env` is a function that takes n
@@ -149,6 +152,9 @@ def train(
         if demonstrations is not None:
             request["keywords"]["demonstrations"] = demonstrations_flag(demonstrations, command.folder)
         environment = environment_of(env, env_kwargs, vector)
+        if baseline is not None:
+            request["keywords"]["baseline"] = rule_flag(baseline, command.folder)
+            environment = in_python(environment) if request["keywords"]["baseline"].endswith(".py") else environment
         environment = dataclasses.replace(environment, restarts=restart_envs, processes=_plain("processes", processes))
         if environment.vector_size is not None and join is None:
             request["keywords"] = _with_size(request["keywords"], environment.vector_size, processes)

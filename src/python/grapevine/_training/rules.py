@@ -1,0 +1,47 @@
+"""The user's rule, as a file that the daemon's Python workers load."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import operator
+import os
+import re
+from pathlib import Path
+from typing import Any
+
+from .environment import SAME_BUILT_IN, Environment
+from .pickling import pickled
+from .values import bridge
+
+
+def is_rule_file(given: Any) -> bool:
+    return isinstance(given, (str, os.PathLike)) and re.search(r"\.(py|m?[jt]s)(:\w+)?$", os.fspath(given)) is not None
+
+
+def rule_name(rule: Any) -> str:
+    if is_rule_file(rule):
+        file, _, name = os.path.basename(rule).partition(":")
+        return name or Path(file).stem
+    name = getattr(rule, "__name__", type(rule).__name__)
+    return name if name.isidentifier() else "rule"
+
+
+def rule_flag(rule: Any, folder: Path, name: str | None = None) -> str:
+    """The value of `--baseline`. A function or an object is pickled below `folder`, with the state that it has now."""
+    if isinstance(rule, (str, os.PathLike)):
+        return os.path.abspath(os.path.expanduser(rule))
+    rules = bridge("rules")
+    if rules.acting(rule) is None:
+        raise TypeError(f"A rule is {rules.FORMS}, or a Python file that has one, not {rule!r:.100}.")
+    stem = re.sub(r"\W", "_", name or rule_name(rule))
+    try:
+        source = pickled(functools.partial(operator.itemgetter(0), [rule]))
+    except Exception as error:
+        raise TypeError(f'The rule {stem} cannot be copied to a worker process ({error}); give its file instead, such as "rules.py:{stem}".') from error
+    return str(dataclasses.replace(source, text=f"{source.text}\n\nrule = make()\n").write(folder, stem))
+
+
+def in_python(environment: Environment) -> Environment:
+    """Gymnasium's own environment in place of a built-in one that equals it, because a rule in Python plays only in Python."""
+    return dataclasses.replace(environment, source=f"gym:{environment.source}", is_stated=False) if environment.source in SAME_BUILT_IN else environment
