@@ -24,7 +24,7 @@ export function namedRule(rule: Rule, given?: string): Named {
   if (typeof rule === 'string' || rule instanceof URL)
     return { name: '', options: [], flag: rule instanceof URL ? fileURLToPath(rule) : resolve(rule) }
   const own = typeof rule === 'function' ? rule.name : Object(rule).constructor?.name.replace(/^Object$/, '')
-  const name = (given ?? own).replace(/[^\w.-]/g, '').replace(/^baseline$/, '') || 'rule'
+  const name = (given ?? own).replace(/[^\w.-]/g, '') || 'baseline'
   const controller = controllerOf(name, rule)
   return { name, options: [], lent: { name, files: [], exported: { id: name, make: () => controller } } }
 }

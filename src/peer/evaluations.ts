@@ -396,7 +396,8 @@ export class Evaluations {
     const { rule, budget } = this.#options
     if (rule === undefined) return verdict
     try {
-      return { ...verdict, againstRule: await comparedWithRule(contest, policy, rule, budget!.patience(budget!.finalMs, mostMs)) }
+      const againstRule = await comparedWithRule(contest, policy, rule, budget!.patience(budget!.finalMs, mostMs))
+      return { ...verdict, [policy.samples ? 'sampled' : 'greedy']: scoreOf(contest.outcomesOf(policy)), againstRule }
     } catch (error) {
       this.#warnOnce({ code: 'evaluation_failed', message: messageOf(error) })
       return verdict

@@ -9,7 +9,7 @@ import { ruleError } from './option.ts'
 
 /** A rule in the form of an environment, so that the user's program can lend one to other threads as it lends those. */
 export interface Controller {
-  reset(): unknown
+  reset(options: object): unknown
   step(seen: { readonly observation: unknown; readonly actionMask: unknown }): unknown
 }
 
@@ -53,7 +53,7 @@ export function ruled<Made extends object>(made: Made, rule: string): Made {
     step() {
       const { observation, info } = seen
       const actionMask = own.actionMasks?.() ?? maskIn(info) ?? maskIn(observation)
-      if (isFirst) guarded(rule, () => controller.reset())
+      if (isFirst) guarded(rule, () => controller.reset({}))
       isFirst = false
       const chosen = guarded(rule, () => controller.step({ observation, actionMask }))
       if (isPromise(chosen)) throw ruleError(rule, 'returned a promise; return the action itself')

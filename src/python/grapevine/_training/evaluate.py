@@ -83,6 +83,7 @@ def evaluate(
         first = next((one for one in named if one[1] is baseline), None) or (_name_of(baseline), baseline)
         named = [first, *(one for one in named if one is not first)]
     policy = next((player for _, player in named if isinstance(player, Policy)), None)
+    data_dir = None if policy is None else policy.data_dir
     environment = _environment(policy, env, env_kwargs)
     if environment is not None and any(_is_rule(player) and not str(player).endswith((".ts", ".js")) for _, player in named):
         environment = in_python(environment)
@@ -90,10 +91,10 @@ def evaluate(
 
     def words(folder: Path) -> list[str]:
         paths = [_path_of(player, name, folder / str(at)) for at, (name, player) in enumerate(named)]
-        how = saved.playing_flags(episodes, deterministic, seed, n_envs, policy and policy.data_dir)
+        how = saved.playing_flags(episodes, deterministic, seed, n_envs, data_dir)
         return ["eval", *paths, f"--names={json.dumps([name for name, _ in named])}", *varied, *how, *saved.environment_flags(environment, folder)]
 
-    said, _, raised = answer(words, data_dir=policy and policy.data_dir)
+    said, _, raised = answer(words, data_dir=data_dir)
     if raised is not None and not (environment and environment.restarts):
         raise raised.error(f"The environment {raised.reason} while it was evaluated.")
     for note in said["notes"]:
@@ -143,7 +144,9 @@ def _row_of(said: Mapping[str, Any]) -> EvaluationRow:
     return EvaluationRow(
         said["player"],
         said["situation"],
-        *(float(said[name]) for name in ("mean", "std", "error")),
+        mean=float(said["mean"]),
+        std=float(said["std"]),
+        error=float(said["error"]),
         **info_metrics(said),
         difference=difference and float(difference["mean"]),
         interval=interval,

@@ -24,7 +24,7 @@ def rule_name(rule: Any) -> str:
         file, _, name = os.path.basename(rule).partition(":")
         return name or Path(file).stem
     name = getattr(rule, "__name__", type(rule).__name__)
-    return name if name.isidentifier() else "rule"
+    return name if name.isidentifier() else "baseline"
 
 
 def rule_flag(rule: Any, folder: Path, name: str | None = None) -> str:

@@ -82,7 +82,7 @@ def loaded(path: str, name: str | None) -> Any:
     # The environment's own file is not run a second time.
     known = (module for module in list(sys.modules.values()) if getattr(module, "__dict__", {}).get("__file__") == path)
     try:
-        module = next(known, None) or import_file(path)  # type: ignore[no-untyped-call]
+        module = next(known, None) or import_file(path)
     except Refusal as refusal:
         missing = refusal.json.get("missing")
         raise refused(f"imports {missing}, which is not installed" if missing else f"{refusal.json.get('reason')} when it was imported") from None
@@ -105,4 +105,4 @@ def loaded(path: str, name: str | None) -> Any:
 
 def refusal_of(path: str, name: str | None, reason: str) -> Refusal:
     """`reason` follows the rule's name."""
-    return Refusal("rule", name=name or os.path.splitext(os.path.basename(path))[0], why=reason)  # type: ignore[no-untyped-call]
+    return Refusal("rule", name=name or os.path.splitext(os.path.basename(path))[0], why=reason)
