@@ -26,6 +26,7 @@ import { ruled } from './rules/ruled.ts'
 import { vectorOfSingles } from './singles/from-singles.ts'
 import { mendedVector } from './singles/mended-vector.ts'
 import { Mended } from './singles/mending.ts'
+import { RESTS, Resting } from './singles/resting.ts'
 import { TimeLimited } from './singles/time-limit.ts'
 import { type Traits, traitsOf } from './singles/traits.ts'
 import { hasRanges, varied } from './singles/varying.ts'
@@ -146,7 +147,8 @@ export function listEnvironments(): EnvironmentSpec[] {
  */
 export function makeEnv(id: string, options: Options = {}): Environment {
   const spec = findEnvironment(id, options)
-  const { limit, rest } = splitLimit(spec, options)
+  const { [RESTS]: rests, ...others } = Object(options) as Options
+  const { limit, rest } = splitLimit(spec, rests ? others : options)
   const keeping = variantKeeping(id, options)
   const make = (drawn: Options): Environment => {
     const { [RULE]: rule, ...own } = drawn
@@ -155,7 +157,8 @@ export function makeEnv(id: string, options: Options = {}): Environment {
   }
   const made = hasRanges(rest) ? varied(id, make, rest, (name) => wholeOption(spec, name), hasTrials(options)) : make(rest)
   const environment = keeping === null ? made : keepingVariant(made, keeping)
-  return limit === null ? environment : new TimeLimited(environment, limit)
+  const limited = limit === null ? environment : new TimeLimited(environment, limit)
+  return rests && (limited.agents ?? 1) === 1 && limited.players !== 2 ? new Resting(limited) : limited
 }
 
 /**
@@ -171,7 +174,7 @@ export function variantKeeping(id: string, options: Options): Keeping | null {
 }
 
 /** Removes the internal option USE, so that an instance with these options counts as a check instead of training or evaluation. */
-function withoutUse({ [USE]: _, ...options }: Readonly<Record<PropertyKey, unknown>>): Options {
+function withoutUse({ [USE]: _, [RESTS]: __, ...options }: Readonly<Record<PropertyKey, unknown>>): Options {
   return options
 }
 
@@ -308,7 +311,7 @@ const keepings: ProbeCache<Keeping> = new WeakMap()
 export function lookedOnce<T>(found: ProbeCache<T>, spec: EnvironmentSpec, options: Options, look: () => T): T {
   const known = found.get(spec) ?? new Map<string, T>()
   found.set(spec, known)
-  const key = sortedJson(options)
+  const key = sortedJson(withoutUse(options))
   const answer = known.get(key) ?? look()
   known.set(key, answer)
   return answer

@@ -7,13 +7,13 @@
 
 import type { Engine } from '../engines/engine.ts'
 import { findEnvironment } from '../envs/registry.ts'
-import { makeInstances } from '../envs/rehearsal/instances.ts'
 import type { BoxSpace, VectorEnvironment } from '../envs/types.ts'
 import { presentRows, strideOf } from '../envs/wrappers/columns.ts'
 import { changingObservations, overlay } from '../envs/wrappers/layer.ts'
 import { axesOf, type Span, spansOf } from '../envs/wrappers/spans.ts'
 import type { ActingReplica } from '../learn/evaluate/episode-runner.ts'
 import { type EvaluationOptions, Evaluator } from '../learn/evaluate/evaluate.ts'
+import { evaluatedInstances } from '../learn/evaluate/instances.ts'
 import { type Played, playedVector } from '../learn/evaluate/match.ts'
 import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
 import { MAX_EVALUATION_ROWS, MAX_EXPLAINED_PARTS, MAX_REMEMBERED_BYTES, MAX_REMEMBERED_ROWS } from '../learn/limits.ts'
@@ -89,7 +89,10 @@ export class Explainer {
   /** Throws the errors of the environment registry and the wrappers, and `network_mismatch`. */
   constructor(played: Played, engine: Engine, episodes: number, opponent?: OpponentChoice) {
     const { id, options } = played.environment
-    const inner = makeInstances(played.environment, Math.min(episodes, MAX_EVALUATION_ROWS), options)
+    const inner = evaluatedInstances(played.environment, options, {
+      copies: Math.min(episodes, MAX_EVALUATION_ROWS),
+      wrappers: played.wrappers,
+    })
     const tables = played.wrappers.flatMap((wrapper) =>
       wrapper.id === 'table' && !wrapper.options.turned ? Number(wrapper.options.part ?? 0) : [],
     )

@@ -43,6 +43,7 @@ const USAGE_CODES = [
   'demonstrations',
   'option',
   'opponent',
+  'rule',
   'swarm_key_file',
   'allow_file',
   'scenario',

@@ -6,6 +6,7 @@ import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import type { BoxSpace, Environment, Space, VectorEnvironment } from '../../src/envs/types.ts'
 import { type WrapperUse, wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
+import { evaluatedInstances } from '../../src/learn/evaluate/instances.ts'
 import { actorCriticNetwork, duelingNetwork } from '../../src/learn/networks/networks.ts'
 import type { NetworkSpec } from '../../src/ports/model.ts'
 import './toy.ts'
@@ -62,14 +63,15 @@ const TURNS = actorCriticNetwork(LINEAR, LINE, TWO)
 /** Chooses action 1 where the observation is positive. */
 const POSITIVE = parameters(TURNS, { 'logits/kernel': [-1, 1] })
 
-test('each row plays its share of the episodes, however long they are', () => {
-  const evaluator = evaluatorOf('Toy/Turns', 3, TURNS)
+test('each row plays one episode in a round, however long that is', () => {
+  const inner = evaluatedInstances({ id: 'Toy/Turns' }, {}, { copies: 3 })
+  const evaluator = new Evaluator({ ...wrapVector(inner, []), rests: inner.rests }, TURNS, engine)
   const { returns, lengths, mean, deviation } = evaluator.evaluate(
     { parameters: POSITIVE, normalisers: [] },
     { episodes: 7, deterministic: true, seed: 1 },
   )
-  assert.deepEqual([...lengths], [1, 9, 1, 1, 9, 1, 9])
-  assert.deepEqual([...returns], [2, 18, 2, 2, 18, 2, 18])
+  assert.deepEqual([...lengths], [1, 1, 1, 9, 9, 9, 1])
+  assert.deepEqual([...returns], [2, 2, 2, 18, 18, 18, 2])
   assertClose([mean, deviation], [62 / 7, Math.sqrt((4 * (2 - 62 / 7) ** 2 + 3 * (18 - 62 / 7) ** 2) / 6)])
   evaluator.dispose()
 })

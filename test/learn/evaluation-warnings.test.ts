@@ -10,18 +10,23 @@ test('copies that walk through the same problems are reported, however few episo
   for (const [episodes, nEnvs] of [
     [40, 8],
     [10, 8],
-    [8, 8],
-    [2, 2],
   ] as const) {
     const { said, returns } = played(policyIn({}), { episodes, nEnvs })
     assert.match(said, new RegExp(`${nEnvs - 1} of ${nEnvs} copies .* --n-envs 1`))
     assert.equal(returns.length, episodes)
   }
-  assert.match(played(policyIn({ shown: true, steps: 30 }), { deterministic: false }).said, /19 of 20 copies/)
+})
+
+test('unless several copies are given and give different episodes, such problems are played in order', () => {
+  assert.deepEqual(played(policyIn({}), { episodes: 4, nEnvs: 4 }).returns, [0, 1, 2, 3])
+  for (const options of [{}, { shown: true, steps: 30 }, { noise: 'seeded' }]) {
+    const [usual, inOrder] = [{}, { nEnvs: 1 }].map((how) => played(policyIn(options), { deterministic: false, ...how }))
+    assert.deepEqual(usual, { ...inOrder, said: '' })
+  }
 })
 
 test('seeded noise does not hide the order, and unseeded noise is not taken for one', () => {
-  assert.match(played(policyIn({ noise: 'seeded' }), {}).said, /19 of 20 copies/)
+  assert.match(played(policyIn({ noise: 'seeded' }), { nEnvs: 20 }).said, /19 of 20 copies/)
   assert.equal(played(policyIn({ noise: 'unseeded', drawn: true }), {}).said, '')
 })
 

@@ -47,6 +47,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/required-option',
     'e2e/rehearsal',
     'e2e/findings',
+    'e2e/evidence',
     'e2e/stop-steps',
     'e2e/swarm',
     'e2e/swarm/gossip',

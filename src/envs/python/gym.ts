@@ -44,7 +44,7 @@ export function gymEnvironment(id: string, options: Options): EnvironmentSpec {
   const described = (given: BridgeOptions): Description => {
     // Offsets change no space that Python reports, and each further description would import the environment again.
     const { [OFFSETS]: _offsets, ...kept } = given.arguments
-    const { rule: _rule, ...own } = { ...given, arguments: kept }
+    const { rule: _rule, rests: _rests, ...own } = { ...given, arguments: kept }
     const { render_mode: mode, ...others } = own.arguments
     if (mode !== DRAWING || isDescribed(known.task, own)) return describePadded(known.task, own)
     try {

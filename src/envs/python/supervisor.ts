@@ -10,7 +10,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { showPrinted } from '../../util/prints.ts'
 import { indexedOptions, withIndex, withRole } from '../indexed.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
-import { RULE, ruleParts } from '../rules/option.ts'
+import { ruleParts } from '../rules/option.ts'
 import { seedAfter } from '../seeds.ts'
 import type { AnswerFile } from './answer-file.ts'
 import { ChildFailure, PythonChild } from './child.ts'
@@ -207,7 +207,9 @@ export class Supervisor {
     const rule = options.rule && ruleParts(options.rule)
     const request = {
       task,
-      arguments: { ...given, ...(rule && { [RULE]: [rule.file, rule.name ?? null] }) },
+      arguments: given,
+      rule: rule && [rule.file, rule.name ?? null],
+      rests: options.rests,
       count: this.#worlds.length,
       answerFile: this.#answerFile && {
         addresses: this.#answerFile.addresses,

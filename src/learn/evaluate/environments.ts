@@ -18,7 +18,10 @@ function evaluationOptions({ environment: { id, options }, inEvalEnv, files }: L
 export function evaluationEnvironments(settings: LearnerSettings, faults?: FaultTeller, workers?: number, rule?: string): PlayedVector {
   const { environment, algorithm } = settings
   const rows = withAllAgents(instancesWithin(EVALUATION_ROWS, trainedInstances(environment.id, algorithm)), environment)
-  return playedVector(settings, evaluatedInstances(environment, evaluationOptions(settings), { copies: rows, faults, workers, rule }))
+  return playedVector(
+    settings,
+    evaluatedInstances(environment, evaluationOptions(settings), { copies: rows, faults, workers, rule, wrappers: settings.wrappers }),
+  )
 }
 
 /** The environments for evaluations during training, spread evenly over the workers that `evaluationWorkers` allows. */
@@ -30,5 +33,8 @@ export function environmentsInWorkers(settings: LearnerSettings, rule?: string):
   const options = evaluationOptions(settings)
   const rows = workers * Math.max(1, Math.floor(Math.min(EVALUATION_ROWS, settings.machine!.environments) / workers))
   const placed = sourceOf(id).inPython ? { ...options, processes: workers } : options
-  return playedVector(settings, evaluatedInstances(settings.environment, placed, { copies: rows, faults, workers, rule }))
+  return playedVector(
+    settings,
+    evaluatedInstances(settings.environment, placed, { copies: rows, faults, workers, rule, wrappers: settings.wrappers }),
+  )
 }

@@ -101,6 +101,12 @@ export class EpisodeRunner {
     this.environment.reset(seed, this.#out.observations)
   }
 
+  /** Begins the next episode of the first environment, which rests, and leaves the others as they are. */
+  restartFirst(): void {
+    const flags = new Uint8Array(this.environment.count).fill(1, 0, 1)
+    this.environment.restart!(flags, this.#out.observations)
+  }
+
   /** A hash of the current observations of `rows` rows, starting at row `first`. */
   seen(first: number, rows: number): number {
     const width = this.environment.observationSpace.low.length

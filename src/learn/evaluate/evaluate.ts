@@ -185,7 +185,7 @@ export class Evaluator {
   *play(replica: ActingReplica, options: EvaluationOptions): Generator<undefined, Evaluation> {
     const wasRuled = this.#isRuled
     this.#isRuled = options.baseline === 'rule' && this.#rule !== undefined
-    if ((options.inOrder && this.#isUsed) || wasRuled !== this.#isRuled) this.#renew?.()
+    if (((this.#needsOrder ?? options.inOrder) && this.#isUsed) || wasRuled !== this.#isRuled) this.#renew?.()
     for (;;) {
       try {
         const trace = this.#seeding === null ? [] : null
@@ -217,6 +217,7 @@ export class Evaluator {
       return evaluation
     }
     this.#needsOrder = !evaluation.inOrder
+    if (this.#needsOrder) this.#renew?.()
     trace?.splice(0)
     return yield* this.#playOnce(replica, options, trace)
   }
@@ -258,7 +259,7 @@ export class Evaluator {
     // Environment i plays the episodes from next[i] up to, but not including, end[i].
     const [next, end] = [new Int32Array(count), new Int32Array(count)]
     // With a stream for each episode, the actions do not depend on the number of copies either.
-    const streams: Random[] = []
+    const streams: Random[] = Array(rows).fill(seededRandom(seed, 'idle'))
     const random = deterministic ? null : Object.assign(seededRandom(seed, 'evaluation'), { rows: streams })
     const blind = baseline === undefined ? null : drawsOf(baseline, seed, streams)
     const idle = this.#isRowDone
@@ -279,6 +280,7 @@ export class Evaluator {
         streams[i * agents + agent] = seededRandom(seed, 'episode', repeatsDraws ? 0 : next[i]!, agent)
     }
     const leave = (i: number) => idle.fill(1, i * agents, (i + 1) * agents)
+    const goOn = (i: number) => (next[i] === end[i] ? leave(i) : begun(i))
     const record: EpisodeEnd = (row, episodeReturn, length, info) => {
       const episode = next[row / agents]!++
       now.played++
@@ -295,24 +297,25 @@ export class Evaluator {
       record(row, episodeReturn, length, info)
       marks.add(comparesEnds ? `${began[i]} ${episodeReturn} ${length}` : `${began[i]}`)
       outcomes.add(i, `${began[i]} ${episodeReturn} ${length}`)
-      if (next[i] === end[i]) leave(i)
-      else begun(i)
+      goOn(i)
     }
     const first = this.#takesAnySeed ? seed : seed % FIRST_SEED_LIMIT
-    /** The number of episodes that rounds have begun. In order, one round has all episodes. */
+    /** The number of episodes that rounds have begun. */
     let dealt = 0
     const beginRound = () => {
-      const dealing = inOrder ? episodes : 1
-      for (let i = 0; i < count; i++)
-        [next[i], end[i]] = [Math.min(dealt + i * dealing, episodes), Math.min(dealt + (i + 1) * dealing, episodes)]
+      // In order only the first copy plays, and goes on by itself unless it rests.
+      const [players, each] = inOrder ? [1, environment.rests ? 1 : episodes] : [count, 1]
+      for (let i = 0; i < count; i++) {
+        next[i] = Math.min(dealt + i, episodes)
+        end[i] = i < players ? Math.min(dealt + i + each, episodes) : next[i]!
+      }
       idle.fill(0)
-      runner.reset(first + dealt)
+      if (inOrder && dealt > 0) runner.restartFirst()
+      else runner.reset(first + dealt)
       match?.seats.set(next.map((episode) => episode % 2))
-      dealt += count * dealing
-      for (let i = 0; i < count; i++) begun(i)
-      for (let i = 0; i < count; i++) if (next[i] === end[i]) leave(i)
+      dealt += players * each
+      for (let i = 0; i < count; i++) goOn(i)
     }
-    environment.restAtEnds?.(!inOrder)
     runner.load(replica, snapshot)
     beginRound()
     if (!this.#isUsed) options.started?.()

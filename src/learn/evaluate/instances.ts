@@ -2,19 +2,18 @@
 
 import { describedVector } from '../../envs/fit/described.ts'
 import type { Options } from '../../envs/options.ts'
-import { findEnvironment, makeEnv, makeVectorEnv, takesTurns } from '../../envs/registry.ts'
-import { isIsolated, makeInstances, type Placed } from '../../envs/rehearsal/instances.ts'
+import { findEnvironment, makeVectorEnv, takesTurns, vectorOfInstances } from '../../envs/registry.ts'
+import { makeInstances, type Placed } from '../../envs/rehearsal/instances.ts'
 import { RULE, ruleError, ruleParts } from '../../envs/rules/option.ts'
-import { vectorOfSingles } from '../../envs/singles/from-singles.ts'
-import { Wrapper } from '../../envs/singles/wrapper.ts'
+import { RESTS } from '../../envs/singles/resting.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
-import type { Environment, FaultTeller, ResetOptions, ResetResult, StepResult, VectorEnvironment } from '../../envs/types.ts'
+import type { FaultTeller, VectorEnvironment } from '../../envs/types.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 export interface EvaluatedVector extends VectorEnvironment {
-  /** While `rests` is true, an instance whose episode has ended waits for the caller's reset. Only a single instance offers this. */
-  readonly restAtEnds?: ((rests: boolean) => void) | undefined
+  /** True if an instance whose episode has ended waits for the caller's reset (envs/singles/resting.ts). */
+  readonly rests?: boolean | undefined
 }
 
 export interface Placing {
@@ -23,6 +22,8 @@ export interface Placing {
   readonly faults?: FaultTeller | undefined
   /** The user's rule, which then chooses all actions in place of the caller. */
   readonly rule?: string | undefined
+  /** The wrappers that the caller adds. */
+  readonly wrappers?: readonly { readonly id: string }[]
 }
 
 /**
@@ -37,20 +38,35 @@ export const FAILING: FaultTeller = {
 }
 
 /** Throws `rule` if the rule cannot play in this environment. */
-export function evaluatedInstances(placed: Placed, given: Options, { copies, workers, faults, rule }: Placing): EvaluatedVector {
+export function evaluatedInstances(
+  placed: Placed,
+  given: Options,
+  { copies, workers, faults, rule, wrappers = [] }: Placing,
+): EvaluatedVector {
   const { id } = placed
   const { inPython, kind } = sourceOf(id)
-  const options = rule === undefined ? given : { ...given, [RULE]: rule }
   if (rule !== undefined) requirePlayable(rule, id, given)
+  const { makeVector } = findEnvironment(id, given)
+  // An instance does not see the ends that the wrapper timeLimit makes.
+  const seesEnds = !wrappers.some((wrapper) => wrapper.id === 'timeLimit')
+  const isSingle = inPython ? isPlain(id, given) : kind !== 'builtin' && makeVector === undefined && !hasTrials(given)
+  const rests = isSingle && seesEnds
+  const options = { ...given, ...(rests && { [RESTS]: true }), ...(rule !== undefined && { [RULE]: rule }) }
   // A rule may keep its state anywhere, also in a global variable. So in Python each copy gets a process, and otherwise one copy plays.
-  if (rule !== undefined && inPython && copies > 1) return makeVectorEnv(id, copies, { ...options, processes: copies }, FAILING)
-  const isSingle = copies === 1 && faults === undefined && kind !== 'builtin' && (inPython || !isIsolated(placed, given))
-  const { vector, makeVector } = findEnvironment(id, given)
-  const mayRest = isSingle && !hasTrials(given) && (inPython ? vector : makeVector) === undefined
-  if (rule === undefined && !mayRest) return makeInstances(placed, copies, options, faults, workers)
-  const resting = new Resting(makeEnv(id, options))
-  const isMasked = () => describedVector(id, given).actionMasks !== undefined
-  return Object.assign(vectorOfSingles([resting], isMasked), { restAtEnds: (rests: boolean) => resting.rest(rests) })
+  const vector =
+    rule === undefined
+      ? makeInstances(placed, copies, options, faults, workers)
+      : inPython
+        ? makeVectorEnv(id, copies, { ...options, processes: copies }, FAILING)
+        : vectorOfInstances(id, [options], () => describedVector(id, given).actionMasks !== undefined)
+  // In TypeScript only an instance shows whether it has several agents or players, and such a one does not rest.
+  return Object.assign(vector, { rests: rests && (inPython || (vector.team ?? vector.movers) === undefined) })
+}
+
+/** Whether the environment is a single one with one agent, whose episodes are the caller's. */
+function isPlain(id: string, options: Options): boolean {
+  const { agents = describedVector(id, options).count, vector } = findEnvironment(id, options)
+  return agents === 1 && vector === undefined && !hasTrials(options) && !takesTurns(id, options)
 }
 
 /** Throws `rule` unless the rule can play in the environment `id`. */
@@ -61,32 +77,5 @@ export function requirePlayable(rule: string, id: string, options: Options): voi
     throw ruleError(rule, `must be in the language of ${id}; write it in ${inPython ? 'Python' : `TypeScript${gymnasium}`}`)
   }
   if (takesTurns(id, options)) throw ruleError(rule, `cannot play the game ${id}; make it one of the game's opponents`)
-  const isPlain = describedVector(id, options).count === 1 && findEnvironment(id, options).vector === undefined && !hasTrials(options)
-  if (!isPlain) throw ruleError(rule, `needs a single environment with one agent and without trials, and ${id} is none`)
-}
-
-/**
- * Leaves out a vector's own reset after an episode while it rests. That reset would skip an entry of a test set, and move a real system
- * once more.
- */
-class Resting extends Wrapper implements Environment {
-  #rests = false
-  #last: StepResult | null = null
-  #first: ResetResult | null = null
-
-  rest(rests: boolean): void {
-    this.#rests = rests
-  }
-
-  reset(options?: ResetOptions): ResetResult {
-    const isSkipped = this.#rests && options?.seed === undefined && (this.#last?.terminated || this.#last?.truncated)
-    this.#last = null
-    if (!isSkipped) this.#first = this.inner.reset(options)
-    return this.#first!
-  }
-
-  step(action: number | Float32Array): StepResult {
-    this.#last = this.inner.step(action)
-    return this.#last
-  }
+  if (!isPlain(id, options)) throw ruleError(rule, `needs a single environment with one agent and without trials, and ${id} is none`)
 }

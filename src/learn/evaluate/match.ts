@@ -22,7 +22,7 @@ import { type NamedOpponent, type OpponentChoice, opponentOf } from './opponents
 /** The settings that define a policy's network and the environment in which it acts. */
 export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
 
-export interface PlayedVector extends WrappedVector, Pick<EvaluatedVector, 'restAtEnds'> {
+export interface PlayedVector extends WrappedVector, Pick<EvaluatedVector, 'rests'> {
   /** Set for a game. */
   readonly match?: Match
   /** Whether the environment has a time limit, so that every episode ends. */
@@ -43,11 +43,11 @@ export function playedVector(
     const { maxEpisodeSteps = findEnvironment(environment.id, environment.options).maxEpisodeSteps } = environment.options
     return maxEpisodeSteps !== null
   }
-  const { restAtEnds } = inner
+  const { rests } = inner
   try {
-    if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), hasTimeLimit, restAtEnds }
+    if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), hasTimeLimit, rests }
     const match = new Match(inner, opponentOf(environment, inner.actionSpace, opponent))
-    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, hasTimeLimit, restAtEnds }
+    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, hasTimeLimit, rests }
   } catch (error) {
     inner.close()
     throw error

@@ -122,7 +122,12 @@ export class SavedEvaluator {
       // The instances of a process would share Python's global generators, and their draws would depend on the number of workers.
       ...(kind === 'python-file' && this.#canSpread() && { [SEPARATE_RANDOM]: true }),
     }
-    const vector = evaluatedInstances(facts.environment, placed, { copies: this.#copies, workers, rule: this.#rule })
+    const vector = evaluatedInstances(facts.environment, placed, {
+      copies: this.#copies,
+      workers,
+      rule: this.#rule,
+      wrappers: facts.wrappers,
+    })
     return playedVector(facts, vector, this.#opponent)
   }
 }

@@ -5,7 +5,7 @@
 goes to standard error. A frame is a header of four little-endian 32-bit words (MAGIC, kind, sequence, length of the payload) and the payload:
 
     OPEN   JSON: task, arguments, count (of worlds), indexed (each world's own arguments), seeds (of each
-           world's constructor), separateRandom, keepsVariant, attributes (the file of set_attr), answerFile,
+           world's constructor), separateRandom, keepsVariant, rule, rests, attributes (the file of set_attr), answerFile,
            use (what the instances are for: grapevine_bridge/records),
            maxEpisodeSteps (null: none), autoreset, mask, faults (how many are borne)                       -> READY, JSON: the spaces
     OPEN   JSON: describes, task, arguments, use, single; only as the first request                         -> READY, JSON: what the task is like

@@ -9,6 +9,7 @@ import type { InstanceUse } from '../../../ports/files.ts'
 import { useOf } from '../../indexed.ts'
 import { wrongOption } from '../../options.ts'
 import { RULE } from '../../rules/option.ts'
+import { RESTS } from '../../singles/resting.ts'
 import { rangesOf } from '../../singles/varying.ts'
 import { hasTrials, withoutTrials } from '../../trials/option.ts'
 import { defaultPython } from '../command.ts'
@@ -49,6 +50,8 @@ export interface BridgeOptions {
   readonly attributesFile?: string
   /** The user's rule, which then chooses the actions. */
   readonly rule?: string
+  /** Set if an instance rests after an episode (envs/singles/resting.ts). */
+  readonly rests?: true
   readonly use: InstanceUse
   /** Keyword arguments of the environment. */
   readonly arguments: Readonly<Record<string, Argument>>
@@ -72,7 +75,7 @@ export type Argument = string | number | boolean | null | readonly Argument[] | 
  */
 export function readBridgeOptions(id: string, options: Readonly<Record<string, unknown>>): BridgeOptions {
   const { python = defaultPython(), processes = 1, startTimeoutMs = START_TIMEOUT_MS, stepTimeoutMs = STEP_TIMEOUT_MS, ...others } = options
-  const { [RULE]: rule, ...rest } = others
+  const { [RULE]: rule, [RESTS]: rests, ...rest } = others
   const { [SEPARATE_RANDOM]: separateRandom, [FIRST_ENVIRONMENT]: firstEnvironment, [HASH_SEED]: hashSeed, ...given } = withoutTrials(rest)
   if (!isCommand(python)) throw wrongOption(id, 'python', 'must be the command that starts Python 3')
   for (const name of Object.keys(rangesOf(given)))
@@ -90,6 +93,7 @@ export function readBridgeOptions(id: string, options: Readonly<Record<string, u
     keepsVariant: hasTrials(options),
     ...(ATTRIBUTES_FILE in options && { attributesFile: String(options[ATTRIBUTES_FILE]) }),
     ...(typeof rule === 'string' && { rule }),
+    ...(rests === true && { rests }),
     use: useOf(options),
     arguments: given as BridgeOptions['arguments'],
   }

@@ -39,10 +39,6 @@ ONE_AGENT = "asOneAgent"
 BEGINNINGS_MAX = 3
 
 
-# The file and the name of the user's rule, which then chooses the actions (envs/rules/option.ts).
-RULE = "acting rule"
-
-
 def make_world(task, arguments, limit, in_turns=False):
     """Where pictures are wanted, they are, whether or not the environment has an argument for them."""
     arguments, make = dict(arguments), task.make
@@ -52,7 +48,6 @@ def make_world(task, arguments, limit, in_turns=False):
     forms = arguments.pop(INTEGER_FORMS, {})
     keeps_declared = arguments.pop(DECLARED_BOUNDS, False)
     offsets = arguments.pop(OFFSETS, ())
-    rule = arguments.pop(RULE, None)
     if arguments.pop(ATARI, False):
         from . import atari
 
@@ -82,10 +77,6 @@ def make_world(task, arguments, limit, in_turns=False):
         is_repeated = traceback_end(error).tb_frame.f_globals.get("__name__") == "gymnasium.envs.registration"
         cause = (is_repeated and error.__cause__) or error
         raise misfit(cause, arguments) or Refusal("make", reason=reason_of(cause)) from None
-    if rule:
-        from .ruled import Ruled
-
-        env = Ruled(env, *rule)
     try:
         world = world_of(env, limit, in_turns)
     except AttributeError as error:

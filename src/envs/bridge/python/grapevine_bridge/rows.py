@@ -23,7 +23,9 @@ from .mask_sources import MASK, says_mask
 from .observations import require_numbers, surely_numbers
 from .plain_steps import STEP_VALUES, PlainSteps
 from .refusal import Refusal, Trouble, reason_of
+from .resting import Resting
 from .rewards import reward_of
+from .ruled import Ruled
 from .sequences import TooManyRows
 from .worlds import SharedWorld, SoloWorld
 
@@ -74,6 +76,7 @@ class Rows:
         self.autoreset = request["autoreset"]
         self.indexed = request["indexed"]
         self.keeps_variant = request.get("keepsVariant", False)
+        self.rule, self.rests = request.get("rule"), request.get("rests")
         self.in_turns = request.get("players") == 2
         self.attributes = Attributes(request.get("attributes"))
         self.worlds = [self.made(at) for at in range(request["count"])]
@@ -131,6 +134,10 @@ class Rows:
         world = make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit, self.in_turns)
         if self.keeps_variant:
             world.env = KeptVariant(world.env)
+        if self.rule:
+            world.env = Ruled(world.env, *self.rule)
+        if self.rests:
+            world.env = Resting(world.env)
         return world
 
     # Requests

@@ -1,12 +1,12 @@
-/** Evaluations in an environment that keeps the seed of its last seeded reset, as sumo-rl does. */
+/** Which episodes an evaluation plays, also where the environment keeps its seed, as sumo-rl does, or is a test set. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
-import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
+import { makeEnv, registerEnv } from '../../src/envs/registry.ts'
 import type { BoxSpace, Environment, Space } from '../../src/envs/types.ts'
-import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { type EvaluationOptions, Evaluator } from '../../src/learn/evaluate/evaluate.ts'
-import type { Played } from '../../src/learn/evaluate/match.ts'
+import { evaluatedInstances } from '../../src/learn/evaluate/instances.ts'
+import { type Played, playedVector } from '../../src/learn/evaluate/match.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 
 const LINE: BoxSpace = { kind: 'box', shape: [1], low: Float32Array.of(-1), high: Float32Array.of(1) }
@@ -41,10 +41,9 @@ function register(id: string, actionSpace: Space, next: (seed: number | undefine
 }
 
 function returnsOf(id: string, copies: number, options: Partial<EvaluationOptions>, instances = 8): number[] {
-  const open = () => wrapVector(makeVectorEnv(id, copies), [])
-  const network = actorCriticNetwork({ torso: [], head: [] }, LINE, open().actionSpace)
+  const network = actorCriticNetwork({ torso: [], head: [] }, LINE, makeEnv(id).actionSpace)
   const played = { environment: { id, options: {} } as Played['environment'], wrappers: [], network, instances }
-  const evaluator = Evaluator.growing(played, open, engine)
+  const evaluator = Evaluator.growing(played, () => playedVector(played, evaluatedInstances({ id }, {}, { copies })), engine)
   const replica = { parameters: new Float32Array(engine.build(network, 1).parameterCount), normalisers: [] }
   steps = 0
   const { returns } = evaluator.evaluate(replica, { episodes: 20, deterministic: true, seed: 100, ...options })
@@ -66,6 +65,7 @@ for (const [kind, space] of Object.entries(SPACES)) {
       assert.deepEqual(alone.map(Math.round), from(100))
       assert.equal(new Set(alone.map((value) => (value % 1).toFixed(2))).size > 1, actions !== 'greedy')
       for (const copies of [3, 8]) assert.deepEqual(returnsOf(id, copies, options), alone)
+      assert.deepEqual(returnsOf(id, 1, { ...options, inOrder: true }), alone, 'in order, every episode would be the first')
     })
 }
 
@@ -79,16 +79,16 @@ test('one instance plays a test set in order, also if its first entries are equa
   for (const deterministic of [true, false]) {
     const expected = from(0).map((k) => Math.max(10, k))
     assert.deepEqual(returnsOf(set, 1, { deterministic }).map(Math.round), expected)
-    assert.deepEqual(returnsOf(rewound, 1, { deterministic }).map(Math.round), from(0))
+    for (const copies of [1, 8]) assert.deepEqual(returnsOf(rewound, copies, { deterministic }).map(Math.round), from(0))
   }
 })
 
-test('no further step is made in a possible real system, or where eight copies show that seeds change nothing', () => {
+test('no further step is made unless all episodes are alike, and in a possible real system not because they begin alike', () => {
+  returnsOf('Toy/KeptSeed-discrete', 8, { episodes: 24 })
+  assert.equal(steps, 8 * (1 + 2 + 3), 'a copy whose episode has ended makes no step either')
   const id = register('Toy/Fixed', SPACES.discrete!, () => 0)
-  for (const deterministic of [true, false]) {
-    returnsOf(id, 1, { deterministic }, 1)
-    assert.equal(steps, 20)
-  }
-  returnsOf(id, 10, {})
+  returnsOf(id, 1, { deterministic: false }, 1)
   assert.equal(steps, 20)
+  returnsOf(id, 10, {})
+  assert.equal(steps, 20 + 4 + 9, 'four episodes in order, beside the first episode of the other copies')
 })
