@@ -1,0 +1,81 @@
+/** Creates the instances in which an evaluation plays. */
+
+import { describedVector } from '../../envs/fit/described.ts'
+import type { Options } from '../../envs/options.ts'
+import { findEnvironment, makeVectorEnv, takesTurns, vectorOfInstances } from '../../envs/registry.ts'
+import { makeInstances, type Placed } from '../../envs/rehearsal/instances.ts'
+import { RULE, ruleError, ruleParts } from '../../envs/rules/option.ts'
+import { RESTS } from '../../envs/singles/resting.ts'
+import { sourceOf } from '../../envs/source.ts'
+import { hasTrials } from '../../envs/trials/option.ts'
+import type { FaultTeller, VectorEnvironment } from '../../envs/types.ts'
+import { GrapevineError } from '../../util/errors.ts'
+
+export interface EvaluatedVector extends VectorEnvironment {
+  /** True if an instance whose episode has ended waits for the caller's reset (envs/singles/resting.ts). */
+  readonly rests?: boolean | undefined
+}
+
+export interface Placing {
+  readonly copies: number
+  readonly workers?: number | undefined
+  readonly faults?: FaultTeller | undefined
+  /** The user's rule, which then chooses all actions in place of the caller. */
+  readonly rule?: string | undefined
+  /** The wrappers that the caller adds. */
+  readonly wrappers?: readonly { readonly id: string }[]
+}
+
+/**
+ * Makes the evaluation fail if a Python environment raises, just as it does if a JavaScript environment throws. Otherwise the Python bridge
+ * would recreate the instance, and its broken episode would be scored.
+ */
+export const FAILING: FaultTeller = {
+  first: 0,
+  tell(message) {
+    throw new GrapevineError('environment_failed', 'local', message.replace(/; it was recreated.*/s, ''))
+  },
+}
+
+/** Throws `rule` if the rule cannot play in this environment. */
+export function evaluatedInstances(
+  placed: Placed,
+  given: Options,
+  { copies, workers, faults, rule, wrappers = [] }: Placing,
+): EvaluatedVector {
+  const { id } = placed
+  const { inPython, kind } = sourceOf(id)
+  if (rule !== undefined) requirePlayable(rule, id, given)
+  const { makeVector } = findEnvironment(id, given)
+  // An instance does not see the ends that the wrapper timeLimit makes.
+  const seesEnds = !wrappers.some((wrapper) => wrapper.id === 'timeLimit')
+  const isSingle = inPython ? isPlain(id, given) : kind !== 'builtin' && makeVector === undefined && !hasTrials(given)
+  const rests = isSingle && seesEnds
+  const options = { ...given, ...(rests && { [RESTS]: true }), ...(rule !== undefined && { [RULE]: rule }) }
+  // A rule may keep its state anywhere, also in a global variable. So in Python each copy gets a process, and otherwise one copy plays.
+  const vector =
+    rule === undefined
+      ? makeInstances(placed, copies, options, faults, workers)
+      : inPython
+        ? makeVectorEnv(id, copies, { ...options, processes: copies }, FAILING)
+        : vectorOfInstances(id, [options], () => describedVector(id, given).actionMasks !== undefined)
+  // In TypeScript only an instance shows whether it has several agents or players, and such a one does not rest.
+  return Object.assign(vector, { rests: rests && (inPython || (vector.team ?? vector.movers) === undefined) })
+}
+
+/** Whether the environment is a single one with one agent, whose episodes are the caller's. */
+function isPlain(id: string, options: Options): boolean {
+  const { agents = describedVector(id, options).count, vector } = findEnvironment(id, options)
+  return agents === 1 && vector === undefined && !hasTrials(options) && !takesTurns(id, options)
+}
+
+/** Throws `rule` unless the rule can play in the environment `id`. */
+export function requirePlayable(rule: string, id: string, options: Options): void {
+  const { inPython, kind } = sourceOf(id)
+  if (ruleParts(rule).inPython !== inPython) {
+    const gymnasium = kind === 'builtin' ? `, or name Gymnasium's environment, such as gym:${id}` : ''
+    throw ruleError(rule, `must be in the language of ${id}; write it in ${inPython ? 'Python' : `TypeScript${gymnasium}`}`)
+  }
+  if (takesTurns(id, options)) throw ruleError(rule, `cannot play the game ${id}; make it one of the game's opponents`)
+  if (!isPlain(id, options)) throw ruleError(rule, `needs a single environment with one agent and without trials, and ${id} is none`)
+}
