@@ -1,6 +1,6 @@
 /** Converts the critics of a SAC replica to a network of plain layers, which both policy loaders can run on one observation. */
 
-import { layout } from '../engines/layout/layout.ts'
+import { CRITIC_SLICES, layout } from '../engines/layout/layout.ts'
 import type { LayerSpec, NetworkSpec, Slice } from '../ports/model.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 
@@ -30,7 +30,7 @@ export function criticsOf(spec: NetworkSpec, parameters: Float32Array, statistic
   const { slices, parameterCount } = layout(network)
   const byName = new Map(trained.slices.map((slice) => [slice.name, slice]))
   const plain = new Float32Array(parameterCount)
-  for (const { name, offset } of slices) plain.set(view(byName.get(`critics/${name}`)!), offset)
+  for (const { name, offset } of slices) plain.set(view(byName.get(CRITIC_SLICES + name)!), offset)
   return { critics: { network, slices, parameters: plain } }
 }
 

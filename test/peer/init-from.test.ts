@@ -23,3 +23,16 @@ test('weights bring along what their normalisers know, where the run has the sam
   for (const sizes of [[], [3], [2, 1]]) assert.deepEqual((await begin(sizes)).normalisers, [])
   assert.equal(warnings.filter((message) => message.startsWith('The normalisation statistics in old do not fit')).length, 3)
 })
+
+test('an export without critics gets one sentence about them, while critics of another size are listed', async () => {
+  const slices = ['mean/bias', 'critics/q0/bias', 'critics/q1/bias'].map((name, offset) => ({ name, shape: [1], offset, length: 1 }))
+  const warningsFor = async (sizes: Readonly<Record<string, number>>): Promise<string[]> => {
+    const run = { learner: { describe: () => ({ slices }), adopt: async () => {} }, initial: new Float32Array(3), normaliserSizes: [] }
+    const tensors = Object.fromEntries(Object.entries(sizes).map(([name, size]) => [name, { shape: [size], data: new Float32Array(size) }]))
+    const warnings: string[] = []
+    await initialiseFrom(run as unknown as Run, { tensors, normalisers: [] }, 'old', (_, message) => warnings.push(message))
+    return warnings
+  }
+  assert.match(String(await warningsFor({ 'mean/bias': 1 })), /^The critics start fresh, [^./]*\.$/)
+  assert.match(String(await warningsFor({ 'mean/bias': 1, 'critics/q0/bias': 2 })), /^These parts .*q0\/bias \(2 there.*q1\/bias/)
+})

@@ -88,10 +88,13 @@ export function layout(spec: NetworkSpec): NetworkLayout {
   if (spec.own !== undefined) return ownLayout(spec, spec.own, slices)
   const acting = layersOf(spec, slices)
   if (spec.critics === undefined) return acting
-  slices.prefix = 'critics/'
+  slices.prefix = CRITIC_SLICES
   const critics = layersOf(spec.critics, slices)
   return { ...acting, critics, parameterCount: slices.count }
 }
+
+/** The beginning of the names of the critics' slices. */
+export const CRITIC_SLICES = 'critics/'
 
 /** The spec without its critics. */
 export function actingPart({ critics: _, ...acting }: NetworkSpec): NetworkSpec {

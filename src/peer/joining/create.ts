@@ -5,7 +5,7 @@
 
 import { toString as encodeText } from 'uint8arrays/to-string'
 import type { Cooperation } from '../../cooperation/types.ts'
-import { layout } from '../../engines/layout/layout.ts'
+import { CRITIC_SLICES, layout } from '../../engines/layout/layout.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { dataCovered } from '../../envs/files/upgrade-versions.ts'
 import type { FileChoice } from '../../envs/files/used.ts'
@@ -192,7 +192,12 @@ export async function initialiseFrom(
   path: string,
   warn: (code: string, message: string) => void,
 ): Promise<void> {
-  const { parameters, left } = takenWeights(run.learner.describe().slices, run.initial, tensors, path)
+  const { parameters, left: untaken } = takenWeights(run.learner.describe().slices, run.initial, tensors, path)
+  const isOfCritics = (name: string): boolean => name.startsWith(CRITIC_SLICES)
+  const lacksCritics = untaken.some(isOfCritics) && !Object.keys(tensors).some(isOfCritics)
+  if (lacksCritics)
+    warn('init_from', `The critics start fresh, because ${path} has none to train on; a data folder or a checkpoint has them.`)
+  const left = lacksCritics ? untaken.filter((name) => !isOfCritics(name)) : untaken
   if (left.length > 0)
     warn('init_from', `These parts of the network were not taken from ${path} and start from their initial values: ${left.join(', ')}.`)
   const differences =
