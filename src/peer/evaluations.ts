@@ -288,7 +288,9 @@ export class Evaluations {
     if (this.#waiting.length === 0 && this.#isComparisonDue()) this.#start(() => this.#compare(budget!.leftMs))
     else {
       const plan = everySteps === null ? budget!.due() : ASKED
+      const forCurve = plan === null ? budget!.dueForCurve() : null
       if (plan !== null) this.#start(() => this.#evaluate(plan))
+      else if (forCurve !== null) this.#start(() => this.#addToCurve(forCurve), false)
     }
   }
 
@@ -304,10 +306,10 @@ export class Evaluations {
     return budget.elapsedMs > 2 * this.#comparedAtMs && budget.leftMs > 0
   }
 
-  #start(work: () => Promise<void>): void {
+  #start(work: () => Promise<void>, isCharged = this.#options.everySteps === null): void {
     if (this.#options.obstacle?.() || this.#isAway) return
-    const { budget, everySteps, learner } = this.#options
-    this.#running = (everySteps === null ? budget!.spend(work) : work())
+    const { budget, learner } = this.#options
+    this.#running = (isCharged ? budget!.spend(work) : work())
       .then(() => {
         this.#failures = 0
       })
@@ -328,6 +330,13 @@ export class Evaluations {
     const mayGoOn: Patience = (standing) => standing.state === 'leads' && standing.rounds < CHALLENGE_ROUNDS && hasTime(standing)
     await this.#best?.challenge(policy, contestAfter(this.#referee, policy, played), mayGoOn)
     this.#warnOfFall()
+  }
+
+  /** Evaluates the policy without comparing it with the best one, which would double the steps. */
+  async #addToCurve(plan: EvaluationPlan): Promise<void> {
+    const policy = await this.#currentPolicy()
+    this.#nextSteps = policy.steps + 1
+    await this.#report(policy, await this.#play(policy, plan, 0))
   }
 
   async #compare(wantedMs: number): Promise<void> {
@@ -374,13 +383,10 @@ export class Evaluations {
     await contest.played(atItsBest)
     const winner = await this.#best?.settle(atItsBest, contest, budget.patience(budget.finalMs, mostMs))
     this.#warnOfFall()
-    if (winner === undefined || winner === atItsBest) return
+    if (winner === undefined) return
     const greedy = winner.samples ? { replica: winner.replica, steps: winner.steps } : winner
-    this.earlierBest = await verdictOn(greedy)
-    const judged: Policy = this.earlierBest.needsSampling ? { ...greedy, samples: true } : greedy
-    if (judged.samples === winner.samples || this.earlierBest.baselines === null) return
-    await contest.played(judged)
-    await this.#best!.keepAsJudged(judged, last, contest)
+    if (winner !== atItsBest) this.earlierBest = await verdictOn(greedy)
+    await this.#best!.keepAsJudged(winner, last, this.earlierBest ?? this.latest)
   }
 
   /**
@@ -442,6 +448,7 @@ export class Evaluations {
     // Episodes that the outage cut short say nothing about the policy.
     if (this.#isAway) throw new Error('The environment was failing.')
     budget?.timed(played.plan.episodes, played.ms, plan === ASKED ? undefined : played.plan.mostLength)
+    budget?.stepped(played.outcomes, played.ms)
     if (this.inEvalEnv && plan !== ASKED && !hasCut(played)) {
       budget!.needed(played.plan.mostLength)
       this.#knowsLength = true

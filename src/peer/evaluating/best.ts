@@ -7,6 +7,7 @@
  */
 import { count, mean } from '../../observe/format.ts'
 import type { Evaluated } from '../../store/checkpoint-file.ts'
+import type { Score, Verdict } from './baselines.ts'
 import type { Patience } from './contest.ts'
 import { FALL } from './limits.ts'
 import type { PolicyContest } from './policy-contest.ts'
@@ -68,9 +69,15 @@ export class BestPolicy {
     return winner
   }
 
-  /** Stores the winner of `settle` again, if the baselines have shown that it must take its actions in the other way. */
-  keepAsJudged(winner: Policy, last: Policy, contest: PolicyContest): Promise<void> {
-    return this.#keep(winner, contest, { lastVersion: last.replica.version })
+  /**
+   * Stores the winner of `settle` again, with the return that the summary gives it, and with the way of taking actions that the baselines
+   * have shown it to need.
+   */
+  async keepAsJudged(winner: Policy, last: Policy, { baselines, needsSampling, greedy, sampled }: Verdict): Promise<void> {
+    // Without the baselines, a verdict is about greedy actions alone.
+    if (baselines === null && winner.samples) return
+    const policy: Policy = { replica: winner.replica, steps: winner.steps, ...(needsSampling && { samples: true }) }
+    await this.#save(policy, needsSampling ? sampled! : greedy, { lastVersion: last.replica.version })
   }
 
   /** For a `latest` policy that `holder` has beaten. Without a baseline, the loss is compared with the size of the return. */
@@ -88,11 +95,18 @@ export class BestPolicy {
   }
 
   /** Stores `policy` as the best. `lastVersion` is the update count of the run's final policy, once the two have been compared. */
-  async #keep(policy: Policy, contest: PolicyContest, settled: Pick<Evaluated, 'lastVersion'>): Promise<void> {
-    const episodes = contest.outcomesOf(policy).length
+  #keep(policy: Policy, contest: PolicyContest, settled: Pick<Evaluated, 'lastVersion'>): Promise<void> {
+    return this.#save(policy, { mean: contest.meanOf(policy), count: contest.outcomesOf(policy).length }, settled)
+  }
+
+  async #save(
+    policy: Policy,
+    { mean, count: episodes }: Pick<Score, 'mean' | 'count'>,
+    settled: Pick<Evaluated, 'lastVersion'>,
+  ): Promise<void> {
     if (episodes === 0) return
     this.#holder = policy
-    await this.#store.saveBest(policy, { mean: contest.meanOf(policy), episodes, ...settled, ...(this.fall && { hasFallen: true }) })
+    await this.#store.saveBest(policy, { mean, episodes, ...settled, ...(this.fall && { hasFallen: true }) })
   }
 }
 

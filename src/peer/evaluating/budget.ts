@@ -3,12 +3,14 @@
  * episodes and a step limit (`mostLength`), at which an episode without its own time limit is stopped, or "cut".
  */
 import type { Clock } from '../../ports/clock.ts'
-import type { EvaluationPlan } from '../../ports/evaluator.ts'
+import type { EvaluationPlan, Outcome } from '../../ports/evaluator.ts'
 import type { Learner } from '../../ports/learner.ts'
 import type { Patience } from './contest.ts'
 import {
   ACTING_MS,
+  ALLOWANCES,
   type Allowance,
+  CURVE,
   CUT,
   EPISODES,
   FINAL_TIME,
@@ -35,6 +37,10 @@ export class EvaluationBudget {
   #episodeMs: number | null = null
   /** The step limit of the evaluation in which `#episodeMs` was measured. */
   #timedLength = Number.POSITIVE_INFINITY
+  /** The run's time at which the last evaluation for the curve began. */
+  #curveAtMs = 0
+  /** The time of one step of an instance in the last evaluation. */
+  #playedStepMs = 0
   /** The time on the clock by which all comparisons must be over. */
   #endMs = Number.POSITIVE_INFINITY
 
@@ -147,6 +153,25 @@ export class EvaluationBudget {
     const plan = this.plan((SPACING * this.#allowedMs) / 2, this.leftMs / 2)
     if (plan !== null) this.#lastAtMs = elapsedMs
     return plan
+  }
+
+  /** The plan for a further evaluation of a simulator that only waits (see CURVE) if one is due now, or null. It is not to be charged. */
+  dueForCurve(): EvaluationPlan | null {
+    const step = this.#learner.describe().machine?.step
+    if (this.#inEvalEnv || !step || !(step.cpuMs < CURVE.cpuShare * step.stepMs)) return null
+    const { elapsedMs } = this
+    const sinceMs = elapsedMs - Math.max(this.#lastAtMs, this.#curveAtMs)
+    const competes = this.#playedStepMs > CURVE.slowdown * step.stepMs + CURVE.slackMs
+    const plan = sinceMs < CURVE.spacing * elapsedMs ? null : this.plan(0, (competes ? ALLOWANCES.usual.share : CURVE.share) * sinceMs)
+    if (plan !== null) this.#curveAtMs = elapsedMs
+    return plan
+  }
+
+  /** Records how fast the instances stepped in an evaluation whose episodes had these `outcomes` and took `ms`. */
+  stepped(outcomes: readonly (Outcome | null)[], ms: number): void {
+    const lengths = outcomes.map((outcome) => outcome?.length ?? 0)
+    const stepsInTurn = Math.max(1, ...lengths, lengths.reduce((sum, length) => sum + length, 0) / this.#workers)
+    this.#playedStepMs = ms / stepsInTurn
   }
 
   /**

@@ -39,6 +39,16 @@ export const FINAL_PATIENCE = { times: 3, moreMs: 20_000 }
 /** The least time between two evaluations, as a share of the run's time so far. An overnight run then has about 150 evaluations. */
 export const SPACING = 0.05
 
+/**
+ * A simulator that only waits costs no CPU time, so it gets further evaluations of the smallest size, for a learning curve.
+ * - `cpuShare`: the most that its steps may compute, as a share of their time.
+ * - `share`: these evaluations take at most this share of the time, and so add at most that share to the simulator's steps.
+ * - `spacing`: the least time between two, as a share of the run's time so far. An hour then has about 35 of them.
+ * - `slowdown`: if an evaluation's steps take this many times as long as those of a lone instance, plus `slackMs` for the messages of
+ *   each step, the instances compete for something, such as one server. Training would then be slowed too, so the usual share applies.
+ */
+export const CURVE = { cpuShare: 0.1, share: 0.25, spacing: 0.15, slowdown: 1.5, slackMs: 2 }
+
 /** The expected time for starting the evaluator's thread and environments, in milliseconds. */
 export const START_MS = 400
 
