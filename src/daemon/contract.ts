@@ -76,8 +76,10 @@ export interface DaemonOverrides {
   readonly comparedRun?: string | undefined
   /** For a launcher: each launched peer makes this many steps beyond its own checkpoint, in place of the launcher's limit of steps. */
   readonly moreSteps?: number | undefined
-  /** Called with a sentence for the user when the daemon begins slow work other than training, such as the final evaluation. */
+  /** Called with a sentence for the user when the daemon begins slow work before training, such as the rehearsal. */
   readonly doing?: (sentence: string) => void
+  /** Called when training has reached its end, and the final evaluation begins. */
+  readonly evaluating?: () => void
   /** True if the owner will load or export the run's best policy. Evaluations then begin early. */
   readonly keepsBest?: boolean
   /** The flags that `train` added by itself, of which the user is not warned. */

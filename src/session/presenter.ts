@@ -17,10 +17,14 @@ import { colourOn, type Io } from './io.ts'
 import { FIRST_RETURN_POLL_MS, LIVE_PERIOD_MS, LIVE_ROWS, NAME_WAIT_MS, PLAIN_PERIOD_MS, SPARKLINE_WIDTH } from './limits.ts'
 import { withProgram } from './program-words.ts'
 
+export const EVALUATING = 'Evaluating the final policy.'
+
 export interface Presenter {
   event(event: PeerEvent): void
   /** Writes one line of the log. `line` must end with a newline. */
   log(line: string): void
+  /** Says that training is over and the final evaluation has begun. A log then gets no more progress lines. */
+  evaluating(): void
   /** Ends the live line. Nothing is printed afterwards. */
   close(): void
 }
@@ -60,6 +64,7 @@ export function jsonPresenter(io: Io): Presenter {
       if (io.droppedWrites() === dropped) told = dropped
     },
     log: (line) => io.err.write(line),
+    evaluating: () => undefined,
     close: () => undefined,
   }
 }
@@ -203,6 +208,10 @@ export function textPresenter(io: Io, clock: Clock, options: TextOptions): Prese
       }
     },
     log: (line) => print(line, undefined, io.err),
+    evaluating() {
+      if (!io.out.isTerminal) showEnd()
+      if (!options.quiet || options.isDated) print(`${time()}${EVALUATING}\n`)
+    },
     close: endProgress,
   }
 }

@@ -85,7 +85,8 @@ export async function runDaemon(create: CreateDaemon, settings: PeerSettings, op
         afterwards: afterwards(settings.until),
       })
   const doing = (sentence: string) => isWatched(options, io) && presenter.log(`${sentence}\n`)
-  const daemon = create(settings, { doing, fetchHosts, log: logTo(presenter, options, io), folder: options.folder })
+  const evaluating = (): void => presenter.evaluating()
+  const daemon = create(settings, { doing, evaluating, fetchHosts, log: logTo(presenter, options, io), folder: options.folder })
   for (const warning of options.warnings ?? []) presenter.event(warning)
   let errorShown = false
   let isTraining = false

@@ -145,3 +145,18 @@ test('off a terminal a run ends with its last statistics, unless a line has show
     assert.equal(fresh(), `${line}this peer stopped after 12,000 steps (interrupted)\n`)
   }
 })
+
+test('a log says that the peer evaluates, and then claims no speed', async () => {
+  const { clock, presenter, fresh } = watch(fakeIo())
+  presenter.event(listening)
+  await clock.run(PLAIN_PERIOD_MS)
+  assert.match(fresh(), /12,000 steps \(6,000\/s\)/)
+  presenter.evaluating()
+  await clock.run(10 * PLAIN_PERIOD_MS)
+  assert.equal(fresh(), 'Evaluating the final policy.\n')
+  for (const isDated of [false, true]) {
+    const quiet = watch(fakeIo(), { quiet: true, isDated })
+    quiet.presenter.evaluating()
+    assert.equal(quiet.fresh().includes('Evaluating'), isDated)
+  }
+})

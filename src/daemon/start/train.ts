@@ -37,7 +37,7 @@ export function watchGoal(
   const settled = () => examiner.examine().then(() => sample?.settled())
   const stop = (reason: string) => void settled().then(() => starting.end(reason, true))
   const concluding = () => {
-    if (peer.evaluations?.obstacle === null) overrides.doing?.('Evaluating the final policy.')
+    if (peer.evaluations?.obstacle === null) overrides.evaluating?.()
     void examiner.examine()
   }
   const fail = (error: unknown) => starting.fail(error, 'failed')
