@@ -26,7 +26,7 @@ export interface RunSummary {
   readonly version?: number | undefined
   /** The summary of the final policy. Present only if an earlier policy was better. */
   readonly last?: RunSummary | undefined
-  /** True if `last` is so much worse that `train` returns the best policy instead of the final one, unless its option `keep` is given. */
+  /** True if `last` is so much worse that the run has warned of a fall. */
   readonly hasFallen?: true | undefined
   /** The mean returns of random actions and of the best constant action that was tried. Null if they were not measured. */
   readonly randomMean: number | null

@@ -4,6 +4,7 @@
  */
 import type { Storage } from '../ports/storage.ts'
 import type { RunSummary } from '../ports/summary.ts'
+import type { CandidatePolicy } from '../store/candidate-policies.ts'
 import type { Checkpoint } from '../store/checkpoint-file.ts'
 import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint } from '../store/checkpoints.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
@@ -21,9 +22,11 @@ export interface RunCheckpoint {
   /** The checkpoint's file, relative to the data folder. */
   readonly file: string
   /**
-   * Set if the checkpoint was fetched from a peer of `--hosts`. `summary` is that peer's summary, or null if the folder does not have it.
+   * Set if the checkpoint was fetched from another peer. `summary` is that peer's summary, or null if the folder does not have it.
    */
   readonly host?: { readonly summary: RunSummary | null }
+  /** Set if the checkpoint holds a candidate of a hyperparameter search. */
+  readonly searchCandidate?: Pick<CandidatePolicy, 'member' | 'steps' | 'values'> | undefined
 }
 
 interface PeerCheckpoints {
@@ -90,12 +93,14 @@ function unbeaten({ last, best }: PeerCheckpoints): RunCheckpoint[] {
   return hasDiverged || haveSameWeights(best, last) || isSettled(best.checkpoint.facts, last.checkpoint.facts) ? [best] : [last, best]
 }
 
-function distinct(all: readonly RunCheckpoint[]): RunCheckpoint[] {
+/** Removes all but the latest of the policies that have the same weights, and puts the latest first. */
+export function distinct(all: readonly RunCheckpoint[]): RunCheckpoint[] {
   return latestFirst(all).filter((one, i, sorted) => sorted.findIndex((other) => haveSameWeights(one, other)) === i)
 }
 
 function latestFirst(all: readonly RunCheckpoint[]): RunCheckpoint[] {
-  return all.toSorted((a, b) => b.checkpoint.facts.version - a.checkpoint.facts.version)
+  const learned = ({ searchCandidate, checkpoint }: RunCheckpoint): number => searchCandidate?.steps ?? checkpoint.facts.version
+  return all.toSorted((a, b) => learned(b) - learned(a))
 }
 
 function ofOwn(checkpoint: Checkpoint & { readonly name: string }): RunCheckpoint {

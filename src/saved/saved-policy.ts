@@ -13,29 +13,25 @@ import { trainedInstances } from '../learn/collect/instances.ts'
 import { networkFor } from '../learn/evaluate/more-rows.ts'
 import { singleOf } from '../learn/instance-limits.ts'
 import { savedCriticStatistics } from '../learn/networks/critic-statistics.ts'
-import { savedCandidates } from '../learn/search/saved.ts'
-import { withinSpace } from '../learn/search/space.ts'
-import { normalisersOf, replicaState } from '../learn/state.ts'
+import { normalisersOf } from '../learn/state.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { policyFacts } from '../policies/policy-facts.ts'
 import { criticsOf } from '../policies/saved-critics.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 import type { Storage } from '../ports/storage.ts'
-import { type CandidatePolicy, candidatesIn } from '../store/candidate-policies.ts'
 import { type Checkpoint, decodeCheckpoint } from '../store/checkpoint-file.ts'
 import { listCheckpoints, loadCheckpoint, readCheckpoint, withPrivateArguments } from '../store/checkpoints.ts'
 import { decodeSafetensors } from '../store/formats/safetensors.ts'
 import { sealIn } from '../store/formats/seal.ts'
-import { fetchedName, launchedPeers } from '../store/hosts.ts'
 import { badPolicy, decodePolicy, isPolicy, requireDigest } from '../store/policy-file.ts'
 import { loadPrivateArguments } from '../store/private-arguments.ts'
-import { actingState, checkedPolicy, type KnownPeer, loadRoster, policyName, rivalName, shapeOf } from '../store/swarm-policies.ts'
+import { actingState } from '../store/swarm-policies.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
 import { decodeManifest, isOrigin, type Manifest, requireOwn } from '../wire/manifest.ts'
 import { type EnvironmentChoice, playedEnvironment, playedWrappers } from './played-environment.ts'
-import { contendersOf, contendersOfPeer, type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
+import { type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
 
 /** Which weights of a data folder to load: the run's best, its last (`self`), or the mean of the kept checkpoints. */
 export const REPLICAS = ['best', 'self', 'mean'] as const
@@ -49,7 +45,7 @@ export interface SavedPolicy extends PolicyFile {
   /** Set for an export that has the private arguments of its own data folder. */
   readonly isOfFolder?: true
   /** Set if the policy is a candidate of a hyperparameter search. */
-  readonly searchCandidate?: Pick<CandidatePolicy, 'member' | 'steps' | 'values'>
+  readonly searchCandidate?: RunCheckpoint['searchCandidate']
 }
 
 /**
@@ -88,88 +84,6 @@ export function decodeExport(bytes: Uint8Array): PolicyFile {
 export async function withArgumentsIn(path: string | undefined, policy: SavedPolicy): Promise<SavedPolicy> {
   const kept = path === undefined ? {} : await loadPrivateArguments(folderStorage(resolve(path)), policy.facts.run)
   return Object.keys(kept).length === 0 ? policy : { ...policy, facts: withSealsOpened(policy.facts, kept), isOfFolder: true }
-}
-
-/**
- * A trusted peer known to a data folder, with its best policy or its search candidates. `problem` says why its saved policy cannot be used.
- */
-interface KeptPeer extends KnownPeer {
-  readonly policies: readonly SavedPolicy[]
-  readonly problem: string | null
-}
-
-export interface SwarmPolicies {
-  readonly manifest: Manifest
-  /** The best policy of the folder's own peer. */
-  readonly own: SavedPolicy
-  /** Whether the folder's peer has launched others with `--hosts`. */
-  readonly isLauncher: boolean
-  /** The name of the folder's own peer. If the run is a search, `members` holds that peer's candidates. */
-  readonly name: string | null
-  readonly members: readonly SavedPolicy[]
-  readonly peers: readonly KeptPeer[]
-}
-
-/**
- * Loads the policies of a run's trusted peers that the data folder at `path` stores, and the policies of the folder's own search
- * candidates. `bestOf` chooses between a peer's last policy and its best policy so far.
- */
-export async function loadSwarmPolicies(
-  path: string,
-  choice: EnvironmentChoice,
-  run: string,
-  bestOf: (contenders: readonly RunCheckpoint[]) => Promise<RunCheckpoint>,
-): Promise<SwarmPolicies> {
-  const storage = folderStorage(resolve(path))
-  const found = await runCheckpoints(storage, path, run)
-  const { own } = found
-  const manifest = manifestOf(own)
-  const withArguments = (checkpoint: Checkpoint): Checkpoint => ({ ...checkpoint, privateArguments: own.privateArguments })
-  const { search: space = {} } = manifest
-  const ofCandidates = (checkpoint: Checkpoint, from: string, members: readonly CandidatePolicy[]) =>
-    members.map(({ member, steps, values, ...acting }) => {
-      const state = replicaState({ ...acting, target: null, version: checkpoint.facts.version, steps })
-      const policy = fromCheckpoint({ ...checkpoint, facts: { ...checkpoint.facts, steps }, state }, from, choice)
-      return { ...policy, searchCandidate: { member, steps, values: withinSpace(space, values) } }
-    })
-  const chosen = async (contenders: readonly RunCheckpoint[]): Promise<SavedPolicy> => {
-    const { checkpoint, from } = manifest.search === undefined ? await bestOf(contenders) : contenders[0]!
-    return fromCheckpoint(checkpoint, from, choice)
-  }
-  const ofPeer = async (id: string, checkpoint: Checkpoint, file: string): Promise<SavedPolicy[]> => {
-    if (manifest.search !== undefined) return ofCandidates(checkpoint, file, candidatesIn(checkpoint.state, { ...shapeOf(own), space }))
-    const rival = rivalName(own.facts.run, id)
-    const bytes = checkpoint.facts.hasRival ? await storage.read(rival) : null
-    const best = bytes && { checkpoint: withArguments(checkedPolicy(bytes, shapeOf(own))), from: rival, file: rival }
-    const onHost = found.hosts.find((host) => host.best?.file === file)
-    return [await chosen(contendersOfPeer(onHost ?? { last: { checkpoint, from: file, file }, best }))]
-  }
-  const ofOwn = await chosen(await contendersOf(storage, { ...found, hosts: [], isLeftBehind: false }))
-  const roster = await loadRoster(storage, own.facts.run)
-  const peers: KeptPeer[] = []
-  for (const { file: name, ...peer } of await withLaunched(roster.peers, storage, own.facts.run)) {
-    const bytes = peer.fetchedAtUnixSeconds === null ? null : await storage.read(name)
-    try {
-      const policies = bytes === null ? [] : await ofPeer(peer.id, withArguments(checkedPolicy(bytes, shapeOf(own))), name)
-      peers.push({ ...peer, policies, problem: null })
-    } catch (error) {
-      if (!(error instanceof GrapevineError && error.code === 'bad_checkpoint')) throw error
-      peers.push({ ...peer, policies: [], problem: `${name} cannot be used: ${error.data.problem}` })
-    }
-  }
-  const isLauncher = (await launchedPeers(storage, own.facts.run)).length > 0
-  return { manifest, own: ofOwn, isLauncher, name: roster.name, members: ofCandidates(own, own.name, savedCandidates(own.state)), peers }
-}
-
-/** Lists each peer with its policy file: either the file that the peer sent or the one fetched from its host, whichever is newer. */
-async function withLaunched(known: readonly KnownPeer[], storage: Storage, run: string): Promise<(KnownPeer & { file: string })[]> {
-  const peers = new Map(known.map((peer) => [peer.id, { ...peer, file: policyName(run, peer.id) }]))
-  for (const { id, name, on } of await launchedPeers(storage, run)) {
-    const { fetchedAtUnixSeconds } = on
-    if ((fetchedAtUnixSeconds ?? 0) >= (peers.get(id)?.fetchedAtUnixSeconds ?? 0))
-      peers.set(id, { id, name, addresses: [], fetchedAtUnixSeconds, file: fetchedName(run, id, 'policy') })
-  }
-  return [...peers.values()]
 }
 
 /** Whether `path` is the data folder of a search. False for an unreadable folder, whose error is reported when its policy is loaded. */
@@ -215,7 +129,7 @@ export async function meanOf(storage: Storage, newest: Checkpoint): Promise<Chec
 }
 
 /** The manifest of a checkpoint's run, with the private arguments that its data folder keeps. Throws `program_learns`. */
-function manifestOf({ manifestBytes, privateArguments }: Checkpoint): Manifest {
+export function manifestOf({ manifestBytes, privateArguments }: Checkpoint): Manifest {
   return withSealsOpened(requireOwn(decodeManifest(manifestBytes)), privateArguments)
 }
 

@@ -1,12 +1,13 @@
 /** From a data folder to its policy, with checkpoints whose weights always choose one action, and an environment that pays for action 1. */
 import assert from 'node:assert/strict'
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { before, test } from 'node:test'
 import { run } from '../../src/cli/main.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
 import { loadPolicy } from '../../src/library/saved.ts'
 import { folderStorage } from '../../src/platform/node/storage.ts'
+import { loadReturned } from '../../src/session/train/returned.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile } from '../../src/store/checkpoint-file.ts'
 import { bestName, type LoadedCheckpoint, loadCheckpoint } from '../../src/store/checkpoints.ts'
 import { sealTensors } from '../../src/store/formats/sealed-tensors.ts'
@@ -39,12 +40,16 @@ export default function make({ pays = 1, length = 5, waitMs = 0 } = {}) {
   }
 }`
 
+const folders = new Map<LoadedCheckpoint, string>()
+
 async function trained(...flags: readonly string[]): Promise<LoadedCheckpoint> {
   const path = mkdtempSync(join(root, 'trained-'))
   const local = ['--data-dir', path, '--listen', '127.0.0.1:0', '--no-http']
   const { code, err } = await said(['start', '--env', lever, '--algo', 'a2c', '--until', 'steps=1', ...local, ...flags])
   assert.equal(code, 0, err)
-  return loadCheckpoint(folderStorage(path), path)
+  const checkpoint = await loadCheckpoint(folderStorage(path), path)
+  folders.set(checkpoint, path)
+  return checkpoint
 }
 
 let usual: LoadedCheckpoint
@@ -136,6 +141,52 @@ test("a launcher's folder gives its hosts' last and best policy, which a test se
   assert.deepEqual(await exported(path, '--set', 'env.pays=0'), [5, 4])
   assert.equal((await exported(path, '--of', 'swarm'))[0], 5)
   assert.deepEqual([(await loadPolicy(path)).facts.version, (await loadPolicy(path, { of: 'self' })).facts.version], [5, 9])
+})
+
+test('a folder chooses once, and again only when its policies have changed', async () => {
+  const path = await folderOf([[1, 0]], { a: [[0, 9]], b: [[1, 5]] })
+  assert.deepEqual(await exported(path), [5, 4])
+  assert.deepEqual(await exported(path), [5, 0])
+  assert.deepEqual(await exported(path, '--of', 'swarm'), [5, 0])
+  await folderStorage(path).write(fetchedName(usual.facts.run, 'a', 'newest'), bytesOf(usual, [1, 12]))
+  assert.deepEqual(await exported(path), [12, 4])
+})
+
+test('export, runs, status and report give the chosen policy one figure', async () => {
+  const path = await folderOf([
+    [0, 9],
+    [1, 3],
+  ])
+  cpSync(join(folders.get(usual)!, 'records'), join(path, 'records'), { recursive: true })
+  const { out } = await said(['export', path, '--env', lever, '--out', join(root, 'out.safetensors')])
+  const [text, figure, episodes] = /(5\.\d+ ± 0\.\d+) \(standard error\) over ([\d,]+) episodes/.exec(out) ?? assert.fail(out)
+  assert.match((await said(['runs', path])).out, new RegExp(` ${figure} +${episodes} `))
+  assert.ok((await said(['status', '--data-dir', path])).out.includes(text))
+  await said(['report', path, '--out', join(root, 'report.html')])
+  assert.ok(readFileSync(join(root, 'report.html'), 'utf8').includes(`${episodes} episodes</dt><dd>${figure}<`))
+})
+
+test('train returns the policy that export gives, and compares none if evaluations are off', async () => {
+  const returned = async (request: object, ended: object = {}): Promise<[number, number]> => {
+    const folder = await folderOf([
+      [0, 9],
+      [1, 3],
+    ])
+    const warnings: unknown[] = []
+    const say = ({ event }: { event: string }) => event === 'warning' && warnings.push(event)
+    const { policy } = await loadReturned(
+      { set: [], ...request } as never,
+      { folder, summary: { reason: 'steps' }, ...ended } as never,
+      say,
+    )
+    if (policy.facts.version === 3) assert.deepEqual(await exported(folder), [3, 0])
+    return [policy.facts.version, warnings.length]
+  }
+  const off = { settings: { evalEvery: 0 } }
+  assert.deepEqual(await returned({}), [3, 0])
+  assert.deepEqual(await returned({ keep: 'last' }), [9, 0])
+  assert.deepEqual(await returned({}, off), [9, 1])
+  assert.deepEqual(await returned({ keep: 'best' }, off), [3, 0])
 })
 
 test('equal policies are not compared, and play once for --of swarm', async () => {

@@ -34,7 +34,8 @@ test("export takes the best of all peers' members, and its settings start a run 
   const count = (name: string) => running.peers.filter((row: { name: string }) => row.name === name).length
   assert.deepEqual([winner.name, winner.source, count('idle') >= 2, count('busy') >= 2], ['busy', 'fetched', true, true])
   assert.deepEqual([running.values, running.settings], [winner.values, out.replace('safetensors', 'settings.yaml')])
-  assert.equal((await json('eval', out, '--episodes', String(running.evaluation.episodes))).mean, winner.mean)
+  assert.equal(winner.mean, Math.max(...running.peers.map(({ mean }: { mean: number }) => mean)))
+  assert.deepEqual([running.evaluation.mean, (await loadSavedPolicy(out)).facts.returnMean], [winner.mean, winner.mean])
 
   const { manifest } = await json('start', '--config', running.settings, '--dry-run')
   const { manifest: searched } = await json('start', ...task, '--dry-run')

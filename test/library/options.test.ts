@@ -98,7 +98,10 @@ test("a policy that is not the daemon's has the figures of its comparison", () =
       run,
     )
     assert.deepEqual([mean, episodes, learned, randomMean, steps], [7, 8, null, null, 900])
-    assert.match(String(lines), /^This is the policy from step 300\. With greedy actions it returns 7\.00 over 8 episodes.*,It ended\.$/)
+    assert.match(
+      String(lines),
+      /^This is the policy from step 300\. With greedy actions it returns 7\.00 ± 0\.707 \(standard error\) over 8 episodes.*,It ended\.$/,
+    )
   }
   assert.equal(summaryOfPolicy({ version: 9, steps: 900 }, null, run), run)
 })

@@ -16,7 +16,7 @@ test('a month of noise stays within its bounds, covers the whole time, and keeps
     record.take(stats(at), at, () => ({ 'train/loss': at, 'train/entropy_loss': 1 }))
     record.takeReturn(at, at, 1)
     record.take({ event: 'refused', peer: 'p'.repeat(52), code: 'not_finite' }, at, none)
-    record.take({ event: 'evaluation', steps: at, deterministic: at === 1_000_000 ? 100 : 1, stochastic: null, episodes: 20 }, at, none)
+    record.take({ event: 'evaluation', steps: at, deterministic: 1, stochastic: null, episodes: 20 }, at, none)
   }
   record.take({ event: 'warning', code: 'late', message: 'x'.repeat(10_000) }, seconds, none)
   const text = record.lines()
@@ -31,5 +31,4 @@ test('a month of noise stays within its bounds, covers the whole time, and keeps
   assert.equal((read.trouble.at(-1)!.event as { message: string }).message.length, 1_000)
   assert.deepEqual(read.trouble[0]!.event, { event: 'warning', code: 'early', message: 'once' })
   assert.equal(read.outcomes.length, 1)
-  assert.equal(read.best!.event.steps, 1_000_000)
 })

@@ -42,7 +42,7 @@ test('what lines say is what was taken, line by line and as a whole', () => {
       [80, 2, 0.2, 4, { 'train/loss': 0.5 }],
     )
     assert.deepEqual(read.returns.points, [{ seconds: 2, steps: 80, returnMean: 8 }])
-    assert.equal(read.best!.event.deterministic, 9)
+    assert.equal(read.evaluations.points[0]!.event.deterministic, 9)
     assert.deepEqual([read.trouble.length, read.swarm.length, read.outcomes.length], [1, 1, 1])
     assert.equal(read.lastStatus!.status.steps, 80)
     assert.equal(read.lastStatus!.mixes.length, 2)

@@ -44,6 +44,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/failed-join',
     'e2e/index-blocks',
     'e2e/resume',
+    'e2e/run-policy',
     'e2e/required-option',
     'e2e/rehearsal',
     'e2e/findings',

@@ -16,6 +16,7 @@ import { BY_CHECKPOINT, meantRun } from '../../saved/meant-run.ts'
 import { withArgumentsIn } from '../../saved/saved-policy.ts'
 import type { Output } from '../../session/io.ts'
 import { hinted, reportedPlay, warningsTo } from '../../session/results/hints.ts'
+import { peerTable } from '../../session/results/peer-table.ts'
 import { withProgress } from '../../session/results/progress.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type AddCommand, examples } from '../command.ts'
@@ -89,20 +90,16 @@ export const addEval: AddCommand = (program, { io }) => {
         )
       return { ...usual, opponent: await chosenOpponent(flags.opponent, facts, load, isGreedy) }
     }
-    const swarm =
-      of === 'swarm'
-        ? await (await import('../../session/results/swarm-best.ts')).bestOfSwarm(request, { how: playOf, playsNamed: true }, io.err)
-        : null
-    const chosen = swarm === null ? await chosenReplica(of, request, io.err) : null
+    const chosen = await chosenReplica(of, request, io.err)
     const saved = async () => withArgumentsIn(flags.argumentsIn, await savedPolicy(chosen, request))
-    const { played: policy, differences } = swarm ?? (await reportedPlay(await saved(), choice, io.err))
+    const { played: policy, differences } = await reportedPlay(await saved(), choice, io.err)
     const { engineFor, evaluatePolicy, explainPolicy } = await import('../../saved/evaluate-policy.ts')
     const play = await playOf(policy)
     await warnOfStatistics(policy, io.err)
     const engine = await engineFor(policy.facts, network)
-    const { returns, lengths, mean, deviation, sampled, games, nEnvs, warnings, ...metrics } =
-      swarm?.evaluation ??
-      (await withProgress(io.err, (progress) => hinted(() => interruptible(() => evaluatePolicy(policy, engine, { ...play, progress })))))
+    const { returns, lengths, mean, deviation, sampled, games, nEnvs, warnings, ...metrics } = await withProgress(io.err, (progress) =>
+      hinted(() => interruptible(() => evaluatePolicy(policy, engine, { ...play, progress }))),
+    )
     const episodes = returns.length
     for (const { message } of warnings) io.err.write(`grapevine: ${message}\n`)
     const explained = (progress: PolicyPlay['progress']) => interruptible(() => explainPolicy(policy, engine, { ...play, progress }))
@@ -113,7 +110,7 @@ export const addEval: AddCommand = (program, { io }) => {
     const { environment, algorithm, version } = policy.facts
     const actions = sampled ? 'sampled' : 'greedy'
     const how = { episodes, deterministic: play.deterministic, actions, seed, nEnvs }
-    const hostsNote = missingHostsNote((swarm ?? chosen)?.hosts)
+    const hostsNote = missingHostsNote(chosen?.hosts)
     const report = {
       environment: environment.id,
       algorithm,
@@ -126,7 +123,7 @@ export const addEval: AddCommand = (program, { io }) => {
       ...infoMetrics(metrics),
       ...(differences.length === 0 ? {} : { differences }),
       ...(warnings.length === 0 ? {} : { warnings }),
-      ...(swarm === null ? {} : { peers: swarm.peers }),
+      ...(chosen?.peers && { peers: chosen.peers }),
       ...hostsNote.json,
     }
     const { trialEpisodes } = environment.options
@@ -137,7 +134,7 @@ export const addEval: AddCommand = (program, { io }) => {
     const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoTexts(metrics).map((line) => `  info/${line}`)].join('\n')
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(
-      json ? `${JSON.stringify(all)}\n` : `${swarm?.table ?? ''}${text}\n${parts === null ? '' : ranking(parts)}${hostsNote.text}`,
+      json ? `${JSON.stringify(all)}\n` : `${peerTable(chosen?.peers)}${text}\n${parts === null ? '' : ranking(parts)}${hostsNote.text}`,
     )
   }
   command.action((path, flags) => evaluate(path, flags).finally(endTemplate))

@@ -1,15 +1,20 @@
 /** `grapevine export PATH`: writes a trained policy for other programs. */
 
 import { Option } from 'commander'
+import type { Chosen } from '../../daemon/results/run-policy.ts'
 import { PART_ORDER } from '../../envs/fit/order.ts'
-import { mean, terminalSafe } from '../../observe/format.ts'
+import { type Figure, figureOf, figureText } from '../../observe/figure.ts'
+import { terminalSafe } from '../../observe/format.ts'
+import { sampleOf } from '../../peer/evaluating/verdict.ts'
+import type { RunAt } from '../../ports/hosts.ts'
 import { programOf } from '../../session/program-words.ts'
 import { reportedPlay, warningsTo } from '../../session/results/hints.ts'
+import { peerTable } from '../../session/results/peer-table.ts'
 import { withProgress } from '../../session/results/progress.ts'
 import { summaryOfPolicy } from '../../session/train/summary.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { type AddCommand, examples } from '../command.ts'
-import { EVAL_EPISODES, EVAL_SEED, MAX_EVAL_EPISODES } from '../limits.ts'
+import { MAX_EVAL_EPISODES } from '../limits.ts'
 import { addSavedArguments, chosenReplica, environmentChoice, namedRuns, savedPolicy, usualReplica, wholeFlag } from '../policies/saved.ts'
 
 interface Flags {
@@ -29,6 +34,16 @@ function episodesOf(given: string | undefined, of: string): number | undefined {
   if (given === undefined) return undefined
   if (of === 'swarm' || of === 'mean') return wholeFlag('--episodes', given, 1, MAX_EVAL_EPISODES)
   throw usageError('--episodes needs --of swarm or --of mean: other exports play only what a comparison needs.')
+}
+
+/** The return of a policy that a comparison has chosen, as `runs` shows it. After a table of peers, it is the one in that table. */
+async function comparedFigure({ path }: RunAt, chosen: Chosen | null): Promise<Figure | null> {
+  if (!chosen?.score) return null
+  const { summaryOfFolder } = await import('../pages/recorded-run.ts')
+  const ofRun = chosen.peers ? undefined : await summaryOfFolder({ path, run: chosen.checkpoint.facts.run })
+  if (ofRun === undefined) return figureOf(chosen.score)
+  const { mean, std, episodes } = summaryOfPolicy(chosen.checkpoint.facts, chosen, ofRun)
+  return { mean, std, episodes }
 }
 
 export const addExport: AddCommand = (program, { io }) => {
@@ -51,8 +66,7 @@ export const addExport: AddCommand = (program, { io }) => {
     if (chosen === undefined) throw usageError(`--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
     if (out === undefined) throw usageError('export needs --out: the file to write (for tfjs, the folder).')
     const [at] = await namedRuns('export', path, run, io.err)
-    const usual = await usualReplica(at)
-    const of = asked ?? usual
+    const of = asked ?? (await usualReplica(at))
     const episodes = episodesOf(flags.episodes, of)
     const choice = await environmentChoice(env, set, io.err)
     const { hostFetcher, missingHostsNote } = await import('../hosts/whole-run.ts')
@@ -61,36 +75,31 @@ export const addExport: AddCommand = (program, { io }) => {
       notes.push(message)
       warningsTo(io.err)(message)
     }
-    const request = { ...at, choice, network, fetchHosts: hostFetcher(io), warn }
-    const how = usual === 'swarm' ? undefined : async () => ({ episodes: EVAL_EPISODES, deterministic: false, seed: EVAL_SEED })
-    const swarm =
-      of === 'swarm' ? await (await import('../../session/results/swarm-best.ts')).bestOfSwarm(request, { how, episodes }, io.err) : null
-    const replica = swarm === null ? await chosenReplica(of, request, io.err) : null
-    const hostsNote = missingHostsNote((swarm ?? replica)?.hosts)
-    const policy =
-      swarm?.policy ??
-      (await savedPolicy(replica, request).catch(async (error: unknown) => {
-        if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
-        // If a custom training loop trains the run, Grapevine cannot play its policy, but can still export its parameters.
-        const { exportParameters } = await import('../../saved/export-parameters.ts')
-        const { task, ...rest } = await exportParameters(replica ?? at.path, out)
-        const told = {
-          out,
-          format,
-          from: rest.from,
-          environment: task,
-          version: rest.version,
-          returnMean: rest.returnMean,
-          evaluation: null,
-          ...hostsNote.json,
-        }
-        io.out.write(
-          json
-            ? `${JSON.stringify(told)}\n`
-            : `wrote ${terminalSafe(out)}: the parameters of ${terminalSafe(task)}, version ${rest.version}, from ${rest.from}\n${hostsNote.text}`,
-        )
-        return null
-      }))
+    const request = { ...at, choice, network, episodes, fetchHosts: hostFetcher(io), warn }
+    const replica = await chosenReplica(of, request, io.err)
+    const hostsNote = missingHostsNote(replica?.hosts)
+    const policy = await savedPolicy(replica, request).catch(async (error: unknown) => {
+      if (!(error instanceof GrapevineError && error.code === 'program_learns') || chosen !== 'safetensors') throw error
+      // If a custom training loop trains the run, Grapevine cannot play its policy, but can still export its parameters.
+      const { exportParameters } = await import('../../saved/export-parameters.ts')
+      const { task, ...rest } = await exportParameters(replica ?? at.path, out)
+      const told = {
+        out,
+        format,
+        from: rest.from,
+        environment: task,
+        version: rest.version,
+        returnMean: rest.returnMean,
+        evaluation: null,
+        ...hostsNote.json,
+      }
+      io.out.write(
+        json
+          ? `${JSON.stringify(told)}\n`
+          : `wrote ${terminalSafe(out)}: the parameters of ${terminalSafe(task)}, version ${rest.version}, from ${rest.from}\n${hostsNote.text}`,
+      )
+      return null
+    })
     if (policy === null) return
     const { facts } = policy
     const undescribed = facts.network.own !== undefined && facts.graph === undefined
@@ -100,16 +109,14 @@ export const addExport: AddCommand = (program, { io }) => {
       : null
     // `here` is the policy with the environment that it plays in on this machine. If the input is itself an exported file (`checkpoint` is
     // null), that file holds all that another format needs, so the environment is not loaded.
-    const here = swarm ?? (policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null)
-    const { evaluation: ofMean, lacking } = await withProgress(io.err, (progress) =>
+    const here = policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null
+    const { evaluation: played, lacking } = await withProgress(io.err, (progress) =>
       exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null, episodes, progress }),
     )
-    const played = swarm?.evaluation ?? ofMean
     for (const { message } of played?.warnings ?? []) io.err.write(`grapevine: ${message}\n`)
-    const compared = replica?.score?.count ? { mean: replica.score.mean, episodes: replica.score.count } : null
-    const evaluation = played === null ? compared : { mean: played.mean, episodes: played.returns.length }
-    const search = swarm?.policy.searchCandidate === undefined ? null : await import('../../session/results/search-end.ts')
-    const found = await search?.settingsBeside(out, swarm!, { env, network, options: choice.options ?? {} })
+    const evaluation = played === null ? await comparedFigure(at, replica) : figureOf(sampleOf([...played.returns]))
+    const search = policy.searchCandidate === undefined ? null : await import('../../session/results/search-end.ts')
+    const found = await search?.settingsBeside(out, replica!, policy, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []
     const order = here?.played.facts.environment.options[PART_ORDER]
     if (Array.isArray(order) && chosen !== 'safetensors')
@@ -125,18 +132,18 @@ export const addExport: AddCommand = (program, { io }) => {
       returnMean,
       evaluation,
       ...(differences.length === 0 ? {} : { differences }),
-      ...(swarm === null ? {} : { peers: swarm.peers }),
+      ...(replica?.peers && { peers: replica.peers }),
       ...(replica && { chosen: { isLast: replica.isLast, host: replica.host ?? null, score: replica.score ?? null } }),
       ...(flags.summary && { summary: summaryOfPolicy(facts, replica, JSON.parse(flags.summary)) }),
       ...(notes.length === 0 ? {} : { notes }),
       ...hostsNote.json,
       ...found,
     }
-    const tested = evaluation === null ? '' : `; mean return ${mean(evaluation.mean)} over ${evaluation.episodes} episodes`
+    const tested = evaluation === null ? '' : `; mean return ${figureText(evaluation)}`
     io.out.write(
       json
         ? `${JSON.stringify(report)}\n`
-        : `${swarm?.table ?? ''}wrote ${terminalSafe(out)}: ${terminalSafe(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
+        : `${peerTable(replica?.peers)}wrote ${terminalSafe(out)}: ${terminalSafe(environment.id)}, version ${version}, from ${policy.from}${tested}\n`,
     )
     if (found !== undefined && json !== true) io.out.write(search!.settingsLines(found, programOf(io)))
     if (json !== true) io.out.write(hostsNote.text)

@@ -8,7 +8,6 @@ import { Watch } from '../../observe/terminal/watch-text.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { lockHolder } from '../../platform/node/lock.ts'
-import { folderStorage } from '../../platform/node/storage.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Io } from '../../session/io.ts'
 import { programOf, withProgram } from '../../session/program-words.ts'
@@ -47,8 +46,8 @@ export const addStatus: AddCommand = (program, { io }) => {
 
 /** Shows how the folder's last run ended, if its record says so. */
 async function showLastSummary(folder: string, io: Io): Promise<void> {
-  const { recordedRun } = await import('../pages/recorded-run.ts')
-  const summary = (await recordedRun(folderStorage(folder)))?.record.lastStatus?.status.summary
+  const { summaryOfFolder } = await import('../pages/recorded-run.ts')
+  const summary = await summaryOfFolder({ path: folder, run: '' })
   if (summary?.reason) io.out.write(`${withProgram(summary.lines.map(terminalSafe).join('\n'), programOf(io))}\n`)
 }
 

@@ -18,6 +18,7 @@ import type { HostStatus, RunState } from '../../ports/hosts.ts'
 import type { RunDescription } from '../../ports/ledger.ts'
 import type { Io } from '../../session/io.ts'
 import { programOf, withProgram } from '../../session/program-words.ts'
+import { chosenSummary } from '../../session/results/chosen-summary.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import { exportAdvice, recordedRun } from '../pages/recorded-run.ts'
@@ -60,7 +61,8 @@ export async function showWithoutDaemon(run: RunHosts, folder: string, { dataDir
   for (let isWatching = !(isOver && json); isWatching;) {
     const hosts = await run.ask()
     const wholeRun = await describeFolder({ folder, storage, run: own?.run ?? '', record }, run.answers())
-    const facts = factsOf(own, launcher, hosts, wholeRun, await exportAdvice(storage, own?.run, dataDir))
+    const told = factsOf(own, launcher, hosts, wholeRun, await exportAdvice(storage, own?.run, dataDir))
+    const facts = own && told.summary ? { ...told, summary: await chosenSummary({ path: folder, run: own.run }, told.summary) } : told
     const logs = withProgram(`on the hosts: ${commandLine(['logs'], { 'data-dir': dataDir })}`, programOf(io))
     const head = [
       ...(own === undefined ? [] : [`run          ${own.name} (${shortRun(own.run)}), ${own.environment} with ${own.algorithm}`]),

@@ -6,14 +6,14 @@
 import { randomUUID } from 'node:crypto'
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
-import { loadHostRecords } from '../../daemon/host-records.ts'
+import { loadHostRecords, type PeerRecord, secondsOn } from '../../daemon/host-records.ts'
 import { decodeRecord } from '../../daemon/upgrade-record.ts'
 import { withSeals } from '../../envs/privacy/arguments.ts'
 import { withSealsOpened } from '../../envs/privacy/opening.ts'
 import { withoutSampleValues } from '../../envs/privacy/text.ts'
 import { STATISTICS } from '../../learn/statistics.ts'
 import type { RunRecord } from '../../observe/reports/run-record.ts'
-import type { ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/reports/run-report.ts'
+import type { PeerHistory, ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/reports/run-report.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
@@ -63,7 +63,8 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
     )
   }
   const { record: own, problem } = await readRecord(storage, records.find((one) => one.run === run)?.name)
-  const { record, host } = withHostCurves(own, await loadHostRecords(storage, run))
+  const hosts = await loadHostRecords(storage, run)
+  const { record, host } = withHostCurves(own, hosts)
   if (host !== null) host.record.trouble.splice(0, Infinity, ...(own?.trouble ?? []), ...shareable(host.record.trouble))
   const status = await statusOfRun({ folder, storage, run, record: own }, withTilde(folder))
   const files = [...saved.filter((one) => one.run === run).map(({ name }) => name), bestName(run)]
@@ -96,11 +97,22 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
     wholeRun: status?.wholeRun ?? (await describeFolder({ folder, storage, run, record: own })),
     replica: replicaOf(run, ofHost ?? newest, record),
     record,
+    others: othersOf(own, hosts, host),
     checkpoints,
     manifest,
     settings: shareable(own?.run?.settings ?? null),
     missing,
   }
+}
+
+/** The records besides the one that the report shows, which is that of the `shown` host, or else the folder's `own`. */
+function othersOf(own: RunRecord | null, hosts: readonly PeerRecord[], shown: PeerRecord | null): PeerHistory[] {
+  const launcher = own && { id: own.run?.peer ?? '', name: own.lastStatus?.status.peerName, record: own, clockAheadSeconds: 0 }
+  const main = shown ?? launcher
+  if (main === null) return []
+  return [...(launcher ? [launcher] : []), ...hosts]
+    .filter((peer) => peer !== main)
+    .map((peer) => ({ id: peer.id, name: peer.name, record: peer.record, secondsOf: (seconds) => secondsOn(main, peer, seconds) }))
 }
 
 async function readRecord(storage: Storage, name: string | undefined): Promise<{ record: RunRecord | null; problem: string | null }> {

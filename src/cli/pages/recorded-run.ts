@@ -4,17 +4,22 @@
  * did so.
  */
 
+import { resolve } from 'node:path'
 import { addCurves, type PeerRecord } from '../../daemon/host-records.ts'
 import { decodeRecord } from '../../daemon/upgrade-record.ts'
 import type { PeerStatus } from '../../observe/events.ts'
 import type { RunRecord } from '../../observe/reports/run-record.ts'
 import { hasRunFailed, isFarAhead, runFields, summaryOfHosts } from '../../observe/whole-run.ts'
-import { hasEnded } from '../../ports/hosts.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { hasEnded, type RunAt } from '../../ports/hosts.ts'
 import type { HostAnswers } from '../../ports/ledger.ts'
 import type { Storage } from '../../ports/storage.ts'
+import type { RunSummary } from '../../ports/summary.ts'
+import { chosenSummary } from '../../session/results/chosen-summary.ts'
 import { listCheckpoints } from '../../store/checkpoints.ts'
 import { launchedRows, loadAdvice } from '../../store/hosts.ts'
 import { listRecords } from '../../store/records.ts'
+import { GrapevineError } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import { describeFolder, type RunInFolder } from '../runs/description.ts'
 
@@ -64,9 +69,21 @@ export async function statusOfRun(at: RunInFolder, typed: string, answers?: Host
   const whole = { ...recorded, peers, launched, stepsPerSecond: null, ...runFields(wholeRun, recorded.peer) }
   const ofHosts = summaryOfHosts(launched, wholeRun, launched.every(hasEnded), await exportAdvice(storage, run, typed))
   const isBehind = launched.some(({ steps = 0 }) => isFarAhead(steps, recorded.steps))
-  return ofHosts !== undefined && (isBehind || hasRunFailed(launched, recorded) || !recorded.summary)
-    ? { ...whole, summary: ofHosts }
-    : whole
+  const isOfHosts = ofHosts !== undefined && (isBehind || hasRunFailed(launched, recorded) || !recorded.summary)
+  const summary = isOfHosts ? ofHosts : recorded.summary
+  return summary ? { ...whole, summary: await chosenSummary({ path: at.folder, run }, summary) } : whole
+}
+
+/** The summary of a run as its data folder has it, or undefined if the folder has none or cannot be read. An empty `run` means the latest. */
+export async function summaryOfFolder({ path, run }: RunAt): Promise<RunSummary | undefined> {
+  const [folder, storage] = [resolve(path), folderStorage(resolve(path))]
+  try {
+    const found = await recordedRun(storage, run || undefined)
+    return found === null ? undefined : (await statusOfRun({ folder, storage, ...found }, path))?.summary
+  } catch (error) {
+    if (error instanceof GrapevineError) return undefined
+    throw error
+  }
 }
 
 /** A sentence with the command that exports a run's best policy. `folder` is the path as the user typed it. */

@@ -2,6 +2,7 @@
  * The arguments that the commands for saved policies share: the path, and the choice of a run and of its weights (`--of`) in a data folder.
  */
 
+import { stat } from 'node:fs/promises'
 import { type Command, Option } from 'commander'
 import type { Chosen, RunRequest } from '../../daemon/results/run-policy.ts'
 import { namedSource } from '../../envs/source.ts'
@@ -82,10 +83,14 @@ export async function environmentChoice(
  * The checkpoint that `--of` chooses in a data folder, or null for a file. Throws `usage` if `of` is unknown, and the errors of loading.
  */
 export async function chosenReplica(of: string, request: RunRequest, err: Output): Promise<Chosen | null> {
-  const which = REPLICAS.find((name) => name === of)
+  const which = [...REPLICAS, 'swarm' as const].find((name) => name === of)
   if (which === undefined) throw usageError(`--of must be ${REPLICAS.join(', ')}, swarm, not "${of}".`)
   const { chosenIfFolder } = await import('../../daemon/results/run-policy.ts')
-  return withProgress(err, (progress) => chosenIfFolder(which, { ...request, progress }))
+  const choose = (): Promise<Chosen | null> => withProgress(err, (progress) => chosenIfFolder(which, { ...request, progress }))
+  if (which !== 'swarm') return choose()
+  if ((await stat(request.path).catch(() => null))?.isDirectory() === false)
+    throw usageError(`--of swarm needs the data folder of a peer, and ${request.path} is a file; leave --of out to use it.`)
+  return hinted(choose, request.path)
 }
 
 /** Loads the policy of the checkpoint that `chosenReplica` returned. If `chosen` is null, it loads the file at the request's path. */

@@ -10,6 +10,7 @@ import { homeFolder } from '../../platform/node/data-folder.ts'
 import { isHeld } from '../../platform/node/lock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { HostStatus, RunState } from '../../ports/hosts.ts'
+import type { RunSummary } from '../../ports/summary.ts'
 import { type CheckpointHeader, checkpointHeader } from '../../store/checkpoint-file.ts'
 import { bestName, listCheckpoints, scoreOf } from '../../store/checkpoints.ts'
 import { listRecords } from '../../store/records.ts'
@@ -36,6 +37,10 @@ export interface ListedRun {
   readonly seconds?: number | null
   /** The return of the policy that `eval` would use, or null if no episode has ended. */
   readonly bestReturn: number | null
+  /** What the run's summary says about that return. Only `grapevine runs` fills in these fields, and only for a run with a summary. */
+  readonly returnSource?: RunSummary['source']
+  readonly returnEpisodes?: number
+  readonly returnStd?: number | null
   readonly running: boolean
   /** True if this folder's peer joined the run instead of creating it. */
   readonly joined: boolean

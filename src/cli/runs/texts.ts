@@ -1,5 +1,6 @@
 /** Terminal text for listed runs. */
-import { count, date, duration, mean, terminalSafe } from '../../observe/format.ts'
+import { meanWithError } from '../../observe/figure.ts'
+import { count, date, duration, terminalSafe } from '../../observe/format.ts'
 import { table } from '../../observe/terminal/table.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
 import { SHOWN_RUN_DIGITS } from '../limits.ts'
@@ -20,11 +21,12 @@ export function runTable(runs: readonly ListedRun[]): string[] {
     date(Date.parse(saved) / 1_000).replace(' UTC', ''),
     ...ifTotals(made.seconds == null ? '-' : duration(made.seconds), count(made.peers ?? null)),
     count(made.totalSteps ?? made.steps),
-    mean(bestReturn),
+    meanWithError({ mean: bestReturn, std: made.returnStd ?? null, episodes: made.returnEpisodes ?? 0 }),
+    `${count(made.returnEpisodes ?? null)}${made.returnSource === 'training' ? ' in training' : ''}`,
     state ?? (running ? 'running' : 'stopped'),
     withTilde(folder),
   ])
-  const figures = [...ifTotals('DURATION', 'PEERS'), 'STEPS', 'BEST RETURN']
+  const figures = [...ifTotals('DURATION', 'PEERS'), 'STEPS', 'RETURN', 'EPISODES']
   const head = ['ID', 'NAME', 'ENVIRONMENT', 'ALGORITHM', 'DATE (UTC)', ...figures, 'STATE', 'FOLDER']
   const right = head.map((name) => figures.includes(name))
   return table([head, ...rows.map((row) => row.map(terminalSafe))], right)

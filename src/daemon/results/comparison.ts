@@ -1,7 +1,9 @@
 /**
  * Chooses the best of a run's saved policies by letting them play the same episodes, with greedy actions unless a policy needs sampled
- * ones. The latest policy is kept unless another beats it by more than noise explains. If the comparison cannot be played, nothing is
- * thrown: a warning says which policy is taken instead, and why.
+ * ones. The latest policy is kept unless another beats it by more than noise explains. The candidates of a hyperparameter search sample
+ * their actions, and none is the latest, so the highest mean wins. The choice is stored (stored-choice.ts), and is not made again.
+ *
+ * If the comparison cannot be played, a warning says which policy is taken instead, and why. Only one that `isAsked` for throws.
  */
 
 import { join } from 'node:path'
@@ -20,7 +22,7 @@ import { plural } from '../../observe/format.ts'
 import { type Score, scoreOf } from '../../peer/evaluating/baselines.ts'
 import { CUT, FOLLOW_UP_SHARE } from '../../peer/evaluating/limits.ts'
 import { contestAfter } from '../../peer/evaluating/policy-contest.ts'
-import { Referee } from '../../peer/evaluating/referee.ts'
+import { type Player, Referee } from '../../peer/evaluating/referee.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import { awaitingIfNeeded } from '../../platform/node/modules/own-module.ts'
@@ -36,6 +38,7 @@ import { decodeManifest } from '../../wire/manifest.ts'
 import { storedEvalEnv } from '../eval-env/stored.ts'
 import { COMPARISON_SEED, FIRST_EPISODES, FURTHER_ROUNDS_MS, GIVE_UP_MS, MOST_PAIR_STEPS } from './limits.ts'
 import { refusalIn } from './refused.ts'
+import { type Choice, type Field, storeChoice, storedChoice } from './stored-choice.ts'
 
 export interface Comparing {
   /** The data folder. */
@@ -45,9 +48,11 @@ export interface Comparing {
   readonly network?: string | null | undefined
   /**
    * True if the user has asked for the policies to be played. The environment is then stepped even if it may be a real system, such as a
-   * robot.
+   * robot, and however long that takes.
    */
   readonly isAsked?: boolean
+  /** Why the user does not want to wait for a comparison, as a clause. One is played all the same if the last policy is known to have fallen. */
+  readonly obstacle?: string | undefined
   /** Called with each warning about the result, in whole sentences. */
   readonly warn: (message: string) => void
   readonly progress?: EvaluationProgress | undefined
@@ -58,34 +63,68 @@ export interface Compared extends RunCheckpoint {
   readonly score?: Score
 }
 
-type PlayedFacts = PolicyFacts & { readonly inEvalEnv: boolean }
+/** `isOfRun` is false if the policies play in another environment than the run's own, so that the result is not the run's choice. */
+type PlayedFacts = PolicyFacts & { readonly inEvalEnv: boolean; readonly isOfRun: boolean }
 
-/** Returns the best of `contenders`, which must be distinct, with the latest first. A single contender is returned without playing. */
-export async function bestOf(contenders: readonly RunCheckpoint[], how: Comparing): Promise<Compared> {
-  let holder: Compared = contenders[0]!
-  if (contenders.length === 1) return holder
+const TOO_SLOW = `their episodes took over ${GIVE_UP_MS / 1_000} s`
+
+/** The stored choice among the `field`, or else a new one. A single contender plays only if that `isAsked` for. */
+export async function choiceAmong(field: Field, how: Comparing): Promise<Choice> {
+  const { contenders } = field
+  let choice: Choice = { winner: contenders[0]!, scores: new Map(), isComplete: contenders.length === 1 }
+  if (choice.isComplete && !how.isAsked) return choice
+  const stored = await storedChoice(how.path, field)
+  if (stored?.isComplete) return stored
+  if (stored && !how.isAsked) return withWarning(stored, field, TOO_SLOW, how)
+  let isStored = false
   try {
+    if (how.obstacle && !contenders.some(({ checkpoint }) => checkpoint.facts.evaluation?.hasFallen)) throw new Error(how.obstacle)
     await awaitingIfNeeded(async () => {
-      for await (const leader of leaders(contenders, how)) holder = leader
+      const facts = await playedFacts(contenders[0]!, how)
+      isStored = facts.isOfRun
+      for await (const soFar of choices(field, facts, how)) choice = soFar
     })
   } catch (error) {
-    const others = contenders.filter(({ file }) => file !== holder.file).map(({ file }) => join(how.path, file))
-    const taken = `${holder.file === contenders[0]!.file ? 'latest' : 'leading'} one is taken (${plural(holder.checkpoint.facts.steps, 'step')})`
-    const why = messageOf(error).replace(/\.$/, '')
-    how.warn(`The run's policies could not be compared, so the ${taken}: ${why}. To use another, name its file: ${others.join(', ')}.`)
+    if (how.isAsked) throw error
+    withWarning(choice, field, messageOf(error), how)
+    // Another try would be as slow, while any other cause can be mended.
+    isStored &&= messageOf(error) === TOO_SLOW
   }
-  return holder
+  if (isStored)
+    await storeChoice(how.path, field, choice).catch((error: unknown) =>
+      how.warn(`The choice of the best policy could not be stored, so the next command compares the policies again. ${messageOf(error)}`),
+    )
+  return choice
 }
 
-/** Compares each further contender (a challenger) with the best so far (the holder), and yields the better policy after each comparison. */
-async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): AsyncGenerator<Compared> {
+export function comparedOf({ winner, scores }: Pick<Choice, 'winner'> & Partial<Choice>): Compared {
+  const score = scores?.get(winner)
+  return score ? { ...winner, score } : winner
+}
+
+/** Orders scores by their means. A policy without one comes last. */
+export function rankOf(score: Score | undefined): number {
+  return score?.mean ?? -Number.MAX_VALUE
+}
+
+function withWarning(choice: Choice, { contenders }: Field, why: string, { path, warn }: Comparing): Choice {
+  const { winner } = choice
+  const others = contenders.filter((one) => one !== winner).map(({ file }) => join(path, file))
+  const taken = `${winner === contenders[0] ? 'latest' : 'leading'} one is taken (${plural(winner.checkpoint.facts.steps, 'step')})`
+  warn(
+    `The run's policies could not be compared, so the ${taken}: ${why.replace(/\.$/, '')}. To use another, name its file: ${others.join(', ')}.`,
+  )
+  return choice
+}
+
+/** Compares each further contender (a challenger) with the best so far (the holder), and yields the choice after each comparison. */
+async function* choices({ contenders, episodes }: Field, facts: PlayedFacts, how: Comparing): AsyncGenerator<Choice> {
   const players = contenders.map((saved) => {
-    const { state, facts } = saved.checkpoint
+    const { state, facts: own } = saved.checkpoint
     const replica = { parameters: state.parameters as Float32Array, normalisers: normalisersOf(state) }
-    return { saved, replica, ...(facts.needsSampling && { samples: facts.needsSampling }) }
+    return { saved, replica, ...((own.needsSampling || saved.searchCandidate) && { samples: true as const }) }
   })
   let holder = players[0]!
-  const facts = await playedFacts(holder.saved, how)
   const engine = await engineFor(facts, how.network)
   const copies = instancesWithin(MAX_EVALUATION_ROWS, facts)
   const evaluator = new SavedEvaluator(facts, engine, copies)
@@ -93,12 +132,12 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
   // If no training episode has ever ended, the policies are compared by their returns over a fixed number of steps.
   const isEndless = trained.episodes === 0
   const mostLength = Math.max(CUT.least, isEndless ? 0 : Math.ceil((CUT.times * trained.steps) / trained.episodes))
-  const giveUpAtMs = systemClock.now() + GIVE_UP_MS
+  const giveUpAtMs = how.isAsked ? Number.POSITIVE_INFINITY : systemClock.now() + GIVE_UP_MS
   let steps = 0
   const evaluate: ReplicaEvaluator['evaluate'] = async (replica, seed, plan) => {
     const what = `policy ${players.findIndex((player) => player.replica === replica) + 1} of ${players.length}`
     const progress: EvaluationProgress = (now) => {
-      if (systemClock.now() > giveUpAtMs) throw new Error(`their episodes took over ${GIVE_UP_MS / 1_000} s`)
+      if (systemClock.now() > giveUpAtMs) throw new Error(TOO_SLOW)
       how.progress?.(now, what)
     }
     const options = { ...plan!, deterministic: !plan!.samples, seed: seed % SEED_LIMIT, progress }
@@ -110,21 +149,36 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
   const describe = async () => interruptible(() => evaluator.opened().describe())
   const referee = new Referee({ evaluator: { describe, evaluate }, clock: systemClock, seed: COMPARISON_SEED })
   try {
-    const first = await referee.evaluate(holder, { episodes: copies * Math.ceil(FIRST_EPISODES / copies), mostLength }, FURTHER_ROUNDS_MS)
+    const plan = { episodes: episodes ?? copies * Math.ceil(FIRST_EPISODES / copies), mostLength }
+    const first = await referee.evaluate(holder, plan, FURTHER_ROUNDS_MS)
     for (const { message } of seedingWarnings(referee.seeding, first.episodes, facts.inEvalEnv)) how.warn(message)
     const contest = contestAfter(referee, holder, first, FURTHER_ROUNDS_MS)
     const endMs = systemClock.now() + (players.length - 1) * first.ms + FURTHER_ROUNDS_MS
+    const scoreOfPlayer = (player: Player): Score | undefined => {
+      const score = scoreOf(contest.outcomesOf(player))
+      return score.count > 0 ? score : undefined
+    }
+    const soFar = (isComplete: boolean): Choice => {
+      const scored = players.flatMap((player) => {
+        const score = scoreOfPlayer(player)
+        // The returns of endless episodes depend on where they were cut, so they are shown only to a user who has asked for them.
+        return score && (how.isAsked || !isEndless) ? [[player.saved, score] as const] : []
+      })
+      return { winner: holder.saved, scores: new Map(scored), isComplete }
+    }
     for (const challenger of players.slice(1)) {
       steps = 0
       const wins = await contest.wins(challenger, holder, ({ state, nextMs }) => {
         // Only a challenger that is ahead may use the whole budget of steps and time, because more episodes seldom change any other
         // outcome.
         const share = state === 'leads' ? 1 : FOLLOW_UP_SHARE
-        return steps < share * MOST_PAIR_STEPS && nextMs < share * (endMs - systemClock.now())
+        return episodes === undefined && steps < share * MOST_PAIR_STEPS && nextMs < share * (endMs - systemClock.now())
       })
-      if (wins) holder = challenger
-      yield isEndless ? holder.saved : { ...holder.saved, score: scoreOf(contest.outcomesOf(holder)) }
+      const leads = challenger.saved.searchCandidate && rankOf(scoreOfPlayer(challenger)) > rankOf(scoreOfPlayer(holder))
+      if (wins || leads) holder = challenger
+      yield soFar(false)
     }
+    yield soFar(true)
   } finally {
     evaluator.dispose()
   }
@@ -138,7 +192,13 @@ async function* leaders(contenders: readonly RunCheckpoint[], how: Comparing): A
 async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice = {}, isAsked, warn }: Comparing): Promise<PlayedFacts> {
   const manifest = decodeManifest(checkpoint.manifestBytes)
   if (manifest.program || sourceOf(manifest.environment.id).kind === 'program') throw new Error('your own loop steps the environment')
-  const stored = await storedEvalEnv(path, checkpoint.facts.run, choice.id)
+  let lacksEvalEnv = false
+  const stored = await storedEvalEnv(path, checkpoint.facts.run, choice.id).catch((error: unknown) => {
+    if (!isAsked) throw error
+    warn(`The policies are compared without the run's evaluation environment. ${messageOf(error)}`)
+    lacksEvalEnv = true
+    return null
+  })
   // This comes first, because reading the environment's spaces already creates an instance.
   const ofTraining = stored === null && !isAsked ? refusalIn(path, checkpoint, 'comparing') : null
   if (ofTraining !== null) throw new Error(ofTraining)
@@ -152,7 +212,7 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
     const yields = !isAsked && stored === null
     const options = usedFor(environment.id, environment.options, { ...useOf(environment.options), yields })
     return {
-      facts: { ...played.facts, environment: { ...environment, options }, inEvalEnv: stored !== null },
+      facts: { ...played.facts, environment: { ...environment, options }, inEvalEnv: stored !== null, isOfRun: !lacksEvalEnv },
       differs: differences.length > 0,
     }
   }
@@ -162,12 +222,12 @@ async function playedFacts({ checkpoint, from }: RunCheckpoint, { path, choice =
     if (!(error instanceof GrapevineError) || stored?.id !== undefined) throw error
     const { facts, differs } = playedIn({ ...choice, options: { ...choice.options, ...stored?.options } })
     if (differs) warn('The best policy is chosen in the environment that you named, because that of training cannot be created here.')
-    return facts
+    return { ...facts, isOfRun: facts.isOfRun && !differs }
   }
 }
 
 /** Returns `stored` with the options of `named` added that only say how Python runs on this machine, such as the interpreter. */
-export function withLocalOptions(stored: EnvironmentChoice, named: EnvironmentChoice): EnvironmentChoice {
+function withLocalOptions(stored: EnvironmentChoice, named: EnvironmentChoice): EnvironmentChoice {
   if (stored.id !== undefined && !sourceOf(stored.id).inPython) return stored
   const local = Object.entries(named.options ?? {}).filter(([name]) => LOCAL_OPTIONS.includes(name))
   return { ...stored, options: { ...stored.options, ...Object.fromEntries(local) } }

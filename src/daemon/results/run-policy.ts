@@ -3,7 +3,8 @@
  *
  * 1. A running peer saves a checkpoint, and the results of `--hosts` are fetched.
  * 2. The last policy is the one with the most updates, whichever peer has it.
- * 3. The best policy is chosen by a comparison (comparison.ts), unless the run's final evaluation has already chosen it.
+ * 3. The best policy is chosen by a comparison (comparison.ts), unless the run's final evaluation or an earlier command has already
+ *    chosen it.
  *
  * Whatever is missing from the result is reported to `warn`.
  */
@@ -19,22 +20,24 @@ import { ledgerOfFolder } from '../../platform/node/folder-ledger.ts'
 import { copyFirst } from '../../platform/node/modules/records/copies.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { FetchedHosts, FetchHosts } from '../../ports/hosts.ts'
-import { contendersOf, haveSameWeights, type RunCheckpoints, runCheckpoints } from '../../saved/run-checkpoints.ts'
+import { contendersOf, haveSameWeights, type RunCheckpoint, type RunCheckpoints, runCheckpoints } from '../../saved/run-checkpoints.ts'
 import { fromCheckpoint, loadSavedPolicy, meanOf, type SavedPolicy, type WhichReplica } from '../../saved/saved-policy.ts'
+import { swarmContenders } from '../../saved/swarm-checkpoints.ts'
 import { launchedRows } from '../../store/hosts.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { decodeManifest } from '../../wire/manifest.ts'
 import { notedFile } from '../files/noted.ts'
-import { bestOf, type Compared, type Comparing } from './comparison.ts'
+import { type Compared, choiceAmong, comparedOf } from './comparison.ts'
 import { staleWarning } from './staleness.ts'
+import { storedChoice } from './stored-choice.ts'
+import { bestOfSwarm, fieldOfSwarm, type PeerResult, type SwarmRequest } from './swarm-choice.ts'
 
-export interface RunRequest extends Comparing {
-  /** The first digits of the run's id. By default, the most recently saved run is used. */
-  readonly run?: string
+export interface RunRequest extends SwarmRequest {
   /** Fetches the results of the peers launched with `--hosts`. If undefined, the results that are already in the folder are used. */
   readonly fetchHosts: FetchHosts | undefined
 }
 
-export interface UpdatedRun extends RunCheckpoints {
+interface UpdatedRun extends RunCheckpoints {
   readonly fetched: FetchedHosts
 }
 
@@ -42,6 +45,8 @@ export interface Chosen extends Compared {
   /** Whether these are the weights of the run's last policy. */
   readonly isLast: boolean
   readonly hosts: FetchedHosts['hosts']
+  /** For `swarm`: the result of each peer or search candidate, with the winner's first. */
+  readonly peers?: readonly PeerResult[]
 }
 
 /** If a daemon runs in the folder, asks it to write a checkpoint now. */
@@ -86,26 +91,46 @@ async function warnIfStale({ own, hosts }: RunCheckpoints, { path, warn }: RunRe
 
 /**
  * Returns the checkpoint that `of` selects in a data folder. The environment is created only if policies must be compared. Throws as
- * `updatedRun` does.
+ * `updatedRun` does, and for `swarm` passes on the errors of playing.
  */
-export async function chosenCheckpoint(of: WhichReplica, request: RunRequest): Promise<Chosen> {
+export async function chosenCheckpoint(of: WhichReplica | 'swarm', request: RunRequest): Promise<Chosen> {
   keepCopiesIn(request.path)
   const storage = folderStorage(resolve(request.path))
   const found = await updatedRun(request)
   const { last, own, isLeftBehind, fetched } = found
-  const chosen = (one: Compared): Chosen => ({ ...one, isLast: haveSameWeights(one, last), hosts: fetched.hosts })
+  const chosen = (one: Compared): Chosen => ({ hosts: fetched.hosts, ...besideLast(one, last) })
   if (of === 'self') return chosen(last)
-  if (of === 'best') return chosen(await bestOf(await contendersOf(storage, found), request))
+  if (of === 'best') return chosen(comparedOf(await choiceAmong({ contenders: await contendersOf(storage, found) }, request)))
+  if (of === 'swarm') return chosen(await bestOfSwarm(found, fetched, request))
   if (!isLeftBehind) return chosen({ checkpoint: await meanOf(storage, own), from: 'the mean of the checkpoints kept', file: own.name })
   request.warn("This machine did not train with its hosts, so the run's last policy is taken in place of the mean of its checkpoints.")
   return chosen(last)
+}
+
+/** A best checkpoint lacks the statistics of SAC's critics, so it gets them from the `last` checkpoint if that has the same weights. */
+function besideLast<One extends Compared>(one: One, last: RunCheckpoint): One & Pick<Chosen, 'isLast'> {
+  if (!haveSameWeights(one, last)) return { ...one, isLast: false }
+  return { ...one, checkpoint: { ...one.checkpoint, state: { ...last.checkpoint.state, ...one.checkpoint.state } }, isLast: true }
+}
+
+/**
+ * The policy that the data folder at `path` stands for by default, or null if a comparison has yet to choose it. Nothing is fetched, played
+ * or written. Throws `no_checkpoint` and `bad_checkpoint`.
+ */
+export async function alreadyChosen(path: string, run = ''): Promise<Omit<Chosen, 'hosts'> | null> {
+  const storage = folderStorage(resolve(path))
+  const found = await runCheckpoints(storage, path, run)
+  const isSearch = 'search' in decodeManifest(found.own.manifestBytes)
+  const field = isSearch ? fieldOfSwarm(await swarmContenders(storage, found)) : { contenders: await contendersOf(storage, found) }
+  const stored = field.contenders.length === 1 && !isSearch ? { winner: field.contenders[0]! } : await storedChoice(path, field)
+  return stored && besideLast(comparedOf(stored), found.last)
 }
 
 /**
  * Like `chosenCheckpoint`, but null if the path is not a folder. A file of training that the named environment empties is copied first,
  * because reading the environment's spaces takes an instance.
  */
-export async function chosenIfFolder(of: WhichReplica, request: RunRequest): Promise<Chosen | null> {
+export async function chosenIfFolder(of: WhichReplica | 'swarm', request: RunRequest): Promise<Chosen | null> {
   const { path, choice, warn } = request
   if (!(await stat(path).catch(() => null))?.isDirectory()) return null
   const file = choice?.id === undefined ? null : notedFile(path)
@@ -115,10 +140,16 @@ export async function chosenIfFolder(of: WhichReplica, request: RunRequest): Pro
 }
 
 /** The policy of `chosen`, or else of the file at the path. Throws as `loadSavedPolicy` does. */
-export async function policyOfChosen(chosen: Compared | null, { path, choice = {} }: RunRequest): Promise<SavedPolicy> {
+export async function policyOfChosen(
+  chosen: Compared | null,
+  { path, choice = {} }: Pick<RunRequest, 'path' | 'choice'>,
+): Promise<SavedPolicy> {
   if (chosen === null) return loadSavedPolicy(path, choice)
-  const policy = fromCheckpoint(chosen.checkpoint, chosen.from, choice)
-  return chosen.score?.count ? { ...policy, facts: { ...policy.facts, returnMean: chosen.score.mean } } : policy
+  const { checkpoint, from, score, searchCandidate } = chosen
+  const policy = { ...fromCheckpoint(checkpoint, from, choice), searchCandidate }
+  // A policy keeps the return of its peer's final evaluation, which the summary shows.
+  const isJudged = checkpoint.facts.evaluation?.lastVersion !== undefined
+  return score && !isJudged ? { ...policy, facts: { ...policy.facts, returnMean: score.mean } } : policy
 }
 
 /** The policy of a data folder, a checkpoint or an export. `of` applies to a folder. */

@@ -6,10 +6,10 @@ import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { Document, isCollection } from 'yaml'
 import { privateOptions } from '../../envs/privacy/arguments.ts'
-import type { EvaluationOptions } from '../../learn/evaluate/evaluate.ts'
 import { count, mean } from '../../observe/format.ts'
 import { writeNewFile } from '../../platform/node/system/new-file.ts'
-import type { SavedPolicy, SwarmPolicies } from '../../saved/saved-policy.ts'
+import type { RunCheckpoint } from '../../saved/run-checkpoints.ts'
+import type { SavedPolicy } from '../../saved/saved-policy.ts'
 import { foundSettings, type NamedHere } from '../../settings/search/result.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
@@ -28,14 +28,11 @@ const MOST_EPISODES = 100
  */
 const CHOOSING_SHARE = 0.5
 
-/** The seed for choosing the winner. It gives episodes on which no candidate trained or was scored. */
-const CHOOSING_SEED = 1
-
-/** The evaluation options for comparing all search candidates whose policies are in a data folder. */
-export function choosingPlay({ members, peers }: SwarmPolicies): EvaluationOptions {
-  const players = peers.reduce((sum, { policies }) => sum + policies.length, members.length)
-  const affordable = Math.floor((CHOOSING_SHARE * (members[0]?.checkpoint?.episodes ?? 0)) / Math.max(1, players))
-  return { episodes: Math.min(Math.max(affordable, LEAST_EPISODES), MOST_EPISODES), deterministic: false, seed: CHOOSING_SEED }
+/** The episodes that each of a search's `candidates` plays. Undefined for the policies of any other run. */
+export function choosingEpisodes(candidates: readonly RunCheckpoint[]): number | undefined {
+  if (!candidates.some(({ searchCandidate }) => searchCandidate)) return undefined
+  const affordable = Math.floor((CHOOSING_SHARE * candidates[0]!.checkpoint.facts.episodes) / candidates.length)
+  return Math.min(Math.max(affordable, LEAST_EPISODES), MOST_EPISODES)
 }
 
 /**

@@ -1,23 +1,20 @@
 /**
- * Carries out one call of `train` in the library's worker thread. It runs the same session as Python's `train` (session/train), and then
- * chooses the policy to return.
+ * Carries out one call of `train` in the library's worker thread. It runs the same session as Python's `train` (session/train).
  */
 
-import { fetchHosts } from '../../launch/asking/folder-hosts.ts'
 import type { HostEvent, PeerEvent } from '../../observe/events.ts'
 import { terminalSafe } from '../../observe/format.ts'
 import { missingOf } from '../../observe/terminal/host-status.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
-import type { SavedPolicy } from '../../saved/saved-policy.ts'
 import { DONE, UNSOLVED } from '../../session/exit.ts'
 import type { Io, Output } from '../../session/io.ts'
 import { programOf, withProgram } from '../../session/program-words.ts'
 import type { SessionEvent } from '../../session/train/events.ts'
 import type { TrainRequest } from '../../session/train/request.ts'
+import type { Returned } from '../../session/train/returned.ts'
 import { trainSession } from '../../session/train/session.ts'
 import { summaryOfPolicy } from '../../session/train/summary.ts'
-import { earlyAssignments, typedOptions } from '../../settings/assignments.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import type { Notice } from './protocol.ts'
 
@@ -38,7 +35,7 @@ const UNTRAINED: RunSummary = {
 
 /** Trains in this thread and passes events to `say`. Resolves with null if `leaving` aborted before training began. */
 export async function trainHere(request: TrainRequest, leaving: AbortSignal, say: (notice: Notice) => void): Promise<Trained | null> {
-  const seen: { folder?: string; summary?: RunSummary; error?: GrapevineError; winner?: SavedPolicy } = {}
+  const seen: { folder?: string; summary?: RunSummary; error?: GrapevineError; returned?: Returned } = {}
   const take = (event: PeerEvent | SessionEvent): void => {
     if (event.event === 'ready' || event.event === 'moved') seen.folder = event.dataDir
     if (event.event === 'summary') seen.summary = withoutName(event)
@@ -50,21 +47,22 @@ export async function trainHere(request: TrainRequest, leaving: AbortSignal, say
   const exited = Promise.withResolvers<number>()
   const warn = (remark: string): void => say({ remark })
   const io = ioOf(take, warn, leaving, exited.resolve)
-  const session = trainSession(request, { io, version: '' }, (winner) => Object.assign(seen, { winner }))
+  const session = trainSession(request, { io, version: '' }, (returned) => Object.assign(seen, { returned }))
   const code = await Promise.race([session, exited.promise])
-  const { folder, summary = UNTRAINED, error, winner } = seen
+  const { folder, summary = UNTRAINED, error } = seen
   if (code !== DONE && code !== UNSOLVED) {
     if (folder !== undefined && 'hosts' in request.keywords) await stopHosts(folder, warn)
     throw error ?? new GrapevineError('failed', 'local', 'Training failed, and the daemon gave no reason.')
   }
   if (folder === undefined) return null
-  const { chosenCheckpoint, policyOfChosen } = await import('../../daemon/results/run-policy.ts')
-  const { policyFileOf } = await import('../results.ts')
-  const asked = { path: folder, choice: { options: typedOptions(earlyAssignments([request.set])) }, warn, fetchHosts }
-  const { keep = summary.hasFallen ? 'best' : 'last' } = request
-  const chosen = winner === undefined ? await chosenCheckpoint(keep === 'best' ? 'best' : 'self', asked) : null
-  const policy = policyFileOf(winner ?? (await policyOfChosen(chosen, asked)))
-  return { policy, summary: summaryOfPolicy(policy.facts, chosen, summary), dataDir: folder, isUnsolved: code === UNSOLVED }
+  const [{ policyFileOf }, { loadReturned }] = await Promise.all([import('../results.ts'), import('../../session/train/returned.ts')])
+  const { chosen, policy } = seen.returned ?? (await loadReturned(request, { folder, summary }, take))
+  return {
+    policy: policyFileOf(policy),
+    summary: summaryOfPolicy(policy.facts, chosen, summary),
+    dataDir: folder,
+    isUnsolved: code === UNSOLVED,
+  }
 }
 
 function withoutName({ event: _, ...summary }: Extract<PeerEvent, { event: 'summary' }>): RunSummary {

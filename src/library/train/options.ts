@@ -96,7 +96,7 @@ export interface OwnOptions<EnvKwargs = Kwargs> {
    * called again until its promise has settled.
    */
   readonly callback?: (now: Statistics) => unknown
-  /** The policy to return: the last, or the best by evaluations. By default the last, unless it is clearly worse than the best. */
+  /** The policy to return: the last, or the best, which is the default. Giving `best` also leaves evaluations more time. */
   readonly keep?: 'last' | 'best'
   /** The invite token or address of a run to join. That run then decides the algorithm, the seed and the hyperparameters. */
   readonly join?: string | readonly string[]

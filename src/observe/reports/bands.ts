@@ -24,23 +24,32 @@ export function withBands({ lines, ...chart }: Chart): Chart {
  */
 function band(seeds: readonly Line[], axis: Axis): Line[] {
   const curves = seeds.map(({ points }) => rising(points, axis))
-  const from = Math.max(...curves.map((curve) => curve[0]![0]))
-  const to = Math.min(...curves.map((curve) => curve.at(-1)![0]))
   const line = (curve: Curve, part?: Line['part']): Line => {
     const points = curve.map(([x, y]) => ({ seconds: x, steps: x, y }))
     return { ...seeds[0]!, axis, ...(part && { part }), points: pointsOf(points, ({ y }) => y) }
   }
-  if (from >= to) return curves.map((curve) => line(curve))
-  const places = Array.from({ length: BAND_POINTS }, (_, i) => Number((from + ((to - from) * i) / (BAND_POINTS - 1)).toFixed(3)))
-  const across = (combine: (...values: number[]) => number): Curve =>
-    places.map((x) => [x, combine(...curves.map((curve) => valueAt(curve, x)))])
+  const points = acrossSeeds(curves)
+  if (points.length === 0) return curves.map((curve) => line(curve))
+  const across = (value: 'mean' | 'low' | 'high'): Curve => points.map((point) => [point.x, point[value]])
+  const to = Math.min(...curves.map((curve) => curve.at(-1)![0]))
   const longer = curves.filter((curve) => curve.at(-1)![0] > to)
   return [
-    line(across((...values) => values.reduce((sum, value) => sum + value) / values.length)),
-    line(across(Math.min), 'low'),
-    line(across(Math.max), 'high'),
+    line(across('mean')),
+    line(across('low'), 'low'),
+    line(across('high'), 'high'),
     ...longer.map((curve) => line([[to, valueAt(curve, to)], ...curve.filter(([x]) => x > to)], 'seed')),
   ]
+}
+
+/** The mean, the lowest and the highest of `curves`, at even positions in the range that all of them cover. Empty if there is no such range. */
+export function acrossSeeds(curves: readonly Curve[]): { x: number; mean: number; low: number; high: number }[] {
+  const from = Math.max(...curves.map((curve) => curve[0]![0]))
+  const to = Math.min(...curves.map((curve) => curve.at(-1)![0]))
+  return Array.from({ length: from < to ? BAND_POINTS : 0 }, (_, i) => {
+    const x = Number((from + ((to - from) * i) / (BAND_POINTS - 1)).toFixed(3))
+    const values = curves.map((curve) => valueAt(curve, x))
+    return { x, mean: values.reduce((sum, value) => sum + value) / values.length, low: Math.min(...values), high: Math.max(...values) }
+  })
 }
 
 /**

@@ -72,6 +72,25 @@ export function returnPoints({ returns, curves }: RunRecord): LinePoint[] {
   return pointsOf(points, ({ returnMean }) => returnMean)
 }
 
+/** `seconds` is when the policy was taken, not when its last episode ended. `std` is known only for the final policy. */
+export type RecordedEvaluation = RunRecord['evaluations']['points'][number]['event'] & {
+  readonly seconds: number
+  readonly std?: number | null
+}
+
+/** The record's evaluations. The final policy has the return of the summary, for which it has often played further episodes. */
+export function evaluationsOf({ evaluations, returns, lastStatus }: RunRecord): RecordedEvaluation[] {
+  const { summary, steps: finalSteps } = lastStatus?.status ?? {}
+  const final = summary?.reason ? (summary.last ?? summary) : undefined
+  return evaluations.points.map(({ seconds, event }) => {
+    const taken = returns.points.findLast((point) => point.seconds <= seconds && point.steps <= event.steps)
+    const isFinal = event.automatic && event.steps === finalSteps && final?.source === 'evaluation' && !final.sampled
+    const judged = isFinal && { deterministic: final.mean, std: final.std, episodes: final.episodes }
+    const success = isFinal && final.successRate !== undefined && { successRate: final.successRate }
+    return { ...event, ...judged, ...success, seconds: taken?.seconds ?? seconds }
+  })
+}
+
 export function lastStatistic(record: RunRecord, name: string): number | null {
   return statisticPoints(record, name).at(-1)?.[2] ?? null
 }
@@ -149,7 +168,7 @@ function isEverPositive({ lines }: Chart): boolean {
   return lines.some(({ points }) => points.some(([, , value]) => value > 0))
 }
 
-function statisticPoints(record: RunRecord, name: string): LinePoint[] {
+export function statisticPoints(record: RunRecord, name: string): LinePoint[] {
   return pointsOf(withStatistics(record), ({ statistics }) => statistics?.[name])
 }
 

@@ -6,6 +6,7 @@
 import type { LinePoint } from '../charts/chart.ts'
 import { lineStyle } from '../charts/lines.js'
 import { LARGE, STEPS_PER_SECOND } from '../charts/titles.js'
+import { meanWithError } from '../figure.ts'
 import { compact, count, date, duration, mean, percent, plural } from '../format.ts'
 import { overSwarmSteps, withBands } from './bands.ts'
 import { chartOf, linesOf, type ReportData, returnPoints, speedCharts, statisticGroups, successChart } from './charts.ts'
@@ -72,7 +73,7 @@ function runReturns(record: RunRecord): LinePoint[] {
 /** The table of results, with one row per run. A column is left out if no run has a figure for it. */
 function resultTable(reports: readonly RunReport[], names: readonly Cell[]): string {
   const all = reports.map((report) => ({ ...report, ...resultsOf(report) }))
-  const figures = (title: string, pick: (run: (typeof all)[number]) => number | null, show: (value: number) => string) => {
+  const figures = <T>(title: string, pick: (run: (typeof all)[number]) => T | null, show: (value: T) => string) => {
     const values = all.map(pick)
     const cells = values.map((value) => number(value === null ? '-' : show(value)))
     return values.every((value) => value === null) ? [] : [[number(title), ...cells]]
@@ -80,9 +81,10 @@ function resultTable(reports: readonly RunReport[], names: readonly Cell[]): str
   const warnings = ({ record }: RunReport) => record?.trouble.filter(({ event }) => event.event !== 'refused').length || null
   const columns: Cell[][] = [
     ['Run', ...names],
-    ...figures('Mean return', ({ returnMean }) => returnMean, mean),
+    ...figures("Policy's return", ({ policy }) => policy, meanWithError),
+    ...figures('Episodes', ({ policy }) => policy?.episodes ?? null, count),
+    ...figures('Training return', ({ returnMean }) => returnMean, mean),
     ...figures('Success rate', ({ successRate }) => successRate, percent),
-    ...figures('Best evaluation', ({ bestEvaluation }) => bestEvaluation, mean),
     ...figures('Steps to solve', ({ solvedSteps }) => solvedSteps, compact),
     ...figures('Steps', ({ steps }) => steps, compact),
     ...figures(
@@ -98,7 +100,12 @@ function resultTable(reports: readonly RunReport[], names: readonly Cell[]): str
     ['Path', ...all.map(({ path }) => path)],
   ]
   const [head, ...rows] = columns[0]!.map((_, row) => columns.map((column) => column[row]!))
-  return card('Results', 'At the end of each run. The report of one run has its warnings, peers and animations.', head!, rows)
+  return card(
+    'Results',
+    'At the end of each run; ± is a standard error. The report of one run has its warnings, peers and animations.',
+    head!,
+    rows,
+  )
 }
 
 function differenceTable(reports: readonly RunReport[], names: readonly Cell[]): string {

@@ -7,8 +7,10 @@ import type { SearchView } from '../search/view.ts'
 import {
   chartOf,
   type Drawn,
+  evaluationsOf,
   linesOf,
   pointsOf,
+  type RecordedEvaluation,
   type ReportData,
   returnPoints,
   speedCharts,
@@ -74,15 +76,13 @@ function returnChart(record: RunRecord, own: readonly Drawn[]): Chart[] {
   return chartOf({ ...LARGE.returns, about: about.join(' '), lines })
 }
 
-type Evaluation = RunRecord['evaluations']['points'][number]['event']
-
-function evaluationLine(record: RunRecord, label: string, stroke: string, pick: (event: Evaluation) => number | null | undefined): Line {
-  const evaluations = record.evaluations.points.map(({ seconds, event }) => {
-    // Plot the evaluation at the time when its policy was taken, not when its last episode ended.
-    const taken = record.returns.points.findLast((point) => point.seconds <= seconds && point.steps <= event.steps)
-    return { ...event, seconds: taken?.seconds ?? seconds }
-  })
-  return { label, stroke, dots: true, points: pointsOf(evaluations, pick) }
+function evaluationLine(
+  record: RunRecord,
+  label: string,
+  stroke: string,
+  pick: (event: RecordedEvaluation) => number | null | undefined,
+): Line {
+  return { label, stroke, dots: true, points: pointsOf(evaluationsOf(record), pick) }
 }
 
 /** The intervals in which each peer was present: from its `alive` event until its next change of state. */

@@ -5,6 +5,7 @@
 
 import { toString as encodeText } from 'uint8arrays/to-string'
 import { SUCCESS_RATE } from '../charts/titles.js'
+import { meanWithError, policyFigure } from '../figure.ts'
 import { compact, count, date, duration, mean, peerLabel, percent, plural } from '../format.ts'
 import { searchView } from '../search/view.ts'
 import { warningLines } from '../terminal/run-text.ts'
@@ -97,10 +98,7 @@ function ended({ outcomes }: RunRecord): string {
 }
 
 /** The headline figures of a run. Each is null if the run does not have it. */
-export function resultsOf({ record, replica, checkpoints }: RunReport) {
-  const evaluated = [record?.best?.event.deterministic, ...checkpoints.map(({ facts }) => facts?.evaluation?.mean)].flatMap(
-    (value) => value ?? [],
-  )
+export function resultsOf({ record, replica, summary, checkpoints }: RunReport) {
   const solved = record?.outcomes.findLast(({ event }) => event.event === 'solved')?.event
   const status = record?.lastStatus?.status
   const last = record?.returns.points.at(-1)
@@ -109,7 +107,7 @@ export function resultsOf({ record, replica, checkpoints }: RunReport) {
   return {
     returnMean: latest?.returnMean ?? replica.returnMean,
     successRate: record === null ? null : lastStatistic(record, SUCCESS_RATE),
-    bestEvaluation: evaluated.length === 0 ? null : Math.max(...evaluated),
+    policy: policyFigure(summary, checkpoints.find(({ best }) => best)?.facts?.evaluation),
     solvedSteps: solved?.event === 'solved' ? solved.steps : null,
     steps: Math.max(replica.steps, latest?.steps ?? 0),
   }
@@ -117,7 +115,7 @@ export function resultsOf({ record, replica, checkpoints }: RunReport) {
 
 function tiles(report: RunReport): [string, string][] {
   const { record, replica, wholeRun } = report
-  const { bestEvaluation, solvedSteps, steps, ...own } = resultsOf(report)
+  const { policy, solvedSteps, steps, ...own } = resultsOf(report)
   const status = record?.lastStatus?.status
   const known = wholeRun === undefined ? 0 : Math.max(wholeRun.peerCount, wholeRun.peers.length) - 1
   // The record of a lone peer is written more often than its ledger, so it has the later figures after a crash.
@@ -126,9 +124,11 @@ function tiles(report: RunReport): [string, string][] {
   const seconds = wholeRun?.seconds || record?.seconds
   const secondsLeft = wholeRun?.secondsLeft ?? null
   return [
-    ['Mean return', mean(shared?.returnMean ?? own.returnMean)],
+    ...(policy === null
+      ? []
+      : [[`Policy's return, ${plural(policy.episodes, 'episode')}`, meanWithError(policy)] satisfies [string, string]]),
+    ['Training return', mean(shared?.returnMean ?? own.returnMean)],
     ...(successRate === null ? [] : [['Success rate', percent(successRate)] satisfies [string, string]]),
-    ...(bestEvaluation === null ? [] : [['Best evaluation', mean(bestEvaluation)] satisfies [string, string]]),
     ...(solvedSteps === null ? [] : [['Solved after', `${compact(solvedSteps)} steps`] satisfies [string, string]]),
     ['Steps', compact(steps)],
     ...(total === undefined ? [] : [['Steps of all peers', compact(total)] satisfies [string, string]]),

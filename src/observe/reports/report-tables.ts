@@ -7,6 +7,7 @@ import type { PeerEvent } from '../events.ts'
 import { compact, count, date, distance, duration, mean, peerLabel, percent, plural } from '../format.ts'
 import type { SearchView } from '../search/view.ts'
 import { causes, stateOf, trust } from '../terminal/status-text.ts'
+import { evaluationsOf } from './charts.ts'
 import type { PeerCurves } from './peer-curves.ts'
 import type { Recorded, RunRecord } from './run-record.ts'
 import type { ReportedCheckpoint } from './run-report.ts'
@@ -29,17 +30,18 @@ export function searchCards({ cards }: SearchView): string {
   return cards.map(({ title, markup }) => `<section><h2>${escaped(title)}</h2>${markup}</section>`).join('\n')
 }
 
-export function evaluationTable({ evaluations, best }: RunRecord): string {
-  const all = [...evaluations.points].reverse()
-  const succeeds = all.some(({ event }) => event.successRate !== undefined)
-  const rows = all.map(({ event }) => [
+export function evaluationTable(record: RunRecord): string {
+  const all = evaluationsOf(record).reverse()
+  const succeeds = all.some((event) => event.successRate !== undefined)
+  const rows = all.map((event) => [
     number(count(event.steps)),
     number(mean(event.deterministic)),
     number(mean(event.stochastic)),
     ...(succeeds ? [number(event.successRate === undefined ? '-' : percent(event.successRate))] : []),
     number(count(event.episodes)),
   ])
-  const about = `Whole episodes with the policy as it was, latest first.${best === null ? '' : ` Best: ${mean(best.event.deterministic)} after ${count(best.event.steps)} steps.`}`
+  const about =
+    'Whole episodes with the policy as it was, latest first. Each evaluation has its own episodes, so the highest is partly luck.'
   return card(
     'Evaluations',
     about,

@@ -100,8 +100,6 @@ export class RunRecord {
   lastStatus: RecordedStatus | null = null
   /** Lines that could not be understood. */
   damaged = 0
-  /** The best evaluation so far. */
-  best: Recorded<Named<'evaluation'>> | null = null
   readonly #mixes: Recorded<Named<'mix'>>[] = []
   /** The mean staleness of the other peers' weights that were averaged in since the last point. */
   readonly #mixMeans = new MixMeans()
@@ -210,7 +208,6 @@ export class RunRecord {
   /** The whole record as lines of JSON. */
   lines(): string {
     const events = [...this.swarm, ...this.trouble, ...this.outcomes, ...this.evaluations.points]
-    if (this.best !== null && !this.evaluations.points.includes(this.best)) events.push(this.best)
     const search = this.search.all
     return [
       ...(this.run === null ? [] : [{ kind: 'run', ...this.run }]),
@@ -270,11 +267,8 @@ export class RunRecord {
 
   #storeEvent(recorded: Recorded): void {
     const { event } = recorded
-    if (event.event === 'evaluation') {
-      const evaluation = { ...recorded, event }
-      if ((event.deterministic ?? -Infinity) > (this.best?.event.deterministic ?? -Infinity)) this.best = evaluation
-      this.evaluations.add(evaluation)
-    } else if (SWARM.includes(event.event)) keep(this.swarm, recorded, MAX_RECORDED_EVENTS)
+    if (event.event === 'evaluation') this.evaluations.add({ ...recorded, event })
+    else if (SWARM.includes(event.event)) keep(this.swarm, recorded, MAX_RECORDED_EVENTS)
     else if (TROUBLE.includes(event.event)) keepTrouble(this.trouble, recorded)
     else if (OUTCOMES.includes(event.event)) keep(this.outcomes, recorded, MAX_RECORDED_EVENTS)
     else this.damaged++

@@ -44,6 +44,14 @@ export interface Playing {
   readonly notes: readonly string[]
 }
 
+/** A peer's own record. `secondsOf` converts its times to those of the report's record. */
+export interface PeerHistory {
+  readonly id: string
+  readonly name: string | undefined
+  readonly record: RunRecord
+  readonly secondsOf: (seconds: number) => number
+}
+
 export interface RunReport {
   /** The data folder or file, with `~` for the user's home. */
   readonly path: string
@@ -59,6 +67,8 @@ export interface RunReport {
   readonly wholeRun?: RunDescription | undefined
   readonly replica: ReplicaFacts
   readonly record: RunRecord | null
+  /** The other records of the run that the data folder holds: those of its hosts, or of their launcher. */
+  readonly others?: readonly PeerHistory[]
   readonly checkpoints: readonly ReportedCheckpoint[]
   readonly manifest: unknown
   readonly settings: unknown

@@ -43,7 +43,6 @@ export function labelled(reports: readonly RunReport[]): LabelledReport[] {
 export function bySetting(reports: readonly LabelledReport[]): Setting[] {
   const differences = differencesOf(reports)
   const alike = Map.groupBy(reports, ({ record }, i) => (record === null ? i : JSON.stringify(differences.map(([, values]) => values[i]))))
-  const seedOf = ({ manifest }: RunReport) => (manifest as { readonly seed?: number }).seed
   const groups = [...alike.values()].flatMap((runs) => (new Set(runs.map(seedOf)).size === runs.length ? [runs] : runs.map((run) => [run])))
   const varied = variedTexts(groups.map((runs) => runs[0]!))
   const choices = groups.map((runs, i) => {
@@ -54,6 +53,10 @@ export function bySetting(reports: readonly LabelledReport[]): Setting[] {
     )
   })
   return groups.map((runs, i) => ({ runs, label: uniqueLabel(choices, i) ?? runs.map(({ label }) => label).join(', ') }))
+}
+
+export function seedOf({ manifest }: RunReport): number | undefined {
+  return (manifest as { readonly seed?: number }).seed
 }
 
 function uniqueLabel(choices: readonly (readonly (string | null)[])[], own: number): string | null {

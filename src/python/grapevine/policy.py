@@ -65,7 +65,7 @@ def load_policy(path: str | os.PathLike[str], env: Any = None, seed: int | None 
         counted from 0 in actions, pictures as [height, width, channels]. A detached or unfinished run needs its custom environment here, in any
         form that `train` takes, because a data folder never names code to run
     seed: of the actions that are drawn
-    keep: of a data folder: the run's "last" policy, or the "best". By default the last, unless it is clearly worse. If the run has not
+    keep: of a data folder: the run's "last" policy, or the "best", which is the default. If the run has not
         settled which is best, its policies play copies of `env`, which must be its `eval_env` if it has one
     run: of a data folder: the first digits of a run's id. By default the newest run; if only an earlier one has trained, a ValueError lists them
     """

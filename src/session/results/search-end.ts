@@ -5,15 +5,17 @@
 
 import { mkdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
+import { type Chosen, chosenCheckpoint, policyOfChosen, type RunRequest } from '../../daemon/results/run-policy.ts'
 import { writeSettings } from '../../daemon/results/search-result.ts'
 import { readArguments } from '../../envs/python/tasks/arguments.ts'
 import { isOwnTask } from '../../envs/python/tasks/names.ts'
 import { namedSource, sourceOf } from '../../envs/source.ts'
-import { fetchHosts } from '../../launch/asking/folder-hosts.ts'
-import { mean, terminalSafe } from '../../observe/format.ts'
+import { figureOf, figureText } from '../../observe/figure.ts'
+import { terminalSafe } from '../../observe/format.ts'
 import { registerSavedNetwork } from '../../platform/node/modules/own-network.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
 import { exportPolicy } from '../../saved/export-policy.ts'
+import { manifestOf, type SavedPolicy } from '../../saved/saved-policy.ts'
 import { type Assigned, typedOptions } from '../../settings/assignments.ts'
 import { environmentSet } from '../../settings/printed.ts'
 import type { NamedHere } from '../../settings/search/result.ts'
@@ -23,8 +25,9 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import type { Io, Output } from '../io.ts'
 import { withProgram } from '../program-words.ts'
-import { warningsTo } from './hints.ts'
-import { bestOfSwarm, type ReportedBest } from './swarm-best.ts'
+import { hinted, warningsTo } from './hints.ts'
+import { peerTable } from './peer-table.ts'
+import { withProgress } from './progress.ts'
 
 /** The winning settings, as `--json` prints them. */
 export interface FoundSettings {
@@ -34,7 +37,8 @@ export interface FoundSettings {
 }
 
 /** Writes the winning candidate's settings beside the exported policy at `out`. */
-export async function settingsBeside(out: string, { manifest, policy }: ReportedBest, here: NamedHere): Promise<FoundSettings> {
+export async function settingsBeside(out: string, { checkpoint }: Chosen, policy: SavedPolicy, here: NamedHere): Promise<FoundSettings> {
+  const manifest = manifestOf(checkpoint)
   const { id, version } = manifest.environment
   // Keep `--env` only if the run's own environment is custom. Otherwise the flag named an environment for evaluation, and not the
   // environment that the candidates trained in.
@@ -54,7 +58,7 @@ export function settingsLines({ settings, values }: FoundSettings, program: stri
 }
 
 export interface SearchResult extends FoundSettings {
-  readonly best: ReportedBest
+  readonly best: Chosen
   /** The path of the exported policy. */
   readonly policy: string
 }
@@ -70,25 +74,24 @@ export async function concludeSearch(folder: string, settings: PeerSettings, err
   const inPython = modules.some(({ file }) => namedSource(file)?.inPython)
   const options = typedOptions(environmentSet(read, inPython) as Assigned)
   const network = networkModule?.file
-  const best = await bestOfSwarm(
-    { path: folder, choice: { options }, network, fetchHosts, warn: warningsTo(err) },
-    { isFresh: true, isQuiet },
-    err,
-  )
-  const policy = join(await newFolder(join(folder, 'search'), digitsOf(best.policy.facts.run)), 'policy.safetensors')
-  const engine = await registerSavedNetwork(best.policy.facts.network, network ?? null)
-  await exportPolicy(best.policy, 'safetensors', policy, { engine, played: null })
-  return { best, policy, ...(await settingsBeside(policy, best, { env: modules[0]?.file, network, options })) }
+  const request = { path: folder, choice: { options }, network, fetchHosts: undefined, isFresh: true, warn: warningsTo(err) }
+  const choose = (progress?: RunRequest['progress']): Promise<Chosen> => hinted(() => chosenCheckpoint('swarm', { ...request, progress }))
+  const best = await (isQuiet ? choose() : withProgress(err, choose))
+  const winner = await policyOfChosen(best, request)
+  const policy = join(await newFolder(join(folder, 'search'), digitsOf(winner.facts.run)), 'policy.safetensors')
+  const engine = await registerSavedNetwork(winner.facts.network, network ?? null)
+  await exportPolicy(winner, 'safetensors', policy, { engine, played: null })
+  return { best, policy, ...(await settingsBeside(policy, best, winner, { env: modules[0]?.file, network, options })) }
 }
 
-function resultEvent({ best: { evaluation, peers }, policy, settings, values }: SearchResult): object {
-  return { event: 'search_result', policy, settings, values, mean: evaluation.mean, episodes: evaluation.returns.length, peers }
+function resultEvent({ best: { score, peers }, policy, settings, values }: SearchResult): object {
+  return { event: 'search_result', policy, settings, values, mean: score?.mean ?? null, episodes: score?.count ?? 0, peers }
 }
 
 export function resultLines(result: SearchResult, program: string): string {
-  const { policy, evaluation } = result.best
-  const tested = `mean return ${mean(evaluation.mean)} over ${evaluation.returns.length} episodes`
-  return `wrote ${terminalSafe(result.policy)}: ${terminalSafe(policy.from)}; ${tested}\n${settingsLines(result, program)}`
+  const { from, score } = result.best
+  const tested = score ? `mean return ${figureText(figureOf(score))}` : 'its return is not known'
+  return `wrote ${terminalSafe(result.policy)}: ${terminalSafe(from)}; ${tested}\n${settingsLines(result, program)}`
 }
 
 interface Shown {
@@ -103,7 +106,9 @@ export async function showResult(folder: string, settings: PeerSettings, advice:
   if (!json && !quiet) io.out.write('choosing the best candidate on fresh episodes\n')
   try {
     const result = await concludeSearch(folder, settings, io.err, json || quiet)
-    io.out.write(json ? `${JSON.stringify(resultEvent(result))}\n` : (quiet ? '' : result.best.table) + resultLines(result, program))
+    io.out.write(
+      json ? `${JSON.stringify(resultEvent(result))}\n` : (quiet ? '' : peerTable(result.best.peers)) + resultLines(result, program),
+    )
   } catch (error) {
     const why = error instanceof GrapevineError ? error.message : `Choosing the winner threw "${messageOf(error)}".`
     const message = `The result of the search could not be written. ${why} Try again for ${advice}`

@@ -40,7 +40,5 @@ export type SessionEvent =
   | { readonly event: 'moved'; readonly dataDir: string }
   /** Text that a terminal would print. */
   | { readonly event: 'line'; readonly text: string }
-  /** Sent when the last policy has been exported to `exports/`, with that policy's summary. */
-  | { readonly event: 'kept'; readonly summary: RunSummary }
-  /** The export of the policy that Python's `train` returns, for a run that gets no further instance. */
-  | { readonly event: 'returned'; readonly path: string; readonly isBest: boolean; readonly summary: RunSummary }
+  /** The export of the policy that Python's `train` returns, and that policy's summary if the daemon gave one. */
+  | { readonly event: 'returned'; readonly path: string; readonly summary: RunSummary | null }

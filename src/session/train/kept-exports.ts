@@ -6,12 +6,11 @@
 import { existsSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { refusalIn } from '../../daemon/results/refused.ts'
-import { type Chosen, chosenCheckpoint, policyOfChosen, type RunRequest } from '../../daemon/results/run-policy.ts'
+import { alreadyChosen, type Chosen, policyOfChosen } from '../../daemon/results/run-policy.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { exportPolicy } from '../../saved/export-policy.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
-import { contendersOf, runCheckpoints } from '../../saved/run-checkpoints.ts'
+import { runCheckpoints } from '../../saved/run-checkpoints.ts'
 import { fromCheckpoint, type SavedPolicy } from '../../saved/saved-policy.ts'
 import { loadBest } from '../../store/checkpoints.ts'
 import { launchedPeers } from '../../store/hosts.ts'
@@ -21,11 +20,10 @@ import { GrapevineError } from '../../util/errors.ts'
 const EXPORTS = 'exports'
 
 /**
- * Exports the run's last and best policies, and removes earlier exports. Returns the last policy (`winner` in a search), or null if it was
- * not exported. Errors are ignored here: the caller of `train` then loads the policy itself, and gets the error there.
+ * Exports the run's last policy, its best checkpoint and its chosen policy, and removes earlier exports. `winner` is that of a search, and
+ * also stands for its last policy. Errors are ignored here: the caller of `train` then loads the policy itself, and gets the error there.
  */
-export async function keepExports(folder: string, choice: EnvironmentChoice, winner: SavedPolicy | null): Promise<SavedPolicy | null> {
-  let last: SavedPolicy | null = null
+export async function keepExports(folder: string, choice: EnvironmentChoice, winner: SavedPolicy | null): Promise<void> {
   const storage = folderStorage(folder)
   const keep = (name: string, policy: SavedPolicy): Promise<unknown> =>
     exportPolicy(
@@ -39,11 +37,10 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
     const [name, { run }] = [basename(found.own.name), found.own.facts]
     // Skip the last policy while a host's final results are missing, because that host may have a later policy.
     if (winner !== null || (await launchedPeers(storage, run)).every(({ on }) => on.isFinal)) {
-      const policy = winner ?? fromCheckpoint(found.last.checkpoint, name, choice)
-      await keep(name, policy)
-      last = policy
-      const [first, ...rivals] = await contendersOf(storage, found)
-      if (winner !== null || rivals.length === 0) await keep(`winner-${name}`, winner ?? fromCheckpoint(first!.checkpoint, name, choice))
+      await keep(name, winner ?? fromCheckpoint(found.last.checkpoint, name, choice))
+      const chosen = winner === null ? await alreadyChosen(folder) : null
+      const best = winner ?? (chosen && (await policyOfChosen(chosen, { path: folder, choice })))
+      if (best !== null) await keep(`winner-${name}`, best)
     }
     const all = await readdir(join(folder, EXPORTS)).catch(() => [])
     const earlier = all.filter((other) => !other.endsWith(name) && /^(winner-)?\d+-[0-9a-f]+\.safetensors$/.test(other))
@@ -54,7 +51,6 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
   } catch (error) {
     if (!(error instanceof GrapevineError)) throw error
   }
-  return last
 }
 
 /**
@@ -67,18 +63,11 @@ export async function keptExport(folder: string, isLast: boolean, run = ''): Pro
   return paths.find((path) => existsSync(path)) ?? null
 }
 
-/**
- * For Python's `train`, which otherwise has another command choose its policy: that command would create an instance. If the run gets no
- * further one, the policy is chosen and exported here, where the environment's spaces are known. Returns null for other runs.
- */
-export async function keepReturned(
-  isBest: boolean,
-  request: RunRequest,
-): Promise<{ readonly path: string; readonly chosen: Chosen; readonly policy: SavedPolicy } | null> {
-  const { own } = await runCheckpoints(folderStorage(request.path), request.path)
-  if (refusalIn(request.path, own, 'comparing') === null) return null
-  const chosen = await chosenCheckpoint(isBest ? 'best' : 'self', request)
-  const [policy, path] = [await policyOfChosen(chosen, request), join(request.path, EXPORTS, 'returned.safetensors')]
+/** The path of an export of `policy`, which Python's `train` returns. It is written unless `keepExports` has left one. */
+export async function returnedExport(folder: string, { isLast }: Chosen, policy: SavedPolicy, wantsLast: boolean): Promise<string> {
+  const kept = await keptExport(folder, wantsLast)
+  if (kept !== null && (isLast || basename(kept).startsWith('winner-'))) return kept
+  const path = join(folder, EXPORTS, 'returned.safetensors')
   await exportPolicy(policy, 'safetensors', path, { engine: null, played: null })
-  return { path, chosen, policy }
+  return path
 }

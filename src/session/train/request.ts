@@ -49,7 +49,7 @@ export interface TrainRequest {
   readonly needsEnd?: boolean
   /** True if the user asked for restarts. An environment that has worked is then waited for, as on the command line. */
   readonly restarts?: boolean
-  readonly keep?: 'last' | 'best'
+  readonly keep?: 'last' | 'best' | null
   readonly keywords: Readonly<Record<string, unknown>>
 }
 

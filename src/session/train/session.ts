@@ -2,10 +2,12 @@
  * The daemon for one call of `train`, in Python (cli/attached.ts) or in TypeScript (library/thread).
  *
  * 1. The output has the events of `--json`, and those of `SessionEvent`.
- * 2. The last and the best checkpoint are exported to `exports/` under their own names, so that their policies load without starting the
+ * 2. The run's policy is chosen as `grapevine export` chooses it (returned.ts).
+ * 3. The last and the best checkpoint are exported to `exports/` under their own names, so that their policies load without starting the
  *    environment again. In a search, the best candidate replaces the last checkpoint.
  */
 
+import type { Chosen } from '../../daemon/results/run-policy.ts'
 import { nameTask } from '../../envs/python/tasks/names.ts'
 import { namedSource } from '../../envs/source.ts'
 import type { PeerEvent } from '../../observe/events.ts'
@@ -14,11 +16,9 @@ import { eventLine, liveStatus, solvedLine } from '../../observe/terminal/termin
 import { systemClock } from '../../platform/node/clock.ts'
 import { bringBack } from '../../platform/node/rescue.ts'
 import type { RunSummary } from '../../ports/summary.ts'
-import type { SavedPolicy } from '../../saved/saved-policy.ts'
-import { earlyAssignments, typedOptions } from '../../settings/assignments.ts'
 import { admissionFlags } from '../../settings/machines/commands.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
-import { flagsText, inTypeScript } from '../../util/advice.ts'
+import { flagsText } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { applyFinding } from '../../util/findings/apply.ts'
 import { listed } from '../../util/listed.ts'
@@ -26,6 +26,7 @@ import { DONE, UNSOLVED } from '../exit.ts'
 import type { Context, Io } from '../io.ts'
 import { launch } from '../launch.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
+import { EVALUATING } from '../presenter.ts'
 import { programOf } from '../program-words.ts'
 import type { CreateDaemon } from '../run-daemon.ts'
 import { type CopyPlays, compareCopy } from './compared-copy.ts'
@@ -33,7 +34,7 @@ import { readTrainConfig } from './config.ts'
 import { continuedRun, endedSchedule, requireSameRun } from './continued.ts'
 import type { SessionEvent } from './events.ts'
 import { callOf, type TrainRequest } from './request.ts'
-import { summaryOfPolicy } from './summary.ts'
+import type { Returned } from './returned.ts'
 
 type Say = (event: SessionEvent | PeerEvent) => void
 
@@ -45,11 +46,11 @@ interface SessionContext extends Context {
   readonly copyPlays?: () => Promise<CopyPlays | null>
 }
 
-/** Trains, and resolves with the exit code. `onWinner` gets the best candidate of a hyperparameter search. */
+/** Trains, and resolves with the exit code. `onReturned` gets the policy to return, unless that cannot be loaded. */
 export async function trainSession(
   request: TrainRequest,
   context: SessionContext,
-  onWinner?: (policy: SavedPolicy) => void,
+  onReturned?: (returned: Returned) => void,
 ): Promise<number> {
   const say: Say = (message) => context.io.out.write(`${JSON.stringify(message)}\n`)
   await bringBack(request.dataDir)
@@ -71,7 +72,8 @@ export async function trainSession(
       const message = continued === null ? null : endedSchedule(continued)
       const moreSteps = continued === null ? undefined : (steps ?? undefined)
       const own: PeerSettings = request.restarts ? settings : { ...settings, endsAtOutage: true }
-      const daemon = create(own, { ...overrides, doing, moreSteps, implied, keepsBest: request.keep === 'best' })
+      const evaluating = (): void => doing(EVALUATING)
+      const daemon = create(own, { ...overrides, doing, evaluating, moreSteps, implied, keepsBest: request.keep === 'best' })
       // The daemon's own listener is added in this turn of the event loop, so that no signal goes unheard.
       queueMicrotask(releaseEarlyExit)
       resolved = settings
@@ -91,39 +93,22 @@ export async function trainSession(
   const code = await launch(command, flags, { ...context, around, rehearsed, doing, concludes: true }).finally(releaseEarlyExit)
   if (reporter?.refusal) throw reporter.refusal
   if (!reporter?.folder || (code !== DONE && code !== UNSOLVED)) return code
-  const winner = reporter.searches ? await winnerOf(reporter.folder, resolved!, context.io, say) : null
-  if (winner !== null) onWinner?.(winner)
-  await keepPolicies(request, reporter.folder, reporter.summary, winner, say)
+  const { folder, searches, summary } = reporter
+  const winner = searches ? await winnerOf(folder, resolved!, context.io, say) : null
+  const { keepReturned } = await import('./returned.ts')
+  const returned = await keepReturned(request, { folder, summary, settings: resolved!, winner }, say)
+  if (returned !== null) onReturned?.(returned)
   return code
-}
-
-async function keepPolicies(
-  request: TrainRequest,
-  path: string,
-  summary: RunSummary | null | undefined,
-  winner: SavedPolicy | null,
-  say: Say,
-): Promise<void> {
-  const { keepExports, keepReturned } = await import('./kept-exports.ts')
-  const choice = { options: typedOptions(earlyAssignments([request.set])) }
-  const last = await keepExports(path, choice, winner)
-  if (last === null || !summary) return
-  say({ event: 'kept', summary: summaryOfPolicy(last.facts, null, summary) })
-  const isBest = request.keep === 'best'
-  if (inTypeScript() || winner !== null || !(isBest || 'hosts' in request.keywords)) return
-  const warn = (message: string) => say({ event: 'warning', code: 'policy_choice', message })
-  const kept = await keepReturned(isBest, { path, choice, warn, fetchHosts: undefined })
-  if (kept !== null) say({ event: 'returned', path: kept.path, isBest, summary: summaryOfPolicy(kept.policy.facts, kept.chosen, summary) })
 }
 
 /**
  * The best candidate of a hyperparameter search, however the search ended. Also reports where that candidate's settings were written.
  */
-async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: Say): Promise<SavedPolicy> {
+async function winnerOf(folder: string, settings: PeerSettings, io: Io, say: Say): Promise<Chosen> {
   const { concludeSearch, resultLines } = await import('../results/search-end.ts')
   const result = await concludeSearch(folder, settings, io.err)
   for (const text of resultLines(result, programOf(io)).trimEnd().split('\n')) say({ event: 'line', text })
-  return result.best.policy
+  return result.best
 }
 
 /** The id of the environment that a joining peer named, or null for a TypeScript module, whose id the run decides. */

@@ -1,19 +1,20 @@
-/** Finds the summary of the policy that `train` returns, which need not be the policy that the daemon's summary describes. */
+/** Finds the summary of a run's chosen policy, which need not be the policy that the daemon's summary describes. */
 import type { Chosen } from '../../daemon/results/run-policy.ts'
+import { figureText } from '../../observe/figure.ts'
 import { count, percent } from '../../observe/format.ts'
-import type { PolicyFacts } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
+import type { CheckpointFacts } from '../../store/checkpoint-file.ts'
 
-type Choice = Pick<Chosen, 'isLast' | 'host' | 'score'>
+type Choice = Pick<Chosen, 'isLast' | 'host' | 'score' | 'searchCandidate'>
 
 /** The summary of the policy with these `facts`. `run` is the daemon's summary. `chosen` is null for the daemon's own last policy. */
 export function summaryOfPolicy(
-  facts: Pick<PolicyFacts, 'version' | 'steps' | 'needsSampling'>,
+  facts: Pick<CheckpointFacts, 'version' | 'steps' | 'needsSampling'>,
   chosen: Choice | null,
   run: RunSummary,
 ): RunSummary {
-  const { isLast = true, host, score } = chosen ?? {}
-  const peer = host ? host.summary : run
+  const { isLast = true, host, score, searchCandidate } = chosen ?? {}
+  const peer = searchCandidate ? null : host ? host.summary : run
   const known = peer ? [peer, peer.last ?? peer] : []
   const found = known.findLast(({ version }) => version === facts.version) ?? (isLast && !score ? known.at(-1) : undefined)
   const { steps, peerSteps, seconds, aloneStepsPerSecond, reason, improving } = run
@@ -23,12 +24,10 @@ export function summaryOfPolicy(
   // actions) did not play in that comparison, so their returns are unknown.
   const { count: episodes = 0, cut: cutEpisodes = 0 } = score ?? {}
   const [mean, std] = episodes > 0 ? [score!.mean, score!.std] : [null, null]
-  const shown = mean?.toLocaleString('en-US', { minimumFractionDigits: 2, maximumFractionDigits: 2 })
   const success = score?.success && { successRate: score.success.rate }
   const rate = success ? `its success rate is ${percent(success.successRate)}, and ` : ''
-  const actions = facts.needsSampling ? 'sampled' : 'greedy'
-  const result =
-    mean === null ? 'Its return is not known' : `With ${actions} actions ${rate}it returns ${shown} over ${count(episodes)} episodes`
+  const actions = facts.needsSampling ? 'With sampled actions' : searchCandidate ? 'On fresh episodes' : 'With greedy actions'
+  const result = mean === null ? 'Its return is not known' : `${actions} ${rate}it returns ${figureText({ mean, std, episodes })}`
   const line = `This is the policy from step ${count(facts.steps)}. ${result}, and it was not compared with the baselines.`
   const unknown = { randomMean: null, constantMean: null, learned: null }
   return {

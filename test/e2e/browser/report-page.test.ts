@@ -155,9 +155,8 @@ test('it tells how the run stands, ended, and what went wrong', () => {
   for (const told of [
     'run abababababab',
     'stopped: interrupted',
-    'Mean return 500.0 Success rate 50%',
+    'Training return 500.0 Success rate 50%',
     'End , after 5.00k steps of training Return 0.925 in 7 steps',
-    'Best evaluation 321.5',
     'Solved after 2.00k steps',
     'Steps 5.00k',
     'Steps of all peers 9.50k',

@@ -134,7 +134,7 @@ export class Policy {
       const deviation = gaussian?.deviation[i] ?? 0
       const reach = Math.max(1, Math.abs(centre) + 3 * deviation, Math.abs(taken[choices.length + i] ?? 0))
       const from = (centre - deviation + reach) / (2 * reach)
-      this.#set(names.length + i, from, deviation / reach, `${short(centre)} ± ${short(deviation)}`, false)
+      this.#set(names.length + i, from, deviation / reach, `${short(centre)}, std ${short(deviation)}`, false)
     }
   }
 

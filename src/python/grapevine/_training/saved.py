@@ -80,16 +80,19 @@ def played_in(env: Any, env_kwargs: Mapping[str, Any] | None, facts: Mapping[str
 
 
 def usual_keep(folder: Path, run: str) -> str:
-    """The policy to take of a data folder: the "last", unless the run has marked its best checkpoint as clearly better."""
+    """The policy to take of a data folder: the "best", or the "last" if `train` returned that one without a comparison and none has followed."""
     newest = _newest(folder, run) or ""
-    try:
-        header = json.loads(read((folder / "checkpoints" / f"best-{newest.partition('-')[2]}").read_bytes())[1]["header"])
-    except (OSError, ValueError, KeyError):
-        return "last"
-    if not (header.get("evaluation") or {}).get("hasFallen"):
-        return "last"
-    log.warning('Grapevine: the last policy of %s is clearly worse than that of step %s, so the best is loaded; keep="last" gives the last.', folder, f"{header['steps']:,}")
-    return "best"
+    digits = Path(newest).stem.partition("-")[2]
+    with contextlib.suppress(OSError, ValueError, KeyError):
+        header = json.loads(read((folder / "checkpoints" / f"best-{digits}.safetensors").read_bytes())[1]["header"])
+        if (header.get("evaluation") or {}).get("hasFallen"):
+            message = 'Grapevine: the last policy of %s is clearly worse than that of step %s, so the best is loaded; keep="last" gives the last.'
+            log.warning(message, folder, f"{header['steps']:,}")
+            return "best"
+    last = folder / "exports" / newest
+    if not last.is_file() or last.with_name(f"winner-{newest}").exists():
+        return "best"
+    return "best" if any(choice.stat().st_mtime > last.stat().st_mtime for choice in folder.glob(f"choices/{digits}/*.json")) else "last"
 
 
 def kept_export(folder: Path, keep: str, run: str = "") -> bytes | None:

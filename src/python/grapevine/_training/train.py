@@ -97,7 +97,7 @@ def train(
     demonstrations: episodes from which the policy is cloned first: those of `grapevine.record`, an .npz file or its arrays, a list of trajectories
         (such as the imitation library's), a Stable-Baselines3 replay buffer, or a local Minari dataset or its id
     until: an earlier end: "solved" (see `threshold=`), "success=0.9", or "plateau" when evaluations have stopped improving
-    keep: the policy to return: the "last", or the "best" by evaluations. By default the last, unless it is clearly worse. `policy.summary` says whether the run worked
+    keep: the policy to return: the "last", or the "best", which is the default. Giving "best" also leaves evaluations more time. `policy.summary` says whether the run worked
     hosts: machines that also train, reached by ssh: ["a", "b:4", "c python=~/rl/bin/python"], or a file of such entries
     requirements: a requirements file, which each host installs, with Node, into a virtual environment below ~/.grapevine
     env_vars: the names of environment variables whose values here the hosts get
@@ -137,7 +137,7 @@ def train(
         "totalSteps": None if total_steps is None else _whole("total_steps", total_steps),
         "minutes": None if minutes is None else float(minutes),
         "join": [join] if isinstance(join, str) else _plain("join", join),
-        "keep": keep or "last",
+        "keep": keep,
         "needsEnd": needs_end,
         "restarts": bool(restart_envs),
         "hasFolder": data_dir is not None,
@@ -200,7 +200,6 @@ class _Call:
         self._raised: list[Raised] = []
         self._evaluated: dict[str, Any] = {}
         self._summary: Message | None = None
-        self._kept_summary: Message | None = None
         self._returned: Message | None = None
         #: The last figures that had episodes.
         self._with_episodes: Message | None = None
@@ -227,13 +226,11 @@ class _Call:
             goal = f'until="{self._keywords["until"]}"' if "until" in self._keywords else "its goal"
             self._display.warn(f"Training ended at its limit, before {goal} was reached.")
         folder = Path(self._ready["dataDir"])
-        keep = keep or ("best" if self._summary and self._summary.get("hasFallen") else "last")
-        # The export that a search leaves is already its best candidate. Otherwise the command says whose policy it chose, for the summary.
-        is_own_last = keep == "last" and not (folder / "hosts.json").exists()
-        data, summary = saved.kept_export(folder, keep) if is_own_last or "search" in self._keywords else None, self._kept_summary or self._summary
-        if self._returned is not None and self._returned["isBest"] == (keep == "best"):
+        if self._returned is not None:
             data, summary = Path(self._returned["path"]).read_bytes(), self._returned["summary"]
-        if data is None:
+        else:
+            # The daemon was ended before it chose a policy. Its summary has `last` if an earlier policy has beaten the last one.
+            keep = keep or ("best" if self._summary and "last" in self._summary else "last")
             said, data, _ = self._exported(folder, keep, self._ready["run"])
             summary = said.get("summary")
         policy = policy_of(data)
@@ -308,8 +305,6 @@ class _Call:
             self._evaluated = {"eval_mean": float(message["deterministic"]), "eval_steps": message["steps"]}
         elif event == "summary":
             self._summary = message
-        elif event == "kept":
-            self._kept_summary = message["summary"]
         elif event == "returned":
             self._returned = message
         elif event == "line":
@@ -320,7 +315,7 @@ class _Call:
         elif event == "warning" and message["code"] == "host_exception":
             self._display.warn(f"{with_class_names(message['message'])}\n{message.get('traceback', '')}".rstrip())
         # These exceptions did not happen in an instance that trains.
-        elif event == "warning" and message["code"] in ("no_hindsight", "evaluation_failed"):
+        elif event == "warning" and message["code"] in ("no_hindsight", "evaluation_failed", "policy_choice"):
             self._display.warn(with_class_names(message["message"]))
         # After an error, `end` stops the hosts.
         elif event == "warning" and not (message["code"] == "hosts_running" and self._command.error_code):

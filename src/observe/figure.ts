@@ -1,0 +1,39 @@
+/** The one form in which a policy's return is shown. "±" is always a standard error. These are pure functions. */
+import type { RunSummary } from '../ports/summary.ts'
+import { plural, mean as shown } from './format.ts'
+
+/** The mean and the standard deviation of the returns of `episodes` episodes. Null stands for an unknown value. */
+export interface Figure {
+  readonly mean: number | null
+  readonly std: number | null
+  readonly episodes: number
+}
+
+export function figureOf({ mean, std, count }: { readonly mean: number; readonly std: number; readonly count: number }): Figure {
+  return { mean, std, episodes: count }
+}
+
+/**
+ * The return of a run's policy by its evaluation, or null if it has none. `stored` is the evaluation in the run's best checkpoint, which
+ * serves for a run that has left no summary.
+ */
+export function policyFigure(summary: RunSummary | undefined, stored?: Omit<Figure, 'std'> | null): Figure | null {
+  if (summary === undefined) return stored ? { mean: stored.mean, std: null, episodes: stored.episodes } : null
+  return summary.source === 'evaluation' ? summary : null
+}
+
+/** Null unless there are at least two episodes. */
+export function standardError({ std, episodes }: Figure): number | null {
+  return std === null || episodes < 2 ? null : std / Math.sqrt(episodes)
+}
+
+/** Such as "-18.4 ± 0.48". */
+export function meanWithError(figure: Figure): string {
+  const error = standardError(figure)
+  return `${shown(figure.mean)}${error === null ? '' : ` ± ${shown(error)}`}`
+}
+
+/** Such as "-18.4 ± 0.48 (standard error) over 32 episodes". */
+export function figureText(figure: Figure): string {
+  return `${meanWithError(figure)}${standardError(figure) === null ? '' : ' (standard error)'} over ${plural(figure.episodes, 'episode')}`
+}
