@@ -42,10 +42,10 @@ test('without a folder the default ones are listed, and only the latest run of a
   const { code, out, err } = await said(['runs'])
   await release()
   assert.deepEqual([code, err], [0, ''])
-  assert.match(out, /^ID +NAME +ENVIRONMENT +ALGORITHM +DATE \(UTC\) +DURATION +PEERS +STEPS +BEST RETURN +STATE +FOLDER\n/)
+  assert.match(out, /^ID +NAME +ENVIRONMENT +ALGORITHM +DATE \(UTC\) +DURATION +PEERS +STEPS +RETURN +EPISODES +STATE +FOLDER\n/)
   assert.match(
     out,
-    /\nd6f98bb4cc12 +- +CartPole-v1 +ppo +\d{4}-\d\d-\d\d \d\d:\d\d +1\.7 s +1 +20,000 +\d+\.\d +stopped +~.\.grapevine.default\n/,
+    /\nd6f98bb4cc12 +- +CartPole-v1 +ppo +\d{4}-\d\d-\d\d \d\d:\d\d +1\.7 s +1 +20,000 +\d+\.\d +- +stopped +~.\.grapevine.default\n/,
   )
   assert.match(out, / a2c .* running /)
 })
@@ -68,6 +68,19 @@ test('a report takes several runs, by --run or by folder, and names the settings
   assert.ok(page.includes('<tr><td>algorithm</td><td>ppo</td><td>a2c</td><td>sac</td></tr>'))
   assert.ok(page.includes('<tr><td>environment</td><td>CartPole-v1</td><td>CartPole-v1</td><td>Pendulum-v1</td></tr>'))
   assert.doesNotMatch(page, /<td>(nonce|dataDir|engine)<\/td>/)
+})
+
+test('the curves of stored runs are written as CSV and SVG, which replace only their like', async () => {
+  const [csv, svg] = [join(home, 'curves.csv'), join(home, 'curves.svg')]
+  const report = (...words: string[]) => said(['report', join(older, 'ppo'), join(newer, 'sac'), ...words])
+  for (const _ of ['new', 'replaced']) assert.match((await report('--csv', csv, '--svg', svg)).out, /^wrote .*csv: .*\nwrote .*svg: .*\n$/)
+  for (const run of ['ppo', 'sac']) assert.match(readFileSync(csv, 'utf8'), new RegExp(`^${run},.*,training,`, 'm'))
+  assert.equal(readFileSync(svg, 'utf8').match(/<polyline/g)!.length >= 2, true)
+  const before = readFileSync(csv, 'utf8')
+  assert.match((await report('--svg', csv)).err, /is there already and is no picture of a report/)
+  assert.match((await report('--csv', csv, '--svg', csv)).err, /both name/)
+  assert.match((await said(['report', join(older, 'policy.safetensors'), '--csv', csv])).err, /--csv has no curve .* exported policy/)
+  assert.equal(readFileSync(csv, 'utf8'), before)
 })
 
 test('a report runs a custom environment only where it is named', async () => {
