@@ -15,6 +15,9 @@ import { fetchedName, launchedPeers } from '../store/hosts.ts'
  */
 const LEFT_BEHIND_FACTOR = 2
 
+/** A peer has trained to the end of the run if it has this share of the latest policy's updates. Peers end a few iterations apart. */
+const TO_THE_END = 0.9
+
 export interface RunCheckpoint {
   readonly checkpoint: Checkpoint
   /** Where the checkpoint was read from, as text for the user. */
@@ -66,13 +69,24 @@ export async function runCheckpoints(storage: Storage, path: string, digits = ''
 }
 
 /**
- * The policies that may be the run's best, without duplicates, and with the latest first. Throws `bad_checkpoint` if the best checkpoint of
+ * The policies that may be the run's best, in the order of `favouriteFirst`. Throws `bad_checkpoint` if the best checkpoint of
  * the folder's own peer is damaged.
  */
-export async function contendersOf(storage: Storage, { own, hosts, isLeftBehind }: RunCheckpoints): Promise<RunCheckpoint[]> {
+export async function contendersOf(storage: Storage, found: RunCheckpoints): Promise<RunCheckpoint[]> {
+  const { own, hosts, isLeftBehind } = found
   const stored = await loadBest(storage, own.facts.run)
   const [best, ofHosts] = [stored && ofOwn(stored), hosts.flatMap(unbeaten)]
-  return distinct(isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts])
+  return favouriteFirst(isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts], found)
+}
+
+/**
+ * Removes duplicates, and puts first the policy that wins a tie. That is the one which the summary of the folder's own peer describes, if
+ * that peer has trained to the end, and otherwise the latest.
+ */
+export function favouriteFirst(all: readonly RunCheckpoint[], { own, last }: RunCheckpoints): RunCheckpoint[] {
+  const hasEnded = own.facts.version >= TO_THE_END * last.checkpoint.facts.version
+  const isDescribed = ({ host, checkpoint }: RunCheckpoint): boolean => hasEnded && !host && isSettled(checkpoint.facts, own.facts)
+  return distinct(all).sort((a, b) => Number(isDescribed(b)) - Number(isDescribed(a)))
 }
 
 /** The policies that may be one peer's best, without duplicates, and with the latest first. */
@@ -93,8 +107,7 @@ function unbeaten({ last, best }: PeerCheckpoints): RunCheckpoint[] {
   return hasDiverged || haveSameWeights(best, last) || isSettled(best.checkpoint.facts, last.checkpoint.facts) ? [best] : [last, best]
 }
 
-/** Removes all but the latest of the policies that have the same weights, and puts the latest first. */
-export function distinct(all: readonly RunCheckpoint[]): RunCheckpoint[] {
+function distinct(all: readonly RunCheckpoint[]): RunCheckpoint[] {
   return latestFirst(all).filter((one, i, sorted) => sorted.findIndex((other) => haveSameWeights(one, other)) === i)
 }
 

@@ -143,6 +143,18 @@ test("a launcher's folder gives its hosts' last and best policy, which a test se
   assert.deepEqual([(await loadPolicy(path)).facts.version, (await loadPolicy(path, { of: 'self' })).facts.version], [5, 9])
 })
 
+test("the policy of the launcher's summary wins a tie, unless the hosts trained much longer", async () => {
+  const own: PeerFiles = [
+    [1, 19],
+    [1, 19, scored(5, 19)],
+  ]
+  for (const [version, expected] of [
+    [20, 19],
+    [30, 30],
+  ] as const)
+    assert.equal((await exported(await folderOf(own, { a: [[1, version]] })))[0], expected)
+})
+
 test('a folder chooses once, and again only when its policies have changed', async () => {
   const path = await folderOf([[1, 0]], { a: [[0, 9]], b: [[1, 5]] })
   assert.deepEqual(await exported(path), [5, 4])

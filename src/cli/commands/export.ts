@@ -36,11 +36,11 @@ function episodesOf(given: string | undefined, of: string): number | undefined {
   throw usageError('--episodes needs --of swarm or --of mean: other exports play only what a comparison needs.')
 }
 
-/** The return of a policy that a comparison has chosen, as `runs` shows it. After a table of peers, it is the one in that table. */
-async function comparedFigure({ path }: RunAt, chosen: Chosen | null): Promise<Figure | null> {
+/** The return of a policy that a comparison has chosen, as `runs` shows it. If episodes were `given`, it is their mean. */
+async function comparedFigure({ path }: RunAt, chosen: Chosen | null, given?: number): Promise<Figure | null> {
   if (!chosen?.score) return null
   const { summaryOfFolder } = await import('../pages/recorded-run.ts')
-  const ofRun = chosen.peers ? undefined : await summaryOfFolder({ path, run: chosen.checkpoint.facts.run })
+  const ofRun = given ? undefined : await summaryOfFolder({ path, run: chosen.checkpoint.facts.run })
   if (ofRun === undefined) return figureOf(chosen.score)
   const { mean, std, episodes } = summaryOfPolicy(chosen.checkpoint.facts, chosen, ofRun)
   return { mean, std, episodes }
@@ -114,7 +114,7 @@ export const addExport: AddCommand = (program, { io }) => {
       exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null, episodes, progress }),
     )
     for (const { message } of played?.warnings ?? []) io.err.write(`grapevine: ${message}\n`)
-    const evaluation = played === null ? await comparedFigure(at, replica) : figureOf(sampleOf([...played.returns]))
+    const evaluation = played === null ? await comparedFigure(at, replica, episodes) : figureOf(sampleOf([...played.returns]))
     const search = policy.searchCandidate === undefined ? null : await import('../../session/results/search-end.ts')
     const found = await search?.settingsBeside(out, replica!, policy, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []

@@ -1,7 +1,7 @@
 /**
  * Chooses the best of a run's saved policies by letting them play the same episodes, with greedy actions unless a policy needs sampled
- * ones. The latest policy is kept unless another beats it by more than noise explains. The candidates of a hyperparameter search sample
- * their actions, and none is the latest, so the highest mean wins. The choice is stored (stored-choice.ts), and is not made again.
+ * ones. The first contender is kept unless another beats it by more than noise explains. The candidates of a hyperparameter search sample
+ * their actions, and none is preferred, so the highest mean wins. The choice is stored (stored-choice.ts), and is not made again.
  *
  * If the comparison cannot be played, a warning says which policy is taken instead, and why. Only one that `isAsked` for throws.
  */
@@ -110,7 +110,8 @@ export function rankOf(score: Score | undefined): number {
 function withWarning(choice: Choice, { contenders }: Field, why: string, { path, warn }: Comparing): Choice {
   const { winner } = choice
   const others = contenders.filter((one) => one !== winner).map(({ file }) => join(path, file))
-  const taken = `${winner === contenders[0] ? 'latest' : 'leading'} one is taken (${plural(winner.checkpoint.facts.steps, 'step')})`
+  const isLatest = contenders.every(({ checkpoint }) => checkpoint.facts.version <= winner.checkpoint.facts.version)
+  const taken = `${isLatest ? 'latest' : 'leading'} one is taken (${plural(winner.checkpoint.facts.steps, 'step')})`
   warn(
     `The run's policies could not be compared, so the ${taken}: ${why.replace(/\.$/, '')}. To use another, name its file: ${others.join(', ')}.`,
   )

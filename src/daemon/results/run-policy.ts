@@ -121,7 +121,7 @@ export async function alreadyChosen(path: string, run = ''): Promise<Omit<Chosen
   const storage = folderStorage(resolve(path))
   const found = await runCheckpoints(storage, path, run)
   const isSearch = 'search' in decodeManifest(found.own.manifestBytes)
-  const field = isSearch ? fieldOfSwarm(await swarmContenders(storage, found)) : { contenders: await contendersOf(storage, found) }
+  const field = isSearch ? fieldOfSwarm(found, await swarmContenders(storage, found)) : { contenders: await contendersOf(storage, found) }
   const stored = field.contenders.length === 1 && !isSearch ? { winner: field.contenders[0]! } : await storedChoice(path, field)
   return stored && besideLast(comparedOf(stored), found.last)
 }

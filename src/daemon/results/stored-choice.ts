@@ -10,7 +10,7 @@ import { parameterDigest, sha256Hex } from '../../util/sha256.ts'
 /** The hex digits of a digest. Accidental collisions among 64 bits do not happen. */
 const DIGITS = 16
 
-/** What is compared. `contenders` must be distinct, with the latest first. */
+/** What is compared. `contenders` must be distinct, and the first wins a tie. */
 export interface Field {
   readonly contenders: readonly RunCheckpoint[]
   /** The episodes of each contender. By default, episodes are added until one side wins or time is up. */

@@ -11,7 +11,7 @@ import { systemClock } from '../../platform/node/clock.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import type { FetchedHosts } from '../../ports/hosts.ts'
 import type { SearchValues } from '../../ports/search-space.ts'
-import { distinct, haveSameWeights, type RunCheckpoint, type RunCheckpoints } from '../../saved/run-checkpoints.ts'
+import { favouriteFirst, haveSameWeights, type RunCheckpoint, type RunCheckpoints } from '../../saved/run-checkpoints.ts'
 import { type PeerContenders, swarmContenders } from '../../saved/swarm-checkpoints.ts'
 import { type Compared, type Comparing, choiceAmong, comparedOf, rankOf } from './comparison.ts'
 import { choosingEpisodes } from './search-result.ts'
@@ -55,16 +55,16 @@ interface SwarmChoice extends Compared {
 }
 
 /** What the trusted peers of a data folder enter in a comparison. */
-export function fieldOfSwarm(peers: readonly PeerContenders[], episodes?: number): Field {
+export function fieldOfSwarm(found: RunCheckpoints, peers: readonly PeerContenders[], episodes?: number): Field {
   const all = peers.flatMap(({ contenders }) => contenders)
-  return { contenders: distinct(all), episodes: episodes ?? choosingEpisodes(all) }
+  return { contenders: favouriteFirst(all, found), episodes: episodes ?? choosingEpisodes(all) }
 }
 
 /** `ofHosts` is what has just been fetched over ssh. Passes on the errors of playing. */
 export async function bestOfSwarm(found: RunCheckpoints, ofHosts: FetchedHosts, request: SwarmRequest): Promise<SwarmChoice> {
   const fetched = request.isFresh ? {} : await fetchOthers(ofHosts, request)
   const known = await swarmContenders(folderStorage(resolve(request.path)), found)
-  const field = fieldOfSwarm(known, request.episodes)
+  const field = fieldOfSwarm(found, known, request.episodes)
   if (known.every(({ isOwn }) => isOwn) && field.contenders[0]!.searchCandidate === undefined)
     request.warn(`${request.path} knows no trusted peer of this run, so its own best policy is the only one.`)
   const choice = await choiceAmong(field, { ...request, isAsked: true })

@@ -15,8 +15,8 @@ test('the best policy of the swarm is found with and without a running peer', as
   const [key, out] = [join(folder, 'swarm.key'), join(folder, 'policy.safetensors')]
   assert.equal((await said(['keygen', key])).code, 0)
   const flags = ['--swarm-key', key, '--peer-name']
-  // It never learns, and nothing is averaged.
-  const idle = TestDaemon.spawn(context, ['start', '--strategy', 'none', '--wait-for-peers', '9', ...flags, 'idle'])
+  // It never learns, and nothing is averaged. With some other seeds, the greedy actions of an untrained network balance the pole.
+  const idle = TestDaemon.spawn(context, ['start', '--seed', '3', '--strategy', 'none', '--wait-for-peers', '9', ...flags, 'idle'])
   const { addresses } = await idle.event('listening', DEADLINE_MS)
   const busy = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags, 'busy'], { stepsPerSecond: 20_000 })
   await busy.status(DEADLINE_MS, ({ returnMean }) => (returnMean ?? 0) > 100)
