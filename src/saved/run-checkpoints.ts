@@ -4,6 +4,7 @@
  */
 import type { Storage } from '../ports/storage.ts'
 import type { RunSummary } from '../ports/summary.ts'
+import type { CandidatePolicy } from '../store/candidate-policies.ts'
 import type { Checkpoint } from '../store/checkpoint-file.ts'
 import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint } from '../store/checkpoints.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
@@ -14,6 +15,9 @@ import { fetchedName, launchedPeers } from '../store/hosts.ts'
  */
 const LEFT_BEHIND_FACTOR = 2
 
+/** A peer has trained to the end of the run if it has this share of the latest policy's updates. Peers end a few iterations apart. */
+const TO_THE_END = 0.9
+
 export interface RunCheckpoint {
   readonly checkpoint: Checkpoint
   /** Where the checkpoint was read from, as text for the user. */
@@ -21,9 +25,11 @@ export interface RunCheckpoint {
   /** The checkpoint's file, relative to the data folder. */
   readonly file: string
   /**
-   * Set if the checkpoint was fetched from a peer of `--hosts`. `summary` is that peer's summary, or null if the folder does not have it.
+   * Set if the checkpoint was fetched from another peer. `summary` is that peer's summary, or null if the folder does not have it.
    */
   readonly host?: { readonly summary: RunSummary | null }
+  /** Set if the checkpoint holds a candidate of a hyperparameter search. */
+  readonly searchCandidate?: Pick<CandidatePolicy, 'member' | 'steps' | 'values'> | undefined
 }
 
 interface PeerCheckpoints {
@@ -63,13 +69,24 @@ export async function runCheckpoints(storage: Storage, path: string, digits = ''
 }
 
 /**
- * The policies that may be the run's best, without duplicates, and with the latest first. Throws `bad_checkpoint` if the best checkpoint of
+ * The policies that may be the run's best, in the order of `favouriteFirst`. Throws `bad_checkpoint` if the best checkpoint of
  * the folder's own peer is damaged.
  */
-export async function contendersOf(storage: Storage, { own, hosts, isLeftBehind }: RunCheckpoints): Promise<RunCheckpoint[]> {
+export async function contendersOf(storage: Storage, found: RunCheckpoints): Promise<RunCheckpoint[]> {
+  const { own, hosts, isLeftBehind } = found
   const stored = await loadBest(storage, own.facts.run)
   const [best, ofHosts] = [stored && ofOwn(stored), hosts.flatMap(unbeaten)]
-  return distinct(isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts])
+  return favouriteFirst(isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts], found)
+}
+
+/**
+ * Removes duplicates, and puts first the policy that wins a tie. That is the one which the summary of the folder's own peer describes, if
+ * that peer has trained to the end, and otherwise the latest.
+ */
+export function favouriteFirst(all: readonly RunCheckpoint[], { own, last }: RunCheckpoints): RunCheckpoint[] {
+  const hasEnded = own.facts.version >= TO_THE_END * last.checkpoint.facts.version
+  const isDescribed = ({ host, checkpoint }: RunCheckpoint): boolean => hasEnded && !host && isSettled(checkpoint.facts, own.facts)
+  return distinct(all).sort((a, b) => Number(isDescribed(b)) - Number(isDescribed(a)))
 }
 
 /** The policies that may be one peer's best, without duplicates, and with the latest first. */
@@ -95,7 +112,8 @@ function distinct(all: readonly RunCheckpoint[]): RunCheckpoint[] {
 }
 
 function latestFirst(all: readonly RunCheckpoint[]): RunCheckpoint[] {
-  return all.toSorted((a, b) => b.checkpoint.facts.version - a.checkpoint.facts.version)
+  const learned = ({ searchCandidate, checkpoint }: RunCheckpoint): number => searchCandidate?.steps ?? checkpoint.facts.version
+  return all.toSorted((a, b) => learned(b) - learned(a))
 }
 
 function ofOwn(checkpoint: Checkpoint & { readonly name: string }): RunCheckpoint {
