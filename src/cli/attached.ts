@@ -5,9 +5,21 @@
 import { createInterface } from 'node:readline'
 import { DONE } from '../session/exit.ts'
 import type { Context, Io } from '../session/io.ts'
+import type { TrainRequest } from '../session/train/request.ts'
 import { trainSession } from '../session/train/session.ts'
 
-export async function trainAttached({ io, version }: Context): Promise<number> {
+export function trainAttached({ io, version }: Context): Promise<number> {
+  return withRequest<TrainRequest>(io, (request, leaving, copyPlays) => trainSession(request, { io: leaving, version, copyPlays }))
+}
+
+/**
+ * Reads a request from the first line of stdin, and resolves with the exit code of `serve`. That gets an Io for which the end of stdin is
+ * Ctrl-C, and a function that reads one further line.
+ */
+export async function withRequest<Request>(
+  io: Io,
+  serve: (request: Request, io: Io, next: <Line>() => Promise<Line | null>) => Promise<number>,
+): Promise<number> {
   const input = createInterface({ input: process.stdin })
   const hungUp = new Promise<null>((resolve) => input.once('close', () => resolve(null)))
   const next = async () => {
@@ -16,7 +28,7 @@ export async function trainAttached({ io, version }: Context): Promise<number> {
   }
   try {
     const request = await next()
-    return request === null ? DONE : await trainSession(request, { io: leavingWith(hungUp, io), version, copyPlays: next })
+    return request === null ? DONE : await serve(request, leavingWith(hungUp, io), next)
   } finally {
     process.stdin.destroy()
   }

@@ -70,3 +70,12 @@ export const FILM_MS = [2_500, 12_000] as const
 
 /** The most runs or settings in one report. Six colours times three line styles give this many distinct curves. */
 export const MAX_REPORTED_RUNS = 18
+
+/** The most runs of `compare` at a time on this machine. A larger number is probably a typo. */
+export const MAX_JOBS = 1_024
+
+/** The time between two progress lines of `compare` while no run ends: `share` of its time so far, but at least `leastMs`. */
+export const PROGRESS = { leastMs: 20_000, share: 0.2 }
+
+/** The file in the data folder of a compared run that holds the policy which was scored. */
+export const POLICY_FILE = 'policy.safetensors'

@@ -138,6 +138,11 @@ export class LaunchedHost {
     })
   }
 
+  /** The connection, the Python interpreter and the number of cores of a host that `prepare` has found usable. */
+  get prepared(): { readonly link: Link; readonly python: string | undefined; readonly cores: number } {
+    return { link: this.#link!, python: this.#python, cores: this.#facts!.cores }
+  }
+
   async #check(link: Link, task: Task): Promise<void> {
     this.#setAll('checking')
     const single = declaredSingle()

@@ -56,7 +56,7 @@ import { saveRestartAdvice, withKeptHosts } from './restart-advice.ts'
 import { Restarts } from './restarts.ts'
 import { scriptTask } from './script/task.ts'
 import { Ssh, type SshOptions } from './ssh.ts'
-import { type Task, taskOf } from './task.ts'
+import { taskOf, withPython } from './task.ts'
 import { type SourceFile, sourceFiles } from './tree.ts'
 import { apartWarning, reasonOfAll, untilEnded, untilTraining } from './waiting.ts'
 
@@ -392,12 +392,4 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     const [code = 'no_hosts'] = codes.includes(undefined) ? [] : codes
     return new GrapevineError(code, code === 'no_hosts' ? 'network' : 'local', message, { hosts: Object.fromEntries(this.#failures) })
   }
-}
-
-/**
- * Gives the host the launcher's Python if it names none. The login needs that path to find Node, which may be installed as a package of
- * that Python.
- */
-function withPython(host: Host, { python }: Task): Host {
-  return host.python === undefined && python !== null ? { ...host, python } : host
 }

@@ -85,3 +85,12 @@ export const BUILD_KEPT_MS = 3_600_000
  * reboot of 15 minutes.
  */
 export const RESTARTS = { most: 3, attempts: 20, firstMs: 2_000, lastMs: 60_000 }
+
+/** A job is tried on this many machines that are lost while they run it. The job itself is then the likely cause, as by exhausting memory. */
+export const JOB_LOSSES = 3
+
+/** The interval at which running jobs are asked for their steps, in milliseconds. */
+export const JOB_POLL_MS = 5_000
+
+/** The file in its folder to which a job writes its answer as JSON. A job that exits normally without it was interrupted. */
+export const ANSWER_FILE = 'answer.json'

@@ -20,7 +20,7 @@ import { modulesOf } from '../platform/node/modules/sources.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import { EVAL_ENV_PREFIX, hasEvalEnv } from '../settings/eval-env.ts'
 import { FLAGS } from '../settings/flag-table.ts'
-import { hasRemote } from '../settings/machines/hosts.ts'
+import { type Host, hasRemote } from '../settings/machines/hosts.ts'
 import { environmentSet, localOf } from '../settings/printed.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
@@ -192,4 +192,12 @@ async function environmentOf({ run, continues, environmentOptions }: PeerSetting
     isOwn: isOwnTask(id, version),
     run: stored.facts.run,
   }
+}
+
+/**
+ * Gives the host the launcher's Python if it names none. The login needs that path to find Node, which may be installed as a package of
+ * that Python.
+ */
+export function withPython(host: Host, { python }: Pick<Task, 'python'>): Host {
+  return host.python === undefined && python !== null ? { ...host, python } : host
 }

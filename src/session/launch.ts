@@ -21,6 +21,7 @@ import { systemRandom } from '../platform/node/random.ts'
 import { endPreflight, tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
+import { earlyOptions } from '../settings/assignments.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { loadDaemon, prepareDaemon } from './ahead.ts'
 import { DONE } from './exit.ts'
@@ -57,6 +58,34 @@ export async function launch(command: Command, flags: PeerFlags, context: Launch
   const checks = new IndexClaim()
   try {
     return await resolveAndRun(command, flags, checks, context)
+  } finally {
+    await Promise.all([endTemplate(), endPreflight()])
+    await checks.release()
+  }
+}
+
+/**
+ * The settings of several commands `start`, each given by its flags, without any rehearsal. Each distinct environment is loaded once, and
+ * `use` runs while the numbers of `{index}` are held for it. Throws the first command's mistakes, as `start` would.
+ */
+export async function withStartSettings<T>(
+  all: readonly PeerFlags[],
+  io: Io,
+  use: (settings: PeerSettings, index: number) => Promise<T>,
+): Promise<T[]> {
+  const checks = new IndexClaim()
+  const environments = new Map<string, Loaded>()
+  const results: T[] = []
+  try {
+    for (const [index, flags] of all.entries()) {
+      const given = await readGiven(flags, io)
+      const key = JSON.stringify([given.merged.env, earlyOptions(given.sets, given.merged.env)])
+      const loading = { creates: true, isDryRun: true, checks, io, doing: () => undefined }
+      const loaded = environments.get(key) ?? (await loadEnvironment(given, loading))
+      environments.set(key, loaded)
+      results.push(await use(await resolve({ command: 'start', flags, given, creates: true, loaded }, io), index))
+    }
+    return results
   } finally {
     await Promise.all([endTemplate(), endPreflight()])
     await checks.release()

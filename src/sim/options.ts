@@ -79,6 +79,8 @@ interface Training {
   readonly totalSteps?: number | null
   /** The steps of each peer after which the caller will stop the simulation. */
   readonly plannedSteps?: number
+  /** The budget for which the run is planned, as the `--until` of `start`. It does not end the simulation. */
+  readonly until?: string | undefined
 }
 
 /** The flags of `grapevine simulate` by name, without the leading dashes. `untilReturn` is accepted for `until-return`. */
@@ -99,7 +101,7 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
   const { given, startFlags, nodes, scenario } = parsed
   // `minPeriodMs=0` removes the minimum time between averaging rounds, so that simulated rounds come as often as `period` says.
   const set = withDefaultAssignments(['minPeriodMs=0', ...(training.set ?? [])], startFlags.set)
-  const peer = resolvePeer(parsed, set, faults)
+  const peer = resolvePeer(parsed, { set, ...(training.until && { until: training.until }) }, faults)
   const { rounds, untilSteps, plannedSteps, plannedStepsPerPeer } = resolveLength(parsed, training)
   const newRun = adaptRun(peer, given, set, rounds)
   const learning = given.learning !== 'off'
@@ -126,19 +128,19 @@ export function resolveSimulation(flags: SimulateFlags, found: readonly Fault[] 
     hostile: given.hostile ?? null,
     scenario,
     // With a step budget, the simulation decides when to end. A learner that stopped at its own limit would never finish the last round.
-    peer: { ...peer, run: { newRun }, ...(untilSteps && { until: { kind: 'forever' } }) },
+    peer: { ...peer, run: { newRun }, ...((untilSteps || training.until) && { until: { kind: 'forever' } }) },
   }
 }
 
 /** Resolves every peer's settings as `start` would. Throws the errors in `faults` together with those of the flags of `start`. */
-function resolvePeer({ given, startFlags }: ParsedFlags, set: unknown, faults: Fault[]): SimulateSettings['peer'] {
+function resolvePeer({ given, startFlags }: ParsedFlags, added: SimulateFlags, faults: Fault[]): SimulateSettings['peer'] {
   // Replicas that do not learn never move by themselves. Robust averaging (`robust`) would then have no movement to derive its clipping
   // radius from, and the outer optimiser (`outer`) would have no training progress to apply, so both default to none.
   const defaults = given.learning === 'off' && !asksForSearch(startFlags.search) ? { robust: 'none', outer: 'none' } : {}
   const peer = resolveSettings({
     command: 'start',
     addresses: [],
-    flags: { ...defaults, ...startFlags, set },
+    flags: { ...defaults, ...startFlags, ...added },
     // `typed` is used only to suggest commands, which a simulated peer never does.
     typed: {},
     file: null,

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict'
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { type TestContext, test } from 'node:test'
+import { join } from 'node:path'
+import { test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { PeerResult } from '../../src/daemon/results/swarm-best.ts'
@@ -13,46 +13,17 @@ import type { PeerStatus } from '../../src/observe/events.ts'
 import { askDaemon } from '../../src/platform/node/control.ts'
 import { type HostPeer, type HostStatus, hasEnded } from '../../src/ports/hosts.ts'
 import { readInitialWeights } from '../../src/saved/initial-weights.ts'
-import { quoted } from '../../src/util/shell/quoted.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { TestDaemon } from '../support/daemon.ts'
 import { writeShop } from '../support/days.ts'
 import { eventually, FakeHosts, peersIn, processesIn } from '../support/hosts.ts'
 import { NatNetwork } from '../support/nat.ts'
-import { pathWithOnlyPython, writeRequirements } from '../support/wheels.ts'
+import { NAMES, SSHD, startServers } from '../support/sshd.ts'
+import { writeRequirements } from '../support/wheels.ts'
 
 const DEADLINE_MS = 180_000
-const SSHD = '/usr/sbin/sshd'
 const PROGRAM = join(import.meta.dirname, '../../src/cli/grapevine.cjs')
-const NAMES = ['a', 'b', 'c']
 const skip = NatNetwork.missing() ?? (existsSync(SSHD) ? withoutGymnasium() : 'needs the server of OpenSSH')
-
-/** Resolves with the command that logs in to them. With the address of a `laptop`, they have only Python, and only port 22 is open to it. */
-async function startServers(context: TestContext, network: NatNetwork, hosts: FakeHosts, laptop?: string): Promise<string> {
-  const inRoot = (name: string) => join(hosts.root, name)
-  for (const key of ['host-key', 'user-key']) execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', inRoot(key)])
-  // Where sshd confines what it runs before a login.
-  mkdirSync('/run/sshd', { recursive: true })
-  const entries = NAMES.map(async (name) => {
-    const { before, host } = network.open()
-    mkdirSync(hosts.home(name), { recursive: true })
-    const options = [`HostKey "${inRoot('host-key')}"`, `AuthorizedKeysFile "${inRoot('user-key.pub')}"`, 'StrictModes no', 'PidFile none']
-    for (const rule of laptop === undefined ? [] : ['-p tcp --dport 22 -j ACCEPT', '-j DROP'])
-      execFileSync(before[0]!, [...before.slice(1), 'iptables', '-A', 'INPUT', '-s', laptop!, ...rule.split(' ')])
-    const path = laptop === undefined ? `${dirname(process.execPath)}:${process.env.PATH}` : pathWithOnlyPython(hosts.home(name))
-    const variables = `SetEnv "HOME=${hosts.home(name)}" "PATH=${path}"`
-    writeFileSync(inRoot(`sshd-${name}`), [...options, variables, `ListenAddress ${host}`, ''].join('\n'))
-    const server = spawn(before[0]!, [...before.slice(1), SSHD, '-D', '-e', '-f', inRoot(`sshd-${name}`)])
-    context.after(() => void server.kill())
-    assert.match(String(await once(server.stderr, 'data')), /listening/)
-    server.stderr.resume()
-    return `Host ${name}\n  HostName ${host}\n`
-  })
-  writeFileSync(inRoot('known-hosts'), `* ${readFileSync(inRoot('host-key.pub'), 'utf8')}`)
-  const all = `Host *\n  IdentityFile "${inRoot('user-key')}"\n  UserKnownHostsFile "${inRoot('known-hosts')}"\n  CheckHostIP no\n`
-  writeFileSync(inRoot('config'), [...(await Promise.all(entries)), all].join(''))
-  return `ssh -F ${quoted(inRoot('config'))}`
-}
 
 test('one command each trains courier on three hosts, restarts one, moves all to an edit, stops them, and exports', {
   skip,

@@ -6,7 +6,7 @@ import type { OwnModule } from '../../ports/learner-settings.ts'
 import { surveyedSimulation } from '../../session/simulation.ts'
 import { earlyOptions } from '../../settings/assignments.ts'
 import { type Baselines, playBaselines } from '../../sim/compare/baselines.ts'
-import { type Cell, type CellPlan, type CellResult, planCell, runCell } from '../../sim/compare/cell.ts'
+import { assignmentsOf, type Cell, type CellPlan, type CellResult, environmentKey, planCell, runCell } from '../../sim/compare/cell.ts'
 
 /**
  * Plans a simulation without running it. A custom environment is surveyed first, so that it gets the network and wrappers of a real run.
@@ -28,9 +28,8 @@ export async function runHere(cell: Cell, finalEpisodes = 0): Promise<CellResult
  * environments differ if `--vary` names an option of the environment.
  */
 export async function baselinesHere(cells: readonly Cell[]): Promise<Baselines> {
-  const optionsOf = ({ flags }: Cell): string => String(Object.entries(flags).filter(([name]) => name.startsWith('set.env.')))
   const all: Baselines[] = []
-  for (const [cell] of Map.groupBy(cells, optionsOf).values()) {
+  for (const [cell] of Map.groupBy(cells, environmentKey).values()) {
     const { id } = await environmentOf(cell!)
     all.push(await awaitingIfNeeded(() => playBaselines(planCell(cell!, id), cell!)))
   }
@@ -39,6 +38,5 @@ export async function baselinesHere(cells: readonly Cell[]): Promise<Baselines> 
 
 async function environmentOf({ env, flags }: Cell): Promise<{ readonly id: string; readonly module?: OwnModule }> {
   if (namedSource(env) === null) return { id: env }
-  const set = Object.entries(flags).flatMap(([name, value]) => (name.startsWith('set.') ? `${name.slice(4)}=${value}` : []))
-  return loadOwnModule(env, earlyOptions([set], env))
+  return loadOwnModule(env, earlyOptions([assignmentsOf(flags)], env))
 }

@@ -71,7 +71,7 @@ function idleLocalFlags({ environment, manifest }: Described, { observe, hosts, 
 }
 
 /** The daemon has no text of a class in the user's program, so the library examines such a class. */
-function unnamedInFiles({ environment: id, environmentOptions }: NewRun, environment: Run['environment']): OptionWarning[] {
+export function unnamedInFiles({ environment: id, environmentOptions }: NewRun, environment: Run['environment']): OptionWarning[] {
   const names = ownOptions(environmentOptions)
   const used = names.length === 0 || sourceOf(id).inPython ? null : environment?.files?.used(environmentOptions)
   if (!used) return []

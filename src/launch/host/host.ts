@@ -1,6 +1,6 @@
 /**
  * What a launcher (the process that the user started with `--hosts`) can do on one host: copy file trees, check that the environment works,
- * and start and stop peers. On another machine a helper program (agent.ts) serves these methods over ssh; for localhost the launcher calls
+ * start and stop peers, and run jobs. On another machine a helper program (agent.ts) serves these methods over ssh; for localhost the launcher calls
  * them directly. Arguments and results are JSON. Each peer's data folder is BASE/OWNER/RUN-NUMBER, so a folder is never reused for another
  * run. OWNER identifies the launcher, and NUMBER counts its peers on this host.
  */
@@ -28,6 +28,7 @@ import { versionsIn } from '../setup/versions.ts'
 import type { TreeFile } from '../tree.ts'
 import { type Carry, Tunnel } from '../tunnel.ts'
 import { type Variables, variableDigests } from '../variables.ts'
+import { type JobEnd, type JobOrder, Jobs } from './jobs.ts'
 import { type Admission, type Command, ensurePeer, stopPeer, untilReady } from './process.ts'
 import { lastRecorded } from './recorded.ts'
 import { ledgerIn, logChunk, type Packed, packed, peersIn } from './results.ts'
@@ -69,6 +70,7 @@ export class HostAgent {
   readonly #base: string
   readonly #news: HostNews
   readonly #trees: Trees
+  readonly #jobs: Jobs
   readonly #tunnel: Tunnel
   readonly #closing = new AbortController()
   #command: Command | null
@@ -87,6 +89,7 @@ export class HostAgent {
     this.#news = news
     this.#command = command
     this.#trees = new Trees(base)
+    this.#jobs = new Jobs(base)
     this.#tunnel = new Tunnel(news.carry)
   }
 
@@ -238,6 +241,26 @@ export class HostAgent {
     return (await lastRecorded(folder)).point ?? null
   }
 
+  /** Runs a job (jobs.ts), and resolves when its process has ended. */
+  runJob(order: JobOrder): Promise<JobEnd> {
+    return this.#jobs.run(this.#command!, order)
+  }
+
+  /** The steps that the job `id` has trained so far. */
+  jobSteps(id: number): Promise<number> {
+    return this.#jobs.steps(id)
+  }
+
+  /** One chunk of a file that the job `id` has left, in base64. */
+  jobChunk(id: number, name: string, offset: number): Promise<string> {
+    return this.#jobs.chunk(id, name, offset)
+  }
+
+  /** Ends the job `id` if it is running, and removes its temporary folder. */
+  dropJob(id: number): Promise<void> {
+    return this.#jobs.drop(id)
+  }
+
   /** Stops all peers in the launcher's folder `owner`, and resolves with how many were running. */
   async stop(owner: string): Promise<number> {
     this.#closing.abort()
@@ -245,11 +268,11 @@ export class HostAgent {
     return this.#stopAllExcept(owner, [])
   }
 
-  /** Closes the tunnel and removes unfinished copies. The peers keep running. */
+  /** Closes the tunnel, ends the jobs, and removes unfinished copies. The peers keep running. */
   async close(): Promise<void> {
     this.#closing.abort()
     this.closeTunnel()
-    await this.#settled
+    await Promise.all([this.#settled, this.#jobs.close()])
     await this.#trees.discard()
   }
 

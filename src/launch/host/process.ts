@@ -215,8 +215,7 @@ async function untilGone(name: ProcessName, periodMs: number): Promise<void> {
 async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit: number | string | null): Promise<string | null> {
   if (isScript ? exit === 0 : typeof exit === 'number' && GOOD_EXIT_CODES.includes(exit)) return null
   const log = join(folder, LOG_FILE)
-  const printed = withoutTimes(await endOfLog(log, logFrom).catch(() => ''))
-  const error = isScript ? scriptError(printed) : [...printed.matchAll(/^(?:error|grapevine|grapevine failed): (.*)/gm)].at(-1)?.[1]
+  const error = await errorInLog(log, logFrom, isScript)
   if (error !== undefined && typeof exit !== 'string') return error
   if (exit === null && !existsSync(join(folder, 'lock'))) return null
   const how =
@@ -226,6 +225,12 @@ async function causeOfEnd(folder: string, { logFrom, isScript }: Launched, exit:
         ? `was killed by ${exit}`
         : `exited with code ${exit}`
   return `its process ${how}; its output is in ${log}`
+}
+
+/** The last error that Grapevine, or else the user's script, has printed to `log` after byte `from`. */
+export async function errorInLog(log: string, from = 0, isScript = false): Promise<string | undefined> {
+  const printed = withoutTimes(await endOfLog(log, from).catch(() => ''))
+  return isScript ? scriptError(printed) : [...printed.matchAll(/^(?:error|grapevine|grapevine failed): (.*)/gm)].at(-1)?.[1]
 }
 
 /** The last exception that Python printed, followed by its frames. */

@@ -181,7 +181,7 @@ function isUnset(name: string, value: unknown): boolean {
  * Converts an option's value to plain JSON data, and throws `usage` if that is impossible. The keys of `policyKwargs` and similar options
  * are converted from camel case to snake case.
  */
-function plainValue(name: string, value: unknown): unknown {
+export function plainValue(name: string, value: unknown): unknown {
   const replace = (key: string, one: unknown): unknown => {
     if (
       typeof one === 'function' ||

@@ -14,11 +14,13 @@ from ._checkpoint import load_parameters
 from ._loop.launched import rank
 from ._optimizer import follow
 from ._swarm import Refused, SharedMoments, Swarm
+from ._training.compare import compare
 from ._training.demonstrations import Demonstrations
 from ._training.errors import TrainingError
+from ._training.rankings import Comparison
 from ._training.record import record
 from ._training.statistics import Evaluation, Statistics, Summary
 from ._training.train import train
 from .policy import Policy, load_policy
 
-__all__ = ["Demonstrations", "Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Summary", "Swarm", "TrainingError", "follow", "load_parameters", "load_policy", "rank", "record", "train"]
+__all__ = ["Comparison", "Demonstrations", "Evaluation", "Policy", "Refused", "SharedMoments", "Statistics", "Summary", "Swarm", "TrainingError", "compare", "follow", "load_parameters", "load_policy", "rank", "record", "train"]

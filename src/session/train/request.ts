@@ -203,7 +203,8 @@ export function keywordsOfTrain(): { readonly flags: readonly string[]; readonly
   }
 }
 
-function classifyKeywords({ keywords, join }: TrainRequest) {
+/** Sorts the keywords into flags (`settings`) and `--set` values (`assigned`). Unknown keywords are `faults`. */
+export function classifyKeywords({ keywords, join }: Pick<TrainRequest, 'keywords' | 'join'>) {
   const settings: Record<string, unknown> = {}
   const assigned: string[] = []
   const faults: Fault[] = []

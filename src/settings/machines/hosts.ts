@@ -21,7 +21,7 @@ export interface Host {
 }
 
 /** This machine, which needs no ssh. */
-const LOCALHOST = 'localhost'
+export const LOCALHOST = 'localhost'
 
 const SSH_PORT = 22
 

@@ -12,6 +12,7 @@ import { playedVector } from '../../learn/evaluate/match.ts'
 import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { planTask } from '../../learn/task-plan.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
+import { ENVIRONMENT_PREFIX } from '../../settings/assignments.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { meanOf } from '../../util/numbers.ts'
@@ -36,6 +37,8 @@ export interface Cell {
   readonly study?: Readonly<Record<string, string>>
   /** The most environment steps per peer. */
   readonly steps: number
+  /** The budget for which the run is planned, as the `--until` of `start`. */
+  readonly until?: string
   /** The environment steps per peer between evaluations, rounded up to the next update. */
   readonly evalEvery: number
   /** The episodes per evaluation. The default is SUSTAINED_EPISODES. */
@@ -93,6 +96,21 @@ export function nameOf(cell: Cell): string {
   return JSON.stringify(cell)
 }
 
+/** The `--set` values among a cell's flags, as KEY=VALUE. */
+export function assignmentsOf(flags: Cell['flags']): string[] {
+  return Object.entries(flags).flatMap(([name, value]) => (name.startsWith('set.') ? `${name.slice('set.'.length)}=${value}` : []))
+}
+
+/** A key that cells share if their environments have the same arguments. */
+export function environmentKey({ flags }: Pick<Cell, 'flags'>): string {
+  return JSON.stringify(environmentAssignments(flags))
+}
+
+/** Those of `assignmentsOf` that are arguments of the environment. */
+export function environmentAssignments(flags: Cell['flags']): string[] {
+  return assignmentsOf(flags).filter((text) => text.startsWith(ENVIRONMENT_PREFIX))
+}
+
 export interface CellPlan {
   readonly environment: string
   readonly settings: SimulateSettings
@@ -116,10 +134,10 @@ export function planCell(cell: Cell, environment: string): CellPlan {
       ...{ algo, env: environment, nodes, seed, rounds: 1_000_000 },
       ...Object.fromEntries(given.filter(([name]) => !name.startsWith('set.'))),
       ...(scenario === undefined ? {} : { scenario: { name: 'the scenario', text: scenario } }),
-      set: given.filter(([name]) => name.startsWith('set.')).map(([name, value]) => `${name.slice(4)}=${value}`),
+      set: assignmentsOf(Object.fromEntries(given)),
     },
     [],
-    { plannedSteps: cell.steps },
+    { plannedSteps: cell.steps, until: cell.until },
   )
   const { threshold, environmentOptions } = settings.peer
   const held = cell.threshold ?? threshold ?? thresholdOf(environment, environmentOptions)

@@ -15,7 +15,7 @@ export interface Estimate {
 const STUDENT = [12.706, 4.303, 3.182, 2.776, 2.571]
 
 /** The 97.5 % quantile of Student's t. Beyond the table, it uses the first terms of a series. [Abramowitz and Stegun 1964, 26.7.5] */
-function studentQuantile(freedom: number): number {
+export function studentQuantile(freedom: number): number {
   return STUDENT[freedom - 1] ?? 1.96 + 2.372 / freedom + 2.823 / (freedom * freedom)
 }
 

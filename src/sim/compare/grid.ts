@@ -7,11 +7,13 @@
 import { hasPreset } from '../../learn/presets.ts'
 import { chooseAlgorithm } from '../../settings/algorithm-choice.ts'
 import { earlyAssignments } from '../../settings/assignments.ts'
+import { MAX_SEED } from '../../settings/limits.ts'
 import { hyperparametersIn } from '../../settings/new-run.ts'
 import { yesOrNo } from '../../settings/readers.ts'
 import { asksForSearch, readSearch } from '../../settings/search/read.ts'
 import { readUntil } from '../../settings/until.ts'
 import { asNumber, type Read, wholeNumber } from '../../settings/values.ts'
+import { flag } from '../../util/advice.ts'
 import { usageError } from '../../util/errors.ts'
 import { MAX_NODES } from '../limits.ts'
 import type { Cell } from './cell.ts'
@@ -23,42 +25,45 @@ const LEARNING_FLAGS = ['preset']
 const SWARM_FLAGS = ['cooperation', 'strategy', 'partner', 'codec', 'period', 'robust', 'moments', 'outer', 'share-experience']
 const CONDITIONS = ['mode', 'loss', 'latency', 'bandwidth', 'slow', 'unreachable', 'guests', 'hostile', 'scenario', 'update-time']
 
-/** The given flags by name, as text. `set` and `vary` are lists of KEY=VALUE. */
+/** The flags that have an effect only on several peers. */
+export const SEVERAL_PEERS_FLAGS = [...SWARM_FLAGS, ...CONDITIONS]
+
+/** The given flags by name, as text. `set` and `vary` are lists of KEY=VALUE, and the libraries give a `Choice` for each of `vary`. */
 export type Given = Readonly<Record<string, unknown>>
 
 type Flags = Readonly<Record<string, string>>
+
+/** A setting's name, and the values that are tried for it. */
+export type Choice = readonly [string, readonly string[]]
 
 /**
  * Lists the runs ("cells") of a comparison. `task` is the value of `--env`, with the digest of a custom environment. Throws `usage` if one
  * of the comparison's own flags is invalid.
  */
 export function gridOf(given: Given, task: { readonly env: string; readonly digest?: string }): readonly Cell[] {
-  const peers = list(given.peers ?? '1,2,4').map((text) => read('peers', wholeNumber(text, 1, MAX_NODES)))
-  const seeds = read('seeds', wholeNumber(given.seeds ?? 3, 1, MAX_SEEDS))
-  const first = read('seed', wholeNumber(given.seed ?? 1, 0, Number.MAX_SAFE_INTEGER))
+  const peers = peersOf(given)
+  const seeds = seedsOf(given)
   const { steps, isTotal, solved, rate } = endOf(given.until)
   const every = read('eval-every', wholeNumber(given['eval-every'] ?? Math.ceil(steps / EVALUATIONS_OF_A_RUN), 1, steps))
-  const episodes = given.episodes === undefined ? {} : { episodes: read('episodes', wholeNumber(given.episodes, 1, MAX_EPISODES)) }
+  const episodes = episodesOf(given)
   const threshold = given.threshold === undefined ? null : asNumber(given.threshold)
   if (Number.isNaN(threshold)) throw usageError(`--threshold must be a number, not "${given.threshold}".`)
   if (threshold !== null && rate !== null)
     throw usageError('--threshold is a return, and --until success compares success rates; leave one out.')
-  const sets = assignments('set', given.set).map(([name, value]) => [`set.${name}`, [value]] as const)
-  const varied = assignments('vary', given.vary).map(([name, values]) => [`set.${name}`, list(values)] as const)
-  const searches = searchesOf(given.search)
+  const choices = learningChoices(given)
   const common = {
     ...(task.digest === undefined ? {} : { task: task.digest }),
     ...episodes,
     ...(given.deterministic === true && { greedy: true as const }),
-    ...(solved ? {} : { whole: true as const }),
+    ...(solved ? {} : { whole: true as const, until: `${isTotal ? 'total' : 'steps'}=${steps}` }),
     threshold: solved ? (rate ?? threshold) : null,
     ...(rate === null ? {} : { ofSuccess: true as const }),
   }
   const stepsOf = (nodes: number) => (isTotal ? Math.ceil(steps / nodes) : steps)
   const cells: Cell[] = []
-  for (let seed = first; seed < first + seeds; seed++) {
-    for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given, [...sets, ...varied])] : list(given.algo)) {
-      for (const study of combinations([...listed(given, LEARNING_FLAGS), ...searches, ...sets, ...varied])) {
+  for (const seed of seeds) {
+    for (const algo of given.algo === undefined ? [usualAlgorithm(task.env, given, choices)] : list(given.algo)) {
+      for (const study of combinations(choices)) {
         // The horizon is the step count at which schedules end. Set it to the run's length if the environment has no preset, or in a
         // hyperparameter search, which spreads its selections (where worse candidates copy better ones) over the horizon.
         const isSearch = asksForSearch(study.search)
@@ -77,34 +82,71 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
         for (const swarm of combinations([...listed(given, SWARM_FLAGS), ...conditions(given)])) {
           for (const nodes of new Set(peers)) if (nodes > 1) cells.push(cell(nodes, swarm))
         }
-        if (cells.length > MAX_CELLS) throw usageError(`These are more than ${MAX_CELLS} runs; leave some values out.`)
+        requireFewCells(cells.length)
       }
     }
   }
   return cells
 }
 
+/** The numbers of peers. With `--hosts` the default is one peer, so that the runs are ordinary ones. */
+export function peersOf(given: Given): readonly number[] {
+  return list(given.peers ?? (given.hosts === undefined ? '1,2,4' : 1)).map((text) => read('peers', wholeNumber(text, 1, MAX_NODES)))
+}
+
+export function seedsOf(given: Given): readonly number[] {
+  const length = read('seeds', wholeNumber(given.seeds ?? 3, 1, MAX_SEEDS))
+  const first = read('seed', wholeNumber(given.seed ?? 1, 0, MAX_SEED - length + 1))
+  return Array.from({ length }, (_, i) => first + i)
+}
+
+export function episodesOf({ episodes }: Given): { readonly episodes?: number } {
+  return episodes === undefined ? {} : { episodes: read('episodes', wholeNumber(episodes, 1, MAX_EPISODES)) }
+}
+
+/** The values of each setting that affects how a peer learns, apart from the algorithm. */
+export function learningChoices(given: Given): readonly Choice[] {
+  const sets = assignments('set', given.set).map(([name, value]): Choice => [`set.${name}`, [value]])
+  const varied = variedIn(given).map((one): Choice => {
+    const [name, values] = typeof one === 'string' ? assignments('vary', [one])[0]! : one
+    return [`set.${name}`, typeof values === 'string' ? list(values) : [...new Set(values)]]
+  })
+  const [twice] = varied.find(([name], i) => [...sets, ...varied.slice(0, i)].some(([other]) => other === name)) ?? []
+  if (twice !== undefined)
+    throw usageError(`${twice.slice('set.'.length)} is varied, and also given a second time; leave one of the two out.`)
+  return [...listed(given, LEARNING_FLAGS), ...searchesOf(given.search), ...sets, ...varied]
+}
+
+/** The values of `--vary`. */
+export function variedIn({ vary = [] }: Given): readonly (string | Choice)[] {
+  return vary as readonly (string | Choice)[]
+}
+
+export function requireFewCells(count: number): void {
+  if (count > MAX_CELLS) throw usageError(`These are more than ${MAX_CELLS} runs; leave some values out.`)
+}
+
 /** The Cartesian product: every way to pick one value for each name. */
-export function combinations(choices: readonly (readonly [string, readonly string[]])[]): readonly Flags[] {
+export function combinations(choices: readonly Choice[]): readonly Flags[] {
   return choices.reduce<readonly Flags[]>(
     (all, [name, values]) => all.flatMap((flags) => values.map((value) => ({ ...flags, [name]: value }))),
     [{}],
   )
 }
 
-function listed(given: Given, names: readonly string[]): readonly (readonly [string, readonly string[]])[] {
+function listed(given: Given, names: readonly string[]): readonly Choice[] {
   return names.flatMap((name) => (given[name] === undefined ? [] : [[name, list(given[name])] as const]))
 }
 
 /** Reads `--search`. Search ranges contain commas themselves, so only on/off values, as in `off,on`, are treated as a list. */
-function searchesOf(value: unknown): readonly (readonly [string, readonly string[]])[] {
+function searchesOf(value: unknown): readonly Choice[] {
   if (value === undefined) return []
   const said = list(value).map(yesOrNo)
   return [['search', said.every((one) => 'value' in one) ? [...new Set(said.map((one) => (one.value ? 'on' : 'off')))] : [String(value)]]]
 }
 
 /** Chooses one default algorithm for all runs, so that they differ only in what is being compared. */
-function usualAlgorithm(environment: string, given: Given, choices: readonly (readonly [string, readonly string[]])[]): string {
+function usualAlgorithm(environment: string, given: Given, choices: readonly Choice[]): string {
   const read = readSearch(given.search ?? false)
   const presets = given.preset === undefined ? [] : list(given.preset)
   const assigned = choices.flatMap(([name, values]) => (name.startsWith('set.') ? `${name.slice('set.'.length)}=${values[0]}` : []))
@@ -112,19 +154,27 @@ function usualAlgorithm(environment: string, given: Given, choices: readonly (re
   return chooseAlgorithm(environment, asked, [hyperparametersIn(earlyAssignments([assigned]))]).algorithm
 }
 
-function conditions(given: Given): readonly (readonly [string, readonly string[]])[] {
+function conditions(given: Given): readonly Choice[] {
   return CONDITIONS.flatMap((name) => (given[name] === undefined ? [] : [[name, [String(given[name])]] as const]))
 }
 
-function list(value: unknown): readonly string[] {
-  return [...new Set(String(value).split(','))]
+/** The distinct values of a flag. A comma in brackets belongs to its value, as in `[64,64],[256]`. */
+export function list(value: unknown): readonly string[] {
+  const values = ['']
+  let depth = 0
+  for (const character of String(value)) {
+    depth += Number('[({'.includes(character)) - Number('])}'.includes(character))
+    if (character === ',' && depth <= 0) values.push('')
+    else values[values.length - 1] += character
+  }
+  return [...new Set(values)]
 }
 
-function assignments(flag: 'set' | 'vary', value: unknown): readonly (readonly [string, string])[] {
+function assignments(kind: 'set' | 'vary', value: unknown): readonly (readonly [string, string])[] {
   return (Array.isArray(value) ? value : []).map((text: string) => {
     const [, name, assigned] = /^([^=]+)=(.*)$/s.exec(text) ?? []
     if (name !== undefined && assigned !== undefined) return [name, assigned]
-    throw usageError(`--${flag} must be ${flag === 'set' ? 'KEY=VALUE' : 'KEY=VALUE,VALUE'}, not "${text}".`)
+    throw usageError(`--${kind} must be ${kind === 'set' ? 'KEY=VALUE' : 'KEY=VALUE,VALUE'}, not "${text}".`)
   })
 }
 
@@ -152,7 +202,8 @@ function endOf(value: unknown): {
   }
 }
 
-function read<T>(flag: string, value: Read<T>): T {
+/** The value that was read for the flag `name`. Throws `usage` for a fault. */
+export function read<T>(name: string, value: Read<T>): T {
   if ('value' in value) return value.value
-  throw usageError(`--${flag} ${value.fault}.`)
+  throw usageError(`${flag(name)} ${value.fault}.`)
 }

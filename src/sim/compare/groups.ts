@@ -17,22 +17,27 @@ export interface Group {
 
 /** Returns the groups in order of first appearance. */
 export function groupsOf(results: readonly CellResult[]): readonly Group[] {
-  const common = commonChoices(results.map(({ cell }) => cell))
+  const labelOf = distinguishing(results.map(({ cell }) => cell))
   const byKey = Map.groupBy(results, ({ cell: { algo, env, nodes, flags, study = flags } }) =>
     JSON.stringify([algo, env, study, flags, nodes]),
   )
   return [...byKey.values()].map((runs) => {
     const { cell } = runs[0]!
     const { algo, env, nodes, flags, study = flags } = cell
-    const own = Object.entries(choicesOf(cell)).filter(([name, value]) => common[name] !== value)
     return {
       study: JSON.stringify([algo, env, study]),
-      label: own.map(([name, value]) => named(name, value)).join(', '),
+      label: labelOf(cell).join(', '),
       nodes,
       results: runs,
       steps: runs.map(({ sustained }) => sustained ?? Number.POSITIVE_INFINITY),
     }
   })
+}
+
+/** Returns a function that names the settings in which a run differs from the others of `cells`. */
+export function distinguishing(cells: readonly Cell[]): (cell: Cell) => string[] {
+  const common = commonChoices(cells)
+  return (cell) => Object.entries(choicesOf(cell)).flatMap(([name, value]) => (common[name] === value ? [] : named(name, value)))
 }
 
 /** What all runs have in common, as a title. */
@@ -41,7 +46,8 @@ export function commonTitle(results: readonly CellResult[]): string {
   return common.map(([name, value]) => named(name, value)).join(', ')
 }
 
-function named(name: string, value: string): string {
+/** A setting as it appears in a label. */
+export function named(name: string, value: string): string {
   if (name === 'env' || name === 'algo') return value
   const graph = graphNamed(value)
   const shown = name === 'scenario' ? '(a file)' : graph === null ? value : `graph of ${graph.peers} peers, ${graph.edges.length} edges`

@@ -27,3 +27,12 @@ export const MAX_SEEDS = 1_000
 
 /** The most runs in one comparison. This many already take days. */
 export const MAX_CELLS = 10_000
+
+/**
+ * The steps that evaluations may add to ordinary runs, as shares of their training steps. `each` is for a run's own score. `all` also covers
+ * the fresh episodes of the best policy. It stays below a quarter, because a policy's episodes may be longer than those of its training.
+ */
+export const EVALUATION_SHARES = { each: 1 / 6, all: 1 / 5 }
+
+/** A gap that would need more seeds than this to become clear is reported as too small to find. */
+export const MOST_ADVISED_SEEDS = 100

@@ -1,7 +1,7 @@
 /** A comparison as a table, in Markdown that also reads well on a terminal, and as CSV with every evaluation. */
 
 import { median } from '../../average/sketch.ts'
-import { plural } from '../../observe/format.ts'
+import { plural, terminalSafe } from '../../observe/format.ts'
 import { csvLine } from '../../util/csv.ts'
 import { type CellResult, measureOf } from './cell.ts'
 import { type Estimate, estimateOf, leadOf } from './final.ts'
@@ -55,10 +55,15 @@ export function comparisonTable(results: readonly CellResult[]): string {
   const columns = columnsOf(measureOf(results), haveFinalPolicies(results))
   const rows = groups.map((group) => columns.map(({ of }) => of(group, baselineOf(group, groups))))
   const heading = ({ name }: Column, i: number) => (rows.some((row) => row[i]!.includes('[')) ? name : name.replace(INTERVAL, ''))
-  const lines = [columns.map(heading), ...rows]
-  const widths = columns.map((_, i) => Math.max(...lines.map((cells) => cells[i]!.length)))
+  return markdownTable(columns.map(heading), rows)
+}
+
+/** A table whose columns are aligned. Each cell stays on its line and in its column, whatever text it has. */
+export function markdownTable(head: readonly string[], body: readonly (readonly string[])[]): string {
+  const lines = [head, ...body].map((cells) => cells.map((cell) => terminalSafe(cell).replaceAll('|', '\\|')))
+  const widths = head.map((_, i) => Math.max(...lines.map((cells) => cells[i]!.length)))
   const line = (cells: readonly string[]) => `| ${cells.map((cell, i) => cell.padEnd(widths[i]!)).join(' | ')} |`
-  return [line(lines[0]!), `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`, ...rows.map(line)].join('\n')
+  return [line(lines[0]!), `|${widths.map((width) => '-'.repeat(width + 2)).join('|')}|`, ...lines.slice(1).map(line)].join('\n')
 }
 
 /** The sentences below the table, which say for each swarm whether it ends above or below one peer. */

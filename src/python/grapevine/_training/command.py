@@ -58,7 +58,7 @@ class Command:
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
-            env={**_daemon.environment("train" if words[0] == "start" else "policy"), "GRAPEVINE_NOTES": str(self.folder), **copies},
+            env={**_daemon.environment("train" if words[0] in ("start", "compare") else "policy"), "GRAPEVINE_NOTES": str(self.folder), **copies},
             **_daemon.apart(),
         )
         pipes = (self._process.stdout, self._process.stderr)

@@ -1,0 +1,134 @@
+/** The rankings of ordinary runs as text, as CSV and as curves. */
+
+import { count, mean, percent, plural, terminalSafe } from '../../observe/format.ts'
+import { flag } from '../../util/advice.ts'
+import { csvLine } from '../../util/csv.ts'
+import { meanOf } from '../../util/numbers.ts'
+import { curveOf, type Panel } from './curves.ts'
+import { MOST_ADVISED_SEEDS } from './limits.ts'
+import type { Estimated } from './ranking.ts'
+import { bySetting, bySituation, type Entry, labelOf, type RankedSetting, type Ranking, valuesAmong } from './rankings.ts'
+import { MIN_INTERVAL_SEEDS, markdownTable } from './table.ts'
+
+/** The tables and conclusions of all rankings. */
+export function rankingsText(rankings: readonly Ranking[]): string {
+  const episodes = rankings.flatMap(({ settings }) => settings.flatMap(({ runs }) => runs.map((run) => run.episodes)))
+  const [fewest, most] = [Math.min(...episodes), Math.max(...episodes)]
+  const played = `${fewest === most ? '' : `${fewest} to `}${plural(most, 'episode')}`
+  const method = `Each run's policy played ${played}, which runs with the same seed share. Brackets hold 95 % intervals over the seeds.`
+  return [...rankings.map(rankingText), ...(episodes.length > 0 ? [method] : [])].join('\n\n')
+}
+
+function rankingText(ranking: Ranking): string {
+  const { situation, settings } = ranking
+  const failures = settings.flatMap(({ label, failures }) => failures.map(({ seed, reason }) => [label, String(seed), reason]))
+  const parts = [
+    situation && `With ${terminalSafe(situation)}:`,
+    settingsTable(settings),
+    failures.length > 0 && markdownTable(['failed run', 'seed', 'reason'], failures),
+    [...verdict(ranking), ...bestLines(ranking)].map(terminalSafe).join('\n'),
+  ]
+  return parts.filter(Boolean).join('\n\n')
+}
+
+function settingsTable(settings: readonly RankedSetting[]): string {
+  const all = settings.flatMap(({ runs }) => runs)
+  const overSeeds = ({ runs }: RankedSetting, of: (run: (typeof all)[number]) => number | undefined): number | null => {
+    const values = runs.flatMap((run) => of(run) ?? [])
+    return values.length === 0 ? null : meanOf(values)
+  }
+  const columns: (readonly [string, (setting: RankedSetting, i: number) => string] | false)[] = [
+    ['rank', ({ score }, i) => (score === null ? '-' : String(i + 1))],
+    ['setting', ({ label }) => label],
+    ['return', ({ score }) => withInterval(score)],
+    settings.length > 1 && ['behind the first', ({ behind }) => withInterval(behind)],
+    ['worst seed', ({ runs }) => (runs.length === 0 ? '-' : mean(Math.min(...runs.map((run) => run.mean))))],
+    all.some((run) => run.successRate !== undefined) && ['success', (setting) => percent(overSeeds(setting, (run) => run.successRate))],
+    ['steps', (setting) => count(overSeeds(setting, (run) => run.trainingSteps))],
+    ['seeds', ({ runs, failures, seeds }) => `${runs.length} of ${seeds}${failures.length > 0 ? `, ${failures.length} failed` : ''}`],
+  ]
+  const shown = columns.filter((column) => column !== false)
+  return markdownTable(
+    shown.map(([name]) => name),
+    settings.map((setting, i) => shown.map(([, of]) => of(setting, i))),
+  )
+}
+
+function withInterval(estimate: Estimated | null): string {
+  if (estimate === null) return '-'
+  return `${mean(estimate.mean)}${estimate.interval === null ? '' : ` [${estimate.interval.map(mean).join(', ')}]`}`
+}
+
+function verdict({ settings, winner }: Ranking): string[] {
+  const [first, ...others] = settings.filter(({ score }) => score !== null)
+  if (first === undefined || others.length === 0) return []
+  const changesEnvironment = Object.keys(first.values).some((name) => name.startsWith('env.'))
+  const caveat = changesEnvironment
+    ? ['These settings change the environment, so the ranking holds only if they leave its rewards comparable.']
+    : []
+  if (winner !== null) return [`The winner is ${winner}: it is clearly above every other setting.`, ...caveat]
+  if (first.runs.length < first.seeds)
+    return [`There is no winner, because only ${first.runs.length} of the ${first.seeds} runs of ${first.label} have finished.`, ...caveat]
+  if (first.seeds < MIN_INTERVAL_SEEDS)
+    return [
+      `There is no winner, because the seeds are too few for an interval; give ${flag('seeds', MIN_INTERVAL_SEEDS)} or more.`,
+      ...caveat,
+    ]
+  const unclear = others.filter(({ behind }) => !behind?.isClear)
+  return [`There is no winner, because the seeds are too few to tell ${first.label} from:`, ...unclear.map(seedsAdvice), ...caveat]
+}
+
+function seedsAdvice({ label, behind }: RankedSetting): string {
+  if (behind === null) return `  ${label}, which has finished none of the same seeds.`
+  if (behind.seedsNeeded === null) return `  ${label}, which may be just as good: even ${MOST_ADVISED_SEEDS} seeds would not show this gap.`
+  return `  ${label}, for which ${flag('seeds', behind.seedsNeeded)} would show a gap of this size.`
+}
+
+function bestLines({ settings, best }: Ranking): string[] {
+  if (best === null) return []
+  const { fresh, seed, exportCommand } = best
+  const which = `The best policy of ${settings[0]!.label} is that of seed ${seed}.`
+  if (fresh === null) return [`${which} It has not played fresh episodes.`, `To export it: ${exportCommand}`]
+  const error = fresh.standardError === null ? '' : ` ± ${mean(fresh.standardError)} (standard error)`
+  const success = fresh.successRate === undefined ? '' : `, with a success rate of ${percent(fresh.successRate)}`
+  return [
+    `${which} It returns ${mean(fresh.mean)}${error} over ${plural(fresh.episodes, 'fresh episode')}${success}.`,
+    `To export it: ${exportCommand}`,
+  ]
+}
+
+/** One line for each warning that runs gave, which says how many gave it. */
+export function runWarnings(entries: readonly Entry[]): string[] {
+  const valuesOf = valuesAmong(entries)
+  const all = entries.flatMap((entry) => (entry.result?.warnings ?? []).map((text) => ({ entry, text })))
+  // The same warning has other figures in each run.
+  return [...Map.groupBy(all, ({ text }) => text.replace(/-?\d[\d.,e-]*/g, '')).values()].map(([first, ...others]) => {
+    const { entry, text } = first!
+    return `in ${plural(others.length + 1, 'run')}, such as ${labelOf(valuesOf(entry))}, seed ${entry.cell.seed}: ${text}`
+  })
+}
+
+/** For each run, a line per point of its curve, and a last line with its score or its failure. The column `source` tells them apart. */
+export function runsCsv(entries: readonly Entry[]): string {
+  const names = Object.keys(entries[0]!.cell.flags).filter((name) => name !== 'algo')
+  const lines = entries.flatMap(({ cell, algorithm, result, failure }) => {
+    const run = [cell.env, algorithm, ...names.map((name) => cell.flags[name]!), cell.seed]
+    if (result === undefined) return failure === undefined ? [] : [[...run, 'failure', failure, '', '']]
+    const points = result.curve.map(([steps, value]) => [...run, result.curveOf, '', steps, value])
+    return [...points, [...run, 'score', '', result.steps, result.score.mean]]
+  })
+  const header = ['env', 'algo', ...names.map((name) => name.replace(/^set\./, '')), 'seed', 'source', 'reason', 'steps', 'return']
+  return [header, ...lines].map(csvLine).join('')
+}
+
+/** A panel for each of `rankings`, with a curve for each setting that has one. */
+export function runPanels(entries: readonly Entry[], rankings: readonly Ranking[]): Panel[] {
+  return bySituation(entries).map((situation, i) => {
+    const valuesOf = valuesAmong(situation)
+    const curves = bySetting(situation).flatMap((runs) => {
+      const results = runs.flatMap(({ result }) => (result?.curve.length ? result : []))
+      return results.length === 0 ? [] : { name: labelOf(valuesOf(runs[0]!)), points: curveOf({ results }) }
+    })
+    return { title: rankings[i]!.situation, curves }
+  })
+}
