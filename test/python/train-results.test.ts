@@ -10,3 +10,5 @@ test('steps over several calls and peers', { skip }, () => runPython('test_steps
 test('the policy of a whole run, and workers for its evaluation', { skip }, () => runPython('test_loading'))
 
 test('a callback sets attributes', { skip }, () => runPython('test_curriculum'))
+
+test('a comparison of settings', { skip }, () => runPython('test_compare'))

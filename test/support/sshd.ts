@@ -16,7 +16,7 @@ export const NAMES = ['a', 'b', 'c']
 /** Resolves with the command that logs in to them. With the address of a `laptop`, they have only Python, and only port 22 is open to it. */
 export async function startServers(
   context: Pick<TestContext, 'after'>,
-  network: NatNetwork,
+  network: Pick<NatNetwork, 'open'>,
   hosts: FakeHosts,
   laptop?: string,
 ): Promise<string> {

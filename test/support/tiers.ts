@@ -59,6 +59,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/averaging',
     // Hosts
     'e2e/hosts',
+    'e2e/compare-hosts',
     'e2e/sample',
     'e2e/private',
     // Both libraries, and training loops

@@ -9,7 +9,7 @@ import { filesUnder, ROOT } from '../support/tiers.ts'
 const BEYOND_TESTS: Readonly<Record<string, string>> = {
   bridge_lost: 'the thread of the bridge itself dies or hangs',
   checkpoint_size: 'takes a checkpoint of gigabytes',
-  comparison: 'never reaches a program; test/e2e/cli/compare.test.ts checks its message and exit code',
+  comparison: 'reaches a program only if the process of a comparison is killed; test/e2e/cli/compare-runs.test.ts checks its rows',
   no_simd: 'takes a machine without WebAssembly SIMD',
   page_missing: 'takes a tree that was not built',
   stalled: 'takes a peer that sends a snapshot slowly without ever pausing',

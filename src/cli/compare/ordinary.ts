@@ -12,14 +12,13 @@ import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { indexGroupOf } from '../../daemon/index-claim.ts'
-import { withoutPrivateText } from '../../envs/privacy/text.ts'
 import type { Place } from '../../launch/slots/machines.ts'
 import { compact, mean, plural, terminalSafe } from '../../observe/format.ts'
 import { acquireLock, type FolderLock } from '../../platform/node/lock.ts'
 import { DONE, FAILURE } from '../../session/exit.ts'
 import { DEFAULT_ENVIRONMENT } from '../../settings/new-run.ts'
 import type { Given } from '../../sim/compare/grid.ts'
-import { freshEpisodes, type RunResult, runCellsOf, type Score, stepLimitOf, type Trained } from '../../sim/compare/ordinary.ts'
+import { freshEpisodes, plannedSteps, type RunResult, runCellsOf, type Score, type Trained } from '../../sim/compare/ordinary.ts'
 import { drawPicture } from '../../sim/compare/picture.ts'
 import { rankingsText, runPanels, runsCsv, runWarnings } from '../../sim/compare/ranking-views.ts'
 import { bySituation, labelOf, rankingsOf, valuesAmong } from '../../sim/compare/rankings.ts'
@@ -27,10 +26,11 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
 import { filesOf, isResult } from './files.ts'
+import { HostCheck } from './host-check.ts'
 import type { JobRequest } from './job.ts'
 import { Kept } from './kept.ts'
 import { identityOf, type PlannedRun, planRuns } from './planned.ts'
-import { privateValues } from './sealed-cell.ts'
+import { withoutPrivate } from './sealed-cell.ts'
 import { Shipping } from './shipping.ts'
 import { type CellJob, runHere, runJobs, type Slots, slotsOf } from './slots.ts'
 import type { RunOrder } from './trained.ts'
@@ -104,9 +104,11 @@ function lockRuns(folder: string): Promise<FolderLock> {
 
 function trainMissing({ runs, slots, voice, orderOf, store }: Comparing): Promise<void> {
   const valuesOf = valuesAmong(runs)
+  const check = new HostCheck(voice)
   const jobOf = (run: PlannedRun): CellJob<Trained> => ({
-    ...{ label: labelOf(valuesOf(run)), seed: run.cell.seed, steps: stepLimitOf(run.cell), folder: run.dataDir },
+    ...{ label: labelOf(valuesOf(run)), seed: run.cell.seed, steps: plannedSteps(run.cell), folder: run.dataDir },
     request: (place) => ({ kind: 'train', ...orderOf(run, place) }),
+    objection: (host) => check.objection(run, host),
     answered(trained, host) {
       const result = { cell: run.cell, host, ...trained, warnings: trained.warnings.map((text) => withoutPrivate(text, run)) }
       store(run, result)
@@ -142,8 +144,4 @@ async function judgeBest({ runs, slots, voice, orderOf, store }: Comparing): Pro
     voice.warn(`The best policy could not play fresh episodes on this machine: ${withoutPrivate(outcome.failure, run)}`)
   }
   return !hasFailed
-}
-
-function withoutPrivate(text: string, { plain, hidden }: PlannedRun): string {
-  return withoutPrivateText(text, privateValues(plain, hidden))
 }

@@ -31,6 +31,8 @@ export interface PlannedRun extends Entry {
   readonly plain: RunCell
   /** The names of those arguments. */
   readonly hidden: readonly string[]
+  /** The settings with which `start` would run its setting on this machine. */
+  readonly settings: PeerSettings
 }
 
 export interface Planning {
@@ -69,7 +71,7 @@ export async function planRuns(
     const dataDir = join(folder, `${newRun.algorithm}-seed${cell.seed}-${shortDigest(identityOf(cell))}`)
     const policyFile = join(dataDir, POLICY_FILE)
     const exportCommand = commandLine(['export', policyFile], { out: 'policy.onnx' }).replace('grapevine', () => programOf(io))
-    return { plain, hidden, cell, algorithm: newRun.algorithm, dataDir, policyFile, exportCommand }
+    return { plain, hidden, settings, cell, algorithm: newRun.algorithm, dataDir, policyFile, exportCommand }
   })
   return { runs, command: plans.get(keyOf(cells[0]!))!.command }
 }

@@ -1,6 +1,6 @@
 /** Keeps private arguments (envs/privacy) out of a comparison's results, tables and pictures. */
 import { isSeal, sealWith } from '../../envs/privacy/arguments.ts'
-import { namedValues, type PrivateValues } from '../../envs/privacy/text.ts'
+import { namedValues, withoutPrivateText } from '../../envs/privacy/text.ts'
 import type { OwnModule } from '../../ports/learner-settings.ts'
 import { ENVIRONMENT_PREFIX, earlyOptions } from '../../settings/assignments.ts'
 import { privateNames, withPlaceholders } from '../../settings/machines/private-flags.ts'
@@ -19,10 +19,13 @@ export function privacyOf(
   return { hidden, command: commandAsTyped(['compare'], withPlaceholders(typed, hidden)) }
 }
 
-/** The values of the arguments of `cell` that have one of these `names`. */
-export function privateValues({ env, flags }: Pick<Cell, 'env' | 'flags'>, names: readonly string[]): PrivateValues {
-  const all = namedValues(ENVIRONMENT_PREFIX, earlyOptions([assignmentsOf(flags)], env))
-  return Object.fromEntries(Object.entries(all).filter(([name]) => names.includes(name)))
+/** Returns `text` without the values of those arguments of the cell `plain` whose names are `hidden`. */
+export function withoutPrivate(
+  text: string,
+  { plain, hidden }: { readonly plain: Pick<Cell, 'env' | 'flags'>; readonly hidden: readonly string[] },
+): string {
+  const all = namedValues(ENVIRONMENT_PREFIX, earlyOptions([assignmentsOf(plain.flags)], plain.env))
+  return withoutPrivateText(text, Object.fromEntries(Object.entries(all).filter(([name]) => hidden.includes(name))))
 }
 
 /**

@@ -6,7 +6,6 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { withoutPrivateText } from '../../envs/privacy/text.ts'
 import { requireFits } from '../../learn/footprint.ts'
 import { compact, mean, plural, terminalSafe } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/create.ts'
@@ -32,7 +31,7 @@ import { seededRandom } from '../../util/random.ts'
 import { filesOf, isResult } from './files.ts'
 import type { JobRequest } from './job.ts'
 import { Kept } from './kept.ts'
-import { privacyOf, privateValues, sealedCell } from './sealed-cell.ts'
+import { privacyOf, sealedCell, withoutPrivate } from './sealed-cell.ts'
 import { shippingOf } from './shipping.ts'
 import { type CellJob, runJobs, slotsOf } from './slots.ts'
 import { baselinesHere } from './task.ts'
@@ -74,7 +73,7 @@ export async function compareSimulated(given: Given, voice: Voice): Promise<numb
       },
       failed(reason) {
         failures++
-        return withoutPrivateText(reason, privateValues(cell, hidden))
+        return withoutPrivate(reason, { plain: cell, hidden })
       },
     }),
   )

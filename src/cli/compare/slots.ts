@@ -19,11 +19,11 @@ import { MAX_JOBS, PROGRESS } from '../limits.ts'
 import type { JobRequest } from './job.ts'
 import type { Voice } from './voice.ts'
 
-export interface CellJob<Answer> extends Pick<Job, 'folder'> {
+export interface CellJob<Answer> extends Omit<Job, 'request'> {
   /** Names the run's settings. Runs with the same label take about equally long. */
   readonly label: string
   readonly seed: number
-  /** The steps at which the run ends, if its record shows how many it has made. */
+  /** The most steps of the run, if its record shows how many it has made. */
   readonly steps: number | undefined
   request(place: Place): JobRequest
   /** Takes the result, and returns its text for the progress line. */

@@ -33,6 +33,8 @@ export interface Job {
   /** The absolute path on this machine of the job's folder. Whatever is there is replaced. */
   readonly folder: string
   request(place: Place): object
+  /** Called when the job's folder has come home from `host`. Resolves with why no result of that host can be used, or with null. */
+  objection?(host: string): Promise<string | null>
 }
 
 export interface MachinesOptions<J> {
@@ -91,6 +93,8 @@ export async function machinesOf<J extends Job, Answer>(
 class JobConnection<J extends Job, Answer> implements Connection<J, Answer> {
   readonly slots: number
   isLost = false
+  isUnfit = false
+  readonly #name: string
   readonly #link: Link
   readonly #place: Place
   readonly #options: MachinesOptions<J>
@@ -100,6 +104,7 @@ class JobConnection<J extends Job, Answer> implements Connection<J, Answer> {
 
   constructor(host: Host, link: Link, place: Place, options: MachinesOptions<J>) {
     this.slots = host.peers
+    this.#name = host.name
     this.#link = link
     this.#place = place
     this.#options = options
@@ -124,7 +129,9 @@ class JobConnection<J extends Job, Answer> implements Connection<J, Answer> {
       for (const file of files) await this.#fetch(id, file, job.folder)
       if (failure !== null) return wasKilled ? { lost: failure } : { failure }
       const answer = parsedJson(await readFile(join(job.folder, ANSWER_FILE), 'utf8').catch(() => ''))
-      return answer === undefined ? { lost: 'it was stopped from outside' } : { answer: answer as Answer }
+      if (answer === undefined) return { lost: 'it was stopped' }
+      const objection = isCopy ? await job.objection?.(this.#name) : null
+      return objection ? this.#leaveOut(objection) : { answer: answer as Answer }
     } catch (error) {
       // This also waits until `isLost` is set, if the connection's end was the cause.
       await this.#drop(id)
@@ -138,6 +145,15 @@ class JobConnection<J extends Job, Answer> implements Connection<J, Answer> {
   close(): Promise<void> {
     this.#closing ??= Promise.all([...this.#running].map((id) => this.#drop(id))).then(() => this.#link.close())
     return this.#closing
+  }
+
+  #leaveOut(objection: string): Outcome<Answer> {
+    if (this.#closing === null)
+      this.#options.say(`host ${this.#name} is left out, and its runs go to the next free slots: ${objection}`, true)
+    this.isLost = true
+    this.isUnfit = true
+    void this.close()
+    return { lost: 'its host is left out' }
   }
 
   /** A host that does not answer ends the job itself once its connection closes. */

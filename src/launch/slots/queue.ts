@@ -12,6 +12,8 @@ export type Outcome<Answer> = { readonly answer: Answer } | { readonly failure: 
 export interface Connection<Job, Answer> {
   readonly slots: number
   readonly isLost: boolean
+  /** Whether the machine is lost for good. */
+  readonly isUnfit: boolean
   run(job: Job): Promise<Outcome<Answer>>
   /** Ends the running jobs, and resolves when their processes are gone. It may be called several times. */
   close(): Promise<void>
@@ -66,7 +68,7 @@ export class JobQueue<Job, Answer> {
     let connection = await machine.connect(this.#over.signal, false)
     for (let returns = 0; connection !== null; returns++) {
       await this.#fill(machine.name, connection)
-      connection = returns < RESTARTS.most ? await this.#reconnect(machine) : null
+      connection = returns < RESTARTS.most && !connection.isUnfit ? await this.#reconnect(machine) : null
     }
   }
 

@@ -85,10 +85,11 @@ export function coresOf(given: Given): number {
   return read('cores', wholeNumber(given.cores ?? 1, 1, MAX_CORES))
 }
 
-/** The steps at which a run ends at the latest, or undefined if only its time is limited. */
-export function stepLimitOf({ shared }: RunCell): number | undefined {
+/** The most steps of a run, with the usual share for its score. Undefined if only its time is limited. */
+export function plannedSteps({ shared }: RunCell): number | undefined {
   const { steps, total } = read('until', readUntil(shared.until)) as { readonly steps?: number; readonly total?: number }
-  return steps ?? total
+  const limit = steps ?? total
+  return limit && limit * (1 + EVALUATION_SHARES.each)
 }
 
 /**

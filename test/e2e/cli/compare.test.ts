@@ -21,7 +21,7 @@ test('runs are kept as they come, and the same command makes only those that are
   const small = ['--peers', '1,2', '--seeds', '1', '--until', 'steps=400', '--episodes', '1']
   const first = await compared(...small, '--csv', csv, '--svg', svg)
   assert.deepEqual([first.code, first.err], [0, ''])
-  assert.match(first.out, /^2 runs, 0 of them in .*kept\.jsonl already\n1 of 2: 1 peer, seed 1: /)
+  assert.match(first.out, /^2 runs, 0 of them in .*kept\.jsonl already\n1 of 2: a2c, 1 peer, seed 1: /)
   assert.match(first.out, /\n\| together +\| 2 +\|/)
   assert.match(first.out, /\ngrapevine compare --peers 1,2 .*--until steps=400/)
   assert.match(first.out, /\n2 peers end .* but 1 seed cannot tell the two apart/)
@@ -60,9 +60,9 @@ test('a run that fails is told of, and the others go on', async () => {
 })
 `
   writeFileSync(task, broken)
-  const { code, out, err } = await compared('--env', task, '--peers', '1', '--seeds', '2', '--until', 'steps=200', '--episodes', '1')
+  const { code, out, err } = await compared('--env', task, '--peers', '2', '--seeds', '2', '--until', 'steps=200', '--episodes', '1')
   assert.equal(code, 1)
-  assert.equal(err, 'grapevine: The run with 1 peer and seed 1 failed: it ended with 3.\n')
+  assert.equal(err, 'grapevine: 1 of 2: ppo, 2 peers, seed 1: failed: its process exited with code 3\n')
   assert.match(out, /1 run to go; the same command resumes them\.\n/)
 })
 
