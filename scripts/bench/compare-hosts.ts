@@ -92,8 +92,21 @@ async function measure(grapevine: ReturnType<typeof commandIn>, killHost: () => 
   ])
   const secondsAt = (pattern: RegExp): number => alone.lines.find(({ text }) => pattern.test(text))!.seconds
   const runSeconds = (secondsAt(/^2 of 2: /) - secondsAt(/^2 runs/)) / ALONE.length
-  const onHosts = ['compare', ...TASK, '--vary', `gamma=${GAMMAS}`, '--seeds', String(SEEDS), '--hosts', NAMES.join(), '--jobs', '0']
-  const whole = await grapevine([...onHosts, '--env-vars', COUNT_VARIABLE, '--results', 'whole'])
+  const onHosts = [
+    'compare',
+    ...TASK,
+    '--vary',
+    `gamma=${GAMMAS}`,
+    '--seeds',
+    String(SEEDS),
+    '--hosts',
+    NAMES.join(),
+    '--jobs',
+    '0',
+    '--env-vars',
+    COUNT_VARIABLE,
+  ]
+  const whole = await grapevine([...onHosts, '--results', 'whole'])
   const killed = await grapevine(
     [...onHosts, '--results', 'killed'],
     (text) => text.startsWith('4 of 12: ') && setTimeout(killHost, KILL_AFTER_MS),

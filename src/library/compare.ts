@@ -30,7 +30,7 @@ export interface CompareOptions extends Pick<TrainOptions, OfTrain | OfHosts | '
   readonly jobs?: number
   /** The cores of each run. The default is 1. */
   readonly cores?: number
-  /** The episodes that score a run. By default they take a sixth of its steps, and are at most 100. */
+  /** The episodes that score a run. By default they take up to a sixth of its steps, and are at most 100. */
   readonly episodes?: number
   /** The file that keeps the results, so that the same call resumes. The default is compare.jsonl, with the runs in compare-runs. */
   readonly results?: string | URL

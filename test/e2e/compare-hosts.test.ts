@@ -28,7 +28,7 @@ test('the run of a lost host trains elsewhere, all folders come home, and the pr
   assert.match(said, /seed 1, on b: starts again, because the connection was lost/)
   assert.match(said, /\n1 of 2: ppo, learningRate \S+, seed 1, on a: return -[\d.]+ after 1\.02k steps; .* left\n/)
   assert.match(said, /\| 1 +\| ppo, learningRate 0.003 \|.*\| 1 of 1 \|\n\| 2 +\| ppo, learningRate 1e-9 +\|.*\| 1 of 1 \|/)
-  assert.match(said, /no winner, because the seeds are too few.*\n.*It returns -[\d.]+ ± [\d.]+ \(standard error\) over 100 fresh episodes/)
+  assert.match(said, /no winner, because the seeds are too few.*\n.*It returns -[\d.]+ ± [\d.]+ \(standard error\) over \d+ fresh episodes/)
   assert.deepEqual([processesIn(hosts.root), readdirSync(join(a, '.grapevine/hosts/jobs'))], [[], []])
 
   const exported = await project.shell(/To export it: (.*)/.exec(said)![1]!).ended

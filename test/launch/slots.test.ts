@@ -121,12 +121,12 @@ test('the time left follows the slots and the duration of each kind', () => {
     { kind: 'sac', seconds: 40 },
   ]
   const running = [
-    { kind: 'sac', seconds: 25, share: 0 },
-    { kind: 'ppo', seconds: 5, share: 0 },
+    { kind: 'sac', seconds: 25 },
+    { kind: 'ppo', seconds: 5 },
   ]
   // The slots are free in 15 and 5 s. SAC then takes the second until 45 s, and both PPO runs the first until 35 s.
   assert.equal(timeLeft({ finished, running, waiting: ['sac', 'ppo', 'ppo'], slots: 2 }), 45)
-  assert.equal(timeLeft({ finished: [], running: [{ kind: 'ppo', seconds: 10, share: 0.25 }], waiting: ['sac'], slots: 1 }), 70)
+  assert.equal(timeLeft({ finished: [], running: [{ kind: 'ppo', seconds: 10, projected: 40 }], waiting: ['sac'], slots: 1 }), 70)
   assert.equal(timeLeft({ finished: [], running, waiting: [], slots: 2 }), null)
 })
 

@@ -18,7 +18,7 @@ import { acquireLock, type FolderLock } from '../../platform/node/lock.ts'
 import { DONE, FAILURE } from '../../session/exit.ts'
 import { DEFAULT_ENVIRONMENT } from '../../settings/new-run.ts'
 import type { Given } from '../../sim/compare/grid.ts'
-import { freshEpisodes, plannedSteps, type RunResult, runCellsOf, type Score, type Trained } from '../../sim/compare/ordinary.ts'
+import { allowedFresh, plannedSteps, type RunResult, runCellsOf, type Score, type Trained } from '../../sim/compare/ordinary.ts'
 import { drawPicture } from '../../sim/compare/picture.ts'
 import { rankingsText, runPanels, runsCsv, runWarnings } from '../../sim/compare/ranking-views.ts'
 import { bySituation, labelOf, rankingsOf, valuesAmong } from '../../sim/compare/rankings.ts'
@@ -128,14 +128,13 @@ async function judgeBest({ runs, slots, voice, orderOf, store }: Comparing): Pro
   const situations = bySituation(runs)
   const folder = join(slots.folder, 'judging')
   let hasFailed = false
-  for (const [i, { best }] of rankingsOf(runs).entries()) {
+  for (const [i, { best, situation }] of rankingsOf(runs).entries()) {
     const run = runs.find(({ dataDir }) => dataDir === best?.dataDir)
     if (run === undefined || best!.fresh !== null || voice.leaving.aborted) continue
     const results = situations[i]!.flatMap(({ result }) => result ?? [])
-    const episodes = run.cell.episodes ?? freshEpisodes(run.result!, results)
-    const length = run.result!.score.steps / run.result!.score.episodes
-    voice.say(`The best policy plays ${plural(episodes, 'fresh episode')}.`)
-    const request = (place: Place): JobRequest => ({ kind: 'judge', dataDir: run.dataDir, episodes, length, ...orderOf(run, place) })
+    const allowed = allowedFresh(run.result!, results)
+    voice.say(terminalSafe(`The best policy${situation && ` with ${situation}`} plays fresh episodes.`))
+    const request = (place: Place): JobRequest => ({ kind: 'judge', dataDir: run.dataDir, allowed, ...orderOf(run, place) })
     const outcome = await runHere<Score>({ folder, request }, slots, voice)
     await rm(folder, { recursive: true, force: true })
     if (outcome !== null && 'answer' in outcome) store(run, { ...run.result!, fresh: outcome.answer })

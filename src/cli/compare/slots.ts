@@ -88,12 +88,21 @@ async function queueJobs<J extends Job, Answer>(
   await new JobQueue(jobs, listener, systemClock).run(machines, leaving)
 }
 
+interface Running {
+  readonly beganAtMs: number
+  steps: number
+  /** The first count of its steps. Its pace is measured from there, which leaves its start-up out. */
+  first?: { readonly atMs: number; readonly steps: number }
+  /** Its whole duration at that pace, in seconds. */
+  projected?: number
+}
+
 class Progress<Answer> implements QueueListener<CellJob<Answer>, Answer> {
   readonly #total: number
   readonly #namesHosts: boolean
   readonly #voice: Voice
   readonly #waiting: Set<CellJob<Answer>>
-  readonly #running = new Map<CellJob<Answer>, { readonly beganAtMs: number; share: number }>()
+  readonly #running = new Map<CellJob<Answer>, Running>()
   readonly #finished: { readonly kind: string; readonly seconds: number }[] = []
   readonly #beganAtMs = systemClock.now()
   #saidAtMs = this.#beganAtMs
@@ -117,14 +126,20 @@ class Progress<Answer> implements QueueListener<CellJob<Answer>, Answer> {
 
   began(job: CellJob<Answer>): void {
     this.#waiting.delete(job)
-    this.#running.set(job, { beganAtMs: systemClock.now(), share: 0 })
+    this.#running.set(job, { beganAtMs: systemClock.now(), steps: 0 })
   }
 
   /** Between results, a line now and then gives the time left, since a run may take hours. */
   stepped(job: CellJob<Answer>, steps: number): void {
     const [running, nowMs] = [this.#running.get(job), systemClock.now()]
     if (running === undefined || job.steps === undefined) return
-    running.share = Math.min(1, steps / job.steps)
+    const { first, beganAtMs } = running
+    if (first === undefined && steps > 0) running.first = { atMs: nowMs, steps }
+    if (first !== undefined && steps > Math.max(first.steps, running.steps)) {
+      const leftMs = (Math.max(0, job.steps - steps) * (nowMs - first.atMs)) / (steps - first.steps)
+      running.projected = (nowMs + leftMs - beganAtMs) / 1_000
+    }
+    running.steps = steps
     if (nowMs - this.#saidAtMs < Math.max(PROGRESS.leastMs, PROGRESS.share * (nowMs - this.#beganAtMs))) return
     this.#say(`${this.#ended} of ${this.#total} done, ${this.#running.size} running`)
   }
@@ -153,10 +168,10 @@ class Progress<Answer> implements QueueListener<CellJob<Answer>, Answer> {
     const nowMs = systemClock.now()
     const left = timeLeft({
       finished: this.#finished,
-      running: [...this.#running].map(([{ label }, { beganAtMs, share }]) => ({
+      running: [...this.#running].map(([{ label }, { beganAtMs, projected }]) => ({
         kind: label,
         seconds: (nowMs - beganAtMs) / 1_000,
-        share,
+        projected,
       })),
       waiting: [...this.#waiting].map(({ label }) => label),
       slots: this.#slots,

@@ -6,6 +6,8 @@ import { earlyNumbered } from '../../daemon/peer-indices.ts'
 import { runPolicy } from '../../daemon/results/run-policy.ts'
 import { usualPolicy } from '../../daemon/results/usual-policy.ts'
 import { recordIn } from '../../launch/host/recorded.ts'
+import { instancesWithin } from '../../learn/collect/instances.ts'
+import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
 import { CUT } from '../../peer/evaluating/limits.ts'
@@ -23,7 +25,16 @@ import type { CreateDaemon } from '../../session/run-daemon.ts'
 import { earlyAssignments, earlyOptions, typedOptions } from '../../settings/assignments.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
 import { assignmentsOf, environmentAssignments } from '../../sim/compare/cell.ts'
-import { episodeSeed, type RunCell, type Score, scoreEpisodes, type Trained } from '../../sim/compare/ordinary.ts'
+import { EVALUATION_SHARES } from '../../sim/compare/limits.ts'
+import {
+  type Allowed,
+  episodeSeed,
+  episodesWithin,
+  type RunCell,
+  type Score,
+  stepsPlayed,
+  type Trained,
+} from '../../sim/compare/ordinary.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { POLICY_FILE } from '../limits.ts'
 import { environmentChoice } from '../policies/saved.ts'
@@ -37,9 +48,7 @@ export interface RunOrder {
 
 export interface JudgingOrder extends RunOrder {
   readonly dataDir: string
-  readonly episodes: number
-  /** The mean length of the episodes that the policy has played so far. */
-  readonly length: number
+  readonly allowed: Allowed
 }
 
 /** The command `start` of a run. */
@@ -58,33 +67,27 @@ export async function trained(order: RunOrder, folder: string, context: Context)
   const record = RunRecord.decode(await recordIn(folder))
   const length = record.curves.points.at(-1)?.statistics['rollout/ep_len_mean'] ?? steps
   const choice = { options: typedOptions(earlyAssignments([assignmentsOf(cell.flags)])) }
-  const { score, warnings } = await withIndices(order, context.io, async () => {
+  const { warnings, ...scored } = await withIndices(order, context.io, async () => {
     const request = { path: folder, choice, fetchHosts: undefined, warn: warningsTo(context.io.err) }
     // Without evaluations, choosing an earlier policy would take further episodes, so the run's result is its last policy.
     const isLast = cell.shared['eval-every'] === '0' && !asksForSearch(cell.flags.search)
     const policy = await hinted(() => (isLast ? runPolicy('self', request) : usualPolicy(request)))
     await hinted(() => exportPolicy(policy, 'safetensors', join(folder, POLICY_FILE), { engine: null, played: null }))
-    const play = { episodes: cell.episodes ?? scoreEpisodes(steps, length), seed: episodeSeed(cell.seed, 'score') }
-    return played(policy, choice, { ...play, mostLength: cutFor(length) }, context.io)
+    return played(policy, choice, { cell, use: 'score', allowed: { steps: EVALUATION_SHARES.each * steps, length } }, context.io)
   })
   const ofTraining = events.flatMap((event) => (event.event === 'warning' ? [[event.code, event.message] as const] : []))
-  return { steps, ...curveIn(record), score, warnings: [...new Map(ofTraining).values(), ...warnings] }
+  return { steps, ...curveIn(record), ...scored, warnings: [...new Map(ofTraining).values(), ...warnings] }
 }
 
 /** The score of a finished run's policy on fresh episodes. */
 export function judged(order: JudgingOrder, io: Io): Promise<Score> {
-  const { cell, dataDir, episodes, length } = order
-  const { env, flags, seed } = cell
+  const { cell, dataDir, allowed } = order
+  const { env, flags } = cell
   return withIndices(order, io, async () => {
     const choice = await environmentChoice(env, environmentAssignments(flags), io.err)
     const policy = await withArgumentsIn(dataDir, await hinted(() => loadSavedPolicy(join(dataDir, POLICY_FILE), choice)))
-    return (await played(policy, choice, { episodes, seed: episodeSeed(seed, 'fresh'), mostLength: cutFor(length) }, io)).score
+    return (await played(policy, choice, { cell, use: 'fresh', allowed }, io)).score
   })
-}
-
-/** The steps at which an episode without a time limit is cut, if episodes usually have `length` steps. */
-function cutFor(length: number): number {
-  return Math.max(CUT.least, Math.ceil(CUT.times * length))
 }
 
 /** Runs `start`, and resolves with its warnings and its end. */
@@ -119,14 +122,23 @@ async function withIndices<T>({ cell, local }: RunOrder, io: Io, work: () => Pro
 async function played(
   saved: SavedPolicy,
   named: EnvironmentChoice,
-  play: Pick<PolicyPlay, 'episodes' | 'seed' | 'mostLength'>,
+  { cell, use, allowed }: { readonly cell: RunCell; readonly use: 'score' | 'fresh'; readonly allowed: Allowed },
   io: Io,
-): Promise<{ readonly score: Score; readonly warnings: readonly string[] }> {
+): Promise<Pick<Trained, 'score' | 'scoreSteps' | 'warnings'>> {
   const choice = { ...named, needsArguments: true as const }
   const { played: policy } = await reportedPlay(saved, choice, io.err)
   const engine = await engineFor(policy.facts)
-  const how = { ...play, deterministic: !policy.facts.needsSampling }
-  const { mean, deviation, lengths, successRate, warnings } = await hinted(() => interruptible(() => evaluatePolicy(policy, engine, how)))
+  const how: PolicyPlay = {
+    ...(cell.episodes === undefined
+      ? episodesWithin(allowed, instancesWithin(MAX_EVALUATION_ROWS, policy.facts))
+      : { episodes: cell.episodes }),
+    seed: episodeSeed(cell.seed, use),
+    deterministic: !policy.facts.needsSampling,
+    mostLength: Math.max(CUT.least, Math.ceil(CUT.times * allowed.length)),
+  }
+  const { mean, deviation, lengths, successRate, nEnvs, warnings } = await hinted(() =>
+    interruptible(() => evaluatePolicy(policy, engine, how)),
+  )
   if (!Number.isFinite(mean))
     throw new GrapevineError('comparison', 'local', `The policy's mean return is ${mean}; check the environment's rewards.`)
   const episodes = lengths.length
@@ -135,7 +147,7 @@ async function played(
     ...{ episodes, steps: lengths.reduce((sum, length) => sum + length, 0) },
     ...(successRate !== undefined && { successRate }),
   }
-  return { score, warnings: warnings.map(({ message }) => message) }
+  return { score, scoreSteps: stepsPlayed({ episodes, nEnvs }, score.steps / episodes), warnings: warnings.map(({ message }) => message) }
 }
 
 function curveIn({ evaluations, returns, curves }: RunRecord): Pick<Trained, 'curve' | 'curveOf'> {

@@ -34,5 +34,8 @@ export const MAX_CELLS = 10_000
  */
 export const EVALUATION_SHARES = { each: 1 / 6, all: 1 / 5 }
 
+/** The most of an evaluation's steps that may go into checking whether its copies of the environment follow their seeds. */
+export const CHECK_SHARE = 0.2
+
 /** A gap that would need more seeds than this to become clear is reported as too small to find. */
 export const MOST_ADVISED_SEEDS = 100

@@ -4,6 +4,7 @@
  */
 
 import { SEED_LIMIT } from '../../envs/seeds.ts'
+import { TRACED_STEPS } from '../../learn/evaluate/seeding.ts'
 import { MAX_CORES } from '../../settings/limits.ts'
 import { readUntil } from '../../settings/until.ts'
 import { wholeNumber } from '../../settings/values.ts'
@@ -12,7 +13,7 @@ import { usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Cell, CellResult } from './cell.ts'
 import { combinations, episodesOf, type Given, learningChoices, list, read, requireFewCells, SEVERAL_PEERS_FLAGS, seedsOf } from './grid.ts'
-import { DEFAULT_STEPS, EVALUATION_SHARES, FINAL_EPISODES } from './limits.ts'
+import { CHECK_SHARE, DEFAULT_STEPS, EVALUATION_SHARES, FINAL_EPISODES } from './limits.ts'
 
 export interface RunCell extends Pick<Cell, 'env' | 'task' | 'seed' | 'episodes'> {
   /** The settings that are compared, by the names of their flags. Names that begin with `set.` are `--set` assignments. */
@@ -40,6 +41,8 @@ export interface Trained {
   readonly curve: CellResult['curve']
   readonly curveOf: 'training' | 'evaluation'
   readonly score: Score
+  /** The environment steps that the score has cost. */
+  readonly scoreSteps: number
   readonly warnings: readonly string[]
 }
 
@@ -100,17 +103,30 @@ export function episodeSeed(seed: number, use: 'score' | 'fresh'): number {
   return seededRandom(`comparison ${use} ${seed}`).below(SEED_LIMIT / 2)
 }
 
-/** The episodes that score a run of `steps` training steps, whose last episodes had a mean length of `length` steps. */
-export function scoreEpisodes(steps: number, length: number): number {
-  return episodesWithin(EVALUATION_SHARES.each * steps, length)
+/** The steps that an evaluation may take, and the expected length of its episodes. */
+export interface Allowed {
+  readonly steps: number
+  readonly length: number
 }
 
-/** The fresh episodes of the `best` among `runs`. They take what the scores have left of the share, and at most the steps of one run. */
-export function freshEpisodes(best: Trained, runs: readonly Trained[]): number {
-  const left = runs.reduce((sum, { steps, score }) => sum + EVALUATION_SHARES.all * steps - score.steps, 0)
-  return episodesWithin(Math.min(left, best.steps), best.score.steps / best.score.episodes)
+/** The steps for the fresh episodes of the `best` among `runs`: what the scores have left of the share, and at most the steps of one run. */
+export function allowedFresh(best: Trained, runs: readonly Trained[]): Allowed {
+  const left = runs.reduce((sum, { steps, scoreSteps }) => sum + EVALUATION_SHARES.all * steps - scoreSteps, 0)
+  return { steps: Math.min(left, best.steps), length: best.score.steps / best.score.episodes }
 }
 
-function episodesWithin(steps: number, length: number): number {
-  return Math.max(1, Math.min(FINAL_EPISODES, Math.floor(steps / length)))
+/**
+ * The episodes that fit into the allowed steps, and the copies of the environment that play them. There is always one episode. Copies play
+ * side by side, but each costs the steps of a check, so a small allowance gets few of them.
+ */
+export function episodesWithin({ steps, length }: Allowed, mostCopies: number): { readonly episodes: number; readonly nEnvs: number } {
+  const stepsOfCopy = Math.max(TRACED_STEPS + length, TRACED_STEPS / CHECK_SHARE)
+  const nEnvs = Math.max(1, Math.min(mostCopies, Math.floor(steps / stepsOfCopy)))
+  const each = Math.floor((steps - stepsPlayed({ episodes: 0, nEnvs }, length)) / nEnvs / length)
+  return { episodes: Math.max(1, Math.min(FINAL_EPISODES, nEnvs * each)), nEnvs }
+}
+
+/** The steps of an evaluation. All copies step until the last has finished, and several also replay their first steps to check their seeds. */
+export function stepsPlayed({ episodes, nEnvs }: { readonly episodes: number; readonly nEnvs: number }, length: number): number {
+  return nEnvs * (Math.ceil(episodes / nEnvs) * length + (nEnvs > 1 ? TRACED_STEPS : 0))
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { planCell } from '../../../src/sim/compare/cell.ts'
 import { gridOf } from '../../../src/sim/compare/grid.ts'
-import { episodeSeed, freshEpisodes, type RunResult, runCellsOf, scoreEpisodes } from '../../../src/sim/compare/ordinary.ts'
+import { allowedFresh, episodeSeed, episodesWithin, type RunResult, runCellsOf, stepsPlayed } from '../../../src/sim/compare/ordinary.ts'
 import { drawPicture } from '../../../src/sim/compare/picture.ts'
 import { rank } from '../../../src/sim/compare/ranking.ts'
 import { rankingsText, runPanels, runsCsv } from '../../../src/sim/compare/ranking-views.ts'
@@ -20,7 +20,16 @@ function entriesOf(given: Record<string, unknown>, outcome: (values: string, see
     const run = { cell, algorithm: cell.flags.algo ?? 'ppo', dataDir: `run${i}`, policyFile: `policy${i}`, exportCommand: `export ${i}` }
     if (typeof ended === 'string') return { ...run, failure: ended }
     const score = { mean: ended, standardError: 0.5, episodes: 10, steps: 100 }
-    const result: RunResult = { cell, host: 'a', steps: 600, curve: [[300, ended - 1]], curveOf: 'training', score, warnings: [] }
+    const result: RunResult = {
+      cell,
+      host: 'a',
+      steps: 600,
+      curve: [[300, ended - 1]],
+      curveOf: 'training',
+      score,
+      scoreSteps: 100,
+      warnings: [],
+    }
     return { ...run, result }
   })
 }
@@ -122,11 +131,19 @@ test('the grid keeps brackets whole, and every run has a limit', () => {
 })
 
 test('scores and fresh episodes together take at most a fifth of the steps, and are different episodes', () => {
-  assert.deepEqual([scoreEpisodes(4_000, 24), scoreEpisodes(1_000_000, 24), scoreEpisodes(100, 500)], [27, 100, 1])
-  const score = { mean: 0, standardError: 0, episodes: 27, steps: 27 * 24 }
-  const run = { steps: 4_000, curve: [], curveOf: 'training', score, warnings: [] } as const
-  // Each run leaves 800 - 648 steps.
-  assert.deepEqual([freshEpisodes(run, [run]), freshEpisodes(run, Array(12).fill(run))], [6, 76])
+  // Four copies check their seeds in 128 steps, which leaves 22.4 episodes.
+  assert.deepEqual(episodesWithin({ steps: 666, length: 24 }, 8), { episodes: 20, nEnvs: 4 })
+  assert.deepEqual(episodesWithin({ steps: 1e6, length: 24 }, 8), { episodes: 100, nEnvs: 8 })
+  assert.deepEqual(episodesWithin({ steps: 100, length: 500 }, 8), { episodes: 1, nEnvs: 1 })
+  for (const length of [1, 24, 500])
+    for (let steps = length; steps < 20_000; steps += 97) assert.ok(stepsPlayed(episodesWithin({ steps, length }, 8), length) <= steps)
+  const score = { mean: 0, standardError: 0, episodes: 20, steps: 480 }
+  const run = { steps: 4_000, curve: [], curveOf: 'training', score, scoreSteps: 608, warnings: [] } as const
+  // Each run leaves 800 - 608 steps.
+  assert.deepEqual(
+    [1, 12, 100].map((runs) => allowedFresh(run, Array(runs).fill(run)).steps),
+    [192, 2_304, 4_000],
+  )
   assert.equal(new Set([1, 2].flatMap((seed) => [episodeSeed(seed, 'score'), episodeSeed(seed, 'fresh')])).size, 4)
 })
 
