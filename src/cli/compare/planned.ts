@@ -55,19 +55,21 @@ export async function planRuns(
   const plans = new Map(
     await withStartSettings(all, io, async (settings, i) => {
       const { newRun } = settings.run as { readonly newRun: NewRun }
-      requireFits(explainRun(newRun, systemRandom, '', settings).plan, settings, defaultMemoryLimit())
+      const { plan } = explainRun(newRun, systemRandom, '', settings)
+      requireFits(plan, settings, defaultMemoryLimit())
+      const task = shortDigest(JSON.stringify([plan.environment?.version, plan.environment?.files]))
       // Each run gives the warnings itself, so only a refusal counts here.
       for (const { code, message } of unnamedInFiles(newRun, findEnvironment(newRun.environment, newRun.environmentOptions)))
         applyFinding(code, message, { accepted: settings.accept }, () => undefined)
       await shipping.add(distinct[i]!, settings)
       const [module] = settings.modules
       const privacy = privacyOf(given, module ? { id: newRun.environment, module } : null)
-      return [keyOf(distinct[i]!), { settings, newRun, ...privacy }] as const
+      return [keyOf(distinct[i]!), { settings, newRun, task, ...privacy }] as const
     }),
   )
   const runs = cells.map((plain): PlannedRun => {
-    const { settings, newRun, hidden } = plans.get(keyOf(plain))!
-    const cell = storedCell(plain, settings, newRun.environment, hidden)
+    const { settings, newRun, task, hidden } = plans.get(keyOf(plain))!
+    const cell = storedCell(plain, { env: newRun.environment, task }, hidden)
     const dataDir = join(folder, `${newRun.algorithm}-seed${cell.seed}-${shortDigest(identityOf(cell))}`)
     const policyFile = join(dataDir, POLICY_FILE)
     const exportCommand = commandLine(['export', policyFile], { out: 'policy.onnx' }).replace('grapevine', () => programOf(io))
@@ -82,11 +84,11 @@ export function identityOf(cell: RunCell): string {
 }
 
 /**
- * The cell as the results file has it. It names a custom environment by its id and digest, and not by a path. Private arguments are sealed,
+ * The cell as the results file has it. The environment is `named` by its id and by a digest of its files, data files included. Private arguments are sealed,
  * and those that only say how Python runs on this machine are left out.
  */
-function storedCell(cell: RunCell, { modules: [module] }: PeerSettings, env: string, hidden: readonly string[]): RunCell {
+function storedCell(cell: RunCell, named: Pick<RunCell, 'env' | 'task'>, hidden: readonly string[]): RunCell {
   const isLocal = (name: string) => namedSource(cell.env)?.inPython && LOCAL_OPTIONS.some((option) => name === `set.env.${option}`)
   const flags = Object.fromEntries(Object.entries(cell.flags).filter(([name]) => !isLocal(name)))
-  return sealedCell({ ...cell, env, ...(module && { task: module.version }), flags }, hidden)
+  return sealedCell({ ...cell, ...named, flags }, hidden)
 }

@@ -36,7 +36,7 @@ export function compareAttached({ io }: Context): Promise<number> {
 }
 
 /** Throws `keyword` for a keyword that `compare` does not have, and `usage` for other mistakes. */
-export function givenOf({ env, set, threshold, vary, keywords }: CompareRequest): Given {
+function givenOf({ env, set, threshold, vary, keywords }: CompareRequest): Given {
   const entries = Object.entries(keywords)
   const among = (names: readonly string[]) => entries.filter(([name, value]) => names.includes(name) && value !== null)
   const { settings, assigned } = classified(Object.fromEntries(entries.filter(([name]) => ![...OWN, ...LIMITS].includes(name))))

@@ -1,6 +1,6 @@
 /** The ordinary runs of `grapevine compare`, from the command line and the library. */
 import assert from 'node:assert/strict'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { test } from 'node:test'
 import { compare, loadPolicy } from '../../../src/index.ts'
@@ -81,6 +81,16 @@ test('a host whose environment differs is left out, with its results', { skip },
   assert.equal(code, 1, said)
   assert.match(said, /host a is left out.*reward.* here and -1[\d.]* there\..*--accept environment_differs/)
   assert.match(said, /No host is left.*\n2 runs to go/)
+})
+
+test('a run is made again once a file of its environment has changed', { skip }, async (context) => {
+  const project = new Comparisons(context)
+  const keptWith = async (weather: string): Promise<string | undefined> => {
+    writeFileSync(join(project.cwd, 'weather.csv'), weather)
+    const { said } = await project.start(`compare ${ROOM} --include weather.csv --peers 1 --seeds 1 --until steps=100`).ended
+    return /^1 run, (\d) of them/.exec(said)?.[1]
+  }
+  assert.deepEqual([await keptWith('mild'), await keptWith('mild'), await keptWith('cold')], ['0', '1', '0'])
 })
 
 test('simulated swarms run on hosts too', { skip }, async (context) => {
