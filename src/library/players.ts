@@ -1,6 +1,7 @@
 /** The side of `evaluate` that runs in the library's worker thread. */
 
 import { namedSource } from '../envs/source.ts'
+import { withText } from '../observe/evaluation-text.ts'
 import { awaitingIfNeeded, loadPlayedModule } from '../platform/node/modules/own-module.ts'
 import { loadRule } from '../platform/node/modules/own-rule.ts'
 import type { EvaluationTable } from '../ports/evaluation-table.ts'
@@ -40,6 +41,6 @@ export async function playersTable(
     }
   }
   return awaitingIfNeeded(() =>
-    evaluatePlayers(entrants, played, { ...how, warn, isGreedy: (facts) => deterministic ?? !facts.needsSampling }),
+    evaluatePlayers(entrants, played, { ...how, warn, isGreedy: (facts) => deterministic ?? !facts.needsSampling }).then(withText),
   )
 }

@@ -1,11 +1,16 @@
 /** The table of an evaluation of several players, as text. */
 import type { Difference, EvaluationRow, EvaluationTable } from '../ports/evaluation-table.ts'
+import { meanWithError } from './figure.ts'
 import { mean, percent, plural, terminalSafe } from './format.ts'
 import { table } from './terminal/table.ts'
 
 type Column = readonly [head: string, cell: (row: EvaluationRow) => string, isNumber?: true]
 
-export function evaluationText({ episodes, seed, baseline, rows }: Omit<EvaluationTable, 'text'>): string {
+export function withText(played: Omit<EvaluationTable, 'text'>): EvaluationTable {
+  return { ...played, text: evaluationText(played) }
+}
+
+function evaluationText({ episodes, seed, baseline, rows }: Omit<EvaluationTable, 'text'>): string {
   const metrics = [...new Set(rows.flatMap(({ info = {} }) => Object.keys(info)))]
   const hasSuccess = rows.some(({ successRate }) => successRate !== undefined)
   const isCompared = rows.some(({ difference }) => difference !== null)
@@ -17,7 +22,7 @@ export function evaluationText({ episodes, seed, baseline, rows }: Omit<Evaluati
   const columns: Column[] = [
     ...Object.keys(rows[0]!.situation).map((name): Column => [name, ({ situation }) => optionText(situation[name])]),
     ['player', ({ player }) => player],
-    ['return', (row) => `${mean(row.mean)}${row.returns.length > 1 ? ` ± ${mean(row.error)}` : ''}`, true],
+    ['return', (row) => meanWithError({ ...row, episodes: row.returns.length }), true],
     ...(hasSuccess ? [['success', ({ successRate }) => known(successRate, percent), true] satisfies Column] : []),
     ...metrics.map((name): Column => [name, ({ info }) => known(info?.[name], mean), true]),
     ...(isCompared ? compared : []),

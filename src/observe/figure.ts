@@ -34,6 +34,6 @@ export function meanWithError(figure: Figure): string {
 }
 
 /** Such as "-18.4 ± 0.48 (standard error) over 32 episodes". */
-export function figureText(figure: Figure): string {
-  return `${meanWithError(figure)}${standardError(figure) === null ? '' : ' (standard error)'} over ${plural(figure.episodes, 'episode')}`
+export function figureText(figure: Figure, played = plural(figure.episodes, 'episode')): string {
+  return `${meanWithError(figure)}${standardError(figure) === null ? '' : ' (standard error)'} over ${played}`
 }

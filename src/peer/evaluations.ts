@@ -19,6 +19,7 @@ import type { BaselinesStore } from '../store/baselines.ts'
 import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
+import { sampleOf } from '../util/statistics.ts'
 import { dropStaleBaselines } from './evaluating/baseline-episodes.ts'
 import { type Constants, carriedOver, clearWin, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
 import { BestPolicy, type BestStore, fallWarning } from './evaluating/best.ts'
@@ -39,7 +40,6 @@ import { contestAfter, type PolicyContest } from './evaluating/policy-contest.ts
 import { ASKED, hasCut, type Played, type Policy, Referee } from './evaluating/referee.ts'
 import { comparedWithRule } from './evaluating/rule.ts'
 import type { Measured } from './evaluating/trend.ts'
-import { sampleOf } from './evaluating/verdict.ts'
 import type { PeerContext } from './membership/context.ts'
 
 /** Called after each evaluation. The next evaluation waits for it to finish. */

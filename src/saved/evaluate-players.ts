@@ -8,8 +8,6 @@ import { withoutMaxRows } from '../envs/max-rows.ts'
 import type { Options } from '../envs/options.ts'
 import type { EvaluationProgress } from '../learn/evaluate/evaluate.ts'
 import { requirePlayable } from '../learn/evaluate/instances.ts'
-import { evaluationText } from '../observe/evaluation-text.ts'
-import { errorOf, sampleOf } from '../peer/evaluating/verdict.ts'
 import { interruptible } from '../platform/node/interrupts.ts'
 import type { Difference, EvaluationRow, EvaluationTable } from '../ports/evaluation-table.ts'
 import type { Outcome } from '../ports/evaluator.ts'
@@ -17,7 +15,7 @@ import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { assignment } from '../util/advice.ts'
 import { usageError } from '../util/errors.ts'
 import { sortedJson } from '../util/sorted-json.ts'
-import { studentQuantile } from '../util/student.ts'
+import { errorOf, sampleOf, studentQuantile } from '../util/statistics.ts'
 import { engineFor, evaluatePolicy, type PlayedPolicy, type PolicyEvaluation } from './evaluate-policy.ts'
 import { type EnvironmentChoice, playedHere } from './played-environment.ts'
 
@@ -49,7 +47,7 @@ export async function evaluatePlayers(
   entrants: readonly Entrant[],
   situations: readonly Situation[],
   how: Tournament,
-): Promise<EvaluationTable> {
+): Promise<Omit<EvaluationTable, 'text'>> {
   const { episodes, seed, nEnvs } = how
   const twice = entrants.find(({ name }, i) => entrants.findIndex((other) => other.name === name) < i)
   if (twice !== undefined) throw usageError(`Two players are called ${twice.name}; give each once, or under another name.`)
@@ -77,8 +75,7 @@ export async function evaluatePlayers(
     const baseline = played.get(entrants[0]!)!
     rows.push(...entrants.map((entrant) => rowOf(entrant, shown, played.get(entrant)!, baseline)))
   }
-  const table = { episodes, seed, baseline: entrants[0]!.name, rows }
-  return { ...table, text: evaluationText(table) }
+  return { episodes, seed, baseline: entrants[0]!.name, rows }
 }
 
 /** Each entrant's policy in the situation's environment. A rule plays where the first policy does. */

@@ -68,7 +68,7 @@ test('an environment in Python trains until a success rate, which CSV and eval t
   assert.equal(successRate, returns.filter((hits: number) => hits >= 9).length / 100)
   assert.ok(Math.abs(info.profit - 2.5 * mean) < 1e-9)
   const { out } = await grapevine(['eval', folder, '--env', env, '--of', 'swarm'], home)
-  assert.match(out, /RETURN +SUCCESS +POLICY\n.* [\d.]+% .*\n.*; success rate [\d.]+%\n {2}info\/profit [\d.]+\n$/)
+  assert.match(out, /RETURN +SUCCESS +POLICY\n.* [\d.]+% .*\n.*; success rate [\d.]+%\n {2}info\/profit [\d.]+ \(in the last step\)\n$/)
 })
 
 test('any key is text in status, curves, Prometheus and evaluations, and another limit exits with code 4', async (context) => {

@@ -5,6 +5,7 @@ import { layout } from '../../src/engines/layout/layout.ts'
 import { makeEnv, registerEnv } from '../../src/envs/registry.ts'
 import { controllerOf, registerRule } from '../../src/envs/rules/ruled.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
+import { withText } from '../../src/observe/evaluation-text.ts'
 import { resultLine } from '../../src/observe/summary-text.ts'
 import { Contest } from '../../src/peer/evaluating/contest.ts'
 import type { Player } from '../../src/peer/evaluating/referee.ts'
@@ -52,7 +53,7 @@ function rule(name: string, given: unknown, file = `${name}.ts`): Entrant {
 
 const USUAL = [{ shown: {}, choice: {} }]
 const tableOf = (entrants: Entrant[], situations: Parameters<typeof evaluatePlayers>[1] = USUAL, episodes = 4) =>
-  evaluatePlayers(entrants, situations, { episodes, seed: 1, isGreedy: () => true, warn: () => undefined })
+  evaluatePlayers(entrants, situations, { episodes, seed: 1, isGreedy: () => true, warn: () => undefined }).then(withText)
 
 test('each row has the return, the metrics and the paired difference, in each situation', async () => {
   const situations = [0, 100].map((base) => ({ shown: { base }, choice: { options: { base } } }))

@@ -2,9 +2,9 @@
 import { judge, tryConstants } from '../../src/peer/evaluating/baselines.ts'
 import { Contest } from '../../src/peer/evaluating/contest.ts'
 import { isImproving } from '../../src/peer/evaluating/trend.ts'
-import { sampleOf } from '../../src/peer/evaluating/verdict.ts'
 import type { Baseline } from '../../src/ports/evaluator.ts'
 import type { Random } from '../../src/ports/random.ts'
+import { sampleOf } from '../../src/util/statistics.ts'
 
 const normal = (random: Random) => Math.sqrt(-2 * Math.log(1 - random.uniform())) * Math.cos(2 * Math.PI * random.uniform())
 const rareLoss = (chance: number) => (random: Random) => (chance - Number(random.uniform() < chance)) / Math.sqrt(chance * (1 - chance))

@@ -7,7 +7,8 @@ import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
 import { endTemplate, startTemplate } from '../../envs/python/life/template.ts'
 import { isRule } from '../../envs/rules/option.ts'
 import { namedSource } from '../../envs/source.ts'
-import { mean as shownMean, terminalSafe } from '../../observe/format.ts'
+import { figureText } from '../../observe/figure.ts'
+import { plural, mean as shownMean, terminalSafe } from '../../observe/format.ts'
 import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import type { RunAt } from '../../ports/hosts.ts'
@@ -161,9 +162,9 @@ export const addEval: AddCommand = (program, { io }) => {
       ...hostsNote.json,
     }
     const { trialEpisodes } = environment.options
-    const unit = trialEpisodes === undefined ? 'episodes' : `trials of ${trialEpisodes} episodes`
-    const played = games === undefined ? unit : `games against ${terminalSafe(games.opponent)}`
-    const result = `${terminalSafe(environment.id)}, version ${version}, from ${policy.from}: mean return ${shownMean(mean)} ± ${shownMean(deviation / Math.sqrt(episodes))} (standard error) over ${episodes} ${played} with ${sampled ? 'sampled actions' : 'greedy actions'}`
+    const unit = trialEpisodes === undefined ? undefined : `${plural(episodes, 'trial')} of ${trialEpisodes} episodes`
+    const played = games === undefined ? unit : `${plural(episodes, 'game')} against ${terminalSafe(games.opponent)}`
+    const result = `${terminalSafe(environment.id)}, version ${version}, from ${policy.from}: mean return ${figureText({ mean, std: deviation, episodes }, played)} with ${sampled ? 'sampled actions' : 'greedy actions'}`
     const seats = games === undefined ? [] : seatLines(games, mean)
     const text = [
       [result, ...successText(metrics)].join('; '),

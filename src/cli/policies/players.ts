@@ -1,5 +1,6 @@
 /** `grapevine eval` with several policies, rules or situations: reads them from the command line, and prints their table. */
 import { isRule, ruleName } from '../../envs/rules/option.ts'
+import { withText } from '../../observe/evaluation-text.ts'
 import { loadRule } from '../../platform/node/modules/own-rule.ts'
 import { type Entrant, evaluatePlayers, type Situation, type Tournament } from '../../saved/evaluate-players.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
@@ -43,7 +44,9 @@ export async function printPlayers(
     notes.push(message)
     warningsTo(err)(message)
   }
-  const table = await withProgress(err, (progress) => hinted(() => evaluatePlayers(entrants, situations, { ...how, progress, warn })))
+  const table = await withProgress(err, (progress) => hinted(() => evaluatePlayers(entrants, situations, { ...how, progress, warn }))).then(
+    withText,
+  )
   out.write(`${json ? JSON.stringify({ ...table, notes }) : table.text}\n`)
 }
 

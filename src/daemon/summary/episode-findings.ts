@@ -1,8 +1,9 @@
 /** Finds what a policy's episodes show, mostly beside those of the baselines (random and constant actions). These are pure functions. */
 import type { Conduct, Verdict } from '../../peer/evaluating/baselines.ts'
-import { beats, combined, errorOf, type Sample } from '../../peer/evaluating/verdict.ts'
+import { beats, combined } from '../../peer/evaluating/verdict.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { Findings } from '../../ports/summary.ts'
+import { errorOf, type Sample } from '../../util/statistics.ts'
 
 /** A lead over the best baseline is too small to matter below this share of both that baseline's return and the lead over the other one. */
 const NARROW_SHARE = 0.02

@@ -9,9 +9,10 @@
 import { boundOf } from '../../learn/collect/overdue.ts'
 import type { Baseline, EvaluatorFacts, Outcome } from '../../ports/evaluator.ts'
 import type { Bound } from '../../ports/info.ts'
+import { type Sample, sampleOf } from '../../util/statistics.ts'
 import type { Contest, Patience } from './contest.ts'
 import { CONSTANTS, SURE_EPISODES } from './limits.ts'
-import { beats, type Sample, sampleOf } from './verdict.ts'
+import { beats } from './verdict.ts'
 
 export interface Baselines {
   readonly random: Sample & Conduct

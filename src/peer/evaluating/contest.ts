@@ -8,8 +8,9 @@
  */
 import type { Clock } from '../../ports/clock.ts'
 import type { Outcome } from '../../ports/evaluator.ts'
+import { sampleOf } from '../../util/statistics.ts'
 import { CONTEST } from './limits.ts'
-import { isGain, sampleOf } from './verdict.ts'
+import { isGain } from './verdict.ts'
 
 /** Plays the episodes of `round`, which must be the same for every player. Null stands for an episode that was not played. */
 export type PlayRound<Player> = (player: Player, round: number, episodes: number) => Promise<readonly (Outcome | null)[]>

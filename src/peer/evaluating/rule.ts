@@ -1,10 +1,11 @@
 /** Compares a policy with the user's own rule, on the same episodes. */
 import type { RuleComparison } from '../../ports/summary.ts'
+import { errorOf, sampleOf } from '../../util/statistics.ts'
 import type { Patience, Round } from './contest.ts'
 import { CONTEST } from './limits.ts'
 import type { PolicyContest } from './policy-contest.ts'
 import type { Player } from './referee.ts'
-import { errorOf, isGain, sampleOf } from './verdict.ts'
+import { isGain } from './verdict.ts'
 
 /**
  * Plays further rounds while `mayGoOn` allows, until one side has won and the rule has played all the episodes that the policy has. `name`

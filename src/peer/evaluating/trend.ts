@@ -1,6 +1,8 @@
 /** Conclusions from a learning curve, as pure functions: whether the return is still rising, and whether it has reached a plateau. */
+
+import { errorOf, type Sample, sampleOf } from '../../util/statistics.ts'
 import { FLAT, LASTING, RISING, TREND } from './limits.ts'
-import { combined, errorOf, type Sample, sampleOf } from './verdict.ts'
+import { combined } from './verdict.ts'
 
 /** A mean return after `steps` environment steps. The points of a curve share no episodes. */
 export interface Measured extends Sample {

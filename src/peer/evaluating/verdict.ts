@@ -1,22 +1,6 @@
 /** Significance tests for whether one policy has higher returns than another, as pure functions. */
+import { errorOf, type Sample, sampleOf } from '../../util/statistics.ts'
 import { BEYOND_NOISE, EPISODES } from './limits.ts'
-
-export interface Sample {
-  readonly mean: number
-  /** The sample standard deviation. */
-  readonly std: number
-  readonly count: number
-}
-
-export function sampleOf(values: readonly number[]): Sample {
-  const count = values.length
-  const mean = values.reduce((sum, value) => sum + value, 0) / count
-  return { count, mean, std: Math.sqrt(values.reduce((sum, value) => sum + (value - mean) * (value - mean), 0) / Math.max(1, count - 1)) }
-}
-
-export function errorOf({ std, count }: Sample): number {
-  return std / Math.sqrt(count)
-}
 
 /** The standard error of a sum or difference of independent terms with these `errors`. */
 export function combined(...errors: readonly number[]): number {

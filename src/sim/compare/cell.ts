@@ -5,9 +5,10 @@
 
 import { createEngine } from '../../engines/create.ts'
 import { thresholdOf } from '../../envs/registry.ts'
-import { isIsolated, makeInstances } from '../../envs/rehearsal/instances.ts'
+import { isIsolated } from '../../envs/rehearsal/instances.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { type Evaluation, Evaluator } from '../../learn/evaluate/evaluate.ts'
+import { evaluatedInstances } from '../../learn/evaluate/instances.ts'
 import { playedVector } from '../../learn/evaluate/match.ts'
 import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { planTask } from '../../learn/task-plan.ts'
@@ -170,7 +171,7 @@ export async function openEvaluator(
   const rows = isIsolated(placed, options) ? Math.min(episodes, MAX_EVALUATION_ROWS) : episodes
   const made = playedVector(
     { environment: { id: environment, options, opponent }, wrappers, network },
-    makeInstances(placed, rows, options),
+    evaluatedInstances(placed, options, { copies: rows, wrappers }),
   )
   return { evaluator: new Evaluator(made, network, await createEngine('wasm', { deterministic: true })), network }
 }

@@ -3,20 +3,13 @@
  * paired difference. Each seed has its own episodes, so the spread over seeds includes the noise of both training and evaluation.
  */
 import { meanOf } from '../../util/numbers.ts'
+import { studentQuantile } from '../../util/statistics.ts'
 import type { Group } from './groups.ts'
 
 export interface Estimate {
   readonly mean: number
   /** The standard error, which is NaN for a single value. */
   readonly error: number
-}
-
-/** The 97.5 % quantiles of Student's t for 1 to 5 degrees of freedom. */
-const STUDENT = [12.706, 4.303, 3.182, 2.776, 2.571]
-
-/** The 97.5 % quantile of Student's t. Beyond the table, it uses the first terms of a series. [Abramowitz and Stegun 1964, 26.7.5] */
-export function studentQuantile(freedom: number): number {
-  return STUDENT[freedom - 1] ?? 1.96 + 2.372 / freedom + 2.823 / (freedom * freedom)
 }
 
 export function estimateOf(values: readonly number[]): Estimate {

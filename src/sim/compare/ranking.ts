@@ -5,7 +5,8 @@
  * the number of settings: among equal settings, one beats all others less often than one of two beats the other. [Hung and Fithian 2019,
  * "Rank verification for exponential families"]
  */
-import { estimateOf, studentQuantile } from './final.ts'
+import { studentQuantile } from '../../util/statistics.ts'
+import { estimateOf } from './final.ts'
 import { MOST_ADVISED_SEEDS } from './limits.ts'
 import { MIN_INTERVAL_SEEDS } from './table.ts'
 

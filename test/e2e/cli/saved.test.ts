@@ -92,10 +92,7 @@ test('other formats are written, the mean is evaluated first, and an episode is 
   assert.deepEqual([existsSync(at('layers/model.json')), existsSync(at('layers/weights.bin'))], [true, true])
   const { code, out } = await grapevine('eval', data, '--episodes', '1', '--gif', at('play.gif'))
   assert.equal(code, 0)
-  assert.match(
-    out,
-    /^CartPole-v1, version \d+, from checkpoints\/best-.*: mean return \d+\.\d+ ± 0\.0 over 1 episodes with sampled actions\n$/,
-  )
+  assert.match(out, /^CartPole-v1, version \d+, from checkpoints\/best-.*: mean return \d+\.\d+ over 1 episode with sampled actions\n$/)
   assert.equal(readFileSync(at('play.gif')).subarray(0, 6).toString('latin1'), 'GIF89a')
 })
 

@@ -18,8 +18,8 @@ after(() => process.off('worker', remember))
 const settings = faultySettings('a2c')
 const replica = { parameters: initialParameters(settings.network, 1), normalisers: [] }
 
-/** Each of the 4 instances makes 40 steps in one evaluation, so this one is in the second. */
-const FAULTY_STEP = 50
+/** Each of the 4 instances makes 40 steps in an evaluation, and the first adds up to 20 to look for other episodes. So this is in the second. */
+const FAULTY_STEP = 70
 
 function faults(count: number): Int32Array {
   return new Int32Array(new SharedArrayBuffer(4)).fill(count)
