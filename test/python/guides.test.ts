@@ -45,6 +45,14 @@ test('a slow simulator is trained with a host', { skip }, async () => {
   assert.match(await printedBy(commands), /Its 2 peers made.*wrote slow\.safetensors/s)
 })
 
+test('settings are ranked over seeds, and the policy is compared with a rule', { skip }, async () => {
+  const [comparing, training, evaluating, reporting] = open('evidence')
+  assert.match(await printedBy([comparing!]), /The winner is sac.*To export it/s)
+  assert.match(await printedBy([training!]), /the rule thermostat/)
+  assert.equal((await printedBy([evaluating!])).match(/^-?\d+ +heating .* (better|worse|unclear)$/gm)?.length, 3)
+  assert.match(await printedBy([reporting!]), /algorithm=ppo \(3 seeds\), algorithm=sac \(3 seeds\)/)
+})
+
 test('the printed command exports the policy from another folder', { skip }, async () => {
   const printed = await printedBy(['grapevine start --env ./corridor.py --until solved --threshold 0.9 --data-dir near'])
   const [, command] = /export the best policy: (.*)/.exec(printed)!

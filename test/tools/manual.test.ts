@@ -126,10 +126,10 @@ test('the manual has at most 30 pages, and 30,000 hand-written words', () => {
   assert.ok(words <= 30_000, `the hand-written pages have ${words} words; remove what is repeated or no longer true`)
 })
 
-test('every source file and folder that the architecture names exists', () => {
+test('every source file and folder that the maps of the sources name exists', () => {
   const folders = readdirSync(join(root, 'src')).join('|')
   const paths = [
-    ...['docs/architecture.md', 'src/README.md', 'src/wire/README.md']
+    ...['src/README.md', 'src/wire/README.md']
       .map(read)
       .join('\n')
       .matchAll(new RegExp(`\`(?:src/)?((?:${folders})/[\\w./-]+)\``, 'g')),
