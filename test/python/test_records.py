@@ -68,6 +68,11 @@ class Files(WithOutput):
         self.assertIn(says, process.stdout.readline() or process.stderr.read())
         return process
 
+    def test_a_worker_that_keeps_the_lock_stops_no_other(self):
+        keeping = "from grapevine_bridge.records import ledger; lock = ledger.locked(); lock.__enter__()"
+        with self.worker(f"open('kept.log', 'a'); {keeping}", role="train"), self.worker("open('other.log', 'a')", role="check"):
+            self.assertTrue((self.out / "other.log").exists())
+
     def test_changes_stay_even_after_a_kill_and_what_they_destroy_is_copied_first(self):
         for is_killed in (False, True):
             copies = self.folder / f"copies-{is_killed}"

@@ -6,6 +6,7 @@ import contextlib
 import functools
 import glob
 import json
+import math
 import os
 import sys
 import threading
@@ -111,7 +112,7 @@ class Guard(threading.local):
                 return
         try:
             # Without the lock, another worker could empty the file in the middle of the copy.
-            with ledger.locked():
+            with ledger.locked(math.inf):
                 copy = copy_into(folder, path)
         except OSError as error:
             if not os.access(path, os.W_OK):

@@ -9,12 +9,16 @@ import json
 import os
 import socket
 import sys
+import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 HOME = os.path.expanduser("~")
 FOLDER = Path(HOME if os.access(HOME, os.W_OK) else os.getcwd(), ".grapevine", ".files", socket.gethostname())
+# How long a note waits for the lock. A worker that is suspended while it holds the lock must not stop all others of this machine.
+NOTE_WAIT_S = 2.0
+POLL_S = 0.002
 
 
 @dataclass
@@ -37,7 +41,8 @@ def place(kind: str, path: str) -> Path:
 
 
 @contextlib.contextmanager
-def locked() -> Iterator[None]:
+def locked(seconds: float = NOTE_WAIT_S) -> Iterator[None]:
+    """Raises an OSError if another process keeps the lock for `seconds`, or on Windows for ten."""
     for kind in ("claims", "own"):
         (FOLDER / kind).mkdir(0o700, parents=True, exist_ok=True)
     with open(FOLDER / "lock", "ab") as lock:
@@ -48,7 +53,15 @@ def locked() -> Iterator[None]:
         else:
             import fcntl
 
-            fcntl.flock(lock, fcntl.LOCK_EX)
+            deadline = time.monotonic() + seconds
+            while True:
+                try:
+                    fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                    break
+                except BlockingIOError:
+                    if time.monotonic() >= deadline:
+                        raise
+                    time.sleep(POLL_S)
         yield
 
 
@@ -63,7 +76,7 @@ def current(stored: Path) -> Claim | None:
 
 def forget_ended() -> None:
     for stored in list(FOLDER.glob("claims/*")):
-        with contextlib.suppress(OSError), locked():
+        with contextlib.suppress(OSError), locked(0):
             if current(stored) is None:
                 stored.unlink()
 
