@@ -24,9 +24,7 @@ export function registerAlgorithm<Values>(definition: Omit<AlgorithmDefinition<V
   }
   const lacking = lackingOf(definition as AlgorithmDefinition)
   if (lacking.length > 0)
-    throw usageError(
-      `The definition of the algorithm "${id}" needs ${lacking.join('; ')}. See "Adding an algorithm" in docs/library.md.`,
-    )
+    throw usageError(`The definition of the algorithm "${id}" needs ${lacking.join('; ')}. See "Adding an algorithm" in docs/library.md.`)
   addAlgorithm({ ...definition, loadActor: undefined } as unknown as AlgorithmDefinition)
 }
 

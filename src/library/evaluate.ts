@@ -1,6 +1,7 @@
 /** `evaluate`: several policies and rules on the same episodes. */
 import { fileURLToPath } from 'node:url'
 import { isRule, ruleName } from '../envs/rules/option.ts'
+import { fileOfPolicy } from '../policies/forms/own-policy.ts'
 import type { EvaluationTable } from '../ports/evaluation-table.ts'
 import { wholeNumber } from '../settings/values.ts'
 import { usageError } from '../util/errors.ts'
@@ -11,7 +12,7 @@ import { warnOfChoice } from './saved.ts'
 import { LibraryThread, withNames } from './thread/thread.ts'
 import { type EvaluateOptions, originOfPolicy, requireOptions, type UsablePolicy } from './train/policy.ts'
 
-/** A policy that `train` or `simulate` returned, the path of a policy or a data folder, or a rule. */
+/** A policy that `train`, `simulate` or `loadPolicy` returned, the path of a policy or a data folder, or a rule. */
 export type Player = Pick<UsablePolicy, 'evaluate' | 'save'> | Rule
 
 export interface TableOptions extends Omit<EvaluateOptions, 'opponent'> {
@@ -35,7 +36,9 @@ export async function evaluate(players: Readonly<Record<string, Player>>, option
   if (typeof players !== 'object' || players === null || Array.isArray(players) || originOfPolicy(players) !== undefined)
     throw usageError('evaluate() takes its players by name, such as { ppo: policy, pid }.')
   requireOptions(options, OPTIONS)
-  const { baseline, vary = {}, episodes = 100, seed = 1, nEnvs, deterministic, envKwargs } = options
+  const { baseline, episodes = 100, seed = 1, nEnvs, deterministic, envKwargs } = options
+  // `compare` needs the prefix, so it is taken here too.
+  const vary = Object.fromEntries(Object.entries(options.vary ?? {}).map(([name, values]) => [name.replace(/^env\./, ''), values]))
   for (const [name, value] of Object.entries({ episodes, nEnvs: nEnvs ?? 1, seed })) {
     const count = wholeNumber(value, name === 'seed' ? 0 : 1, Number.MAX_SAFE_INTEGER)
     if ('fault' in count) throw usageError(`${name} ${count.fault}.`)
@@ -73,7 +76,7 @@ function situationsOf(vary: NonNullable<TableOptions['vary']>): Kwargs[] {
 
 /** An empty `name` is taken from the player. */
 function sendable(name: string, player: Player, thread: LibraryThread): PlayersJob['players'][number] {
-  const policy = originOfPolicy(player)?.file
+  const policy = originOfPolicy(player)?.file ?? fileOfPolicy(player)
   if (policy !== undefined) return { name: name || 'baseline', policy }
   const path = player instanceof URL ? fileURLToPath(player) : player
   if (typeof path === 'string' && !isRule(path)) return { name: name || path, policy: path }

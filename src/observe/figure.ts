@@ -1,5 +1,5 @@
 /** The one form in which a policy's return is shown. "±" is always a standard error. These are pure functions. */
-import type { RunSummary } from '../ports/summary.ts'
+import type { RuleComparison, RunSummary } from '../ports/summary.ts'
 import { plural, mean as shown } from './format.ts'
 
 /** The mean and the standard deviation of the returns of `episodes` episodes. Null stands for an unknown value. */
@@ -36,4 +36,13 @@ export function meanWithError(figure: Figure): string {
 /** Such as "-18.4 ± 0.48 (standard error) over 32 episodes". */
 export function figureText(figure: Figure, played = plural(figure.episodes, 'episode')): string {
   return `${meanWithError(figure)}${standardError(figure) === null ? '' : ' (standard error)'} over ${played}`
+}
+
+/** A gap below this share of the rule's lead over random actions is of no use, however certain it is. */
+const LEVEL_SHARE = 0.001
+
+/** The verdict on the user's rule as the summary's text gives it. */
+export function ruleVerdict(rule: RuleComparison, randomMean: number | null): RuleComparison['verdict'] | 'level' {
+  const isSlight = randomMean !== null && Math.abs(rule.difference) < LEVEL_SHARE * Math.abs(rule.mean - randomMean)
+  return isSlight && rule.verdict !== 'unclear' ? 'level' : rule.verdict
 }

@@ -1,6 +1,8 @@
 /** The advice at the end of a summary, and the findings that it rests on. */
+
 import type { Findings, RunSummary } from '../ports/summary.ts'
 import { assignment, byCaller, flag } from '../util/advice.ts'
+import { ruleVerdict } from './figure.ts'
 import { count, percent, plural } from './format.ts'
 
 type Figures = Omit<RunSummary, 'lines'>
@@ -124,7 +126,8 @@ function remedies(figures: Figures): string[] {
     else if (likeConstant) causes.push(ADVICE.constant)
     else causes.push(actionsMatter ? ADVICE.observation : ADVICE.reward)
   }
-  if (causes.length === 0 && figures.baseline?.verdict === 'worse') return [ADVICE.longer, ADVICE.cloning]
+  if (causes.length === 0 && figures.baseline && ruleVerdict(figures.baseline, figures.randomMean) === 'worse')
+    return [ADVICE.longer, ADVICE.cloning]
   // More steps do not help a policy that the reward leads astray.
   const mayNeedSteps = causes.length > 0 && !endsEarly && !isMisled && (improving || !learned) && !causes.includes(ADVICE.longer)
   return mayNeedSteps ? [...causes, ADVICE.longer] : causes

@@ -1,8 +1,10 @@
 /** A run's summary in sentences. */
+
 import type { Bound } from '../ports/info.ts'
 import type { RuleComparison, RunSummary } from '../ports/summary.ts'
 import { assignment, byCaller } from '../util/advice.ts'
 import { listed } from '../util/listed.ts'
+import { ruleVerdict } from './figure.ts'
 import { bounded, count, duration, mean, percent, plural, terminalSafe } from './format.ts'
 import { findingsText, nextStep } from './next-step.ts'
 
@@ -103,7 +105,7 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   const counted = episodes === 0 ? '' : ', and counted their returns so far'
   const keeping = byCaller({ shell: '--of best', python: 'keep="best"', typescript: 'keep: "best"' })
   const sentences = [
-    figures.baseline && ruleText(figures.baseline),
+    figures.baseline && ruleText(figures.baseline, figures.randomMean),
     verdictText(figures, notes),
     figures.exploitability !== undefined && `Its exploitability is ${mean(figures.exploitability)}, where 0 is an equilibrium.`,
     figures.inEvalEnv && figures.source === 'evaluation' && evalEnvText(figures),
@@ -118,8 +120,11 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
   return sentences.filter(Boolean).join(' ')
 }
 
-function ruleText({ name, mean: ofRule, difference, error, episodes, verdict }: RuleComparison): string {
-  const opening = { better: 'beats', worse: 'is worse than', unclear: 'does not clearly beat' }[verdict]
+function ruleText(rule: RuleComparison, randomMean: number | null): string {
+  const { name, mean: ofRule, difference, error, episodes } = rule
+  const opening = { better: 'beats', worse: 'is worse than', unclear: 'does not clearly beat', level: 'is level with' }[
+    ruleVerdict(rule, randomMean)
+  ]
   const by = `${mean(Math.abs(difference))}${episodes > 1 ? ` ± ${mean(error)}` : ''} ${difference < 0 ? 'less' : 'more'}`
   return `The policy ${opening} the rule ${terminalSafe(name)}: on the same ${plural(episodes, 'episode')} the rule returns ${mean(ofRule)}, and the policy ${by}.`
 }

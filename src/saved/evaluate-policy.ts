@@ -16,6 +16,7 @@ import { replicaOf } from '../policies/saved-statistics.ts'
 import type { BackendName } from '../ports/learner-settings.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
+import { GrapevineError } from '../util/errors.ts'
 
 export interface PolicyPlay extends EvaluationOptions {
   /** The opponent in a two-player game. Defaults to the opponent of the policy's run. */
@@ -63,11 +64,17 @@ export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: Po
   const exact = Exploitability.of(policy.facts, engine)
   try {
     const replica = replicaOf(policy)
-    const how = { ...options, inOrder: nEnvs === 1, ...(rule !== undefined && { baseline: 'rule' as const }) }
+    const how = { ...options, inOrder: nEnvs === 1, omitsBroken: true, ...(rule !== undefined && { baseline: 'rule' as const }) }
     const first = evaluator.evaluate(replica, how)
     // Each copy of such an environment begins with the same entry of its set, whatever the seed.
     const isOrdered = !first.inOrder && evaluator.opened().describe().seeding === 'ordered'
     const { games, ...evaluation } = isOrdered && nEnvs === undefined ? evaluator.evaluate(replica, { ...how, inOrder: true }) : first
+    if (evaluation.returns.length === 0)
+      throw new GrapevineError(
+        'environment_failed',
+        'local',
+        'The environment failed in every episode, so there is no result; mend that fault.',
+      )
     const isWarned = evaluation.inOrder || evaluation.warnings.some(({ code }) => code === 'evaluation_repeats')
     const repeats = isOrdered && !isWarned ? [repeatsWarning(rows - 1, rows)] : []
     const measured = exact && { exploitability: exact.measure(replica, options.deterministic) }

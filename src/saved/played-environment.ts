@@ -10,6 +10,7 @@ import { clausesOf, differencesOf } from '../envs/fit/fit.ts'
 import { inOrderOf, probeSpaces, trainedEnvironment } from '../envs/fit/spaces.ts'
 import { asSingle } from '../envs/life/single.ts'
 import { MAX_ROWS_OPTION } from '../envs/max-rows.ts'
+import { ownOptions } from '../envs/module/misspelt.ts'
 import { asTrained } from '../envs/module/upgrade-players.ts'
 import type { Options } from '../envs/options.ts'
 import { localOrigin } from '../envs/origin.ts'
@@ -22,11 +23,12 @@ import { continuousActions } from '../learn/defaults/inherited-units.ts'
 import { networkFor } from '../learn/evaluate/more-rows.ts'
 import { sharingOf } from '../learn/instance-sharing.ts'
 import { networkFault } from '../learn/networks/fit.ts'
+import { unnamedInFiles } from '../platform/node/modules/unnamed-options.ts'
 import { boundsOfPolicy } from '../policies/policy-facts.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { haveOneSource } from '../util/class-and-file.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { GrapevineError, usageError } from '../util/errors.ts'
 import type { PlayedPolicy } from './evaluate-policy.ts'
 import { keptArguments, lackingArguments } from './kept-arguments.ts'
 
@@ -120,6 +122,8 @@ export function playedHere<Policy extends PolicyFile>(
 ): { readonly played: Policy & PlayedPolicy; readonly differences: readonly string[] } {
   const { environment } = policy.facts
   const played = playedEnvironment(policy.facts, choice, stored)
+  const added = ownOptions(choice.options ?? {}).filter((name) => !Object.hasOwn(environment.options, name))
+  for (const { code, message } of unnamedInFiles(played.id, played.options, added)) if (code === 'unread_option') throw usageError(message)
   const trained = withCurrentDigest(trainedEnvironment(policy.facts), findEnvironment(played.id, played.options))
   const differences = clausesOf(differencesOf(trained, statedHere(trained, played)))
   const { maxEpisodeSteps: keptLimit } = played.options

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { evaluate, train } from '../../src/index.ts'
+import { evaluate, loadPolicy, train } from '../../src/index.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
@@ -22,6 +22,13 @@ class Day(gym.Env):
         return np.float32([self.need]), {}
     def step(self, action):
         return np.float32([0]), 100 * self.need - self.fine * abs(action[0] - self.need), True, False, {"bill": action[0]}
+`
+
+/** An episode returns 7 in two steps, unless its second step raises. */
+const FLAKY = `${DAY.slice(0, DAY.indexOf('    def step'))}    def step(self, action):
+        is_last, self.began = getattr(self, "began", None) == self.need, self.need
+        assert not (is_last and self.need < self.fine)
+        return np.float32([0]), 3.5, is_last, False, {}
 `
 
 /** Its state is global, so copies that shared a process would disturb each other. */
@@ -118,4 +125,31 @@ test("TypeScript's train and evaluate play a rule of the program in its class", 
     [0, 1, 2, 3, 5].map((row) => rows[row]!.returns),
     [needs, needs, needs, needs, needs.map((need) => -need)],
   )
+})
+
+test('episodes that a fault ends are left out, and none at all is an error', { skip: withoutGymnasium() }, () => {
+  const { cwd, grapevine } = folder()
+  writeFileSync(join(cwd, 'flaky.py'), FLAKY)
+  assert.equal(grapevine('start --env ./flaky.py --cores 1 --no-http --until steps=64 --eval-every 0 --data-dir run').status, 0)
+  const half = grapevine('eval run --env ./flaky.py --set env.fine=0.5 --episodes 20 --json')
+  const { mean, episodes } = JSON.parse(half.stdout)
+  assert.equal(mean, 7)
+  assert.match(half.stderr, new RegExp(`failed in ${20 - episodes} of 20 episodes`))
+  assert.match(grapevine('eval run --env ./flaky.py --set env.fine=1 --episodes 2').stderr, /failed in every episode/)
+})
+
+test('a loaded policy plays as a policy, and an option that its module never reads is refused', async () => {
+  const env = join(scratchFolder(), 'pay.mjs')
+  const spaces = "observationSpace = { kind: 'discrete', n: 2 }; actionSpace = { kind: 'discrete', n: 2 }"
+  const step = 'step() { return { observation: 0, reward: this.pay, terminated: true, truncated: false } }'
+  writeFileSync(
+    env,
+    `export default class Wage { ${spaces}; constructor({ pay = 1 }) { this.pay = pay } reset() { return { observation: 0 } } ${step} }`,
+  )
+  const dataDir = scratchFolder()
+  await (await train(env, { steps: 64, envKwargs: { pay: 3 }, cores: 1, verbose: false, dataDir })).save(join(dataDir, 'pay.safetensors'))
+  const loaded = await loadPolicy(join(dataDir, 'pay.safetensors'))
+  const { rows } = await evaluate({ loaded }, { env, episodes: 2 })
+  assert.deepEqual([rows[0]!.actions, rows[0]!.mean], ['greedy', 3])
+  await assert.rejects(evaluate({ loaded }, { env, vary: { pai: [1, 2] } }), /never names the option "pai".*did you mean "pay"/)
 })

@@ -154,6 +154,7 @@ test('a summary says first whether the policy beats the rule, by their differenc
     'The policy beats the rule pid: on the same 20 episodes the rule returns 50.0, and the policy 0.500 ± 0.0 more.',
   )
   assert.match((await firstSentence(() => -0.5))!, /^The policy is worse than the rule pid: .* 0\.500 ± 0\.0 less\.$/)
+  assert.match((await firstSentence(() => -0.001))!, /^The policy is level with the rule pid/)
   assert.match(
     (await firstSentence((k) => (k % 4 < 2 ? 1 : -1)))!,
     /^The policy does not clearly beat the rule pid: on the same 80 episodes/,

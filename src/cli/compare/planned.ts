@@ -1,14 +1,13 @@
 /** Plans the ordinary runs of a comparison as `start` would, so that a wrong setting is refused before any run begins. */
 
 import { join } from 'node:path'
-import { unnamedInFiles } from '../../daemon/warnings/idle-settings.ts'
 import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
-import { findEnvironment } from '../../envs/registry.ts'
 import { namedSource } from '../../envs/source.ts'
 import { shortDigest } from '../../launch/tree.ts'
 import { requireFits } from '../../learn/footprint.ts'
 import { explainRun } from '../../peer/joining/create.ts'
 import { defaultMemoryLimit } from '../../platform/node/memory-watchdog.ts'
+import { unnamedInFiles } from '../../platform/node/modules/unnamed-options.ts'
 import { systemRandom } from '../../platform/node/random.ts'
 import type { Io } from '../../session/io.ts'
 import { withStartSettings } from '../../session/launch.ts'
@@ -59,7 +58,7 @@ export async function planRuns(
       requireFits(plan, settings, defaultMemoryLimit())
       const task = shortDigest(JSON.stringify([plan.environment?.version, plan.environment?.files]))
       // Each run gives the warnings itself, so only a refusal counts here.
-      for (const { code, message } of unnamedInFiles(newRun, findEnvironment(newRun.environment, newRun.environmentOptions)))
+      for (const { code, message } of unnamedInFiles(newRun.environment, newRun.environmentOptions))
         applyFinding(code, message, { accepted: settings.accept }, () => undefined)
       await shipping.add(distinct[i]!, settings)
       const [module] = settings.modules

@@ -63,10 +63,19 @@ function classified(keywords: CompareRequest['keywords']): Pick<ReturnType<typeo
   return { settings, assigned }
 }
 
+function assignedBy(name: string, value: unknown): string[] {
+  try {
+    return classified({ [name]: value }).assigned
+  } catch (error) {
+    if (!(error instanceof GrapevineError && error.code === 'keyword')) throw error
+    throw new GrapevineError('keyword', 'local', `${error.message}\nIf ${name} is the environment's argument, vary "env.${name}".`)
+  }
+}
+
 function choiceOf([name, values]: readonly [string, readonly unknown[]]): Choice {
   if (name.startsWith('env.')) return [name, values.map(String)]
   if (COMPARED.includes(snakeCase(name))) throw usageError(`${name} takes a list itself; write ${keyword(name, values)}.`)
-  const assignments = values.flatMap((value) => classified({ [name]: value }).assigned)
+  const assignments = values.flatMap((value) => assignedBy(name, value))
   if (assignments.length === 0) throw usageError(`${name} cannot be varied; vary takes hyperparameters, and the environment's as env.NAME.`)
   return [assignments[0]!.split('=')[0]!, assignments.map((text) => text.slice(text.indexOf('=') + 1))]
 }

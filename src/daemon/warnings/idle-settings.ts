@@ -1,11 +1,9 @@
 /** Finds given settings that have no effect. Only an option of the environment changes the task by being ignored, so only that is refused. */
 
-import { type OptionWarning, ownOptions, unnamedOptions, unnamedReadsOf } from '../../envs/module/misspelt.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { algorithmNamed, isCustomAlgorithm } from '../../learn/algorithms/registry.ts'
 import type { Run } from '../../peer/run/run.ts'
-import { packagesOf } from '../../platform/node/modules/sources.ts'
-import { textOf } from '../../platform/node/modules/variables.ts'
+import { unnamedInFiles } from '../../platform/node/modules/unnamed-options.ts'
 import { withoutDefaults } from '../../settings/averaging.ts'
 import { withoutPooling } from '../../settings/cooperation.ts'
 import type { NewRun } from '../../settings/new-run.ts'
@@ -31,7 +29,7 @@ export function warnOfIdleSettings(
 ): void {
   const typed = Object.fromEntries(Object.entries(settings.typed ?? {}).filter(([name]) => !implied.includes(name)))
   const newRun = isNew && 'newRun' in settings.run ? settings.run.newRun : null
-  for (const { code, message } of newRun === null ? [] : unnamedInFiles(newRun, run.environment)) warn(code, message)
+  for (const { code, message } of newRun === null ? [] : unnamedInFiles(newRun.environment, newRun.environmentOptions)) warn(code, message)
   const ofRun = newRun === null ? [] : idleFlags(newRun, typed)
   // A launched peer inherits its flags from the launcher, which warns for all its peers.
   const local = settings.indexGroup === undefined ? idleLocalFlags(run, settings, typed) : []
@@ -68,13 +66,4 @@ function idleLocalFlags({ environment, manifest }: Described, { observe, hosts, 
       ? `${why}, so you can leave out ${typed[name] === true ? flag(name, true) : flag(name)}.`
       : [],
   )
-}
-
-/** The daemon has no text of a class in the user's program, so the library examines such a class. */
-export function unnamedInFiles({ environment: id, environmentOptions }: NewRun, environment: Run['environment']): OptionWarning[] {
-  const names = ownOptions(environmentOptions)
-  const used = names.length === 0 || sourceOf(id).inPython ? null : environment?.files?.used(environmentOptions)
-  if (!used) return []
-  const whole = [used.named, ...used.modules.map(({ path }) => path)].map(textOf).join('\n')
-  return unnamedOptions(id, names, whole, unnamedReadsOf(textOf(used.named), whole, packagesOf(used.named).length > 0))
 }

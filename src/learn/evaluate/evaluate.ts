@@ -29,7 +29,7 @@ import type { Played, PlayedVector } from './match.ts'
 import { withMoreRows } from './more-rows.ts'
 import { type GameResults, gameResults } from './results.ts'
 import { seedingOf, TRACED_STEPS } from './seeding.ts'
-import { cutWarning, repeatsWarning } from './warnings.ts'
+import { brokenWarning, cutWarning, repeatsWarning } from './warnings.ts'
 
 /** `steps` is the total over all environments. `what` says which of several evaluations is running. */
 export type EvaluationProgress = (
@@ -44,6 +44,8 @@ export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLen
   readonly deterministic: boolean
   /** The seed for environments and actions. Episode k gets `seed` + k, unless the episodes are played in order. */
   readonly seed: number
+  /** Leaves out the episodes that a fault of the environment ended. Otherwise they count with their return so far. */
+  readonly omitsBroken?: boolean
   /** In a game: parameters for the same network that play in place of the opponent. */
   readonly snapshot?: Float32Array
   /** Called for each episode that counts towards the result. */
@@ -265,6 +267,7 @@ export class Evaluator {
     const idle = this.#isRowDone
     let infos = null as InfoTable | null
     const cut = new Set<number>()
+    let broken = 0
     const now = { played: 0, episodes, steps: 0 }
     const distinct = new Set<number>()
     // Environments that repeat each other's episodes are detected in two ways: by first observations alone, because sampled actions make
@@ -294,6 +297,11 @@ export class Evaluator {
     this.#finish = (row, episodeReturn, length, info) => {
       if (idle[row] === 1) return
       const i = row / agents
+      if (options.omitsBroken && environment.hasFailed?.(row)) {
+        broken++
+        next[i]!++
+        return goOn(i)
+      }
       record(row, episodeReturn, length, info)
       marks.add(comparesEnds ? `${began[i]} ${episodeReturn} ${length}` : `${began[i]}`)
       outcomes.add(i, `${began[i]} ${episodeReturn} ${length}`)
@@ -359,6 +367,7 @@ export class Evaluator {
       areAlike: marks.size === 1 && now.played - cut.size > 1,
       warnings: [
         ...(cut.size > 0 ? [cutWarning(cut.size, played.length, episodes, mostLength)] : []),
+        ...(broken > 0 ? [brokenWarning(broken, episodes)] : []),
         ...(repeating > 0 ? [repeatsWarning(repeating, count)] : []),
       ],
     }

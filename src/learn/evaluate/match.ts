@@ -3,7 +3,9 @@
  * converts rewards to the policy's side. In each row the policy changes seats after every game. The opponent sees unwrapped observations,
  * and has one random stream per row.
  */
+
 import { allocateActions } from '../../envs/buffers.ts'
+import { hasFaultMark } from '../../envs/infos/fault-mark.ts'
 import { hashed } from '../../envs/module/repeats.ts'
 import { findEnvironment } from '../../envs/registry.ts'
 import { choicesOf, sizeOf } from '../../envs/spaces.ts'
@@ -27,6 +29,8 @@ export interface PlayedVector extends WrappedVector, Pick<EvaluatedVector, 'rest
   readonly match?: Match
   /** Whether the environment has a time limit, so that every episode ends. */
   hasTimeLimit?(): boolean
+  /** Whether a fault of the environment ended the episode that the last step ended in `row`. */
+  hasFailed?(row: number): boolean
 }
 
 /**
@@ -43,11 +47,11 @@ export function playedVector(
     const { maxEpisodeSteps = findEnvironment(environment.id, environment.options).maxEpisodeSteps } = environment.options
     return maxEpisodeSteps !== null
   }
-  const { rests } = inner
+  const own = { hasTimeLimit, rests: inner.rests, hasFailed: (row: number) => hasFaultMark(inner.finalInfo?.(row)) }
   try {
-    if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), hasTimeLimit, rests }
+    if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), ...own }
     const match = new Match(inner, opponentOf(environment, inner.actionSpace, opponent))
-    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, hasTimeLimit, rests }
+    return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, ...own }
   } catch (error) {
     inner.close()
     throw error

@@ -10,6 +10,11 @@ export function cutWarning(cut: number, played: number, wanted: number, mostLeng
   return { code: 'evaluation_cut', message }
 }
 
+export function brokenWarning(broken: number, wanted: number): EvaluationWarning {
+  const message = `The environment failed in ${broken} of ${wanted} episodes, so the result leaves those out. It is too good if the policy causes the faults.`
+  return { code: 'evaluation_cut', message }
+}
+
 /**
  * Warns if episodes were cut at the time limit of training. `steps` is that limit, and is given only if it still applies although the
  * policy is evaluated in a different environment. Otherwise the result is empty.

@@ -30,6 +30,9 @@ export function ownPolicy<Env = unknown>(file: PolicyFile): PolicyOf<Env> {
   return usersPolicy<Env>(file, { forms: 'own' })
 }
 
+/** A registered symbol, because `grapevine-rl/policy` may be bundled apart from the rest. */
+const FILE = Symbol.for('grapevine: policy file')
+
 /**
  * Creates the policy that a user gets from a policy file. Throws `usage` for an unknown value of `forms`, and `bad_policy` if the file's
  * spaces are needed and cannot be used.
@@ -43,7 +46,12 @@ export function usersPolicy<Env = unknown>(file: PolicyFile, { forms = file.fact
   // If the agents' spaces differ, `forAgent` does the conversions.
   const spaces = facts.roles === undefined && all?.length === 1 ? all[0] : undefined
   if (forms === 'own' && !spaces && !facts.roles) warnOnce(flat, `This policy returns flat actions: ${whyFlat(facts)}.`)
-  return inOwnForms(flat, spaces, flatSizes(facts)) as PolicyOf<Env>
+  return Object.defineProperty(inOwnForms(flat, spaces, flatSizes(facts)), FILE, { value: file }) as PolicyOf<Env>
+}
+
+/** The file of a policy that `usersPolicy` made, or undefined for any other value. */
+export function fileOfPolicy(policy: unknown): PolicyFile | undefined {
+  return (policy as { readonly [FILE]?: PolicyFile } | null | undefined)?.[FILE]
 }
 
 export function flatSizes({ observationShape, action }: PolicyFacts): FlatSizes {

@@ -36,6 +36,8 @@ LAST_LINES_SECONDS = 1.0
 
 # Lines of its standard error that explain a process which ended without an error of its own.
 LAST_LINES = 5
+# Part of the error of an evaluation without a whole episode, which names no exception: saved/evaluate-policy.ts.
+ALL_FAILED = "failed in every episode"
 
 Message = dict[str, Any]
 
@@ -133,7 +135,8 @@ class Command:
                 log.warning("Grapevine: %s", with_class_names(remark))
             return None
         if self._error is not None:
-            return error_of(self._error["code"], self._error["message"], code, self.raised(self._error["message"]))
+            message = self._error["message"]
+            return error_of(self._error["code"], message, code, self.raised(None if ALL_FAILED in message else message))
         how = f"was ended by signal {-code}" if code < 0 else f"exited with code {code}"
         return TrainingError("\n".join([f"Grapevine's daemon {how}.", *self._remarks, *self._last]))
 

@@ -87,7 +87,7 @@ def evaluate(
     environment = _environment(policy, env, env_kwargs)
     if environment is not None and any(_is_rule(player) and not str(player).endswith((".ts", ".js")) for _, player in named):
         environment = in_python(environment)
-    varied = [f"--vary=env.{name}={_listed(name, values)}" for name, values in (vary or {}).items()]
+    varied = [f"--vary=env.{name.removeprefix('env.')}={_listed(name, values)}" for name, values in (vary or {}).items()]
 
     def words(folder: Path) -> list[str]:
         paths = [_path_of(player, name, folder / str(at)) for at, (name, player) in enumerate(named)]
