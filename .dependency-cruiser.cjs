@@ -26,7 +26,7 @@ const allowed = {
   launch: [...core, 'daemon', 'settings', 'store', 'observe', 'platform/node'],
   session: [...belowDaemon, 'daemon', 'launch', 'sim/options.ts', 'sim/memory.ts'],
   cli: [...belowDaemon, 'daemon', 'launch', 'session', 'sim'],
-  library: [...belowDaemon, 'daemon', 'launch', 'session', 'sim', 'policy.ts'],
+  library: [...belowDaemon, 'daemon', 'launch', 'session', 'sim', 'policy.ts', 'read-policy.ts'],
   sim: [...core, 'peer', 'settings', 'observe', 'platform/inline'],
 }
 /** The rooms of a folder, each with the rooms below it that it may import, and the files beside the rooms that all may import. */

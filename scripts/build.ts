@@ -31,6 +31,8 @@ const ENTRIES = [
   ['.', 'index'],
   ['./policy', 'policy'],
 ] as const
+/** What Node imports in place of `policy`. */
+const POLICY_IN_NODE = 'policy-node'
 
 rmSync(out, { recursive: true, force: true })
 if (values.prebuild) run(join(root, 'scripts/build-kernels.ts'))
@@ -38,7 +40,7 @@ if (values.prebuild || !existsSync(join(root, TAB_LIBRARIES))) run(join(root, 's
 const builtFrom = await sourcesId()
 const modules = ENTRIES.map(([, module]) => module)
 if (values.types) await writeTypes()
-const libraries = await bundle(join(out, 'lib'), [...modules, 'cli/main'])
+const libraries = await bundle(join(out, 'lib'), [...modules, POLICY_IN_NODE, 'cli/main'])
 writeFileSync(join(out, 'lib/LICENSES'), licences(libraries))
 // Data files: everything in src that is neither TypeScript, nor the package for Python, nor the sources of the kernels, nor there to load TypeScript.
 const left = [
@@ -87,7 +89,10 @@ function writePackage(): void {
     join(root, 'package.json'),
   )
   const exports = Object.fromEntries(
-    ENTRIES.map(([path, module]) => [path, { types: `./lib/${module}.d.ts`, default: `./lib/${module}.js` }]),
+    ENTRIES.map(([path, module]) => [
+      path,
+      { types: `./lib/${module}.d.ts`, ...(module === 'policy' && { node: `./lib/${POLICY_IN_NODE}.js` }), default: `./lib/${module}.js` },
+    ]),
   )
   const bin = { grapevine: 'lib/cli/grapevine.cjs' }
   const engines = { node: NODE_RANGE }

@@ -10,6 +10,7 @@ import type { PeerEvent, PeerStatus } from '../observe/events.ts'
 import { terminalSafeLines } from '../observe/format.ts'
 import { type AgentSpaces, type AgentTask, declareAgent, isTaskOf } from '../platform/node/agents/task.ts'
 import { askDaemon, type ControlCommand } from '../platform/node/control.ts'
+import { kernelPass } from '../platform/node/kernel-pass.ts'
 import { systemLog } from '../platform/node/log.ts'
 import { usersPolicy } from '../policies/forms/own-policy.ts'
 import type { ActionOf, FormsChoice, PolicyOf } from '../policy.ts'
@@ -177,7 +178,8 @@ export class ProgramPeer implements Peer {
   }
 
   async policy<Env = unknown>({ forms, ...choice }: ReplicaChoice & FormsChoice = {}): Promise<PolicyOf<Env>> {
-    return usersPolicy<Env>(await this.#placement.result(this.#folder(), { kind: 'policy', choice }), { forms })
+    const file = await this.#placement.result(this.#folder(), { kind: 'policy', choice })
+    return usersPolicy<Env>(file, { forms }, kernelPass(file))
   }
 
   async evaluate(choice: EvaluationChoice = {}): Promise<EvaluatedPolicy> {

@@ -7,8 +7,11 @@ import { type RunRequest, runPolicy } from '../daemon/results/run-policy.ts'
 import { usualPolicy } from '../daemon/results/usual-policy.ts'
 import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import { readTensorFile } from '../platform/node/bounded-file.ts'
+import { kernelPass } from '../platform/node/kernel-pass.ts'
 import { usersPolicy } from '../policies/forms/own-policy.ts'
-import { type FormsChoice, loadPolicy as loadExport, type PolicyOf } from '../policy.ts'
+import type { FormsChoice, PolicyOf } from '../policy.ts'
+import type { PolicyFile } from '../ports/policy.ts'
+import { readPolicy } from '../read-policy.ts'
 import { meantRun } from '../saved/meant-run.ts'
 import type { WhichReplica } from '../saved/saved-policy.ts'
 import { keptExport } from '../session/train/kept-exports.ts'
@@ -34,16 +37,17 @@ export async function loadPolicy<Env = unknown>(
   { of, forms, run = '' }: ReplicaChoice & RunOfFolder & FormsChoice = {},
 ): Promise<PolicyOf<Env>> {
   const given = pathOf(source)
-  if (given === null || !(await isSaved(given))) return loadExport<Env>(source, { forms })
+  const acting = (file: PolicyFile) => usersPolicy<Env>(file, { forms }, kernelPass(file))
+  if (given === null || !(await isSaved(given))) return acting(await readPolicy(source))
   const { path } = await meantRun({ path: given, run }, (digits) => `{ run: '${digits}' }`, warnOfChoice)
   try {
-    return usersPolicy<Env>(await savedPolicy({ path, run }, of), { forms })
+    return acting(await savedPolicy({ path, run }, of))
   } catch (error) {
     // A checkpoint does not store its environment's spaces, and this program may not have loaded that environment. In that case, use the
     // export that `train` left in the data folder.
     const isUnknown = error instanceof GrapevineError && (error.code === 'unknown_environment' || error.code === 'unnamed')
     const kept = isUnknown && of !== 'mean' && (await stat(path)).isDirectory() ? await keptExport(resolve(path), of === 'self', run) : null
-    if (kept !== null) return loadExport<Env>(kept, { forms })
+    if (kept !== null) return acting(await readPolicy(kept))
     if (!isUnknown) throw error
     const { id = 'the environment' } = error.data
     const message = `${path} holds no spaces, and ${id} is not registered here; load a file that save, peer.export or \`grapevine export --env FILE\` wrote, or call registerEnv first.`

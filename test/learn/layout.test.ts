@@ -111,6 +111,16 @@ const refusals: readonly [string, Partial<NetworkSpec>, RegExp][] = [
     { heads: [{ name: 'dense1', layers: [], size: 1, gain: 1 }] },
     /two parts of the network are named dense1\/kernel/,
   ],
+  [
+    'a huge observation',
+    { input: [4_000_000], torso: [dense(64)] },
+    /observation gives that layer 4,000,000 inputs.*hyperparameter layers/,
+  ],
+  [
+    'huge actions',
+    { torso: [dense(64)], heads: [{ name: 'logits', layers: [], size: 10_000_000, gain: 1 }] },
+    /actions need 10,000,000 outputs/,
+  ],
   ['more than 256 MiB', { torso: [dense(8192), dense(8192)] }, /passes 256 MiB of parameters at dense2\/kernel/],
   ['parts that are not the whole', { parts: [part('a', 1), part('b', 2)] }, /have 3 values together, and the network's input is \[4\]/],
   ['two parts of one name', { parts: [part('a', 1), part('a', 3)] }, /two parts of an observation are named a;/],

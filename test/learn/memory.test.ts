@@ -13,7 +13,7 @@ import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { ForwardPass } from '../../src/learn/networks/forward.ts'
 import { createPolicyHead } from '../../src/learn/networks/policy-head.ts'
-import { QuickPass } from '../../src/platform/node/agents/quick-pass.ts'
+import { kernelPasses } from '../../src/platform/node/kernel-pass.ts'
 import { Player } from '../../src/policies/player.ts'
 import { policyOf } from '../../src/policies/trained-policy.ts'
 import type { HyperValue, LearnerSettings } from '../../src/ports/learner-settings.ts'
@@ -192,13 +192,10 @@ test('whoever watches, and policies in programs, remember an episode and forget 
     [...values, ...values],
   )
 
-  const { promise: ready, resolve } = Promise.withResolvers<void>()
-  const quick = new QuickPass(resolve)
   const facts = { network: spec, observationShape: [2], observe: [], action: { kind: 'discrete', n: 3 } } as unknown as PolicyFacts
-  assert.equal(quick.of({ facts, parameters }), undefined)
-  await ready
+  const passOf = kernelPasses({ facts, parameters })!
   // The second takes over in the middle of an episode.
-  const passes = [0, 1].map(() => quick.of({ facts, parameters })!)
+  const passes = [0, 1].map(() => passOf(parameters))
   const first = policyOf({ facts, parameters }, { pass: passes[0] })
   first.act(seen[0]!)
   first.act(seen[1]!)

@@ -193,6 +193,22 @@ class Sequences(unittest.TestCase):
             policy.predict(np.ones((6, 2)))
 
 
+class Pieces(unittest.TestCase):
+    def test_a_batch_of_several_pieces_gives_what_its_rows_give_alone(self):
+        policies = [load_policy(FOLDER / each["file"]) for each in CASES]
+        plain = [policy for policy in policies if not {"sequences", "trialEpisodes", "roles", "masked", "spaces"} & set(policy.facts)]
+        self.assertGreater(sum(policy._has_state for policy in plain), 1)
+        for policy in plain:
+            first, second = np.random.default_rng(1).random((2, 530, *policy.facts["observationShape"]), np.float32)
+            starts = np.arange(530) % 3 == 0
+            state = policy.predict(first, None, deterministic=True)[1]
+            actions, after = policy.predict(second, state, starts, True)
+            for row in (0, 1, 511, 512, 529):
+                action, own = policy.predict(second[row], policy.predict(first[row], None, deterministic=True)[1], starts[row : row + 1], True)
+                for ours, alone in [(actions[row], action), *((whole[row], part[0]) for whole, part in zip(after or (), own or ()))]:
+                    np.testing.assert_allclose(ours, alone, atol=1e-5)
+
+
 class Refusals(unittest.TestCase):
     def test_observations_and_masks(self):
         policy = case("two choices and a number")

@@ -1,6 +1,7 @@
 """`predict` and `evaluate` with what users give them: tables, NaN, no mask, no environment, test sets and other arguments."""
 
 import json
+import random
 import tempfile
 import types
 import unittest
@@ -12,6 +13,7 @@ import numpy as np
 import pandas as pd
 from grapevine._inputs import is_plain, without_tables
 from grapevine._spaces import Spaces, spaces_in_file
+from grapevine._training.values import bridge
 from gymnasium.spaces import Box, Dict, Discrete, MultiBinary, MultiDiscrete, Tuple
 
 ROWS = np.float32([[1, 1, 1], [-1, 1, 1], [-1, 1, 1]])
@@ -77,8 +79,9 @@ class Trained(unittest.TestCase):
         with self.assertLogs("grapevine") as logs:
             self.assertEqual(self.policy.evaluate(40, env=make(0.0, 1), n_envs=1, seed=2).returns, list(range(40)))
             self.assertNotIn("episodes", str(logs.output))
-            self.assertEqual(self.policy.evaluate(40, env=lambda: make(0.0, 1)).mean, 2)
-        self.assertRegex(str(logs.output), r"7 of 8 copies .*n_envs=1.*seed=2 and seed=1 share episodes")
+            self.assertEqual(self.policy.evaluate(40, env=lambda: make(0.0, 1)).mean, 19.5)
+            self.assertEqual(self.policy.evaluate(40, env=lambda: make(0.0, 1), n_envs=8).mean, 2)
+        self.assertRegex(str(logs.output), r"seed=2 and seed=1 share episodes.*7 of 8 copies .*n_envs=1")
 
     def test_a_long_episode_with_other_arguments_is_played_whole(self):
         with self.assertLogs("grapevine"):
@@ -128,3 +131,15 @@ class OtherSpaces(unittest.TestCase):
             (table, Box(0, 1, (2, 2)), [[1, 0.5, 0, 0.25]]),
         ]:
             self.assertEqual(spaces_of(space, Discrete(2)).rows(without_tables(value, space))[0].tolist(), rows)
+
+
+class Generators(unittest.TestCase):
+    def test_each_instance_draws_from_the_global_generators_as_it_would_alone(self):
+        draws = [lambda: 0, lambda: random.gauss(0, 1), np.random.randn, lambda: random.getrandbits(32 * 311), lambda: np.random.rand(311)[0], lambda: 0]
+        turns = np.random.default_rng(1).integers([3, len(draws)], size=(3_000, 2))
+        separate = bridge("life.separate").SeparateGlobals([5, 6, 7])
+        together = [(at, (separate(at), draws[kind]())[1]) for at, kind in turns]
+        for instance in range(3):
+            random.seed(5 + instance)
+            np.random.seed(5 + instance)
+            self.assertEqual([value for at, value in together if at == instance], [draws[kind]() for at, kind in turns if at == instance])

@@ -25,14 +25,28 @@ export class SliceList {
     const slice = { name, shape, offset: this.count, length: product(shape) }
     this.count += slice.length
     if (this.count * 4 > MAX_PARAMETER_BYTES) {
-      throw bad(
-        `the network passes ${MAX_PARAMETER_BYTES / 1_048_576} MiB of parameters at ${name}, where it has ${byteSize(this.count * 4)}; make it smaller`,
-      )
+      const passes = `the network passes ${MAX_PARAMETER_BYTES / 1_048_576} MiB of parameters at ${name}, where it has ${byteSize(this.count * 4)}`
+      throw bad(`${passes}; ${remedyFor(slice)}`)
     }
     this.all.push(slice)
     this.#names.add(name)
     return slice
   }
+}
+
+/** A layer with more inputs or outputs than this is that wide because of the environment's spaces. */
+const WIDEST_HIDDEN_LAYER = 65_536
+
+function remedyFor({ name, shape }: Slice): string {
+  const [inputs = 0, outputs = 0] = shape
+  if (!name.endsWith('/kernel') || shape.length !== 2) return 'make it smaller'
+  const count = (size: number) => size.toLocaleString('en-US')
+  const narrower = 'lower the hyperparameter layers'
+  if (inputs > WIDEST_HIDDEN_LAYER)
+    return `the observation gives that layer ${count(inputs)} inputs, so make the observation smaller, or ${narrower}`
+  if (outputs > WIDEST_HIDDEN_LAYER)
+    return `the actions need ${count(outputs)} outputs, so split them into several discrete actions, or ${narrower}`
+  return narrower
 }
 
 /** The slices of the parameters of a user's training loop. */

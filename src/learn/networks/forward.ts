@@ -202,21 +202,21 @@ function conv(
   const [tall, wide, , filters] = shape as [number, number, number, number]
   const rows = covered(height, tall, strides[0], padding)
   const columns = covered(width, wide, strides[1], padding)
+  // Each row of outputs is a dense layer over its patches, whose values in the padding stay 0.
+  const [patches, line] = [new Float64Array(columns.length * tall * wide * channels), new Float64Array(columns.length * filters)]
+  const multiply = dense(tall * wide * channels, filters, kernel, bias, patches, line)
   return () => {
-    let to = 0
-    for (const row of rows) {
-      for (const column of columns) {
-        for (let filter = 0; filter < filters; filter++) out[to + filter] = bias[filter]!
+    for (const [at, row] of rows.entries()) {
+      if (padding === 'same') patches.fill(0)
+      for (const [place, column] of columns.entries()) {
         for (let i = 0; i < row.count; i++) {
           const from = ((row.from + i) * width + column.from) * channels
-          let at = ((row.skipped + i) * wide + column.skipped) * channels * filters
-          for (let j = 0; j < column.count * channels; j++) {
-            const value = x[from + j]!
-            for (let filter = 0; filter < filters; filter++) out[to + filter]! += value * kernel[at++]!
-          }
+          const to = ((place * tall + row.skipped + i) * wide + column.skipped) * channels
+          for (let j = 0; j < column.count * channels; j++) patches[to + j] = x[from + j]!
         }
-        to += filters
       }
+      multiply()
+      out.set(line, at * line.length)
     }
   }
 }

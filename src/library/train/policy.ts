@@ -1,5 +1,6 @@
 /** The policy that `train` or `simulate` returns. */
 import { basename, extname, join } from 'node:path'
+import { kernelPass } from '../../platform/node/kernel-pass.ts'
 import { ownPolicy } from '../../policies/forms/own-policy.ts'
 import type { Policy, PolicyOf } from '../../policies/forms/types.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
@@ -69,7 +70,7 @@ export function trainedPolicy({ policy, summary, dataDir }: Trained, training: T
 }
 
 export function usablePolicy(trained: PolicyFile, training: Training): UsablePolicy {
-  const policy = ownPolicy(trained)
+  const policy = ownPolicy(trained, kernelPass(trained))
   const file = { ...trained, facts: policy.facts }
   origins.set(policy, { file, training })
   return Object.assign(policy, {

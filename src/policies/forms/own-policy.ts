@@ -14,7 +14,7 @@ import { usageError } from '../../util/errors.ts'
 import { product } from '../../util/shapes.ts'
 import { batched } from '../inside.ts'
 import { choicesIn } from '../observing.ts'
-import { type FlatOptions, type FlatPolicy, policyOf, warnOnce, whyFlat } from '../trained-policy.ts'
+import { type FlatOptions, type FlatPolicy, type Pass, policyOf, warnOnce, whyFlat } from '../trained-policy.ts'
 import { type Conversions, conversionsOf, type FlatSizes } from './conversions.ts'
 import { isFlat, isNestedLike } from './nesting.ts'
 import type { ActOptions, FormsChoice, MeanAndStd, Policy, PolicyOf } from './types.ts'
@@ -26,8 +26,8 @@ const AMBIGUOUS =
  * A policy that always returns actions in the environment's own form. A file that is saved with the `facts` of this policy behaves the same
  * when it is loaded.
  */
-export function ownPolicy<Env = unknown>(file: PolicyFile): PolicyOf<Env> {
-  return usersPolicy<Env>(file, { forms: 'own' })
+export function ownPolicy<Env = unknown>(file: PolicyFile, pass?: Pass): PolicyOf<Env> {
+  return usersPolicy<Env>(file, { forms: 'own' }, pass)
 }
 
 /** A registered symbol, because `grapevine-rl/policy` may be bundled apart from the rest. */
@@ -35,13 +35,13 @@ const FILE = Symbol.for('grapevine: policy file')
 
 /**
  * Creates the policy that a user gets from a policy file. Throws `usage` for an unknown value of `forms`, and `bad_policy` if the file's
- * spaces are needed and cannot be used.
+ * spaces are needed and cannot be used. `pass` runs the network in place of plain TypeScript.
  */
-export function usersPolicy<Env = unknown>(file: PolicyFile, { forms = file.facts.forms }: FormsChoice = {}): PolicyOf<Env> {
+export function usersPolicy<Env = unknown>(file: PolicyFile, { forms = file.facts.forms }: FormsChoice = {}, pass?: Pass): PolicyOf<Env> {
   if (forms !== undefined && forms !== 'own' && forms !== 'flat')
     throw usageError(`forms is 'own' or 'flat', not ${JSON.stringify(forms)}.`)
   const facts = forms === undefined ? file.facts : { ...file.facts, forms }
-  const flat = policyOf({ ...file, facts }, { subtractsOffsets: true })
+  const flat = policyOf({ ...file, facts }, { subtractsOffsets: true, pass })
   const all = facts.declaredSpaces ?? facts.spaces
   // If the agents' spaces differ, `forAgent` does the conversions.
   const spaces = facts.roles === undefined && all?.length === 1 ? all[0] : undefined

@@ -9,6 +9,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ._network import Network
+from ._pieces import in_pieces
 from ._roles import counts_of
 
 Outputs = Mapping[str, Any]
@@ -77,7 +78,8 @@ def _soft_values(outputs: Outputs, critics: Network | None) -> NDArray[Any]:
             "This policy was saved without its critics, so it has no value. Take it from a checkpoint of the peer that trained it, "
             "or train the run a little further."
         )
-    q = critics(np.concatenate([outputs[INPUT], np.tanh(outputs["mean"])], axis=1), None, outputs[BEYOND])
+    x = np.concatenate([outputs[INPUT], np.tanh(outputs["mean"])], axis=1)
+    q = in_pieces(lambda rows: critics(x[rows], None, [each[rows] for each in outputs[BEYOND]]), x)
     smaller: NDArray[Any] = np.minimum(q["q1"], q["q2"])[:, 0]
     return smaller
 

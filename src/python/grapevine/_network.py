@@ -1,8 +1,8 @@
 """
 The network of an exported policy in NumPy: `Network(spec, graph, tensors)(observations)` gives its outputs by name.
 
-`spec` and `graph` are what the file says of it (NetworkSpec and NetworkGraph of src/ports); `tensors` its weights by name. It computes in float64 and
-agrees with the TypeScript loader to float32 rounding. What it cannot run raises BadPolicy.
+`spec` and `graph` are what the file says of it (NetworkSpec and NetworkGraph of src/ports); `tensors` its weights by name. It computes in float32, as the
+engines do, and agrees with them up to rounding. What it cannot run raises BadPolicy.
 """
 
 from __future__ import annotations
@@ -12,29 +12,15 @@ from typing import Any, Callable, Mapping, Sequence
 
 import numpy as np
 
+from ._layers import Layer, Tensors, function_of, remember
 from ._tables import TableRows
 
 # Added to the variance by layer normalisation, as in learn/networks/layout.ts.
 LAYER_NORM_EPSILON = 1e-5
 
-Layer = Mapping[str, Any]
-Tensors = Mapping[str, np.ndarray]
-
-
-def _sigmoid(z: np.ndarray) -> np.ndarray:
-    return 0.5 * (1 + np.tanh(0.5 * z))
-
-
-ACTIVATIONS: Mapping[str, Callable[[np.ndarray], np.ndarray]] = {
-    "linear": lambda z: z,
-    "relu": lambda z: np.maximum(z, 0),
-    "relu6": lambda z: np.clip(z, 0, 6),
-    "elu": lambda z: np.where(z > 0, z, np.expm1(np.minimum(z, 0))),
-    "sigmoid": _sigmoid,
-    "silu": lambda z: z * _sigmoid(z),
-    "softplus": lambda z: np.logaddexp(0, z),
-    "tanh": np.tanh,
-}
+# The number of the value that a layer makes, the layer, and its function. A recurrent or table layer has none, because it needs more than its inputs.
+Step = tuple[int, Layer, Callable[..., np.ndarray] | None]
+STATEFUL = ("memory", "pooledRows", "rowOutputs")
 
 
 class BadPolicy(ValueError):
@@ -52,29 +38,47 @@ class Network:
         self._layers: Sequence[Layer]
         self._outputs: Sequence[Mapping[str, Any]]
         self._layers, self._outputs = (graph["layers"], graph["outputs"]) if graph is not None else described(spec)
-        self._tensors = {name: tensor.astype(np.float64) for name, tensor in tensors.items()}
+        self._tensors = {name: np.array(tensor, np.float32) for name, tensor in tensors.items()}
         # Units of its memory; 0: it has none.
         self.memory = int(spec.get("memory", 0))
         self._vectors = {vector["name"]: self._tensors[vector["name"]] for vector in spec["vectors"]}
+        self._plans: dict[str | None, tuple[list[Step], dict[str, int]]] = {}
 
-    def __call__(self, observations: np.ndarray, remembered: np.ndarray | None = None, beyond: Sequence[np.ndarray] = ()) -> dict[str, np.ndarray]:
+    def __call__(
+        self, observations: np.ndarray, remembered: np.ndarray | None = None, beyond: Sequence[np.ndarray] = (), omitted: str | None = None
+    ) -> dict[str, np.ndarray]:
         """
         `observations`: [batch, ...]. Outputs are float32 [batch, size]; free vectors [size]. With a memory, `remembered` [batch, units] becomes what is
-        remembered next. `beyond`: the further rows of each Sequence (_tables.py).
+        remembered next. `beyond`: the further rows of each Sequence (_tables.py). The output `omitted` is not computed.
         """
-        values = [observations.astype(np.float64).reshape(-1, *self._input)]
-        tables = TableRows(self._tensors, beyond)
-        for layer in self._layers:
-            inputs = [values[value] for value in layer["inputs"]]
-            if layer["kind"] == "memory" and remembered is not None:
-                values.append(_remember(layer, inputs[0], remembered, self._tensors))
-                remembered[:] = values[-1]
-            elif layer["kind"] in ("pooledRows", "rowOutputs"):
-                values.append((tables.pooled if layer["kind"] == "pooledRows" else tables.added)(layer, *inputs))
+        steps, outputs = self._plans.get(omitted) or self._plan(omitted)
+        values = {0: np.asarray(observations, np.float32).reshape(-1, *self._input)}
+        tables = None
+        for made, layer, function in steps:
+            inputs = layer["inputs"]
+            if function is not None:
+                values[made] = function(values[inputs[0]]) if len(inputs) == 1 else function(*(values[value] for value in inputs))
+            elif layer["kind"] == "memory":
+                values[made] = remembered[:] = remember(self._tensors, values[inputs[0]], remembered)
             else:
-                values.append(_run(layer, inputs, self._tensors))
-        outputs = {output["name"]: values[output["value"]] for output in self._outputs}
-        return {name: value.astype(np.float32) for name, value in {**self._vectors, **outputs}.items()}
+                tables = tables or TableRows(self._tensors, beyond)
+                values[made] = (tables.pooled if layer["kind"] == "pooledRows" else tables.added)(layer, *(values[value] for value in inputs))
+        return self._vectors | {name: values[value] for name, value in outputs.items()}
+
+    def _plan(self, omitted: str | None) -> tuple[list[Step], dict[str, int]]:
+        """The layers that the other outputs depend on, and the value of each of those outputs."""
+        outputs = {output["name"]: output["value"] for output in self._outputs if output["name"] != omitted}
+        read, steps = set(outputs.values()), []
+        for made, layer in reversed(list(enumerate(self._layers, 1))):
+            if made not in read:
+                continue
+            function = None if layer["kind"] in STATEFUL else function_of(layer, self._tensors)
+            if function is None and layer["kind"] not in STATEFUL:
+                raise BadPolicy(f"The network of this policy has a layer of the kind {layer['kind']}, which is not known here; install a newer grapevine-rl.")
+            read.update(layer["inputs"])
+            steps.append((made, layer, function))
+        self._plans[omitted] = steps[::-1], outputs
+        return self._plans[omitted]
 
 
 def described(spec: Mapping[str, Any]) -> tuple[list[Layer], list[Mapping[str, Any]]]:
@@ -86,6 +90,8 @@ def described(spec: Mapping[str, Any]) -> tuple[list[Layer], list[Mapping[str, A
         return len(layers)
 
     def flat(value: int) -> int:
+        if value > 0 and (layers[value - 1]["kind"] in ("dense", "memory") or layers[value - 1].get("shape") == [-1]):
+            return value
         return add({"kind": "reshape", "name": "flatten", "inputs": [value], "shape": [-1]})
 
     def chain(specs: Sequence[Layer], value: int, prefix: str) -> int:
@@ -135,53 +141,3 @@ def described(spec: Mapping[str, Any]) -> tuple[list[Layer], list[Mapping[str, A
             value = add({"kind": "rowOutputs", "name": f"{name}/rows{i}", "inputs": [seen if "memory" in spec else hidden, value], "rows": rows})
         outputs.append({"name": name, "value": value})
     return layers, outputs
-
-
-def _remember(layer: Layer, x: np.ndarray, before: np.ndarray, tensors: Tensors) -> np.ndarray:
-    """The next states of a gated recurrent unit, as in learn/maths/gru.ts."""
-    seen = np.split(x @ tensors["memory/input/kernel"] + tensors["memory/input/bias"], 3, axis=1)
-    recalled = np.split(before @ tensors["memory/state/kernel"] + tensors["memory/state/bias"], 3, axis=1)
-    reset, keep = _sigmoid(seen[0] + recalled[0]), _sigmoid(seen[1] + recalled[1])
-    return (1 - keep) * np.tanh(seen[2] + reset * recalled[2]) + keep * before
-
-
-def _run(layer: Layer, inputs: Sequence[np.ndarray], tensors: Tensors) -> np.ndarray:
-    x, kind = inputs[0], layer["kind"]
-    bias = tensors[layer["bias"]] if layer.get("bias") else 0
-    if kind == "dense":
-        return ACTIVATIONS[layer["activation"]](x @ tensors[layer["kernel"]] + bias)
-    if kind == "conv":
-        kernel = tensors[layer["kernel"]]
-        windows = _windows(x, kernel.shape[:2], layer, 0)
-        return ACTIVATIONS[layer["activation"]](np.tensordot(windows, kernel, axes=([4, 5, 3], [0, 1, 2])) + bias)
-    if kind == "pool":
-        if layer["of"] == "max":
-            return _windows(x, layer["size"], layer, -np.inf).max(axis=(4, 5))
-        # What padding adds counts for nothing.
-        return np.nanmean(_windows(x, layer["size"], layer, np.nan), axis=(4, 5))
-    if kind == "layerNorm":
-        scaled = (x - x.mean(-1, keepdims=True)) / np.sqrt(x.var(-1, keepdims=True) + layer["epsilon"])
-        return scaled * (tensors[layer["gain"]] if layer.get("gain") else 1) + bias
-    if kind == "activation":
-        return ACTIVATIONS[layer["activation"]](x)
-    if kind == "reshape":
-        return x.reshape(len(x), *layer["shape"])
-    if kind == "slice":
-        return x[:, layer["start"] : layer["start"] + layer["size"]]
-    if kind == "concatenate":
-        return np.concatenate(inputs, axis=layer["axis"] + 1)
-    if kind == "add":
-        return sum(inputs[1:], start=x)
-    raise BadPolicy(f"The network of this policy has a layer of the kind {kind}, which is not known here; install a newer grapevine-rl.")
-
-
-def _windows(x: np.ndarray, size: Sequence[int], layer: Layer, outside: float) -> np.ndarray:
-    """What each place of a window covers in pictures [batch, height, width, channels]: [batch, rows, columns, channels, *size]."""
-    if layer["padding"] == "same":
-        around = [(0, 0)]
-        for length, wide, stride in zip(x.shape[1:3], size, layer["strides"]):
-            missing = max((math.ceil(length / stride) - 1) * stride + wide - length, 0)
-            around.append((missing // 2, missing - missing // 2))
-        x = np.pad(x, [*around, (0, 0)], constant_values=outside)
-    down, across = layer["strides"]
-    return np.lib.stride_tricks.sliding_window_view(x, tuple(size), axis=(1, 2))[:, ::down, ::across]

@@ -73,6 +73,8 @@ class Spaces:
             self._observations = Observations(self._read, max_rows)
         except Refusal as refusal:
             raise ValueError(f"Grapevine has no policies for the space {refusal.json['space']}.") from refusal
+        # The part whose shape says whether an observation is a batch.
+        self._telling = min(self._observations.parts, key=lambda each: _is_sequence(each[1].space))
         self.width: int = self._observations.width
         self._mask_key = MASK if has_mask(space, self.mask_layout) else None
 
@@ -89,6 +91,9 @@ class Spaces:
         from grapevine_bridge.refusal import Refusal
 
         is_batch, space = self._is_batch(observation), self.observation_space
+        rows = self._written_at_once(observation, is_batch, dtype)
+        if rows is not None:
+            return rows, not is_batch
         several = [observation] if not is_batch else [_row(observation, i, space) for i in range(_length(observation, space))]
         observations = self._observations
         while True:
@@ -100,6 +105,25 @@ class Spaces:
                 observations = Observations(self._read, needed)
             except Refusal as refusal:
                 raise ValueError(f"With {needed} rows, the observation has more than the {refusal.json['limit']} numbers allowed; give fewer.") from None
+
+    def _written_at_once(self, observation: Any, is_batch: bool, dtype: type) -> np.ndarray | None:
+        """None unless each part is an array of numbers that fits. Row by row, other forms are read too, and a fault is named."""
+        if self._observations.sequences:
+            return None
+        rows, at = None, 0
+        for name, part in self._observations.parts:
+            try:
+                values = np.asarray(functools.reduce(operator.getitem, name, observation))
+            except (LookupError, TypeError, ValueError):
+                return None
+            values = values if is_batch else values[None]
+            if values.ndim == 0 or values.dtype.kind not in "buif" or values.shape[1:] != part.space.shape or len(values) == 0:
+                return None
+            rows = np.empty((len(values), self.width), dtype) if rows is None else rows
+            if len(values) != len(rows) or part.write_all(values, rows[:, at : at + part.size]):
+                return None
+            at += part.size
+        return rows
 
     @staticmethod
     def _written(observations: Any, several: list[Any], is_batch: bool, dtype: type) -> np.ndarray:
@@ -117,7 +141,7 @@ class Spaces:
 
     def _is_batch(self, observation: Any) -> bool:
         """By its shape, as Stable-Baselines3 decides it; by the environment where that fits neither."""
-        name, part = min(self._observations.parts, key=lambda each: _is_sequence(each[1].space))
+        name, part = self._telling
         try:
             value = functools.reduce(operator.getitem, name, observation)
             if _is_sequence(part.space):
@@ -127,13 +151,17 @@ class Spaces:
             return self._several
         return shape != part.space.shape and (shape[1:] == part.space.shape or self._several)
 
+    @functools.cached_property
+    def _bounds(self) -> tuple[np.ndarray, ...]:
+        return tuple(np.concatenate([getattr(box, side) for box in self._actions.numbers]) for side in ("low", "high"))
+
     def actions(self, actions: np.ndarray) -> Any:
         """From choices counted from 0 and numbers to what the environment takes, one for each row."""
         boxes = self._actions.numbers
         if boxes:
             # The environment's bounds may be narrower than those of training.
-            low, high = np.concatenate([box.low for box in boxes]), np.concatenate([box.high for box in boxes])
-            actions = np.concatenate([actions[:, : -len(low)], actions[:, -len(low) :].clip(low, high)], axis=1)
+            low, high = self._bounds
+            actions = np.concatenate([actions[:, : -len(low)], np.minimum(np.maximum(actions[:, -len(low) :], low), high)], axis=1)
         return self._actions.read(actions.astype("<i4" if self._actions.is_discrete else "<f4").tobytes(), len(actions))
 
 

@@ -90,7 +90,7 @@ class TableRows:
         first = self._dense(f"{name}/dense1", x) + (0 if is_sequence else self._tensors[f"{name}/places"])
         hidden = self._dense(f"{name}/dense2", np.maximum(first, 0))
         self._rows[layer["name"]] = hidden, present
-        active, count = np.maximum(hidden, 0) * present, present.sum(axis=1)
+        active, count = np.maximum(hidden, 0) * present, present.sum(axis=1, dtype=hidden.dtype)
         pooled = [active.sum(axis=1) / np.maximum(count, 1), active.max(axis=1)]
         return np.concatenate([*pooled, np.log1p(count) / 2] if is_sequence else pooled, axis=1)
 

@@ -28,6 +28,7 @@ from ._inside import BEYOND, INPUT, OBSERVED, gaussian_of, probabilities_of, q_v
 from ._masks import allowed_flags
 from ._network import BadPolicy, Network
 from ._offsets import dtype_of, less_offsets
+from ._pieces import in_pieces
 from ._roles import Role, counts_of, roles_by_agent
 from ._spaces import Spaces, spaces_in_file
 from ._tables import NormaliseRows, cut_to_capacity
@@ -96,6 +97,7 @@ def policy_of(data: bytes, seed: int | None = None) -> Policy:
             policy._critics = Network(json.loads(metadata["critics"]), None, of_critics)
             policy.value(np.zeros(policy.facts["observationShape"]))
         # What does not fit together shows on the first observation.
+        policy._see(np.zeros(policy.facts["observationShape"]), None, None, None, None, None, has_values=True)
         policy.predict(np.zeros(policy.facts["observationShape"]), deterministic=True)
         for stage, described in zip(policy._stages, policy.facts["observe"]):
             if isinstance(stage, (_Normalise, NormaliseRows)):
@@ -129,6 +131,8 @@ class Policy:
         self._stages = [_STAGES[stage["kind"]](stage) for stage in facts["observe"]]
         self._trial_episodes = int(facts.get("trialEpisodes", 0))
         self._network = Network(facts["network"], facts.get("graph"), tensors)
+        self._has_state = self._network.memory > 0 or self._trial_episodes > 0 or any(isinstance(stage, _Stack) for stage in self._stages)
+        self._moves = [_with_arrays(stage) for stage in facts["action"].get("stages", ())]
         self._random = np.random.default_rng(seed)
         self._roles = roles_by_agent(facts)
         self._states: dict[Any, State | None] = {}
@@ -212,7 +216,7 @@ class Policy:
         The discounted return that the critic expects, in the units of the rewards: a float, or [batch]. For DQN it is the best allowed Q value, and for
         SAC the smaller Q value of the deterministic action. Arguments are as for `probabilities`.
         """
-        outputs, allowed, single, *_ = self._see(observation, state, episode_start, action_masks, reward, agent, warns=False)
+        outputs, allowed, single, *_ = self._see(observation, state, episode_start, action_masks, reward, agent, warns=False, has_values=True)
         values = values_of(self.facts, outputs, allowed, self._critics)
         return float(values[0]) if single else values
 
@@ -223,7 +227,7 @@ class Policy:
         Of DQN: the Q value of each action in the units of the rewards, [actions] or [batch, actions], and minus infinity for a forbidden one. Arguments
         are as for `probabilities`.
         """
-        outputs, allowed, single, role, *_ = self._see(observation, state, episode_start, action_masks, reward, agent, warns=False)
+        outputs, allowed, single, role, *_ = self._see(observation, state, episode_start, action_masks, reward, agent, warns=False, has_values=True)
         rows = q_values_of(self.facts, outputs, allowed)[:, slice(None) if role is None else role.flags]
         return rows[0] if single else rows
 
@@ -241,7 +245,9 @@ class Policy:
         mean, std = (rows[0, columns] if single else rows[:, columns] for rows in gaussian_of(self.facts, outputs))
         return mean, std
 
-    def _see(self, observation: Any, state: GivenState, episode_start: Any, action_masks: Any, reward: Any, agent: Any, warns: bool = True) -> Any:
+    def _see(
+        self, observation: Any, state: GivenState, episode_start: Any, action_masks: Any, reward: Any, agent: Any, warns: bool = True, has_values: bool = False
+    ) -> Any:
         """Runs the network, and keeps no state."""
         role = self._role(agent)
         spaces = self._spaces_for(observation, role)
@@ -255,31 +261,42 @@ class Policy:
         allowed = self._flags(observation, action_masks, len(x), single, role, spaces, warns)
         if role is not None:
             x, allowed = role.padded(x), role.allowed(allowed, len(x))
-        fresh = np.ones(len(x), bool) if episode_start is None else np.asarray(episode_start, bool).reshape(-1)
         state = self._states.get(agent) if isinstance(state, _Omitted) else state
-        if state is None or any(len(frames) != len(x) for frames in state):
+        if not self._has_state:
+            state = fresh = None
+        elif state is None or any(len(frames) != len(x) for frames in state):
             state, fresh = None, np.ones(len(x), bool)
-        elif episode_start is None:
-            fresh = np.zeros(len(x), bool)
+        else:
+            fresh = np.zeros(len(x), bool) if episode_start is None else np.asarray(episode_start, bool).reshape(-1)
+            fresh = fresh if len(fresh) == len(x) else np.broadcast_to(fresh, len(x))
         observed = x
         trial = None
         if self._trial_episodes > 0:
             trial = Trial(self.facts, None if state is None else state[-1], fresh, reward)
             state, fresh = state and state[:-1], trial.fresh
             x = np.concatenate([x, trial.feedback], axis=1)
-        frames: list[np.ndarray] = []
+        outputs = in_pieces(functools.partial(self._forward, x, state, fresh, beyond, has_values), x)
+        frames = [outputs.pop(key) for key in list(outputs) if isinstance(key, int)] if self._has_state else []
+        outputs[BEYOND], outputs[OBSERVED] = beyond, observed
+        return outputs, allowed, single, role, spaces, trial, frames
+
+    def _forward(self, x: np.ndarray, state: State | None, fresh: Any, beyond: Sequence[np.ndarray], has_values: bool, rows: slice) -> dict[Any, np.ndarray]:
+        """The outputs of some `rows` by name, and the parts of their next state by number."""
+        x, beyond, frames = x[rows], [each[rows] for each in beyond], {}
         for stage in self._stages:
             if isinstance(stage, _Stack):
-                x = stage(x, None if state is None else state[len(frames)], fresh)
-                frames.append(x)
+                x = frames[len(frames)] = stage(x, None if state is None else state[len(frames)][rows], fresh[rows])
             else:
                 x = stage(x, beyond) if isinstance(stage, NormaliseRows) else stage(x)
         remembered = None
         if self._network.memory > 0:
-            remembered = np.zeros((len(x), self._network.memory)) if state is None else np.where(fresh[:, None], 0, state[-1])
-            frames.append(remembered)
-        outputs = {**self._network(x, remembered, beyond), INPUT: x, BEYOND: beyond, OBSERVED: observed}
-        return outputs, allowed, single, role, spaces, trial, frames
+            remembered = np.zeros((len(x), self._network.memory), np.float32)
+            if state is not None:
+                np.copyto(remembered, state[-1][rows], where=~fresh[rows, None])
+            frames[len(frames)] = remembered
+        if has_values and self._critics is not None:
+            frames[INPUT] = x
+        return self._network(x, remembered, beyond, None if has_values else "value") | frames
 
     def evaluate(
         self,
@@ -374,8 +391,7 @@ class Policy:
     def _act(self, outputs: Mapping[str, np.ndarray], deterministic: bool, masks: np.ndarray | None) -> np.ndarray:
         action = self.facts["action"]
         if action["kind"] == "box":
-            return self._move(outputs, action["stages"], deterministic)
-        counts = counts_of(action)
+            return self._move(outputs, deterministic)
         values = outputs.get("advantage", outputs.get("q")) if action["kind"] == "discrete" else None
         # Value-based policies always take their best choice.
         scores = outputs["logits"] if values is None else values
@@ -384,16 +400,17 @@ class Policy:
         if not deterministic and values is None:
             # The largest of logits with Gumbel noise is distributed as their softmax.
             scores = scores + self._random.gumbel(size=scores.shape)
-        firsts = np.cumsum([0, *counts])
-        choices = np.stack([scores[:, first : first + n].argmax(axis=1) for first, n in zip(firsts, counts)], axis=1)
         if action["kind"] == "discrete":
-            return choices[:, 0]
+            return scores.argmax(1)
+        choices, first = np.empty((len(scores), len(action["choices"])), np.int64), 0
+        for i, n in enumerate(action["choices"]):
+            choices[:, i], first = scores[:, first : first + n].argmax(1), first + n
         if action["size"] == 0:
             return choices
-        return np.concatenate([choices, self._move(outputs, action["stages"], deterministic)], axis=1, dtype=np.float32)
+        return np.concatenate([choices, self._move(outputs, deterministic)], axis=1, dtype=np.float32)
 
-    def _move(self, outputs: Mapping[str, np.ndarray], stages: Sequence[Mapping[str, Any]], deterministic: bool) -> np.ndarray:
-        numbers = outputs["mean"].astype(np.float64)
+    def _move(self, outputs: Mapping[str, np.ndarray], deterministic: bool) -> np.ndarray:
+        numbers, stages = outputs["mean"].astype(np.float64), self._moves
         if not deterministic:
             spread = outputs["logStd"]
             for stage in stages:
@@ -403,14 +420,19 @@ class Policy:
             if stage["kind"] == "squash":
                 numbers = np.tanh(numbers)
             elif stage["kind"] == "clip":
-                low, high = ([edge if bound is None else bound for bound in stage[side]] for side, edge in (("low", -np.inf), ("high", np.inf)))
-                numbers = np.clip(numbers, low, high)
+                numbers = np.minimum(np.maximum(numbers, stage["low"]), stage["high"])
             elif stage["kind"] == "rescale":
-                (start, end), bottom, top = stage["from"], np.asarray(stage["low"]), np.asarray(stage["high"])
+                (start, end), bottom, top = stage["from"], stage["low"], stage["high"]
                 numbers = bottom + (top - bottom) * (numbers - start) / (end - start)
             else:
                 raise BadPolicy(f"This policy's actions are changed by {stage['kind']}, which is not known here; install a newer grapevine-rl.")
         return numbers.astype(np.float32)
+
+
+def _with_arrays(stage: Mapping[str, Any]) -> Mapping[str, Any]:
+    """A stage of the actions with its bounds as rows, in which a missing bound is infinite."""
+    edges = {side: edge for side, edge in (("low", -np.inf), ("high", np.inf)) if side in stage}
+    return {**stage, **{side: np.array([[edge if bound is None else bound for bound in stage[side]]], np.float64) for side, edge in edges.items()}}
 
 
 class _Normalise:
@@ -420,15 +442,16 @@ class _Normalise:
     def __init__(self, stage: Mapping[str, Any]) -> None:
         runs = stage.get("runs")
         self._places = slice(None) if runs is None else np.concatenate([np.arange(run["from"], run["from"] + run["size"]) for run in runs])
-        self._mean = np.asarray(stage["mean"], np.float64)
-        self._scale = scales_of(stage)
-        self._clip = stage["clip"]
+        self._mean = np.asarray(stage["mean"], np.float64)[None]
+        self._scale = scales_of(stage)[None]
+        self._least, self._most = np.array(-stage["clip"], np.float64), np.array(stage["clip"], np.float64)
 
     def __call__(self, x: np.ndarray) -> np.ndarray:
+        own = x[:, self._places]
         if self._watch is not None:
-            self._watch.see(x[:, self._places])
+            self._watch.see(own)
         out = x.copy()
-        out[:, self._places] = np.clip((x[:, self._places] - self._mean) * self._scale, -self._clip, self._clip)
+        out[:, self._places] = np.minimum(np.maximum((own - self._mean) * self._scale, self._least), self._most)
         return out
 
 
@@ -442,7 +465,8 @@ class _Scale:
         out = x.copy()
         for picture in self._pictures:
             places = slice(picture["from"], picture["from"] + picture["size"])
-            out[:, places] = (x[:, places].astype(np.float64) - picture["low"]) / (picture["high"] - picture["low"])
+            out[:, places] -= picture["low"]
+            out[:, places] /= picture["high"] - picture["low"]
         return out
 
 

@@ -48,10 +48,11 @@ if not sys.path or os.path.realpath(sys.path[0]) != HERE:
 import grapevine_bridge.tasks as tasks  # noqa: E402
 from grapevine_bridge.answer_file import open_answer_file  # noqa: E402
 from grapevine_bridge.kinds import with_kinds  # noqa: E402
-from grapevine_bridge.life.chance import SeparateGlobals, seed_globals  # noqa: E402
+from grapevine_bridge.life.chance import seed_globals  # noqa: E402
 from grapevine_bridge.life.instances import Leave, instances  # noqa: E402
 from grapevine_bridge.life.interrupts import on_sigint  # noqa: E402
 from grapevine_bridge.life.script import inherited_names  # noqa: E402
+from grapevine_bridge.life.separate import SeparateGlobals  # noqa: E402
 from grapevine_bridge.life.windows import watch_over  # noqa: E402
 from grapevine_bridge.files import FileWatch, installed_modules  # noqa: E402
 from grapevine_bridge.records.guard import guard_files, guards, inherit_guard  # noqa: E402

@@ -102,7 +102,7 @@ export class ExternalAgent {
     if (told === null || told === this.#published) return this.#policy
     if (this.#published === null) this.#random = seededRandom(told.seed, 'agent', this.#number)
     this.#published = told
-    const pass = this.#episodes.quickPass.of(told)
+    const pass = this.#episodes.passOf(told)
     this.#policy = policyOf(told, { pass, random: this.#random, after: this.#policy })
     return this.#policy
   }

@@ -4,8 +4,9 @@
  * truncated at its last observation.
  */
 import { Channel, type Line, policiesOf, RESTING, stepsOf, TAKEN, TOLD, type Told, type ToldPolicy } from '../../../envs/agents/channel.ts'
+import type { Pass } from '../../../policies/trained-policy.ts'
+import { kernelPasses } from '../kernel-pass.ts'
 import { AHEAD_POLL_MS, AHEAD_STEPS, AHEAD_WAIT_MS, WAITING_STEPS } from './limits.ts'
-import { QuickPass } from './quick-pass.ts'
 
 export class Episode {
   /** Steps that are recorded but not yet sent to the learner. */
@@ -25,11 +26,8 @@ export class Episodes {
   /** The episodes that are not completely sent yet, oldest first. */
   #episodes: readonly Episode[] = []
   #policy: ToldPolicy | null = null
-  /** The WebAssembly forward pass for large networks, which all agents share. */
-  readonly quickPass = new QuickPass(() => {
-    // Agents rebuild their policy when this object changes, so copying it makes them switch to the WebAssembly pass.
-    if (this.#policy !== null) this.#policy = { ...this.#policy }
-  })
+  /** Makes the passes of a large network, which all agents share. Null until the first policy has come. */
+  #passes: ReturnType<typeof kernelPasses> | null = null
   #agents = 0
 
   constructor(line: Line) {
@@ -39,6 +37,12 @@ export class Episodes {
     this.#policies = new Channel(policiesOf(line), (policy) => {
       this.#policy = policy
     })
+  }
+
+  /** A pass on the kernels with the parameters of `policy`, or undefined for a small network. */
+  passOf(policy: ToldPolicy): Pass | undefined {
+    if (this.#passes === null) this.#passes = kernelPasses(policy)
+    return this.#passes?.(policy.parameters)
   }
 
   /** The newest policy, or null until the learner has published one. */

@@ -21,8 +21,5 @@ export const AHEAD_POLL_MS = 2
  */
 export const WAITING_STEPS = 256
 
-/** The parameter count above which a forward pass in plain TypeScript takes more than a millisecond. */
-export const LARGE_NETWORK_PARAMETERS = 50_000
-
 /** The share of the learner's time that publishing the policy may take. This matters for algorithms that update after every step. */
 export const PUBLISHING_SHARE = 0.1

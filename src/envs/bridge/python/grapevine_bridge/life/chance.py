@@ -94,34 +94,3 @@ class _LatestSeed:
 
 
 _latest = _LatestSeed()
-
-
-class SeparateGlobals:
-    """Gives each instance its own state of the shared generators, so that it draws the same whichever instances share its process.
-
-    It costs some 30 microseconds a step. `seeds`: of each instance's first draws.
-    """
-
-    def __init__(self, seeds: list[int]) -> None:
-        self._seeds = seeds
-        self._states: dict[int, list[tuple[Any, Any]]] = {}
-        self._current: int | None = None
-
-    def __call__(self, at: int) -> None:
-        if at == self._current:
-            return
-        if self._current is not None:
-            self._states[self._current] = [_saved(one) for one in [*global_generators().values(), *copied.get(None, {}).values()]]
-        self._current = at
-        if at in self._states:
-            for restore, state in self._states[at]:
-                restore(state)
-        else:
-            seed_globals(self._seeds[at])
-
-
-def _saved(generator: Any) -> tuple[Any, Any]:
-    """The function that sets its state, and that state."""
-    if hasattr(generator, "bit_generator"):
-        return lambda state: setattr(generator.bit_generator, "state", state), generator.bit_generator.state
-    return (generator.setstate, generator.getstate()) if isinstance(generator, random.Random) else (generator.set_state, generator.get_state())

@@ -1,0 +1,142 @@
+"""Times the Python library for interfaces.ts: python calls.py PATTERN. It prints a line of JSON for each row, and leaves each kind's exports here."""
+
+import os
+
+os.environ.update(OMP_NUM_THREADS="1", OPENBLAS_NUM_THREADS="1")
+
+import json
+import re
+import sys
+import tempfile
+import time
+from functools import partial
+from pathlib import Path
+
+import grapevine
+import gymnasium as gym
+import numpy as np
+import onnxruntime
+from gymnasium.vector.utils import concatenate, create_empty_array
+from kinds import KINDS
+
+# A short call is repeated for this many seconds in each turn.
+TURN_S = 0.1
+TURNS = 3
+# A call that takes longer gets one turn.
+LONG_S = 2
+
+
+def seconds(call):
+    began, count = time.perf_counter(), 0
+    while count == 0 or time.perf_counter() - began < TURN_S:
+        result, count = call(), count + 1
+    return (time.perf_counter() - began) / count, result
+
+
+def wanted(name):
+    return re.search(sys.argv[1], name) is not None
+
+
+def row(name, ours, peer, theirs, note=None):
+    """The sides take turns, and each keeps its best. `note` gets the results of both."""
+    if not wanted(name):
+        return
+    turns = [(seconds(ours), seconds(theirs))]
+    while len(turns) < TURNS and turns[0][0][0] + turns[0][1][0] < LONG_S:
+        turns.append((seconds(ours), seconds(theirs)))
+    own, other = (min(turn[side][0] for turn in turns) for side in (0, 1))
+    noted = "" if note is None else note(turns[0][0][1], turns[0][1][1])
+    print(json.dumps({"name": name, "ours": own, "peer": peer, "theirs": other, "note": noted}), flush=True)
+
+
+def session_of(kind):
+    options = onnxruntime.SessionOptions()
+    options.intra_op_num_threads = 1
+    return onnxruntime.InferenceSession(f"{kind}.onnx", options)
+
+
+def feed_of(kind, observations):
+    space = KINDS[kind][0].observation_space
+    rows = [gym.spaces.flatten(space, one) if kind == "Dict" else one for one in observations]
+    return {"observation": np.array(rows, np.float32)} | ({"memory": np.zeros((len(rows), 48), np.float32)} if kind == "GRU" else {})
+
+
+def onnx_episodes(kind, episodes):
+    session, env, returns = session_of(kind), KINDS[kind][0](), []
+    for episode in range(episodes):
+        observation, total, is_over, state = env.reset(seed=1 + episode)[0], 0, False, {}
+        while not is_over:
+            action, *memory = session.run(["action", "next_memory"] if kind == "GRU" else ["action"], feed_of(kind, [observation]) | state)
+            state = {"memory": memory[0]} if memory else {}
+            observation, reward, is_over, _, _ = env.step(action[0])
+            total += reward
+        returns.append(total)
+    return np.mean(returns)
+
+
+def returns(ours, theirs):
+    return f"returns {ours:.3g}, {theirs:.3g}"
+
+
+def gap(ours, theirs):
+    return f"actions differ by {np.abs(np.ravel(ours[0]) - np.ravel(theirs[0])).max():.1g}"
+
+
+def trained(kind, steps):
+    env, keywords = KINDS[kind]
+    with tempfile.TemporaryDirectory() as folder:
+        return grapevine.train(env, steps, seed=1, data_dir=folder, verbose=False, **keywords)
+
+
+def sb3_return(kind, steps, callback=None):
+    from stable_baselines3 import PPO
+    from stable_baselines3.common.evaluation import evaluate_policy
+    from stable_baselines3.common.monitor import Monitor
+
+    env = Monitor(KINDS[kind][0]())
+    model = PPO({"Dict": "MultiInputPolicy", "image": "CnnPolicy"}.get(kind, "MlpPolicy"), env, n_steps=min(steps, 2048), seed=1)
+    return evaluate_policy(model.learn(steps, callback=callback), env, 10)[0]
+
+
+def acting(kind):
+    env = KINDS[kind][0]
+    if not Path(f"{kind}.onnx").exists():
+        policy = trained(kind, 512 if kind == "image" else 4_096)
+        for ending in ("safetensors", "onnx"):
+            policy.save(f"{kind}.{ending}")
+    load = partial(grapevine.load_policy, f"{kind}.safetensors")
+    row(f"Python load_policy, {kind}", load, "onnxruntime", partial(session_of, kind))
+    policy, session, space = load(), session_of(kind), env.observation_space
+    space.seed(1)
+    for rows in (1, 100, 1_000) if kind == "image" else (1, 1_000, 10_000):
+        if wanted(name := f"Python predict, {kind}, {rows:,} {'row' if rows == 1 else 'rows'}"):
+            several = [space.sample() for _ in range(rows)]
+            given = several[0] if rows == 1 else concatenate(space, several, create_empty_array(space, rows))
+            predict = partial(policy.predict, given, None, deterministic=True)
+            row(name, predict, "onnxruntime", partial(session.run, ["action"], feed_of(kind, several)), gap)
+    for count in (10, 100) if kind != "vector" else (10, 100, 1_000):
+        evaluate = partial(lambda count: policy.evaluate(count, True, seed=1, env=env).mean, count)
+        row(f"Python evaluate, {kind}, {count:,} episodes", evaluate, "onnxruntime loop", partial(onnx_episodes, kind, count), returns)
+
+
+def training(kind, steps):
+    if wanted(name := f"Python train, {kind}, {steps:,} steps"):
+        # Its import does not count.
+        import stable_baselines3  # noqa: F401
+
+        row(name, lambda: trained(kind, steps).summary.mean, "Stable-Baselines3", partial(sb3_return, kind, steps), returns)
+
+
+def loop_as_peer(steps):
+    import grapevine.sb3
+
+    with tempfile.TemporaryDirectory() as folder:
+        return sb3_return("vector", steps, grapevine.sb3.Swarm(data_dir=folder))
+
+
+for each in KINDS:
+    acting(each)
+    for length in (256, 2_560) if each == "image" else (2_048, 20_480):
+        training(each, length)
+for length in (2_048, 20_480):
+    row(f"a training loop as a peer, {length:,} steps", partial(loop_as_peer, length), "the loop alone", partial(sb3_return, "vector", length), returns)
