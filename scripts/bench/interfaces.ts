@@ -22,6 +22,8 @@ import { markdownTable } from './runner/report.ts'
 interface Bench {
   /** The package's `grapevine` script. */
   readonly launcher: string
+  /** Where the programs run. */
+  readonly folder: string
   readonly only: RegExp
   readonly rows: readonly Row[]
   add(name: string, ours: Call, peer: string, theirs: Call | number): Promise<void>
@@ -34,14 +36,13 @@ export async function main(args: readonly string[]): Promise<void> {
   const launcher = await useBuiltPackage()
   const folder = resolve(values.folder ?? scratchFolder())
   mkdirSync(folder, { recursive: true })
-  process.chdir(folder)
-  cpSync(join(import.meta.dirname, 'interfaces/largest.ts'), 'largest.mts')
+  cpSync(join(import.meta.dirname, 'interfaces/largest.ts'), join(folder, 'largest.mts'))
   const only = new RegExp(values.only)
   // TypeScript's calls are set beside some of the peers that Python times.
-  const printed = execFileSync('python3', [PYTHON, `${values.only}|predict.* 1 row|load_policy`], { encoding: 'utf8' })
+  const printed = execFileSync('python3', [PYTHON, `${values.only}|predict.* 1 row|load_policy`], { cwd: folder, encoding: 'utf8' })
   const rows: Row[] = printed.split('\n').flatMap((line) => (line.startsWith('{"name"') ? JSON.parse(line) : []))
   const add: Bench['add'] = async (name, ...sides) => void (only.test(name) && rows.push(await rowOf(name, ...sides)))
-  for (const part of [library, commands, controls]) await part({ launcher, only, rows, add })
+  for (const part of [library, commands, controls]) await part({ launcher, folder, only, rows, add })
   const ratio = ({ ours, theirs }: Row) => ours / theirs
   const cells = rows
     .filter(({ name }) => only.test(name))
@@ -55,7 +56,7 @@ function shown(seconds: number): string {
   return `${Number((seconds * scale).toPrecision(2))} ${unit}`
 }
 
-async function library({ launcher, rows, add, only }: Bench): Promise<void> {
+async function library({ launcher, folder, rows, add, only }: Bench): Promise<void> {
   const imported = (name: string) => import(pathToFileURL(join(dirname(launcher), `../${name}.js`)).href)
   const [whole, small]: (typeof Library)[] = [await imported('index'), await imported('policy-node')]
   const ofPeer = (name: string) => rows.find((row) => row.name === name)?.theirs ?? Number.NaN
@@ -64,7 +65,7 @@ async function library({ launcher, rows, add, only }: Bench): Promise<void> {
     const parts = { goal: new Float32Array(3), load: new Float32Array(10), mode: 2 }
     const observation = kind === 'Dict' ? parts : kind === 'image' ? image : new Float32Array(13).fill(0.3)
     for (const [from, { loadPolicy }] of [['grapevine-rl', whole!] as const, ['grapevine-rl/policy', small!] as const]) {
-      const load = () => loadPolicy(`${kind}.safetensors`)
+      const load = () => loadPolicy(join(folder, `${kind}.safetensors`))
       await add(`loadPolicy of ${from}, ${kind}`, load, 'onnxruntime', ofPeer(`Python load_policy, ${kind}`))
       const policy = await load()
       const act = () => void policy.act(observation as never, { deterministic: true })
@@ -72,7 +73,7 @@ async function library({ launcher, rows, add, only }: Bench): Promise<void> {
     }
   }
   const { train, simulate } = whole!
-  const trained = (steps: number) => train('./largest.mts', { steps, seed: 1, verbose: false, dataDir: scratchFolder() })
+  const trained = (steps: number) => train(join(folder, 'largest.mts'), { steps, seed: 1, verbose: false, dataDir: scratchFolder() })
   for (const steps of [2_048, 20_480]) {
     const size = `${steps.toLocaleString('en-US')} steps`
     const sb3 = ofPeer(`Python train, vector, ${size}`)
@@ -102,14 +103,14 @@ function meanReturn(act: (observation: Float32Array) => number, episodes: number
   return sum / episodes
 }
 
-const run = (program: string, ...words: string[]) => void execFileSync(program, words, { stdio: 'pipe' })
-const bareNode = () => run(process.execPath, '-e', '0')
+const run = (cwd: string, program: string, ...words: string[]) => void execFileSync(program, words, { cwd, stdio: 'pipe' })
+const bareNode = () => run('.', process.execPath, '-e', '0')
 const START = 'start --env ./largest.mts --cores 1 --no-http --seed 1'
 
-async function commands({ launcher, add }: Bench): Promise<void> {
-  const typed = (line: string) => () => run(process.execPath, launcher, ...line.replace('NEW', scratchFolder()).split(' '))
+async function commands({ launcher, folder, add }: Bench): Promise<void> {
+  const typed = (line: string) => () => run(folder, process.execPath, launcher, ...line.replace('NEW', scratchFolder()).split(' '))
   for (const steps of ['20k', '200k']) {
-    if (!existsSync(steps)) typed(`${START} --until steps=${steps} --data-dir ${steps}`)()
+    if (!existsSync(join(folder, steps))) typed(`${START} --until steps=${steps} --data-dir ${steps}`)()
     const own = `${steps} --env ./largest.mts`
     const lines = [`runs ${steps}`, `eval ${own}`, `export ${own} --out NEW/p.onnx`, `report ${own} --out NEW/r.html`]
     for (const line of lines) await add(`${line.split(' ')[0]}, a run of ${steps} steps`, typed(line), 'node -e 0', bareNode)
@@ -119,9 +120,9 @@ async function commands({ launcher, add }: Bench): Promise<void> {
   const kinds = join(dirname(PYTHON), 'kinds.py')
   process.env.PYTHONPATH += `:${dirname(kinds)}`
   for (const name of ['Vector', 'Image']) {
-    run('python3', '-c', `open("${name}.py", "w").write("import kinds\\nclass Own(kinds.${name}): pass\\n")`)
+    run(folder, 'python3', '-c', `open("${name}.py", "w").write("import kinds\\nclass Own(kinds.${name}): pass\\n")`)
     const check = `import ${name}, gymnasium.utils.env_checker as checker; checker.check_env(${name}.Own())`
-    const plain = () => run('python3', '-c', check)
+    const plain = () => run(folder, 'python3', '-c', check)
     await add(`envs --check, ${name.toLowerCase()}`, typed(`envs --check ./${name}.py`), 'check_env', plain)
     const first = `start --env ./${name}.py --no-http --until steps=1 --eval-every 0 --data-dir NEW`
     await add(`start with its rehearsal, ${name.toLowerCase()}, one rollout`, typed(first), 'check_env', plain)
@@ -134,16 +135,16 @@ async function commands({ launcher, add }: Bench): Promise<void> {
 }
 
 /** The commands that talk to a running peer, which is paced so that it leaves the cores idle. */
-async function controls({ launcher, add, only }: Bench): Promise<void> {
+async function controls({ launcher, folder, add, only }: Bench): Promise<void> {
   const names = ['status', 'peers', 'invite', 'pause', 'resume'].filter((name) => only.test(name))
   if (names.length === 0) return
   const dataDir = scratchFolder()
   const words = [launcher, ...START.split(' '), '--set', 'maxStepsPerSecond=200', '--data-dir', dataDir]
-  const peer = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'ignore'] })
+  const peer = spawn(process.execPath, words, { cwd: folder, stdio: ['ignore', 'pipe', 'ignore'] })
   try {
     await once(peer.stdout, 'data')
     peer.stdout.resume()
-    for (const name of names) await add(name, () => run(process.execPath, launcher, name, '--data-dir', dataDir), 'node -e 0', bareNode)
+    for (const name of names) await add(name, () => run(folder, process.execPath, launcher, name, '--data-dir', dataDir), 'node -e 0', bareNode)
   } finally {
     peer.kill('SIGINT')
     await once(peer, 'exit')
