@@ -144,7 +144,8 @@ async function controls({ launcher, folder, add, only }: Bench): Promise<void> {
   try {
     await once(peer.stdout, 'data')
     peer.stdout.resume()
-    for (const name of names) await add(name, () => run(folder, process.execPath, launcher, name, '--data-dir', dataDir), 'node -e 0', bareNode)
+    for (const name of names)
+      await add(name, () => run(folder, process.execPath, launcher, name, '--data-dir', dataDir), 'node -e 0', bareNode)
   } finally {
     peer.kill('SIGINT')
     await once(peer, 'exit')

@@ -36,10 +36,24 @@ function leaveOnSignals() {
   }
 }
 
+/**
+ * Keeps V8's compiled code for the next command, which saves each thread a third of its start. Node's own place for it is the temporary
+ * folder, where another user could leave code. The variable reaches the threads.
+ */
+function cacheCompiledCode() {
+  const { join } = require('node:path')
+  const home = process.env.HOME || process.env.USERPROFILE
+  const own = home && join(home, '.grapevine')
+  if (process.env.NODE_COMPILE_CACHE !== undefined || !own || !require('node:fs').existsSync(own)) return
+  process.env.NODE_COMPILE_CACHE = join(own, '.compiled')
+  require('node:module').enableCompileCache(process.env.NODE_COMPILE_CACHE)
+}
+
 function run() {
   const commandLine = process.argv.slice(2)
   const takeOver = commandLine[0] === 'start' || commandLine[0] === 'join' ? leaveOnSignals() : () => {}
   if (fromSource) require('../platform/node/strip-cache.cjs')
+  else cacheCompiledCode()
   // Node 8 treats `import()` as a syntax error, so it is hidden in a string until the version has been checked.
   const load = new Function('specifier', 'return import(specifier)')
   const { pathToFileURL } = require('node:url')

@@ -123,7 +123,8 @@ export function playedHere<Policy extends PolicyFile>(
   const { environment } = policy.facts
   const played = playedEnvironment(policy.facts, choice, stored)
   const added = ownOptions(choice.options ?? {}).filter((name) => !Object.hasOwn(environment.options, name))
-  for (const { code, message } of unnamedInFiles(played.id, played.options, added)) if (code === 'unread_option') throw usageError(message)
+  for (const { code, message } of unnamedInFiles(findEnvironment(played.id, played.options), played.options, added))
+    if (code === 'unread_option') throw usageError(message)
   const trained = withCurrentDigest(trainedEnvironment(policy.facts), findEnvironment(played.id, played.options))
   const differences = clausesOf(differencesOf(trained, statedHere(trained, played)))
   const { maxEpisodeSteps: keptLimit } = played.options

@@ -38,7 +38,7 @@ export const addReport: AddCommand = (program, { io, version }) => {
   const command = program
     .command('report')
     .description('Write a report of one or more runs: an HTML page, CSV or SVG.')
-    .argument('[path...]', 'data folders, checkpoints, or exported policies')
+    .argument('[path...]', 'data folders or a folder of them, checkpoints, or exports')
     .option('--run <id>', `${RUN_MEANS}; repeatable`, collected)
   addEnvironmentOptions(command)
     .option('--out <file>', `the page (${DEFAULT_OUT}, or none with --csv or --svg)`)
@@ -47,7 +47,7 @@ export const addReport: AddCommand = (program, { io, version }) => {
     .option('--json', 'print one JSON object')
     .addHelpText('after', examples('grapevine report ~/.grapevine/default', 'grapevine report ./a ./b --csv curves.csv --svg curves.svg'))
   command.action(async (paths: readonly string[], { json, csv, svg, ...flags }: Flags) => {
-    const runs = await namedRuns('report', paths, flags.run, io.err)
+    const runs = await namedRuns('report', flags.run === undefined ? await withInnerFolders(paths) : paths, flags.run, io.err)
     const { reportFiles } = await import('../pages/report-files.ts')
     const files = await reportFiles({ out: flags.out ?? ((csv ?? svg) === undefined ? DEFAULT_OUT : undefined), csv, svg })
     const plays = runs.length === 1 && files.some(({ flag }) => flag === 'out')
@@ -84,6 +84,13 @@ export const addReport: AddCommand = (program, { io, version }) => {
     const facts = Object.assign({}, ...made.map((file) => ({ [file.flag]: file.path, ...file.facts })), ofRuns, missingHosts.json)
     io.out.write(`${json ? JSON.stringify(facts) : lines.map(terminalSafe).join('\n')}\n`)
   })
+}
+
+/** Replaces a folder of data folders, such as `compare` makes, by those. Not every shell can do so. */
+async function withInnerFolders(paths: readonly string[]): Promise<string[]> {
+  const { dataFoldersAt } = await import('../runs/listing.ts')
+  const found = await Promise.all(paths.map(dataFoldersAt))
+  return paths.flatMap((path, i) => (found[i]!.length > 0 ? found[i]! : path))
 }
 
 async function singleRunPage(

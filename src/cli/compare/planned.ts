@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
+import { findEnvironment } from '../../envs/registry.ts'
 import { namedSource } from '../../envs/source.ts'
 import { shortDigest } from '../../launch/tree.ts'
 import { requireFits } from '../../learn/footprint.ts'
@@ -58,7 +59,10 @@ export async function planRuns(
       requireFits(plan, settings, defaultMemoryLimit())
       const task = shortDigest(JSON.stringify([plan.environment?.version, plan.environment?.files]))
       // Each run gives the warnings itself, so only a refusal counts here.
-      for (const { code, message } of unnamedInFiles(newRun.environment, newRun.environmentOptions))
+      for (const { code, message } of unnamedInFiles(
+        findEnvironment(newRun.environment, newRun.environmentOptions),
+        newRun.environmentOptions,
+      ))
         applyFinding(code, message, { accepted: settings.accept }, () => undefined)
       await shipping.add(distinct[i]!, settings)
       const [module] = settings.modules

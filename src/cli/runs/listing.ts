@@ -97,7 +97,7 @@ export async function listRuns(paths: readonly string[]): Promise<Listing> {
 }
 
 /** Returns `place` if it is a data folder, otherwise the data folders directly inside it. */
-async function dataFoldersAt(place: string): Promise<string[]> {
+export async function dataFoldersAt(place: string): Promise<string[]> {
   if (await isDataFolder(place)) return [place]
   const inside = (await readdir(place).catch(() => [])).sort().map((name) => join(place, name))
   const verdicts = await Promise.all(inside.map(isDataFolder))

@@ -29,7 +29,7 @@ export function warnOfIdleSettings(
 ): void {
   const typed = Object.fromEntries(Object.entries(settings.typed ?? {}).filter(([name]) => !implied.includes(name)))
   const newRun = isNew && 'newRun' in settings.run ? settings.run.newRun : null
-  for (const { code, message } of newRun === null ? [] : unnamedInFiles(newRun.environment, newRun.environmentOptions)) warn(code, message)
+  for (const { code, message } of newRun === null ? [] : unnamedInFiles(run.environment, newRun.environmentOptions)) warn(code, message)
   const ofRun = newRun === null ? [] : idleFlags(newRun, typed)
   // A launched peer inherits its flags from the launcher, which warns for all its peers.
   const local = settings.indexGroup === undefined ? idleLocalFlags(run, settings, typed) : []

@@ -20,7 +20,8 @@ export const DIVISION = { sampleMs: 500, timedMs: 3_000, speedRatio: 4, toleranc
  * The CPU budget for handling messages, which sets a minimum duration for a round.
  * - `cpuShare`: the fraction of a peer's CPU time that messages may take.
  * - `usualMs`, `valuesPerMs`: a message's estimated cost is `usualMs`, or 1 ms per `valuesPerMs` parameters if that is more.
- * - `believed`: the measured cost is clamped to within this factor of the estimate, because it includes other work of the main thread.
+ * - `believed`: the measured cost is clamped to within this factor of the estimate, because it includes other work of the main thread,
+ *   such as heartbeats. Longer rounds would not lessen that work, and they learn less.
  * - `leastCore`: a learner that competes for the CPU is assumed to get at least this fraction of a core.
  */
 export const MESSAGE = { cpuShare: 0.1, usualMs: 2, valuesPerMs: 200_000, believed: 2, leastCore: 0.2 }
