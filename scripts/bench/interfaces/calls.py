@@ -121,9 +121,11 @@ def acting(kind):
 
 def training(kind, steps):
     if wanted(name := f"Python train, {kind}, {steps:,} steps"):
-        # Its import does not count.
-        import stable_baselines3  # noqa: F401
+        # PyTorch's import and first call do not count, and it gets all cores too.
+        import torch
 
+        torch.set_num_threads(os.process_cpu_count())
+        sb3_return("vector", 64)
         row(name, lambda: trained(kind, steps).summary.mean, "Stable-Baselines3", partial(sb3_return, kind, steps), returns)
 
 
@@ -136,7 +138,7 @@ def loop_as_peer(steps):
 
 for each in KINDS:
     acting(each)
-    for length in (256, 2_560) if each == "image" else (2_048, 20_480):
+    for length in (512, 5_120) if each == "image" else (2_048, 20_480):
         training(each, length)
 for length in (2_048, 20_480):
     row(f"a training loop as a peer, {length:,} steps", partial(loop_as_peer, length), "the loop alone", partial(sb3_return, "vector", length), returns)
