@@ -2,7 +2,7 @@
  * What gossip costs at full speed: eight real peers on a fast environment, beside eight separate runs with the same sizes, which each make
  * an eighth of the steps. CPU time counts all threads, from the first step until all processes together have made `--steps`. `steady` is the
  * rate in the second half, when V8 has compiled most of the code. `learner`, `main` and `others` are the cores that those threads
- * take. The task `Pair` has two peers, and the side `default` lets them form a group. The final return is greedy. Needs Linux and `npm run build`.
+ * take. The task `Pair` has two peers, and the side `default` lets them form a group where that pays. The final return is greedy. Needs Linux and `npm run build`.
  */
 import { readdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -32,8 +32,9 @@ const moments = (count: number, mean: number, variance: number) => ({
 
 test('a round is so long that messages take a tenth of the CPU time that the peer gets', () => {
   const roundMs = (cpuMs: number, queuedMs: number) => messagesMs(7, 10_000, { ms: 1_000, messages: 10, cpuMs, queuedMs })
-  assert.deepEqual([roundMs(0, 0), roundMs(15, 0), roundMs(15, 500)], [140, 120, 240])
-  assert.deepEqual([roundMs(1, 0), roundMs(900, 0), roundMs(20, 1_000)], [80, 320, 800], 'a measurement is believed within bounds')
+  assert.deepEqual([roundMs(0, 0), roundMs(15, 0), roundMs(15, 500)], [140, 105, 210])
+  assert.deepEqual([roundMs(1, 0), roundMs(900, 0), roundMs(20, 1_000)], [70, 280, 700], 'a measurement is believed within bounds')
+  assert.equal(messagesMs(1, 10_000, { ms: 1_000, messages: 10, cpuMs: 30, queuedMs: 0 }), 60, 'a pair counts its own message too')
 })
 
 test('the weight is the root of 2 N over N, and at most 1', () => {

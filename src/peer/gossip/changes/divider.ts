@@ -14,7 +14,7 @@ import type { Traffic } from './traffic.ts'
 
 /**
  * Elapsed time, the learner's environment steps, the time that the learner waited for a CPU core, the main thread's CPU time, and the
- * number of messages: in each round this peer's own, and one from each other peer.
+ * number of messages, counted by `messagesIn`.
  */
 type Counters = Record<'ms' | 'steps' | 'queuedMs' | 'cpuMs' | 'messages', number>
 
@@ -48,7 +48,7 @@ export class Divider {
   divide(others: readonly PeerId[]): number {
     const { remotes, learner, run, isLockStep, onFailure } = this.#options
     if (this.#division === null && others.length === 0) return 1
-    this.#messages += others.length === 0 ? 0 : 1 + others.length
+    this.#messages += others.length === 0 ? 0 : messagesIn(others.length)
     // A simulation in lock step starts all peers' rounds together, so speeds are not measured and count as equal.
     const speed = isLockStep ? 0 : this.#speed()
     const ratios = others.map((id) => {
@@ -107,15 +107,17 @@ export class Divider {
   }
 }
 
-/**
- * The shortest round for which sending a message, and handling one from each of the `others`, takes at most MESSAGE.cpuShare of the CPU
- * time. Without a measurement, the estimate of a received message includes its part of the sending.
- */
+/** The messages of a round. Each received one bears a part of the cost of sending, which is too much for a single one to bear. */
+function messagesIn(others: number): number {
+  return Math.max(2, others)
+}
+
+/** The shortest round for which the messages with the `others` take at most MESSAGE.cpuShare of the CPU time. */
 export function messagesMs(others: number, parameterCount: number, measured?: Omit<Counters, 'steps'>): number {
   const usualMs = Math.max(MESSAGE.usualMs, parameterCount / MESSAGE.valuesPerMs)
   if (!measured?.cpuMs) return (others * usualMs) / MESSAGE.cpuShare
   const eachMs = Math.min(usualMs * MESSAGE.believed, Math.max(usualMs / MESSAGE.believed, measured.cpuMs / measured.messages))
-  return ((1 + others) * eachMs) / MESSAGE.cpuShare / Math.max(MESSAGE.leastCore, 1 - measured.queuedMs / measured.ms)
+  return (messagesIn(others) * eachMs) / MESSAGE.cpuShare / Math.max(MESSAGE.leastCore, 1 - measured.queuedMs / measured.ms)
 }
 
 /** The shortest round that `messagesMs` gives a peer with any measurements. */
