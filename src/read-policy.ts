@@ -20,7 +20,8 @@ export async function readPolicy(source: Source): Promise<PolicyFile> {
 }
 
 async function bytesOf(source: Source): Promise<Uint8Array> {
-  if (source instanceof Uint8Array) return source
+  // A Buffer is a Uint8Array whose `slice` does not copy.
+  if (source instanceof Uint8Array) return new Uint8Array(source.buffer, source.byteOffset, source.byteLength)
   if (source instanceof ArrayBuffer) return new Uint8Array(source)
   if (typeof source !== 'string' && !(source instanceof URL)) {
     throw new GrapevineError(

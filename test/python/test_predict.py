@@ -1,7 +1,10 @@
 """`predict` and `evaluate` with what users give them: tables, NaN, no mask, no environment, test sets and other arguments."""
 
 import json
+import pickle
 import random
+import subprocess
+import sys
 import tempfile
 import types
 import unittest
@@ -54,6 +57,12 @@ class Trained(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(folder.cleanup)
         cls.policy = grapevine.train(market(), 6_000, env_kwargs={"fee": 0.1}, n_envs=8, seed=1, data_dir=folder.name, verbose=False)
+
+    def test_a_pickled_policy_acts_in_a_new_process(self):
+        policy = grapevine.load_policy(self.policy.data_dir)
+        code = f"import pickle, sys; print(pickle.load(sys.stdin.buffer).predict({ROWS.tolist()}, deterministic=True, action_masks={ALL})[0].tolist())"
+        printed = subprocess.run([sys.executable, "-c", code], input=pickle.dumps(policy), capture_output=True, check=True).stdout
+        self.assertEqual(json.loads(printed), [1, -1, -1])
 
     def test_tables_are_read_by_rows_and_nan_is_refused_also_without_the_environment(self):
         named = pd.DataFrame(ROWS, columns=list("abc"), index=[7, 8, 9])
@@ -131,6 +140,15 @@ class OtherSpaces(unittest.TestCase):
             (table, Box(0, 1, (2, 2)), [[1, 0.5, 0, 0.25]]),
         ]:
             self.assertEqual(spaces_of(space, Discrete(2)).rows(without_tables(value, space))[0].tolist(), rows)
+
+
+class Batches(unittest.TestCase):
+    def test_parts_with_different_numbers_of_rows_are_refused(self):
+        spaces = spaces_of(Dict(a=Box(0, 9, (2,)), b=Discrete(3)), Discrete(2))
+        self.assertEqual(spaces.rows({"a": np.ones((2, 2)), "b": np.array([2, 0])})[0].tolist(), [[1, 1, 0, 0, 1], [1, 1, 1, 0, 0]])
+        for b, count in (([2, 0, 1], 3), ([1], 1), (1, "no")):
+            with self.assertRaisesRegex(ValueError, f"has 2 rows, but its part b has {count};"):
+                spaces.rows({"a": np.ones((2, 2)), "b": b})
 
 
 class Generators(unittest.TestCase):

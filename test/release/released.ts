@@ -16,7 +16,7 @@ export interface StoredRun {
   readonly release: string
   readonly name: string
   readonly version: number
-  /** Of 20 greedy episodes with seed 5, or of more `episodes` where that seed gives other episodes today. */
+  /** Of 20 greedy episodes with seed 5, or of more `episodes` where that seed gives other episodes today; 0.9.0 played those of 2,000. */
   readonly mean: number
   readonly episodes?: number
   /** The mean that the release reached at step 30,000, where its run was deterministic. */
@@ -43,13 +43,13 @@ export const STORED_RUNS: readonly StoredRun[] = [
   { release: '6a90513', name: 'turns3', version: 100, mean: 10, env: './tasks/turns3.ts', policy: 'turns3.safetensors' },
   // The runs named shared were made with --share-experience.
   { release: '6a90513', name: 'shared', version: 3_740, mean: 74.85 },
-  { release: '95b1df5', name: 'sac', version: 3_001, mean: -0.95, env: './tasks/dial.py' },
+  { release: '95b1df5', name: 'sac', version: 3_001, mean: -0.844, episodes: 2_000, env: './tasks/dial.py' },
   { release: '95b1df5', name: 'files', version: 768, mean: -14.02, env: './tasks/dial.py' },
   { release: '95b1df5', name: 'game', version: 196, mean: 0.55 },
   { release: '95b1df5', name: 'search', version: 1_500, mean: 479.8 },
   { release: '95b1df5', name: 'rounds', version: 640, mean: -216.1 },
   { release: '95b1df5', name: 'hosts', version: 150, mean: 205.55 },
-  { release: '19b934f', name: 'goals', version: 3_001, mean: -2.1, env: './tasks/marks.py' },
+  { release: '19b934f', name: 'goals', version: 3_001, mean: -1.59, episodes: 2_000, env: './tasks/marks.py' },
   { release: '19b934f', name: 'grid', version: 752, mean: 1, env: './tasks/catch.py' },
   { release: '19b934f', name: 'adaptive', version: 632, mean: -580.5 },
   { release: 'c3625b9', name: 'table', version: 752, mean: 812, env: './tasks/bids.py' },

@@ -44,7 +44,9 @@ test('a policy that lists no constant inputs ignores those that never varied', a
   const stage = { kind: 'normalise', clip: 10, epsilon: 1e-8, mean: [0, 5, 0, 0], variance: [1, 0, 1, 1] } as const
   const bytes = withFacts({ observe: [stage] })
   const before = bytes.slice()
-  const policy = await loadPolicy(bytes)
+  // What `readFileSync` returns: a Buffer, which may be a part of a larger one.
+  const policy = await loadPolicy(Buffer.concat([Buffer.alloc(3), bytes]).subarray(3))
+  await loadPolicy(bytes)
   assert.deepEqual([policy.value([1, 5, 0, 0]), policy.value([1, 6, 0, 0]), bytes], [1, 1, before])
 })
 

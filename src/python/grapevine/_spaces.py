@@ -8,7 +8,7 @@ import logging
 import operator
 import sys
 import types
-from collections.abc import Mapping
+from collections.abc import Mapping, Sized
 from pathlib import Path
 from typing import Any
 
@@ -94,7 +94,7 @@ class Spaces:
         rows = self._written_at_once(observation, is_batch, dtype)
         if rows is not None:
             return rows, not is_batch
-        several = [observation] if not is_batch else [_row(observation, i, space) for i in range(_length(observation, space))]
+        several = [observation] if not is_batch else [_row(observation, i, space) for i in range(self._batch_rows(observation))]
         observations = self._observations
         while True:
             try:
@@ -105,6 +105,18 @@ class Spaces:
                 observations = Observations(self._read, needed)
             except Refusal as refusal:
                 raise ValueError(f"With {needed} rows, the observation has more than the {refusal.json['limit']} numbers allowed; give fewer.") from None
+
+    def _batch_rows(self, batch: Any) -> int:
+        """Raises ValueError if its parts have different numbers of rows."""
+        rows = _length(batch, self.observation_space)
+        # A list of whole observations has no parts of its own.
+        for name, _ in self._observations.parts if isinstance(batch, (dict, tuple)) else ():
+            with contextlib.suppress(LookupError):
+                values = functools.reduce(operator.getitem, name, batch)
+                own = len(values) if isinstance(values, Sized) else "no"
+                if own != rows:
+                    raise ValueError(f"This batch has {rows} rows, but its part {'.'.join(map(str, name))} has {own}; give all parts equally many.")
+        return rows
 
     def _written_at_once(self, observation: Any, is_batch: bool, dtype: type) -> np.ndarray | None:
         """None unless each part is an array of numbers that fits. Row by row, other forms are read too, and a fault is named."""

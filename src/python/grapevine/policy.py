@@ -10,6 +10,7 @@ second value that `predict` returns, and `stable_baselines3.common.evaluation.ev
 
 from __future__ import annotations
 
+import contextlib
 import enum
 import functools
 import json
@@ -30,7 +31,7 @@ from ._network import BadPolicy, Network
 from ._offsets import dtype_of, less_offsets
 from ._pieces import in_pieces
 from ._roles import Role, counts_of, roles_by_agent
-from ._spaces import Spaces, spaces_in_file
+from ._spaces import Spaces, find_bridge, spaces_in_file
 from ._tables import NormaliseRows, cut_to_capacity
 from ._tensors import read
 from ._training import saved
@@ -254,6 +255,8 @@ class Policy:
         if spaces is not None:
             observation = without_tables(observation, spaces.observation_space)
         x, single = self._rows(observation, role) if spaces is None else spaces.rows(observation, dtype_of(self.facts))
+        if len(x) == 0:
+            raise ValueError("The batch has no observation; give at least one.")
         if not np.isfinite(x).all():
             row, i = np.argwhere(~np.isfinite(x))[0]
             raise ValueError(f"Element {i} of the observation{'' if single else f' in row {row}'} is {x[row, i]}, not a finite number.")
@@ -261,14 +264,19 @@ class Policy:
         allowed = self._flags(observation, action_masks, len(x), single, role, spaces, warns)
         if role is not None:
             x, allowed = role.padded(x), role.allowed(allowed, len(x))
-        state = self._states.get(agent) if isinstance(state, _Omitted) else state
+        if isinstance(state, _Omitted):
+            state = self._states.get(agent)
+        elif self._has_state and state is not None and len(state[0]) != len(x):
+            raise ValueError(f"The state is that of {len(state[0])} observations, and this call has {len(x)}; give their own state, or None.")
         if not self._has_state:
             state = fresh = None
         elif state is None or any(len(frames) != len(x) for frames in state):
             state, fresh = None, np.ones(len(x), bool)
         else:
             fresh = np.zeros(len(x), bool) if episode_start is None else np.asarray(episode_start, bool).reshape(-1)
-            fresh = fresh if len(fresh) == len(x) else np.broadcast_to(fresh, len(x))
+            if len(fresh) not in (1, len(x)):
+                raise ValueError(f"episode_start has {len(fresh)} flags for {len(x)} observations; give one for each.")
+            fresh = fresh if len(fresh) == len(x) else fresh.repeat(len(x))
         observed = x
         trial = None
         if self._trial_episodes > 0:
@@ -329,6 +337,9 @@ class Policy:
     def save(self, path: str | os.PathLike[str]) -> None:
         """Writes a .safetensors file for `load_policy`, or an .onnx model, which includes the normalisation of observations."""
         saved.save(self._data, Path(path))
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return _unpickled, (type(self),), self.__getstate__()
 
     def __getstate__(self) -> dict[str, Any]:
         """Without the instance that `load_policy` was given, which may not bear pickling."""
@@ -427,6 +438,13 @@ class Policy:
             else:
                 raise BadPolicy(f"This policy's actions are changed by {stage['kind']}, which is not known here; install a newer grapevine-rl.")
         return numbers.astype(np.float32)
+
+
+def _unpickled(kind: type[Policy]) -> Policy:
+    """An empty policy. Its state, which is unpickled next, may hold classes of the bridge."""
+    with contextlib.suppress(FileNotFoundError):
+        find_bridge()
+    return kind.__new__(kind)
 
 
 def _with_arrays(stage: Mapping[str, Any]) -> Mapping[str, Any]:
