@@ -27,9 +27,8 @@ const SLOW = { stepMs: 5, collecting: 0.9, bytesPerSecond: 4_000, partBytes: 2_0
 const WITHOUT_DEFAULT =
   `accept expect init-from demonstrations rendezvous hosts requirements include exclude announce metrics nice network swarm-key allow max-memory until threshold
   eval-every program trialEpisodes layers criticLayers normalize policy env_wrapper n_timesteps convolutions maxStepsPerSecond
-  horizonSeconds planned-peers local-peers eval-env maxRows observationLayout usual-period run-options run-single index-group env-vars`.split(
-    /\s+/,
-  )
+  horizonSeconds planned-peers local-peers eval-env maxRows observationLayout usual-period run-options run-single index-group env-vars
+  baseline`.split(/\s+/)
 
 async function planned(flags: Values, program: ProgramOffer | null) {
   const asked = resolveSettings({ command: 'start', addresses: [], flags, file: null, randomSeed: 7, program })

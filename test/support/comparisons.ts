@@ -53,7 +53,8 @@ export class Comparisons {
   }
 
   shell(command: string) {
-    const env = { ...process.env, HOME: this.cwd, GRAPEVINE_SSH: this.hosts.ssh }
+    // A user's shell lacks the variable by which npm marks the script that runs these tests.
+    const env = { ...process.env, HOME: this.cwd, GRAPEVINE_SSH: this.hosts.ssh, npm_package_name: undefined }
     const child = spawn('/bin/sh', ['-c', `exec ${command}`], { cwd: this.cwd, env, timeout: DEADLINE_MS })
     let said = ''
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text) => (said += text))

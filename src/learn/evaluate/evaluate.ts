@@ -341,6 +341,8 @@ export class Evaluator {
       for (let i = 0, row = 0; i < count; i++, row += agents) {
         if (running.lengths[row] !== mostLength || idle[row] === 1 || environment.hasTimeLimit?.()) continue
         leave(i)
+        // In order, the next episode would begin only once this one has ended.
+        if (inOrder) dealt = episodes
         cut.add(next[i]!)
         record(row, running.returnOf(row, agents), mostLength)
       }
