@@ -38,6 +38,9 @@ const LIB = '__GRAPEVINE_LIB__'
 const REQUIRE = "import { createRequire as makeRequire } from 'node:module'\nconst __require = makeRequire(import.meta.url)\n"
 const REQUIRE_IMPORTED = /^(import \{[^}]*?)\b__require\b,?/m
 
+/** The line with which esbuild names the file of each part of a bundle. */
+const SOURCE_COMMENT = /^\/\/ (?:src|node_modules)\/\S+\n/gm
+
 /** The library says so itself where Node is too old, before anything else is loaded. */
 const VERSION_CHECK = `import { createRequire as requireOf } from 'node:module'
 const refusal = requireOf(import.meta.url)('./cli/node-version.cjs')(false) ?? requireOf(import.meta.url)('./cli/address-limit.cjs')(false)
@@ -80,7 +83,7 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
   for (const { path, text } of outputFiles) {
     const way = relative(dirname(path), lib).split(sep).join('/') || '.'
     const own = text.replace(REQUIRE_IMPORTED, '$1')
-    write(path, (own === text ? '' : REQUIRE) + own.replaceAll(LIB, way))
+    write(path, (own === text ? '' : REQUIRE) + own.replaceAll(LIB, way).replaceAll(SOURCE_COMMENT, ''))
   }
   write(join(lib, 'node-version.js'), VERSION_CHECK)
   write(join(lib, 'index.js'), `import './node-version.js'\n${readFileSync(join(lib, 'index.js'), 'utf8')}`)
