@@ -144,13 +144,13 @@ function reference(): string {
   const notInTrain = NOT_IN_TRAIN.filter((name) => !FLAGS[name]?.hidden).map((name) => `\`--${name}\``)
   return `# Flags of start and join
 
-Made by \`node scripts/flags.ts\` from \`src/settings/flag-table.ts\` and \`scripts/flags/snapshots.txt\`; a test compares.
+Made by \`node scripts/flags.ts\` from \`src/settings/flag-table.ts\`; a test compares.
 
 \`--eval-every\` is \`eval-every\` in a settings file, \`evalEvery\` in [the library](library.md) and \`eval_every\` in [\`grapevine.train\`](python.md), which has no keywords for ${notInTrain.join(', ')}.
 
 ## Flags of the run
 
-The run's creator decides these, and the [hyperparameters](hyperparameters.md) of \`--set\`. With \`join\` and \`--resume\`, only \`--env\` is accepted, to name a custom environment.
+The run's creator decides these, and the [hyperparameters](hyperparameters.md) of \`--set\`. With \`join\` and \`--resume\`, only \`--env\` is accepted, to name a custom environment. [Snapshots](snapshots.md) explains the flags for averaging.
 
 ${table(RUN_FLAGS, 3)}
 
@@ -163,11 +163,9 @@ ${table(LOCAL_FLAGS, 4)}
 ## Command line only
 
 ${table(COMMAND_FLAGS, 2)}
-
-${readFileSync(join(import.meta.dirname, 'flags/snapshots.txt'), 'utf8')}`
+`
 }
 
-/** The text of each file, by its path. */
 function withFindings(page: string): string {
   const rows = Object.entries(FINDINGS).flatMap(([consequence, own]) =>
     own.map(([codes, subject]) => `| \`${codes.join('`, `')}\` | ${consequence} | ${subject} |\n`),
@@ -175,6 +173,7 @@ function withFindings(page: string): string {
   return page.replace(/^\| codes \|.*\n(\|.*\n)*/m, () => `| codes | consequence | subject |\n|---|---|---|\n${rows.join('')}`)
 }
 
+/** The text of each file, by its path. */
 export async function generatedFiles(): Promise<ReadonlyMap<string, string>> {
   const at = (path: string) => join(import.meta.dirname, '..', path)
   return new Map([

@@ -22,17 +22,17 @@ const NORMALISED = {
 
 const SB3 = `## Settings of Stable-Baselines3 and rl-zoo3
 
-\`grapevine start --config ppo.yml --env CartPole-v1\` and \`grapevine.train("CartPole-v1", config="ppo.yml")\` read a file of rl-zoo3, or one entry of it. The algorithm is \`--algo\`, else the one in the file's name, else PPO; the file of an algorithm that Grapevine lacks, such as \`tqc.yml\`, is refused without \`--algo\`. Each setting also works alone, with \`--set\` or as a keyword. Those without an equivalent are refused together in one message, with the lines to delete.
+\`grapevine start --config ppo.yml --env CartPole-v1\` and \`grapevine.train("CartPole-v1", config="ppo.yml")\` read a file of rl-zoo3, or one entry of it. The algorithm is \`--algo\`, else the one in the file's name, else PPO. Each setting also works alone, with \`--set\` or as a keyword. Those without an equivalent are refused together in one message, with the lines to delete.
 
-The entry that is taken is printed: that of the environment's id, else that of the nearest other version (\`HalfCheetah-v4\` for \`HalfCheetah-v5\`), else \`atari\` for an Atari game, else \`default\`. \`grapevine.train\` finds the id below an instance's wrappers. An environment in a file goes by the file's name.
+The entry that is taken is printed: that of the environment's id, else that of the nearest other version (\`HalfCheetah-v4\` for \`HalfCheetah-v5\`), else \`atari\` for an Atari game, else \`default\`. An environment in a file goes by the file's name.
 
 Settings with both \`policy\` and \`n_timesteps\` count as an entry: what they leave out is as in Stable-Baselines3, including the network (NatureCNN for images of at least 36 x 36), the initial weights, and DQN's single environment, exploration schedule and uniform replay. No preset applies unless \`--preset\` names one, actions are not rescaled, and a plain \`learning_rate\` or \`clip_range\` is constant.
 
-- \`n_timesteps\` is \`--until steps=N\`, and the schedules end there. A limit in \`--until\` or \`steps=\` overrides it.
+- \`n_timesteps\` is \`--until steps=N\`, and the schedules end there.
 - \`lin_0.001\` for \`learning_rate\` or \`clip_range\` falls to the smallest valid value at the end of the run.
 - \`normalize\` takes True, False, or a dictionary of \`norm_obs\`, \`norm_reward\`, \`clip_obs\`, \`clip_reward\` and \`epsilon\`. It is for PPO, A2C and SAC.
 - \`policy_kwargs\` is a dictionary or its Python text, which is parsed and never evaluated. \`net_arch\` sets \`layers\` and \`criticLayers\`, so actor and critic share no dense layer.
-- \`env_wrapper\` takes the classes in the table below, and imports none. \`AtariWrapper\` stands for the preprocessing that Atari games have anyway, so it takes only its default arguments. For another wrapper, such as MiniGrid's \`FlatObsWrapper\`, delete the line and wrap the environment in the function that creates it.
+- \`env_wrapper\` takes the classes in the table below, and imports none. For another wrapper, such as MiniGrid's \`FlatObsWrapper\`, delete the line and wrap the environment in the function that creates it.
 - \`env_kwargs\` sets the environment's options. \`grapevine.train\` takes them only as its own keyword.
 `
 
@@ -65,9 +65,7 @@ export function hyperparameterReference(): string {
     '',
     '- The base values below apply where nothing else sets one. A preset overrides them, and so do the general defaults of [PPO](algorithms.md#ppo-without-a-preset), [SAC](algorithms.md#sac) and [Ape-X](algorithms.md#ape-x). `grapevine start --env ID --algo NAME --dry-run` prints the values that a run would use.',
     '- `learningRate` and `clipRange` move linearly to their final values over `horizonSteps` steps ([whose steps count](algorithms.md#schedules-and-the-end-of-a-run)). If you set only the first value, the final one keeps its ratio to it. For a constant learning rate, set both.',
-    '- Two names of one hyperparameter with different values are an error. A flag overrides a settings file under any name.',
     "- Where the two libraries use one name differently, Stable-Baselines3's meaning holds. In CleanRL's PPO, `batch_size` is the whole rollout, `vf_coef` weighs half the squared error, and `target_kl` has no factor of 1.5.",
-    '- Hyperparameters belong to the run: `join` and `--resume` cannot change them.',
     '- [`--search`](algorithms.md#search-for-hyperparameters) can vary those that are marked "searched", except with A3C and IMPALA. The range is its default one, widened to hold the given value.',
     '',
     ...table(
@@ -84,9 +82,6 @@ export function hyperparameterReference(): string {
         ),
       ),
     ),
-    SB3,
-    ...conversionTable(definitions),
-    DIFFERENCES,
     '## Shared hyperparameters',
     '',
     'The base value names the algorithms that have the hyperparameter, unless all have it.',
@@ -96,6 +91,9 @@ export function hyperparameterReference(): string {
       all.filter(({ having }) => having.length > 1).map((entry) => sharedRow(entry, definitions)),
     ),
     ...definitions.flatMap((definition) => section(definition, all)),
+    SB3,
+    ...conversionTable(definitions),
+    DIFFERENCES,
   ].join('\n')
 }
 
@@ -159,18 +157,30 @@ function section(definition: AlgorithmDefinition, all: readonly Entry[]): readon
   ]
 }
 
-/** One row for each conversion, however many algorithms have it. A common one is left out where algorithms have their own. */
+/**
+ * One row for each conversion, however many algorithms have it. A common one is left out where algorithms have their own. Settings that are
+ * always refused are only named, because the refusal says what to set instead.
+ */
 function conversionTable(definitions: readonly AlgorithmDefinition[]): readonly string[] {
-  const cellsOf = ({ names, about, convert }: Conversions[number]) =>
-    [names.map(code).join(', '), `${convert ? '' : 'refused: '}${about.replaceAll('*', '×')}`] as const
-  const own = definitions.flatMap((definition) => (definition.conversions ?? []).map((one) => ({ definition, cells: cellsOf(one) })))
-  const rows = [...Map.groupBy(own, ({ cells }) => cells.join()).values()].map((alike) => {
-    const [names, about] = alike[0]!.cells
-    return row(`${names} (${idsOf(alike.map(({ definition }) => definition))})`, about)
-  })
-  const ownNames = definitions.flatMap(({ conversions = [] }) => conversions.flatMap(({ names }) => names))
+  const namesOf = ({ names }: Conversions[number]) => names.map(code).join(', ')
+  const own = definitions.flatMap((definition) => (definition.conversions ?? []).map((conversion) => ({ definition, conversion })))
+  const ownNames = own.flatMap(({ conversion }) => conversion.names)
   const common = COMMON_CONVERSIONS.filter(({ names }) => !names.every((name) => ownNames.includes(name)))
-  return table(['their setting (for these algorithms)', 'here'], [...common.map((one) => row(...cellsOf(one))), ...rows])
+  const alike = Map.groupBy(own, ({ conversion }) => namesOf(conversion) + conversion.about)
+  const entries = [
+    ...common.map((conversion) => ({ ...conversion, label: namesOf(conversion) })),
+    ...[...alike.values()].map((some) => {
+      const { conversion } = some[0]!
+      return { ...conversion, label: `${namesOf(conversion)} (${idsOf(some.map(({ definition }) => definition))})` }
+    }),
+  ]
+  const rows = entries.filter(({ convert }) => convert).map(({ label, about }) => row(label, about.replaceAll('*', '×')))
+  const refused = entries.filter(({ convert }) => !convert).map(({ label }) => label)
+  return [
+    ...table(['their setting (for these algorithms)', 'here'], rows),
+    `These are refused, with a message that says what to use instead: ${refused.join('; ')}.`,
+    '',
+  ]
 }
 
 /** Empty if `--search` cannot vary the hyperparameter. */

@@ -1,4 +1,4 @@
-/** The README and docs/: their links lead somewhere, they list every warning, stay short, and use the words of Gymnasium and Stable-Baselines3. */
+/** The README and docs/: their links lead somewhere, they list every warning, stay short, describe the present, and use the field's words. */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -93,7 +93,9 @@ test('every link leads to a file, and to a heading in it', () => {
 test('a link to a merged page or a moved section leads to its subject on the site', () => {
   const links = Object.values(moved).map((place) => `[a](${place.replace(/#|$/, '.md$&')})`)
   assert.deepEqual(brokenLinks('docs/README.md', links.join(' ')), [])
-  assert.equal(movedTo(moved, 'averaging.html', '#codecs'), 'flags.html#codecs')
+  assert.equal(movedTo(moved, 'averaging.html', '#codecs'), 'snapshots.html#codecs')
+  assert.equal(movedTo(moved, 'flags.html', '#partners'), 'snapshots.html#partners')
+  assert.equal(movedTo(moved, 'flags.html', ''), null)
   assert.equal(movedTo(moved, 'gradients.html', '#faults'), 'swarms.html#groups')
   assert.equal(movedTo(moved, 'glossary.html', ''), 'index.html#glossary')
   assert.equal(movedTo(moved, 'swarms.html', '#groups'), null)
@@ -115,15 +117,23 @@ test('the index links every page', () => {
   )
 })
 
-test('the manual has at most 30 pages, and 30,000 hand-written words', () => {
-  assert.ok(pagesUnder('docs').length <= 30)
-  const written = pagesUnder('docs')
-    .map(read)
-    .filter((text) => !/^Made by `node scripts/m.test(text))
-    // The table of findings is generated too.
-    .map((text) => text.replace(/^\| codes \| consequence.*\n(\|.*\n)*/m, ''))
-  const words = written.flatMap((text) => text.match(/\S+/g) ?? []).length
-  assert.ok(words <= 30_000, `the hand-written pages have ${words} words; remove what is repeated or no longer true`)
+test('the manual has at most 31 pages and 36,000 words, generated pages included', () => {
+  const pages = pagesUnder('docs')
+  assert.ok(pages.length <= 31)
+  const words = pages.flatMap((page) => read(page).match(/\S+/g) ?? []).length
+  assert.ok(words <= 36_000, `the manual has ${words} words; remove what is repeated or no longer true`)
+})
+
+/** Grapevine's versions begin with 0. Four numbers are an address. */
+const versionsIn = (text: string) => text.match(/(?<![\d.])0\.\d+\.\d+(?!\.?\d)/g) ?? []
+
+test('only the page on upgrading names a version of Grapevine', () => {
+  assert.deepEqual(versionsIn('In 0.8.0, and until v0.10.0. Listen on 0.0.0.0:4001 or 10.0.0.1, with 0.4..0.9.'), ['0.8.0', '0.10.0'])
+  const pages = MANUAL.filter((page) => page !== join('docs', 'upgrading.md'))
+  assert.deepEqual(
+    inPages(pages, (_, text) => versionsIn(text)),
+    [],
+  )
 })
 
 test('every source file and folder that the maps of the sources name exists', () => {

@@ -160,7 +160,7 @@ export interface Hyperparameters {
   readonly normAdv?: Value
   /** Standardise advantages over the rollout. */
   readonly normaliseAdvantages?: boolean | 'auto' | 'always' | 'never' | 'running'
-  /** Store raw observations, and normalise them when a batch is drawn; on by default for environments that are not built in. */
+  /** Store raw observations, and normalise them when a batch is drawn; on in the general defaults. */
   readonly normaliseBatches?: boolean
   readonly normalize?: Value
   /** Standardise advantages over the rollout. */

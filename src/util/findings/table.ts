@@ -58,7 +58,7 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
     [['slow_line', 'slow_forwarder'], 'a link or the CPU limits [gossip](swarms.md#the-gossip-of-changes); [a second open port](guides/friends.md#a-second-open-port) relieves a forwarder'],
     [['stays_out', 'collects_alone'], 'a [group or shared replay](swarms.md#which-cooperation-a-run-gets) does not pay for this peer'],
     [['guest_left_out', 'own_changes_left_out'], "a [guest's](swarms.md#guests) changes or rewards keep differing"],
-    [['far_apart', 'muted', 'outgrown', 'averaging_failed'], 'the averaging of [snapshots](flags.md#snapshots), or a fault in any averaging. If a peer is muted repeatedly, ban it with `grapevine peers --ban PEER`'],
+    [['far_apart', 'muted', 'outgrown', 'averaging_failed'], 'the averaging of [snapshots](snapshots.md), or a fault in any averaging. If a peer is muted repeatedly, ban it with `grapevine peers --ban PEER`'],
     [['behind', 'kept_weights', 'far_donor'], "[catching up](running.md#catching-up) with other peers' weights. If a far source peer's weights were taken, join through another peer"],
     [['join_failed'], 'another peer could not join; `grapevine peers` keeps the reason. A wrong swarm key shows only on the joiner'],
     [['wrong_secret', 'secret_replaced'], 'two peers have different [secrets](security.md#trusted-peers)'],

@@ -21,7 +21,7 @@ export const HYPERPARAMETERS = {
   normaliseBatches: {
     kind: 'boolean',
     initial: false,
-    about: 'store raw observations, and normalise them when a batch is drawn; on by default for environments that are not built in',
+    about: 'store raw observations, and normalise them when a batch is drawn; on in the general defaults',
   },
   nStep: { kind: 'integer', initial: 3, min: 1, max: 1_000, sb3: 'n_steps', about: 'steps of the n-step return' },
   greedyReturns: {
