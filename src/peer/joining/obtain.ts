@@ -13,19 +13,16 @@ import { savedRunMs, savedSnapshot } from '../../learn/state.ts'
 import type { Network, PeerId } from '../../ports/network.ts'
 import type { Storage } from '../../ports/storage.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
-import { resumeCommand } from '../../settings/machines/commands.ts'
 import type { ProposedRun, RunChoice } from '../../settings/run-choice.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
 import { storedRun } from '../../store/addresses.ts'
 import type { Checkpoint } from '../../store/checkpoint-file.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { listClosedRuns } from '../../store/closure.ts'
-import { loadEvalEnvRecord } from '../../store/eval-env.ts'
-import { digitsOf } from '../../store/numbered-files.ts'
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { decodeManifest, requireOwn, runId, taskOf } from '../../wire/manifest.ts'
+import { decodeManifest, requireOwn, runId } from '../../wire/manifest.ts'
 import { standingBeside } from '../membership/learned.ts'
 import { standingOf } from '../membership/standings.ts'
 import { keepReplaced } from '../run/replaced.ts'
@@ -34,6 +31,7 @@ import type { Adopted } from './adopt.ts'
 import { checkCompatible } from './compatible.ts'
 import { createRun, initialiseFrom } from './create.ts'
 import { awaitManifest, joinRun, type ObtainedRun, openManifest } from './join.ts'
+import { leftBehind } from './left-behind.ts'
 import { memoryWarning } from './memory-need.ts'
 import { rememberAccess, staysOnMachine, trustsAll } from './own-trust.ts'
 import { keepPrivateArguments } from './private-arguments.ts'
@@ -104,7 +102,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
   const created = async (run: Run): Promise<Obtained> => {
     const tooLarge = memoryWarning(run.manifest, settings.memoryLimitBytes)
     if (tooLarge !== null) warn('needs_memory', tooLarge)
-    if (stored !== null) warn('run_left', await leftBehind(stored, folder, settings, ports.storage))
+    if (stored !== null) warn('run_left', await leftBehind(stored, run, folder, settings, ports.storage))
     return { run, joined: null, isNew: true }
   }
   if ('program' in choice) {
@@ -130,7 +128,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
   const { run, joined } = await (choice.proposed === undefined
     ? joinOrResume(choice, context)
     : joinProposed(choice.join, choice.proposed, stored, context))
-  if (stored !== null && stored.facts.run !== run.id) warn('run_left', await leftBehind(stored, folder, settings, ports.storage))
+  if (stored !== null && stored.facts.run !== run.id) warn('run_left', await leftBehind(stored, run, folder, settings, ports.storage))
   if (stored?.facts.run !== run.id || joined === null || settings.observe) return { run, joined }
   if (standingBeside(stored.facts, joined.from, joined.source, 0) === 'ahead') return { run, joined }
   if (!(await isNewer(stored, joined, run, context))) {
@@ -253,20 +251,6 @@ async function storedCheckpoint(storage: Storage, folder: string, settings: Peer
     if (error.code === 'no_checkpoint' || (error.code === 'bad_checkpoint' && !isReplaced)) return null
     throw error
   }
-}
-
-/** The warning that the data folder also holds another run, with the command that resumes it. */
-async function leftBehind({ facts, manifestBytes }: Checkpoint, folder: string, settings: PeerSettings, storage: Storage): Promise<string> {
-  const manifest = decodeManifest(manifestBytes)
-  const task = taskOf(manifest)
-  const steps = facts.steps.toLocaleString('en-US')
-  // A damaged record of the evaluation environment is ignored here. It is reported if the user resumes that run.
-  const record = await loadEvalEnvRecord(storage, facts.run).catch(() => null)
-  const evaluated = { evalEnv: record?.module?.file ?? record?.id ?? undefined, evalEnvOptions: record?.options }
-  // That run remembers its own key and allow-list, which this run's must not replace.
-  const ownAccess = { swarmKey: null, allow: null, trust: false }
-  const command = resumeCommand({ ...settings, ...evaluated, ...ownAccess }, folder, manifest, digitsOf(facts.run))
-  return `The data folder also holds run ${digitsOf(facts.run)}, which trained ${task} for ${steps} steps here and is left as it is; to resume that one instead: ${command}`
 }
 
 /** Adds a hint if all addresses are loopback addresses, which the user may have copied from another machine's output. */

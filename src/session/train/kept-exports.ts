@@ -14,13 +14,14 @@ import { runCheckpoints } from '../../saved/run-checkpoints.ts'
 import { fromCheckpoint, type SavedPolicy } from '../../saved/saved-policy.ts'
 import { loadBest } from '../../store/checkpoints.ts'
 import { launchedPeers } from '../../store/hosts.ts'
+import { digitsOf } from '../../store/numbered-files.ts'
 import { inTypeScript } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
 
 const EXPORTS = 'exports'
 
 /**
- * Exports the run's last policy, its best checkpoint and its chosen policy, and removes earlier exports. `winner` is that of a search, and
+ * Exports the run's last policy, its best checkpoint and its chosen policy, and removes its earlier exports. `winner` is that of a search, and
  * also stands for its last policy. Errors are ignored here: the caller of `train` then loads the policy itself, and gets the error there.
  */
 export async function keepExports(folder: string, choice: EnvironmentChoice, winner: SavedPolicy | null): Promise<void> {
@@ -43,7 +44,9 @@ export async function keepExports(folder: string, choice: EnvironmentChoice, win
       if (best !== null) await keep(`winner-${name}`, best)
     }
     const all = await readdir(join(folder, EXPORTS)).catch(() => [])
-    const earlier = all.filter((other) => !other.endsWith(name) && /^(winner-)?\d+-[0-9a-f]+\.safetensors$/.test(other))
+    // The folder's other runs keep theirs, since the policy of a class loads only from its export.
+    const ofRun = new RegExp(`^(winner-)?\\d+-${digitsOf(run)}\\.safetensors$`)
+    const earlier = all.filter((other) => !other.endsWith(name) && ofRun.test(other))
     // A file that another program has open may not be removable. The next export tries again.
     await Promise.allSettled(earlier.map((other) => rm(join(folder, EXPORTS, other))))
     const best = await loadBest(storage, run)

@@ -51,6 +51,17 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
   await assert.rejects(train(Coin, { ...options, steps: 500, learningRate: 0.1 }), { code: 'usage', message })
 })
 
+test('a new run in the folder of a class leaves the earlier policy, and prints the call that loads it', async (context) => {
+  const stderr = printed(context)
+  const options = { ...quiet(), steps: 500 }
+  const first = await train(Coin, options)
+  const second = await train(Coin, { ...options, initFrom: options.dataDir, verbose: true })
+  assert.notEqual(second.facts.run, first.facts.run)
+  const [, folder = '', run] = /to load its policy: await loadPolicy\((".*"), \{ run: "(\w+)" \}\)\n/.exec(stderr()) ?? []
+  const loaded = await loadFolder(JSON.parse(folder), { run })
+  assert.deepEqual([loaded.facts.run, loaded.facts.steps], [first.facts.run, first.facts.steps])
+})
+
 test('a callback changes the training instances and ends training, while evalEnv judges the policy', async () => {
   const seen: number[] = []
   let evaluated: number | null = null
