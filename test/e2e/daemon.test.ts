@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { afterEach, beforeEach, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { PeerDaemon } from '../../src/daemon/contract.ts'
 import { createPeer } from '../../src/daemon/daemon.ts'
@@ -44,8 +44,19 @@ function handles(): readonly string[] {
 }
 
 /** Handles are closed a turn or two of the event loop after they were told to. */
-async function assertNothingLeft(before: readonly string[], { dataDir }: Subject): Promise<void> {
+async function untilClosed(before: readonly string[]): Promise<void> {
   for (let turn = 0; turn < 1_000 && handles().length > before.length; turn++) await sleep(5)
+}
+
+// The last timers of one test's daemon must not count among the handles that the next test finds at its beginning.
+let handlesBeforeTest: readonly string[] = []
+beforeEach(() => {
+  handlesBeforeTest = handles()
+})
+afterEach(() => untilClosed(handlesBeforeTest))
+
+async function assertNothingLeft(before: readonly string[], { dataDir }: Subject): Promise<void> {
+  await untilClosed(before)
   assert.deepEqual([...handles()].sort(), [...before].sort())
   assert.deepEqual(
     readdirSync(dataDir).filter((name) => ['lock', 'control', 'control.sock'].includes(name)),

@@ -95,7 +95,8 @@ test("a forwarder's claim of a slow link slows only the peers that trust it", as
 
 test('an only guest whose rewards have the wrong sign is soon left out, and both peers are told why', async () => {
   const { peers, warnings } = await swarm(2, 50, 90, { guests: '1' }, (all) => singleOut(all[1]!))
-  // The evidence needs several whole episodes, and a message holds little more than one.
+  // Rewards are evidence only from four episodes on (REWARDS in changes/limits.ts), or honest guests with long episodes would be left out,
+  // as in the next test. A message here holds about 63 steps and an episode has 50, so three messages are too few.
   assert.ok(peers[0]!.heard[0]!.taken <= 4, JSON.stringify(peers[0]!.heard))
   assert.deepEqual(warnings.map(({ node, code, message }) => [node, code, message.includes(peers[1 - node]!.id)]).sort(), [
     [0, 'guest_left_out', true],

@@ -103,6 +103,8 @@ test('after a member crashed and lost steps, the swarm shows the total at which 
   await swarm.clock.run(3_000)
   // The crashed peer's only checkpoint was that of its start.
   const made = [...running, peers[2]!].reduce((sum, peer) => sum + progressOf(peer).steps, 0)
+  // A peer hears of the other two every 2 s, in which they make 128 steps, and it ends its own rollout of 16. So the run may overshoot by
+  // about 150 steps, all of which the ledger counts.
   for (const { peer } of running) assert.ok(peer.stats.swarm().steps === made && made < 3_150, `${peer.stats.swarm().steps} of ${made}`)
   for (const peer of running) await peer.leave()
 })

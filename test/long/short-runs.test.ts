@@ -13,7 +13,8 @@ async function ofThreeSeeds(env: string, steps: number, figure: string, flags = 
 
 test('eight peers set the dials nearly as well as one learner, which scores about 0.82', async () => {
   const score = await ofThreeSeeds('Dials', 20_000, 'score')
-  // They score about 0.77, and about 0.6 if they do not catch up or do not divide the rollout.
+  // Over ten seeds they score about 0.77, and 0.6 or less if they do not catch up or do not divide the rollout. The bound lies midway,
+  // because one of 0.75 would be within the noise of three seeds.
   assert.ok(score > 0.7, String(score))
 })
 
