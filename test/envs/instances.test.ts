@@ -175,3 +175,43 @@ test('a long episode is played to its end, and no limit is made up for an endles
   assert.deepEqual([seen?.lengthMean, advice], [2_300, []])
   assert.match(checked('Test/Endless-v0').advice!.join(), /^No episode ended in [\d,]+ random steps.*env\.maxEpisodeSteps=N\.$/)
 })
+
+/** The last of 50 steps pays for a goal, which `holder` keeps. `draw` gives the goal of each later episode from the one before. */
+function registerGoal(id: string, holder: () => { goal: number }, draw = (goal: number) => goal + 1): void {
+  registerEnv(id, () => {
+    const world = holder()
+    let [steps, goal] = [0, 0]
+    return {
+      observationSpace: { kind: 'box', shape: [1], low: -1e3, high: 1e3 },
+      actionSpace: { kind: 'discrete', n: 2 },
+      reset({ seed }: { seed?: number } = {}) {
+        steps = 0
+        world.goal = goal = seed ?? draw(goal)
+        return { observation: [goal % 1e3] }
+      },
+      step: () => ({
+        observation: [++steps],
+        reward: Number(steps === 50 && world.goal === goal),
+        terminated: steps === 50,
+        truncated: false,
+      }),
+    } as const
+  })
+}
+
+test("shared state is found although it shows only in an episode's last reward, and its look-alikes share a thread", async () => {
+  const world = { goal: 0 }
+  let draws = 0
+  registerGoal('Test/SharedGoal-v0', () => world)
+  registerGoal('Test/OwnGoal-v0', () => ({ goal: 0 }))
+  // Only its first episode follows from the seed.
+  registerGoal(
+    'Test/UnseededGoal-v0',
+    () => ({ goal: 0 }),
+    () => ++draws,
+  )
+  const found = []
+  for (const kind of ['Shared', 'Own', 'Unseeded']) found.push((await rehearsed(`Test/${kind}Goal-v0`)).sharing)
+  assert.deepEqual(found, ['exclusive', 'independent', 'independent'])
+  assert.equal(findingsOf('Test/OwnGoal-v0').endsSoon, undefined)
+})

@@ -131,7 +131,7 @@ export class Supervisor {
     if (invalid !== undefined && !this.#lost) this.#child?.reject(invalid)
     await this.#withRestarts(async () => {
       await this.#ensureChild()
-      await (this.#lost ? this.#begin(allOf(this.#worlds), this.#fresh ? this.#seeds(true) : null, '') : this.#rows(this.#stepFrame()))
+      await (this.#lost ? this.#begin(allOf(this.#worlds), this.#fresh ? this.#seeds(true) : null, '') : this.#step())
     })
     this.#answers.completeStep(this.#lost)
     this.#lost = false
@@ -263,9 +263,17 @@ export class Supervisor {
     try {
       await this.#rows(resetFrame(flags, seeds, options))
     } catch (error) {
-      if (seeds === null || !(error instanceof ChildFailure)) throw error
-      const named = seeds.length === 1 ? `seed ${seeds[0]}` : `seeds ${seeds[0]} to ${seeds.at(-1)}`
-      throw new ChildFailure(`${error.message} (in reset with the ${named})`, error.advice)
+      if (seeds === null) throw failedIn('reset', error)
+      throw failedIn(`reset with the ${seeds.length === 1 ? `seed ${seeds[0]}` : `seeds ${seeds[0]} to ${seeds.at(-1)}`}`, error)
+    }
+  }
+
+  /** Python resets an instance within the step that ends its episode, so a process that is lost cannot say which of the two calls failed. */
+  async #step(): Promise<void> {
+    try {
+      await this.#rows(this.#stepFrame())
+    } catch (error) {
+      throw failedIn(this.#plan.autoreset ? "step, or in the reset after an episode's last step" : 'step', error)
     }
   }
 
@@ -342,4 +350,9 @@ export class Supervisor {
 /** The flags that reset all environment instances of a lane. */
 function allOf(worlds: readonly number[]): Uint8Array {
   return new Uint8Array(worlds.length).fill(1)
+}
+
+/** Adds the environment's `call` to the message of a process that failed. Any other error is returned as it is. */
+function failedIn(call: string, error: unknown): unknown {
+  return error instanceof ChildFailure ? new ChildFailure(`${error.message} (in ${call})`, error.advice) : error
 }

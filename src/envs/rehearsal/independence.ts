@@ -55,8 +55,12 @@ export async function independenceOf(
   }
 
   // 3. If the steps do not repeat even without a second instance, nothing can be shown. That a second one cannot exist is still a result.
+  //    Many environments seed only their first episode, and are judged by the steps that do repeat.
   await stage.clear()
-  if (!together.isFatal && !(await repeats())) return { sharing: 'unproven', randomness: 'unseeded' }
+  if (!together.isFatal && !(await repeats()))
+    return together.beginsAlike
+      ? { sharing: 'independent', identical: together.identical }
+      : { sharing: 'unproven', randomness: 'unseeded' }
 
   // 4. Otherwise each instance needs a process of its own, if that helps.
   const beside = canIsolate ? 'apart' : 'together'
@@ -75,25 +79,24 @@ export async function independenceOf(
   return { sharing: 'exclusive', clash: last.clash }
 }
 
-interface Outcome {
+interface Outcome extends Omit<Replayed, 'repeats'> {
   /** What went wrong, as a clause, or null if the first instance repeated its steps. */
   readonly clash: string | null
   /** Whether the first instance gave other steps. */
   readonly differs: boolean
   /** Whether the second instance could not be created, or a call hung. No unseeded randomness explains that. */
   readonly isFatal: boolean
-  readonly identical: boolean
 }
 
 async function outcomeOf(playing: Promise<Replayed>): Promise<Outcome> {
   try {
-    const { repeats, identical } = await playing
+    const { repeats, ...seen } = await playing
     const clash = repeats ? null : 'with the same seed and actions, one gives other steps while a second one runs'
-    return { clash, differs: !repeats, isFatal: false, identical }
+    return { clash, differs: !repeats, isFatal: false, ...seen }
   } catch (error) {
     const { besideOthers, lastFault, stalled } = error instanceof GrapevineError ? error.data : ({} as GrapevineError['data'])
     const ofSecond = `one could be created, but another instance ${String(lastFault).replace(/^it /, '')}`
     const clash = besideOthers ? ofSecond : `while two instances run, ${stalled ?? `one fails (${messageOf(error).replace(/\.$/, '')})`}`
-    return { clash, differs: false, isFatal: besideOthers === true || stalled !== undefined, identical: false }
+    return { clash, differs: false, isFatal: besideOthers === true || stalled !== undefined, beginsAlike: false, identical: false }
   }
 }

@@ -56,7 +56,7 @@ export interface Findings {
 /** The play of one instance, with what a replay needs. */
 export interface Alone {
   readonly findings: Findings
-  readonly recording: Pick<Recording, 'actions' | 'digests' | 'rows'>
+  readonly recording: Pick<Recording, 'actions' | 'digests' | 'rows' | 'usualSteps'>
   /** The play's duration, including the instance's creation. */
   readonly tookMs: number
   /** Whether the instance threw or crashed, and was created again. */
@@ -85,6 +85,8 @@ export interface Replay {
 
 export interface Replayed {
   readonly repeats: boolean
+  /** Whether at least the usual steps repeated, which come before those that only complete whole episodes. */
+  readonly beginsAlike: boolean
   readonly identical: boolean
 }
 
@@ -185,7 +187,8 @@ function playRounded(id: string, options: Options, depth: Depth, player: Player)
   }
   return closing(first, () => {
     // Asynchronous instances gain most from sharing a thread, in which many can wait at once, so a slow one gets the time for a proof.
-    const recording = record(first, { ...player, isPatient, ...(findEnvironment(id, options).isRemote && { leastSteps: PROVING_STEPS }) })
+    const least = findEnvironment(id, options).isRemote && { leastSteps: PROVING_STEPS }
+    const recording = record(first, { ...player, isPatient, hasFaulted: () => hadFaults, ...least })
     const alone = aloneOf(id, options, recording, { ...player, tookMs: nowMs() - beganMs, hadFaults }, depth)
     const hasTime = isPatient || REACH_STEPS * recording.sample.stepMs < REACH_MS
     const reach = hasTime && usefulReach(first, { seed: SEED, nowMs, ...(!isPatient && { continues: forMs(2 * REACH_MS, nowMs) }) })
@@ -201,11 +204,11 @@ export function aloneOf(
   play: Pick<Alone, 'tookMs' | 'hadFaults'> & Pick<Player, 'chance'>,
   depth: Depth,
 ): Alone {
-  const { outside, contents, stepMs, sample, actions, digests, rows } = recording
+  const { outside, contents, stepMs, endsSoon, actions, digests, rows, usualSteps } = recording
   const narrow = narrowParts(recording.levels)
   return {
-    findings: { outside, contents, stepMs, ...(narrow.length > 0 && { narrow }), ...(sample.lengths.length > 0 && { endsSoon: true }) },
-    recording: { actions, digests, rows },
+    findings: { outside, contents, stepMs, ...(narrow.length > 0 && { narrow }), ...(endsSoon && { endsSoon }) },
+    recording: { actions, digests, rows, usualSteps },
     tookMs: play.tookMs,
     hadFaults: play.hadFaults,
     mayUseChance: sourceOf(id).inPython || play.chance?.isUsed() === true,
@@ -223,12 +226,14 @@ export function playAgain(id: string, given: Options, alone: Alone, replay: Repl
   const own = { ...given, ...addedOptions(alone.findings) }
   const options = alone.inPython ? { ...own, ...inPython(id, own, alone, replay) } : own
   const environment = { id, sharing: beside === 'apart' ? 'shared' : 'independent' } as const
-  const repeats = (begun?: Recorder['begun']): boolean => {
+  const played = (begun?: Recorder['begun']): Omit<Replayed, 'identical'> => {
     const make = () => makeInstances(environment, beside === null || isSingle ? 1 : 2, options, faultsOf(alone))
     const vector = madeAlike(id, own, { nowMs, ...(chance && { chance }) }, make)
     const { digests } = closing(vector, () => record(vector, { nowMs, chance, repeats: alone.recording, begun }))
     // In other threads Math.random cannot be seeded, so the steps of a module that draws from it say nothing there.
-    return (beside === 'apart' && chance?.isUsed() === true) || digests.every((digest, step) => digest === alone.recording.digests[step])
+    const saysNothing = beside === 'apart' && chance?.isUsed() === true
+    const differsAt = saysNothing ? -1 : digests.findIndex((digest, step) => digest !== alone.recording.digests[step])
+    return { repeats: differsAt < 0, beginsAlike: differsAt < 0 || differsAt > alone.recording.usualSteps }
   }
   let [wereCompared, identical] = [false, false]
   const compare: Recorder['begun'] = (pair, observations, firstResetMs) => {
@@ -241,7 +246,8 @@ export function playAgain(id: string, given: Options, alone: Alone, replay: Repl
   }
   // `compare` plays extra episodes, and an instance may carry state over from them. That looks like state shared between instances, so a
   // mismatch after `compare` is confirmed with new instances and without `compare`.
-  return { repeats: repeats(seeksTwins && compare) || (wereCompared && repeats()), identical }
+  const first = played(seeksTwins && compare)
+  return { ...(!first.repeats && wereCompared ? played() : first), identical }
 }
 
 /** The bridge's options for a replay. */

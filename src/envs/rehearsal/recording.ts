@@ -21,6 +21,12 @@ export const SEED = 7
 /** The further resets that show how an input varies if it is drawn once in an episode. They must fit into PREFLIGHT_STEPS_MS. */
 const MORE_RESETS = 8
 
+/**
+ * Shared state may show only in an episode's last reward, and two instances may have the same goal by chance. So the usual steps are
+ * followed by further ones until `episodes` have ended, within `steps` and `ms` in all. A patient recording has PREFLIGHT_STEPS_MS.
+ */
+const WHOLE = { episodes: 8, steps: 1_000, ms: 120 }
+
 export interface Recording {
   readonly sample: Sample
   readonly actions: readonly Actions[]
@@ -33,7 +39,11 @@ export interface Recording {
   readonly levels: Levels
   /** The median duration of a vector step divided by the number of rows, in milliseconds. */
   readonly stepMs: number
-  /** True if the recording has as many steps as it would have had without the option `Recorder.steps`. */
+  /** The number of usual steps. Any further ones (WHOLE) add only their actions and digests. */
+  readonly usualSteps: number
+  /** Whether an episode ended within the usual steps. */
+  readonly endsSoon: boolean
+  /** True if the recording has as many steps as it would have had without the option `Recorder.steps`, and with `hasFaulted`. */
   readonly isUsual: boolean
 }
 
@@ -54,6 +64,8 @@ export interface Recorder {
   readonly repeats?: Pick<Recording, 'actions' | 'rows'>
   /** If set, further resets follow the steps, as they otherwise do only where an input calls for them. */
   readonly resetsMore?: true
+  /** If given, whole episodes are recorded (WHOLE), as long as this says that the instance has had no fault. */
+  readonly hasFaulted?: () => boolean
   /** Called after the first reset. */
   readonly begun?: ((vector: VectorEnvironment, observations: Float32Array, resetMs: number) => void) | undefined
 }
@@ -61,7 +73,7 @@ export interface Recorder {
 /** Resets `vector` with a fixed seed and records random steps. Leaves `vector` open, and passes on its errors. */
 export function record(
   vector: VectorEnvironment,
-  { nowMs, chance, steps: most, leastSteps = SURVEY_STEPS_MIN, isPatient, repeats, resetsMore, begun }: Recorder,
+  { nowMs, chance, steps: most, leastSteps = SURVEY_STEPS_MIN, isPatient, repeats, resetsMore, hasFaulted, begun }: Recorder,
 ): Recording {
   const { observationSpace: space } = vector
   const rows = repeats?.rows ?? vector.count
@@ -76,8 +88,8 @@ export function record(
     chance?.seed(actions.length)
   }
   const beganMs = nowMs()
-  let resetMs = 0
-  const hear = (out: VectorBuffers) => {
+  let [resetMs, usualSteps, episodes, endsSoon] = [0, 0, 0, false]
+  const examine = (out: VectorBuffers) => {
     if (digests.length === 0) {
       resetMs = nowMs() - beganMs
       begun?.(vector, out.observations, resetMs)
@@ -85,6 +97,16 @@ export function record(
     } else inputs.hearStep(out)
     bounds.hear(out)
     if (!repeats) watch.hear(out)
+  }
+  const hear = (out: VectorBuffers) => {
+    if (actions.length === usualSteps) examine(out)
+    else if (hasFaulted?.()) {
+      // A replay that met the same fault would blame the second instance.
+      actions.pop()
+      return
+    }
+    if (digests.length > 0 && (vector.team?.over[0] ?? out.terminated[0]! | out.truncated[0]!)) episodes++
+    endsSoon ||= episodes > 0 && actions.length === usualSteps
     const ends = [out.rewards, out.terminated, out.truncated].map((values) => Float32Array.from(values.subarray(0, rows)))
     digests.push(digestOf(out.observations.subarray(0, rows * space.low.length), ...ends))
   }
@@ -94,11 +116,27 @@ export function record(
   const steps = repeats?.actions.length ?? most ?? usual
   const [inTime, inLongerTime] = [forMs(PREFLIGHT_STEPS_MS, nowMs), forMs(SURVEY_REPEAT_MS, nowMs)]
   const isWatching = () => most === undefined && watch.wantsMore && (isPatient || inLongerTime())
-  const continues = () =>
+  const isUsualDue = () =>
     [repeats, isPatient && trusted, isWatching(), inTime(), inLongerTime() && actions.length < leastSteps].some(Boolean)
+  const inWholeTime = forMs(isPatient ? PREFLIGHT_STEPS_MS : WHOLE.ms, nowMs)
+  const lacksEpisodes = () => inWholeTime() && episodes < WHOLE.episodes && actions.length < WHOLE.steps
+  const continues = () => {
+    const isFurtherDue = lacksEpisodes() && hasFaulted?.() === false
+    if (actions.length > usualSteps || usualSteps === steps || !(isUsualDue() || usualSteps === 0)) return isFurtherDue
+    usualSteps++
+    return true
+  }
   const random = seededRandom(SEED, 'survey', vector.count)
   chance?.seed(0)
-  const sample = sampleVector(vector, { seed: SEED, random, steps, nowMs, continues, choose, hear })
+  const sample = sampleVector(vector, {
+    seed: SEED,
+    random,
+    steps: hasFaulted ? Math.max(steps, WHOLE.steps) : steps,
+    nowMs,
+    continues,
+    choose,
+    hear,
+  })
   const hasTime = !repeats && (isPatient || MORE_RESETS * resetMs < PREFLIGHT_STEPS_MS)
   if (hasTime && (resetsMore || (trusted && inputs.levels.inputs.some(isUndecided)))) {
     const observations = new Float32Array(vector.count * space.low.length)
@@ -107,9 +145,10 @@ export function record(
       inputs.hearReset(observations)
     }
   }
-  const isUsual = !watch.wantsMore && (steps === usual || actions.length < Math.min(steps, usual))
+  const isUsual = !watch.wantsMore && !lacksEpisodes() && (steps === usual || actions.length < Math.min(steps, usual))
   const stepMs = sample.stepMs / vector.count
-  return { sample, actions, rows, digests, contents: watch.contents, outside: bounds.outside, levels: inputs.levels, stepMs, isUsual }
+  const seen = { contents: watch.contents, outside: bounds.outside, levels: inputs.levels }
+  return { ...seen, sample, actions, rows, digests, stepMs, usualSteps, endsSoon, isUsual }
 }
 
 /** Returns the result of `use(vector)`, and closes the vector even if `use` throws. */

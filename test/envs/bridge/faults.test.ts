@@ -111,7 +111,7 @@ for (const [fault, reason] of [
       await new Promise(setImmediate)
       const told = warnings.filter((message) => message.startsWith(`Python process ${first} of gym:Fake-v0 (rows 0 to 1) `))
       assert.equal(told.length, 1)
-      assert.match(told[0]!, new RegExp(`\\) ${reason.source}; it is started again .*\\(restart 1\\)`))
+      assert.match(told[0]!, new RegExp(`\\) ${reason.source} \\(in step, or in the reset .*\\); it is started again .*\\(restart 1\\)`))
     })
 }
 
