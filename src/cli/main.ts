@@ -166,11 +166,11 @@ function usageMessage(error: CommanderError, program: Command, argv: readonly st
 async function withoutTypedText(error: unknown, argv: readonly string[]): Promise<unknown> {
   const sets = argv.map((word) => word.replace(/^--set=/, '')).filter((word) => word.startsWith('env.'))
   if (sets.length === 0) return error
-  const [{ withoutQuotedOptions }, { earlyOptions }] = await Promise.all([
+  const [{ withoutQuotedOptions }, { earlyOptions, parsable }] = await Promise.all([
     import('../envs/privacy/text.ts'),
     import('../settings/assignments.ts'),
   ])
-  return withoutQuotedOptions(error, earlyOptions(sets))
+  return withoutQuotedOptions(error, earlyOptions(parsable(sets)))
 }
 
 function report(error: unknown, argv: readonly string[], io: Io): number {

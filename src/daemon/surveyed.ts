@@ -3,6 +3,7 @@
  * follows from it. The run's network and wrappers are chosen from the survey.
  */
 
+import { describedVector } from '../envs/fit/described.ts'
 import { usualForms } from '../envs/fit/integers.ts'
 import { OFFSETS } from '../envs/fit/offsets.ts'
 import { probeSpaces } from '../envs/fit/spaces.ts'
@@ -11,7 +12,7 @@ import { hasIndex } from '../envs/indexed.ts'
 import { defaultMaxRows, hasSequence, isTooManyRows, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { PROCESSES_MAX } from '../envs/python/limits.ts'
 import { optionsHere } from '../envs/python/tasks/arguments.ts'
-import { findEnvironment, makeVectorEnv, takesTurns } from '../envs/registry.ts'
+import { findEnvironment, takesTurns } from '../envs/registry.ts'
 import { canIsolate, isIsolated } from '../envs/rehearsal/instances.ts'
 import { addedOptions } from '../envs/rehearsal/plays.ts'
 import type { Rehearsal } from '../envs/rehearsal/rehearsal.ts'
@@ -204,8 +205,7 @@ function instancesFor({ algorithm, hyperparameters, given = [], asked, adapts }:
 function unsurveyedMaxRows({ environment, environmentOptions }: NewRun, error: unknown): number | undefined {
   if (MAX_ROWS_OPTION in environmentOptions) return undefined
   try {
-    const one = makeVectorEnv(environment, 1, environmentOptions)
-    one.close()
+    const one = describedVector(environment, environmentOptions)
     return hasSequence(one.observationSpace) ? defaultMaxRows(isTooManyRows(error) ? Number(error.data.rows) : 0, one) : undefined
   } catch {
     // Ignore the error, because planning the run creates the environment again and reports it then.

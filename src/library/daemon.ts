@@ -7,6 +7,7 @@ import { IndexClaim } from '../daemon/index-claim.ts'
 import { earlyNumbered } from '../daemon/peer-indices.ts'
 import { continuedOptions, storedEnvironment } from '../daemon/run-environment.ts'
 import { declareSingle, type Single } from '../envs/life/single.ts'
+import { namedSource } from '../envs/source.ts'
 import { fetchHosts } from '../launch/asking/folder-hosts.ts'
 import { Launcher } from '../launch/launcher.ts'
 import type { AgentTask } from '../platform/node/agents/task.ts'
@@ -14,9 +15,10 @@ import { availableCores } from '../platform/node/cores.ts'
 import { ownEnvironment, untriedEnvironment } from '../platform/node/modules/own-environment.ts'
 import { readNetworkModule } from '../platform/node/modules/own-network.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
-import { earlyOptions, givesOneInstance, withAssigned } from '../settings/assignments.ts'
+import { earlyOptions, givesOneInstance, parsable, withAssigned } from '../settings/assignments.ts'
+import { hasEarlyFault } from '../settings/early-faults.ts'
 import { flagsOf } from '../settings/given.ts'
-import { resolveSettings } from '../settings/settings.ts'
+import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { settingsOfAgent } from './agent.ts'
 
 /** The options of `createPeer`, with each environment given as the text that `--env` or `--eval-env` would take. */
@@ -27,13 +29,20 @@ export type Flags = Readonly<Record<string, unknown>> & { readonly join?: readon
  * custom environment, if there is one, and `single` comes from a run that is continued. Throws a GrapevineError that lists every problem.
  */
 export function daemonOf(
-  { join, ...flags }: Flags,
+  flags: Flags,
   task: AgentTask | null,
   own: OwnModule | undefined = task?.module,
   single?: Single | null,
 ): PeerDaemon {
   declareSingle(single ?? (givesOneInstance([flags.set]) ? {} : null))
-  const settings = resolveSettings({
+  const settings = settingsOf(flags, task, own)
+  return settings.hosts === undefined
+    ? createLoneDaemon(settings, { fetchHosts })
+    : new Launcher(settings, { fetchHosts }, { command: process.env.GRAPEVINE_SSH })
+}
+
+function settingsOf({ join, ...flags }: Flags, task: AgentTask | null, own: OwnModule | undefined, isUnloaded = false): PeerSettings {
+  return resolveSettings({
     command: join === undefined ? 'start' : 'join',
     addresses: join ?? [],
     flags: { 'no-http': flags.http === undefined, ...(task === null ? flags : settingsOfAgent(task, flags, join !== undefined)) },
@@ -43,10 +52,8 @@ export function daemonOf(
     cores: availableCores(),
     variables: process.env,
     randomSeed: randomInt(2 ** 32),
+    isUnloaded,
   })
-  return settings.hosts === undefined
-    ? createLoneDaemon(settings, { fetchHosts })
-    : new Launcher(settings, { fetchHosts }, { command: process.env.GRAPEVINE_SSH })
 }
 
 /** Like `daemonOf`, but first loads the environment. A peer that joins or resumes a run names the environment only to load its code. */
@@ -56,7 +63,9 @@ export async function loadedDaemon(flags: Flags): Promise<PeerDaemon> {
   const isContinued = creates && flags.continue === true && typeof env === 'string' && typeof folder === 'string'
   const stored = isContinued ? await storedEnvironment(folder) : null
   const given = stored === null ? flags : withAssigned(flags, continuedOptions(String(env), stored.environment, [flags.set]))
-  const options = earlyOptions([given.set], env)
+  if (typeof env === 'string' && namedSource(env) !== null && hasEarlyFault([{ ...flags, join: undefined }]))
+    settingsOf(flags, null, undefined, true)
+  const options = earlyOptions(parsable([given.set]), env)
   const single = stored?.single ?? (givesOneInstance([given.set]) ? {} : null)
   declareSingle(single)
   const checks = new IndexClaim()

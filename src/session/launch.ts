@@ -17,11 +17,14 @@ import { withTimes } from '../peer/joining/timed.ts'
 import { systemClock } from '../platform/node/clock.ts'
 import { availableCores } from '../platform/node/cores.ts'
 import { defaultFolders } from '../platform/node/data-folder.ts'
+import { untriedEnvironment } from '../platform/node/modules/own-environment.ts'
 import { systemRandom } from '../platform/node/random.ts'
 import { endPreflight, tryNetwork } from '../platform/node/threads/preflight.ts'
 import { timeTask } from '../platform/node/threads/task-times.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
-import { earlyOptions } from '../settings/assignments.ts'
+import { earlyOptions, parsable } from '../settings/assignments.ts'
+import { hasEarlyFault } from '../settings/early-faults.ts'
+import { told } from '../settings/faults.ts'
 import { type PeerSettings, resolveSettings } from '../settings/settings.ts'
 import { loadDaemon, prepareDaemon } from './ahead.ts'
 import { DONE } from './exit.ts'
@@ -79,7 +82,8 @@ export async function withStartSettings<T>(
   try {
     for (const [index, flags] of all.entries()) {
       const given = await readGiven(flags, io)
-      const key = JSON.stringify([given.merged.env, earlyOptions(given.sets, given.merged.env)])
+      await refuseEarly({ command: 'start', flags, given, creates: true }, io)
+      const key = JSON.stringify([given.merged.env, earlyOptions(parsable(given.sets), given.merged.env)])
       const loading = { creates: true, isDryRun: true, checks, io, doing: () => undefined }
       const loaded = environments.get(key) ?? (await loadEnvironment(given, loading))
       environments.set(key, loaded)
@@ -97,6 +101,7 @@ async function resolveAndRun(command: Command, flags: PeerFlags, checks: IndexCl
   const { io, doing = (sentence) => isWatched(flags, io) && io.err.write(`${sentence}\n`) } = context
   const given = await readGiven(flags, io)
   const creates = command === 'start' && (given.merged.resume ?? false) === false
+  await refuseEarly({ command, flags, given, creates }, io)
   const loaded = await loadEnvironment(given, { creates, isDryRun: flags.dryRun, checks, io, doing })
   const session = { command, flags, given, creates, loaded }
   const resolved = await resolve(session, io)
@@ -110,10 +115,24 @@ async function resolveAndRun(command: Command, flags: PeerFlags, checks: IndexCl
   return run(session, settings, context)
 }
 
+/** Throws the mistakes that show without the custom environment, so that no instance is created with only a part of the settings. */
+async function refuseEarly(session: Omit<Session, 'loaded'>, io: Io): Promise<void> {
+  const { merged, faults, file, onLine } = session.given
+  const source = typeof merged.env === 'string' ? namedSource(merged.env) : null
+  if (source === null || source.kind === 'program') return
+  if (faults.length === 0 && !hasEarlyFault([file?.values, onLine])) return
+  // A module that cannot be read is reported with the other mistakes.
+  if (!source.inPython) await untriedEnvironment(merged.env).catch(told(faults, ['env']))
+  await resolve(session, io)
+}
+
 /** Validates all that was given, and adds the defaults. Throws one error that lists every mistake. */
-async function resolve({ command, flags, given, creates, loaded }: Session, io: Io): Promise<PeerSettings> {
+async function resolve(
+  { command, flags, given, creates, loaded }: Omit<Session, 'loaded'> & Partial<Session>,
+  io: Io,
+): Promise<PeerSettings> {
   const { file, merged, faults } = given
-  const { own, modules } = loaded
+  const { own, modules } = loaded ?? { own: null, modules: [] }
   const { onLine, networkModule, program } = await readNamedFiles(given)
   return resolveSettings({
     command,
@@ -132,6 +151,7 @@ async function resolve({ command, flags, given, creates, loaded }: Session, io: 
     networkModule,
     program,
     faults,
+    isUnloaded: loaded === undefined,
     cores: availableCores(),
     variables: io.env,
     randomSeed: systemRandom.uint32(),

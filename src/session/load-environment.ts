@@ -13,7 +13,7 @@ import { ownEnvironment, untriedEnvironment } from '../platform/node/modules/own
 import { loadRehearsalAhead } from '../platform/node/threads/preflight.ts'
 import { LOADING, slowPlays } from '../platform/node/threads/stage.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
-import { earlyOptions, givesOneInstance } from '../settings/assignments.ts'
+import { earlyOptions, givesOneInstance, parsable } from '../settings/assignments.ts'
 import { told } from '../settings/faults.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { parsedJson } from '../util/json.ts'
@@ -47,7 +47,7 @@ export async function loadEnvironment(given: Given, loading: Loading): Promise<L
   const { merged, sets, stored, faults } = given
   const { creates, checks, io, doing } = loading
   const { env, 'run-options': ofLauncher } = merged
-  const options = earlyOptions(sets, env)
+  const options = earlyOptions(parsable(sets), env)
   if (typeof env === 'string' && namedSource(env) !== null) doing('Loading and checking the environment.')
   declareLimits(given)
   if (typeof env === 'string' && namedSource(env)?.inPython) await startPython(env, options.python, given, loading)

@@ -8,7 +8,8 @@ import { withoutTrials } from '../envs/trials/option.ts'
 import { COMMON } from '../learn/algorithms/rules.ts'
 import type { HyperValue } from '../ports/learner-settings.ts'
 import type { Chosen } from '../ports/machine.ts'
-import { assignedName } from '../util/advice.ts'
+import { assignedName, flag } from '../util/advice.ts'
+import { GrapevineError } from '../util/errors.ts'
 import type { Faults } from './faults.ts'
 import { readAssignments } from './readers.ts'
 import type { Read } from './values.ts'
@@ -97,11 +98,11 @@ export function environmentOptions(assigned: Assigned, inPython: boolean): Reado
 /**
  * The environment's options before the settings are validated, for checks that play single episodes. The option that joins several episodes
  * into a meta-learning trial is left out. If `env` names a JavaScript module, the values are read as that module's run will read them.
- * They keep Python's kinds only if `env` names a Python environment.
+ * They keep Python's kinds only if `env` names a Python environment. Throws as `checkedAssignments` does.
  */
 export function earlyOptions(sets: readonly unknown[], env?: unknown): Readonly<Record<string, unknown>> {
   const source = typeof env === 'string' ? namedSource(env) : null
-  const options = withoutTrials(environmentOptions(earlyAssignments(sets), source?.kind !== 'module'))
+  const options = withoutTrials(environmentOptions(checkedAssignments(sets), source?.kind !== 'module'))
   return source?.inPython ? options : withoutKinds(options)
 }
 
@@ -110,6 +111,20 @@ export function givesOneInstance(sets: readonly unknown[]): boolean {
   const { sb3, cleanRl } = COMMON.environments
   const counts = sets.flatMap((set) => ['environments', sb3, cleanRl].flatMap((name) => earlyAssignments([set])[name] ?? []))
   return counts.at(-1) === 1
+}
+
+/** Like `earlyAssignments`, for values that reach an environment. Throws `usage` for a source that cannot be parsed, and calls it `place`. */
+export function checkedAssignments(sets: readonly unknown[], place = flag('set')): Assigned {
+  for (const set of sets) {
+    const read = readSet(set ?? {})
+    if ('fault' in read) throw new GrapevineError('usage', 'local', `${place} ${read.fault}.`)
+  }
+  return earlyAssignments(sets)
+}
+
+/** The sources that can be parsed, for a caller that reports the others itself and creates no instance if there are any. */
+export function parsable(sets: readonly unknown[]): readonly unknown[] {
+  return sets.filter((set) => 'value' in readSet(set ?? {}))
 }
 
 /** Merges the `set` values of several sources; later ones win. A source that cannot be parsed is left out here, and reported elsewhere. */

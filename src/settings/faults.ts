@@ -15,7 +15,9 @@ export class Faults {
   readonly #names = new Set<string>()
   readonly #told: ReadonlySet<string>
 
-  constructor(found: readonly Fault[]) {
+  /** `unknown` names further fields whose values are unknown. */
+  constructor(found: readonly Fault[], unknown: readonly string[] = []) {
+    for (const name of unknown) this.#names.add(name)
     for (const { code, message, fields = [] } of found) {
       this.add(code, message)
       for (const name of fields) this.#names.add(name)

@@ -164,7 +164,7 @@ function proposeFor(asked: Asked, { given: typed, environment, options, randomSe
   const game = isMade && faults.try(() => takesTurns(environment, options)) === true
   const { algorithm, reason } = hindsight
     ? { algorithm: forGoals, reason: 'goals' as const }
-    : chooseAlgorithm(subject, typed, sets.map(hyperparametersIn), game)
+    : chooseAlgorithm(faults.has('env') ? '' : subject, typed, sets.map(hyperparametersIn), game)
   const isEntry = !faults.has('algo') && startsFromSb3(asked, algorithm)
   const budgeted = isEntry || faults.has('algo') ? typed : withPresetForBudget(typed, Object.assign({}, ...sets), algorithm, subject)
   const given = withoutPooling(budgeted, algorithm)

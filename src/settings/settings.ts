@@ -125,6 +125,8 @@ export interface SettingsSources {
   readonly program?: ProgramOffer | null
   /** Faults that the caller has already found. */
   readonly faults?: readonly Fault[]
+  /** True if the custom environment is not loaded. The result is then useless, and only the faults of the other settings count. */
+  readonly isUnloaded?: boolean | undefined
   /** The number of cores that this process may use, from which the default of `--cores` is derived. Taken as 1 if absent. */
   readonly cores?: number
   /** The process's environment variables, for `--rendezvous auto` and a scheduler's ranks. */
@@ -174,7 +176,7 @@ function engineThreads({ threads }: GivenSettings, actors: number, cores: number
  * The error's own code is their common code, or `usage` if they differ.
  */
 export function resolveSettings(sources: SettingsSources): PeerSettings {
-  const faults = new Faults(sources.faults ?? [])
+  const faults = new Faults(sources.faults ?? [], sources.isUnloaded ? ['env'] : [])
   const { file } = sources
   const inFile = readGiven(file?.values ?? {}, sources.command, file?.path ?? null, faults)
   const onLine = readGiven(sources.flags, sources.command, null, faults)

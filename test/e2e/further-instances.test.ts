@@ -77,6 +77,28 @@ function project(context: TestContext, name: Name, begin = '') {
   }
 }
 
+test('settings that are refused create no instance', (context) => {
+  const { cwd, command } = project(context, 'shop.mjs')
+  writeFileSync(join(cwd, 'list.yaml'), 'set:\n  n_envs: 1\n  env.gains: [1, 2]')
+  for (const [words, fault] of [
+    ['start --dry-run --set n_envs=1 --set env.serial=9007199254740993', /env\.serial has more digits/],
+    ['start --dry-run --config list.yaml', /for env\.gains, not \[1,2\]/],
+    ['start --dry-run --config missing.yaml', /Cannot read the settings/],
+    ['start --dry-run --set n_env=1', /"n_env".* is not a hyperparameter of ppo/],
+    ['simulate --set env.gains={1:2}', /env\.gains has a set/],
+  ] as const) {
+    const { status, stderr } = command(...words.split(' '))
+    assert.match(stderr, fault)
+    assert.deepEqual([status, stderr.trim().split('\n').length, existsSync(join(cwd, 'log'))], [2, 1, false], stderr)
+  }
+})
+
+test('a single instance is planned with four instances, one after the other', (context) => {
+  const { lines, command } = project(context, 'shop.mjs')
+  assert.equal(command('start', '--dry-run', '--set', 'n_envs=1').status, 0)
+  assert.equal(lines().join(' '), 'make close make close make close make close')
+})
+
 for (const name of ['shop.mjs', 'shop.py'] as const)
   test(`a single instance of ${name} gets no instance beside or after that of training`, {
     skip: skipOf(name),

@@ -14,7 +14,7 @@ import { isSearchFolder, REPLICAS, type SavedPolicy } from '../../saved/saved-po
 import type { Output } from '../../session/io.ts'
 import { hinted, warningsTo } from '../../session/results/hints.ts'
 import { withProgress } from '../../session/results/progress.ts'
-import { ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, typedOptions } from '../../settings/assignments.ts'
+import { checkedAssignments, ENVIRONMENT_PREFIX, earlyAssignments, earlyOptions, typedOptions } from '../../settings/assignments.ts'
 import { wholeNumber } from '../../settings/values.ts'
 import { byCaller, flag } from '../../util/advice.ts'
 import { usageError } from '../../util/errors.ts'
@@ -68,7 +68,7 @@ export async function environmentChoice(
   set: readonly string[] | undefined,
   err: Pick<Output, 'write'>,
 ): Promise<EnvironmentChoice> {
-  const assigned = earlyAssignments([set])
+  const assigned = checkedAssignments([set])
   for (const word of set ?? []) {
     if (Object.keys(earlyAssignments([[word]]))[0]?.startsWith(ENVIRONMENT_PREFIX)) continue
     err.write(`grapevine: --set ${terminalSafe(word)} has no effect here; only env.OPTION=VALUE does.\n`)

@@ -4,6 +4,7 @@
  */
 
 import { once } from 'node:events'
+import { namedSource } from '../../envs/source.ts'
 import { plural, terminalSafe } from '../../observe/format.ts'
 import { type SimulationReport, simulationPage } from '../../observe/reports/simulation-page.ts'
 import { SearchHistory } from '../../observe/search/history.ts'
@@ -41,7 +42,8 @@ export async function simulateInForeground(flags: SimulateFlags, options: PrintO
   const { json, report } = options
   const faults: Fault[] = []
   const address = pageAddress(options.http, faults)
-  const own = await ownEnvironment(flags.env, earlyOptions([flags.set], flags.env)).catch(told(faults, ['env']))
+  const isCustom = typeof flags.env === 'string' && namedSource(flags.env) !== null
+  const own = await ownEnvironment(flags.env, isCustom ? earlyOptions([flags.set], flags.env) : {}).catch(told(faults, ['env']))
   const env = own === null ? flags.env : own.id
   const given = (await withPartnerGraph(flags, graphNote(io, options)).catch(told(faults, ['partner']))) ?? flags
   const asked = resolveSimulation({ ...given, env, scenario: await readScenarioFile(flags.scenario, faults) }, faults)

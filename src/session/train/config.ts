@@ -1,6 +1,6 @@
 /** The settings file that `train` takes as `config`. The call's keywords override the file, as flags do on the command line. */
 import { MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
-import { type Assigned, ENVIRONMENT_PREFIX, earlyAssignments } from '../../settings/assignments.ts'
+import { type Assigned, checkedAssignments, ENVIRONMENT_PREFIX, earlyAssignments } from '../../settings/assignments.ts'
 import type { Fault } from '../../settings/faults.ts'
 import { flagsOf } from '../../settings/given.ts'
 import type { Beside } from '../../settings/sb3/zoo-file.ts'
@@ -12,11 +12,11 @@ export interface TrainConfig {
   readonly set: Assigned
 }
 
-/** Reads the file, and splits it into flags and `--set` values. Throws `config` if the file cannot be read. */
+/** Reads the file, and splits it into flags and `--set` values. Throws if the file or its `set` cannot be read. */
 export async function readTrainConfig(path: string, env: string, beside: Omit<Beside, 'env'> = {}): Promise<TrainConfig> {
   const { values } = await (await import('../config-file.ts')).readConfigFile(path, {}, undefined, { env, ...beside })
   const { set, ...flags } = flagsOf(Object(values))
-  return { path, flags, set: earlyAssignments([set]) }
+  return { path, flags, set: checkedAssignments([set], `"set" in ${path}`) }
 }
 
 /**
