@@ -8,7 +8,7 @@ import type { AnyEnvironment } from '../envs/module/declared.ts'
 import { ownOptions, passesOptionsOn, unnamedOptions } from '../envs/module/misspelt.ts'
 import { type Exported, moduleParts } from '../envs/module/module.ts'
 import { readArguments } from '../envs/python/tasks/arguments.ts'
-import { isModuleLiteral, isScalarText } from '../envs/python/tasks/literals.ts'
+import { isModuleLiteral, isScalarText, isZeroPadded } from '../envs/python/tasks/literals.ts'
 import { registeredEntry } from '../envs/registry.ts'
 import { namedSource } from '../envs/source.ts'
 import type { Source } from '../platform/node/modules/remote/owner.ts'
@@ -75,7 +75,9 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
   const given = Object.entries(kwargs).filter(([, value]) => value !== undefined)
   if (livesHere(env)) {
     const { name, exported, ...versions } = sourceOf(env)
-    const bound = Object.fromEntries(given.filter((option) => !travels(option)))
+    // A text such as "007" could travel, but the versions of stored runs depend on its being bound.
+    const sent = given.filter((option) => travels(option) && !isZeroPadded(option[1]))
+    const bound = Object.fromEntries(given.filter((option) => !sent.includes(option)))
     const { make, ...parts } = moduleParts(name, exported)
     const lent = {
       name,
@@ -85,7 +87,7 @@ export function named(env: unknown, kwargs: Kwargs = {}, keyword = 'envKwargs'):
       bound,
       exported: { ...parts, make: (options: Exported) => make({ ...options, ...bound }) },
     }
-    return { name: name.replace(/[:/]/g, '-'), lent, options: given.filter(travels).map(optionText) }
+    return { name: name.replace(/[:/]/g, '-'), lent, options: sent.map(optionText) }
   }
   const text = env instanceof URL || String(env).startsWith('file:') ? fileURLToPath(env as URL | string) : String(env)
   const flag = isId(text) ? text : resolve(text)
@@ -116,7 +118,7 @@ export function requireReadKwargs(env: unknown, kwargs: Kwargs | undefined, acce
 }
 
 function optionText([name, value]: readonly [string, unknown]): string {
-  // A text such as "007" or "true" gets no quotes, so a class gets it directly. The versions of stored runs depend on that.
+  // A text such as "7" or "true" gets no quotes, so a class gets it directly. The versions of stored runs depend on that.
   const isQuoted = isModuleLiteral(value) && (!isScalarText(value) || /^(True|False|None|-?\d{16,})$/.test(value))
   return `${name}=${typeof value === 'object' && value !== null ? '' : isQuoted ? JSON.stringify(value) : String(value)}`
 }

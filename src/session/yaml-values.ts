@@ -1,11 +1,11 @@
 /**
- * Turns a settings file into values that mean what was written. YAML's plain values cannot tell `100.0` from `100`, or `"007"` from `007`,
+ * Turns a settings file into values that mean what was written. YAML's plain values cannot tell `100.0` from `100`, or `"7"` from `7`,
  * once `--set` has read them, so an environment's arguments become the texts that `--set` takes. An entry of rl-zoo3 and `env_kwargs` have
  * the booleans of PyYAML, which reads those files for rl-zoo3: `no` is false there.
  */
 import { type Document, type Scalar, visit } from 'yaml'
 import { floatOf, isMap } from '../envs/python/tasks/kinds.ts'
-import { assignedText, booleanWord, isScalarText, literalOf } from '../envs/python/tasks/literals.ts'
+import { assignedText, booleanWord, isScalarText, isZeroPadded, literalOf } from '../envs/python/tasks/literals.ts'
 import { SETTING_NAMES } from '../settings/flags.ts'
 import { isRoundedInteger } from '../settings/readers.ts'
 import { hasZooNames } from '../settings/sb3/zoo-file.ts'
@@ -33,6 +33,7 @@ class Written {
   argument(asPyYaml: boolean): unknown {
     const { value, source = '', tag } = this.scalar
     const isFloat = tag === 'tag:yaml.org,2002:float' || /^(?!0x).*[.e]/i.test(source)
+    if (tag === undefined && isZeroPadded(source)) return source
     if (typeof value === 'number') return isFloat ? floatOf(value) : value
     // PyYAML allows underscores in numbers.
     if (this.isText || !/^[+-]?\d+(_\d+)+(\.\d*)?$/.test(source)) return this.read(asPyYaml)

@@ -7,7 +7,7 @@ import { PARTNER_RULES } from '../average/partners.ts'
 import { MAX_ROWS, MAX_ROWS_OPTION } from '../envs/max-rows.ts'
 import { isSeal } from '../envs/privacy/arguments.ts'
 import { isMap, withoutKinds } from '../envs/python/tasks/kinds.ts'
-import { assignedText, hasNoJson, isWholeFloat, readKeywordArguments } from '../envs/python/tasks/literals.ts'
+import { assignedText, hasNoJson, isWholeFloat, isZeroPadded, readKeywordArguments } from '../envs/python/tasks/literals.ts'
 import { TRIAL_EPISODES } from '../envs/trials/option.ts'
 import { ALGORITHMS, algorithmNamed } from '../learn/algorithms/registry.ts'
 import { MAX_FOREIGN_SHARE } from '../learn/limits.ts'
@@ -201,7 +201,7 @@ export function flatValue(value: HyperValue | object): HyperValue {
 
 /**
  * Reads KEY=VALUE texts (from flags) or a map (from a file). Numbers, true, false and null are parsed, and everything else stays text.
- * So does a whole float for an environment, which `readArguments` parses once the environment's language is known.
+ * For an environment, so do digits with a leading zero, and a whole float, which `readArguments` parses once the environment's language is known.
  */
 export function readAssignments(value: unknown): Read<Readonly<Record<string, HyperValue>>> {
   const pairs = Array.isArray(value)
@@ -233,8 +233,8 @@ export function readAssignments(value: unknown): Read<Readonly<Record<string, Hy
     const isNested = TASK_ASSIGNMENTS.includes(key) || NESTED.test(key)
     // Python's True, False and None are translated here, except in environment options, which have their own rules.
     const word = /^(env|evalEnv)\./.test(key) ? undefined : (PYTHON_WORDS.get(written) ?? withoutSuffix(written))
-    const isFloat = /^(env|evalEnv)\./.test(key) && isWholeFloat(written)
-    const given = typeof written === 'string' && !isFloat ? plainValue(word ?? written) : isNested ? flatValue(written) : written
+    const staysText = /^(env|evalEnv)\./.test(key) && (isWholeFloat(written) || isZeroPadded(written))
+    const given = typeof written === 'string' && !staysText ? plainValue(word ?? written) : isNested ? flatValue(written) : written
     if (
       (given !== null && !['string', 'number', 'boolean'].includes(typeof given)) ||
       (typeof given === 'number' && !Number.isFinite(given))
@@ -291,7 +291,9 @@ function wordsIn(written: unknown): unknown[] {
 
 /** Whether `text` is an integer with so many digits that converting it to a number would change its value. */
 export function isRoundedInteger(text: unknown): boolean {
-  return typeof text === 'string' && /^-?\d{16,300}$/.test(text) && BigInt(text) !== BigInt(Number(text)) && String(Number(text)) !== text
+  return (
+    typeof text === 'string' && /^-?[1-9]\d{15,299}$/.test(text) && BigInt(text) !== BigInt(Number(text)) && String(Number(text)) !== text
+  )
 }
 
 function plainValue(text: string): HyperValue {

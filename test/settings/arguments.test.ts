@@ -39,7 +39,20 @@ test("rl-zoo3's booleans hold in nested and merged values, and a word of our own
   const set = await setIn('policy: MlpPolicy\nnormalize: no\nenv_kwargs:\n  <<: { a: &x On }\n  b: { c: [*x, !!float 2, "1", y, 1_000] }')
   assert.equal(earlyAssignments([set]).normalize, false)
   assert.deepEqual(inPython(set), { a: true, b: { c: [true, floatOf(2), '1', 'y', 1000] } })
-  assert.deepEqual(inPython(await setIn('set:\n  env.country: no\n  env.store: 007')), { country: 'no', store: 7 })
+  assert.deepEqual(inPython(await setIn('set:\n  env.country: no\n  env.store: 007')), { country: 'no', store: '007' })
+})
+
+test('digits with a leading zero are text, and a stored run keeps its number', async () => {
+  const typed = ['zip=01234', 'ids=[007, 0, 10]', 'long=09007199254740993', 'zero=0', 'half=00.5'].map((one) => `env.${one}`)
+  const meant = { zip: '01234', ids: ['007', 0, 10], long: '09007199254740993', zero: 0, half: 0.5 }
+  for (const env of ['./shop.py', './shop.ts']) assert.deepEqual(earlyOptions([typed], env), meant)
+  assert.deepEqual(inPython(await setIn('policy: MlpPolicy\nenv_kwargs: { zip: 01234, ids: [007, 0] }')), { zip: '01234', ids: ['007', 0] })
+  const stored = { zip: 1234, ids: [7, 0, 10] }
+  for (const id of ['gym:Shop', 'shop']) assert.deepEqual(comparableOptions(stored, id, { zip: meant.zip, ids: meant.ids }), stored)
+})
+
+test('an environment never gets its defaults in place of arguments that are refused', () => {
+  assert.throws(() => inPython(['env.device=mock', 'env.gains={1:2}']), /--set env\.gains has a set/)
 })
 
 test("other languages, and Grapevine's own options, get plain numbers", async () => {

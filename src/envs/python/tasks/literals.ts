@@ -44,7 +44,12 @@ export function isWholeFloat(text: unknown): boolean {
   return typeof text === 'string' && NUMBER.test(text) && floatIn(numberOf(text)) !== undefined
 }
 
-/** Whether `value` is a text that `--set` would read as a number, a boolean or None. */
+/** Whether `value` is digits with a leading zero, such as a postcode. Neither Python nor JavaScript has such a number, so it is text. */
+export function isZeroPadded(value: unknown): boolean {
+  return typeof value === 'string' && /^[+-]?0[\d_]+$/.test(value)
+}
+
+/** Whether `value` is a text that `--set` would read as a number, a boolean or None, or that earlier releases read so. */
 export function isScalarText(value: unknown): value is string {
   return typeof value === 'string' && (Object.hasOwn(WORDS, value) || NUMBER.test(value))
 }
@@ -127,7 +132,7 @@ function tokensOf(text: string, hasNames: boolean): readonly Token[] | null {
     if (mark !== undefined) tokens.push({ mark })
     else if (quoted !== undefined) tokens.push({ value: quoted.replace(/\\(.)/g, '$1') })
     else if (Object.hasOwn(WORDS, word!)) tokens.push({ value: WORDS[word!]! })
-    else if (NUMBER.test(word!)) tokens.push({ value: numberOf(word!) })
+    else if (NUMBER.test(word!)) tokens.push({ value: isZeroPadded(word) ? word! : numberOf(word!) })
     else if (hasNames && /^[a-z_][\w.]*$/i.test(word!)) tokens.push({ value: word! })
     else return null
   }

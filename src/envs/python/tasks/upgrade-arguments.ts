@@ -7,7 +7,7 @@ import type { Options } from '../../options.ts'
 import { isDigest, isSameArgument } from '../../privacy/arguments.ts'
 import { sourceOf } from '../../source.ts'
 import { floatIn, itemsIn, mapBeside, withoutKinds } from './kinds.ts'
-import { booleanWord, isScalarText, readLiteral } from './literals.ts'
+import { booleanWord, isScalarText, isZeroPadded, readLiteral } from './literals.ts'
 import type { Argument } from './options.ts'
 
 /** The number of forms that `rawDigests` (files/upgrade-digests.ts) gives for a file. */
@@ -15,7 +15,7 @@ const RAW_FORMS = 5
 
 /**
  * Returns `typed` as the run with the options `stored` has read it. Version 0.9.0 and earlier stored `100.0` as an integer, a tuple as a
- * list, a settings file's `"007"` as a number and its `no` as text. Such a run continues with its command, on the task that it had.
+ * list, `007` as a number and a settings file's `no` as text. Such a run continues with its command, on the task that it had.
  */
 export function asStoredRead(stored: Options, typed: Options): Options {
   return mapBeside(typed, stored, (value, before) => {
@@ -23,6 +23,7 @@ export function asStoredRead(stored: Options, typed: Options): Options {
     if (Array.isArray(before) && itemsIn(value) !== undefined) return itemsIn(value)
     if (typeof before === 'string') return typeof value === 'boolean' && booleanWord(before) === value ? before : value
     if (typeof value !== 'string' || before === undefined) return value
+    if (isZeroPadded(value)) return Number(value.replaceAll('_', '')) === before ? before : value
     const unquoted = isScalarText(value) ? (readLiteral(`[${value}]`) as readonly Argument[])[0] : readLiteral(value)
     return sameButOffsets(withoutKinds(unquoted), before) ? before : value
   }) as Options
