@@ -99,6 +99,17 @@ print(policy.summary)`)
   assert.match(summary!, /^The policy is worse than the rule exact: on the same \d+ episodes/)
 })
 
+test('a Python rule may have the name of its module, and a label that of any module', { skip: withoutGymnasium() }, () => {
+  const { stdout, stderr } = folder().python(`import pathlib, grapevine
+from day import Day
+pathlib.Path("valve.py").write_text("def valve(observation):\\n    import colorsys\\n    return observation * colorsys.ONE_THIRD")
+from valve import valve
+policy = grapevine.train(Day, steps=256, baseline=valve, seed=1, verbose=0, data_dir="run")
+table = grapevine.evaluate({"ppo": policy, "colorsys": lambda seen: valve(seen), "r\\xe8gle 2": lambda seen: seen}, baseline=valve, episodes=2)
+print(ascii([policy.summary.baseline.name, *(row.player for row in table.rows)]))`)
+  assert.equal(stdout.trim(), "['valve', 'valve', 'ppo', 'colorsys', 'r\\xe8gle 2']", stderr)
+})
+
 test("TypeScript's train and evaluate play a rule of the program in its class", async () => {
   class Dial {
     observationSpace = { kind: 'box', shape: [1], low: 0, high: 1 } as const

@@ -8,7 +8,7 @@ import { lentName } from '../source.ts'
 /** The option's value is the rule as the user names it: `FILE` or `FILE:NAME`. The space keeps it apart from an environment's arguments. */
 export const RULE = 'acting rule'
 
-const NAMED = /^(.+\.(?:py|m?[jt]s))(?::([\w$]+))?$/
+const NAMED = /^(.+\.(?:py|m?[jt]s))(?::([\p{L}\p{M}\p{N}_$]+))?$/u
 
 export function isRule(given: string): boolean {
   return NAMED.test(given) || lentName(given) !== null

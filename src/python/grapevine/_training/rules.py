@@ -39,7 +39,9 @@ def rule_flag(rule: Any, folder: Path, name: str | None = None) -> str:
         source = pickled(functools.partial(operator.itemgetter(0), [rule]))
     except Exception as error:
         raise TypeError(f'The rule {stem} cannot be copied to a worker process ({error}); give its file instead, such as "rules.py:{stem}".') from error
-    return str(dataclasses.replace(source, text=f"{source.text}\n\nrule = make()\n").write(folder, stem))
+    # No import statement can name a file with a hyphen, so the file hides no module that has the rule's name.
+    path = dataclasses.replace(source, text=f"{source.text}\n\nglobals()[{stem!r}] = make()\n").write(folder, f"rule-{stem}")
+    return f"{path}:{stem}"
 
 
 def in_python(environment: Environment) -> Environment:
