@@ -2,7 +2,7 @@
 import type { ForwardPass } from '../learn/networks/forward.ts'
 import type { ActionStage, PolicyFacts, ValueOffset } from '../ports/policy.ts'
 import { usageError } from '../util/errors.ts'
-import { exp, pow, tanh } from '../util/maths.ts'
+import { exp, log, tanh } from '../util/maths.ts'
 import { requireLength } from '../util/shapes.ts'
 import type { ActionMask, Batched, LookOptions, MeanAndStd } from './forms/types.ts'
 import { type Beyond, choicesIn } from './observing.ts'
@@ -135,7 +135,9 @@ function offsetAt({ mean, centre, gamma, length, clock, flags }: ValueOffset, ob
   // If the observation does not show the step, the critic cannot tell how many steps are left, so half an episode is assumed.
   const left = length === null ? null : length - (steps ?? (length - 1) / 2)
   if (gamma === 1) return mean + centre * (left ?? 0)
-  return mean + (centre * (1 - (left === null ? 0 : pow(gamma, left)))) / (1 - gamma)
+  // The exact `pow` would add over a kilobyte to the browser bundle.
+  const discount = left === null ? 0 : left === 0 ? 1 : exp(left * log(gamma))
+  return mean + (centre * (1 - discount)) / (1 - gamma)
 }
 
 function masked(scores: Float32Array, mask: Uint8Array): number[] {
