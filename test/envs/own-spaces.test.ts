@@ -175,6 +175,20 @@ test('what cannot be learned from is refused in a sentence', () => {
   for (const [value, message] of bad) assert.throws(() => form.row(value), { code: 'observation', message })
 })
 
+test('nested lists must have the axes of their box, which may be merged or of length 1', () => {
+  const nested = ([length, ...rest]: number[]): unknown => (length ? Array.from({ length }, () => nested(rest)) : 0)
+  const form = observationForm({ kind: 'dict', spaces: { view: { kind: 'box', shape: [3, 8, 9], low: 0, high: 255 } } })
+  const row = (...axes: number[]) => form.row({ view: nested(axes) })
+  for (const good of [row(3, 8, 9), row(216), row(3, 72), row(24, 9), row(1, 3, 8, 9, 1)]) assert.equal(good.length, 216)
+  assert.throws(() => row(3, 9, 8), { code: 'observation', message: /"view" of shape \[3,9,8\], but its space has \[3,8,9\]/ })
+  assert.throws(() => row(8, 9, 3), { code: 'observation' })
+})
+
+test('an action space that no network can have is refused with its size', () => {
+  const message = /^actionSpace has 1000000000 actions, over the limit of 4194304;/
+  assert.throws(() => actionForm({ kind: 'discrete', n: 1e9 }), { code: 'space', message })
+})
+
 test('agents of one environment are rows of the vector, and each terminates by itself', () => {
   registerEnv('Test/Team-v0', () => {
     let t = 0

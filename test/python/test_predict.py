@@ -151,6 +151,21 @@ class Batches(unittest.TestCase):
                 spaces.rows({"a": np.ones((2, 2)), "b": b})
 
 
+class Misfits(unittest.TestCase):
+    def test_a_fraction_is_no_discrete_observation(self):
+        spaces = spaces_of(Dict(a=Discrete(2), b=MultiDiscrete([2, 2])), Discrete(2))
+        self.assertEqual(spaces.rows({"a": 1.0, "b": [0.0, 1.0]})[0].tolist(), [[0, 1, 1, 0, 0, 1]])
+        for a, b in ((0.5, [0, 1]), (-0.5, [0, 1]), (0, [0, 1.5]), ([0, 0.5], [[0, 1], [0, 1]])):
+            with self.assertRaisesRegex(ValueError, "which is not in"):
+                spaces.rows({"a": a, "b": b})
+
+    def test_a_huge_action_space_is_refused_with_its_size(self):
+        for space in (Discrete(10**9), MultiDiscrete([10**8] * 10), MultiBinary(5 * 10**8)):
+            with self.assertRaises(bridge("refusal").Refusal) as caught:
+                bridge("actions").Actions(space)
+            self.assertEqual(caught.exception.json["size"], 10**9)
+
+
 class Generators(unittest.TestCase):
     def test_each_instance_draws_from_the_global_generators_as_it_would_alone(self):
         draws = [lambda: 0, lambda: random.gauss(0, 1), np.random.randn, lambda: random.getrandbits(32 * 311), lambda: np.random.rand(311)[0], lambda: 0]

@@ -2,9 +2,10 @@
  * Converts a learner's flat action to what a custom environment's `step` expects: a number, an array or an object. Also converts the
  * environment's action mask, nested like its action space or flat, to one flag per discrete action.
  */
+import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
 import type { CompositeSpace, Space } from '../types.ts'
 import { noteDeclaration } from './declarations.ts'
-import { type ChoicesLeaf, type DeclaredSpace, leavesOf } from './declared.ts'
+import { type ChoicesLeaf, type DeclaredSpace, leavesOf, refused } from './declared.ts'
 import { allowedFlags, type MaskLayout, maskLayout } from './masks.ts'
 import { joined } from './values.ts'
 
@@ -28,6 +29,16 @@ type Build = (row: ArrayLike<number>) => unknown
  * space.
  */
 export function actionForm(declared: unknown): ActionForm {
+  const form = policyActionForm(declared)
+  // No layer of a network is wider than the largest observation. Masks and buffers of this size would be allocated before the network.
+  const { size } = form.layout
+  if (size > OBSERVATION_NUMBERS_MAX)
+    throw refused(`actionSpace has ${size} actions, over the limit of ${OBSERVATION_NUMBERS_MAX}; split it into smaller choices.`)
+  return form
+}
+
+/** Like `actionForm`, but without the check of its size, which a trained policy has passed and its browser bundle has no room for. */
+export function policyActionForm(declared: unknown): ActionForm {
   // A composite space already has the learners' flat form, so its actions need no conversion.
   if (isComposite(declared)) return { space: noteDeclaration({ ...declared }, declared), native: (action) => action, ...masksOf(declared) }
   const leaves = leavesOf(declared, 'actionSpace')

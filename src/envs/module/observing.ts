@@ -5,6 +5,7 @@
 
 import type { Offsets } from '../../ports/files.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { product } from '../../util/shapes.ts'
 import { subtractOffsets, withOpenOffsets } from '../fit/offsets.ts'
 import { NUMBER_MAX, OBSERVATION_NUMBERS_MAX, ONE_HOT_MAX, PICTURE_SIDE_MIN } from '../limits.ts'
 import { requireRoom, tooManyRows } from '../max-rows.ts'
@@ -13,7 +14,7 @@ import { sequencesIn } from '../wrappers/spans.ts'
 import { noteDeclaration } from './declarations.ts'
 import { type ChoicesLeaf, type Leaf, leavesOf, type NumbersLeaf, refused } from './declared.ts'
 import { type Cell, type Piece, type RowsError, sequencePiece, unsetRows, widthOf } from './sequences.ts'
-import { copyNumbers, joined, valueAt, wrongObservation } from './values.ts'
+import { copyNumbers, isList, joined, valueAt, wrongObservation } from './values.ts'
 
 export interface ObservationForm {
   readonly space: BoxSpace
@@ -186,7 +187,10 @@ function pieceOf(name: string, leaf: ChoicesLeaf | NumbersLeaf): Piece {
 function numbersPiece(name: string, leaf: NumbersLeaf): Piece {
   const { low, high } = leaf
   const size = low.length
-  const write: Write = (value, out, at) => writeNumbers(value, out, at, size, name)
+  const write: Write = (value, out, at) => {
+    writeNumbers(value, out, at, size, name)
+    if (leaf.shape.length > 1 && isList(valueAt(value, [0]))) requireAxes(value, leaf.shape, name)
+  }
   const picture = pictureOf(leaf)
   const axes = leaf.shape.length > 1 && leaf.picture !== false && { axes: leaf.shape }
   if (picture === null) return { part: { name, kind: 'vector', shape: [size], ...axes }, size, low, high, write, asItIs: true }
@@ -249,6 +253,19 @@ function writeNumbers(value: unknown, out: Float32Array | Float64Array, at: numb
   const isMissing = value === undefined && name !== WHOLE && name !== ROW
   const problem = isMissing ? `an observation without ${what}, which its space has` : `${returned}, but its space has ${size}`
   throw wrongObservation(`${problem}; correct one of them.`)
+}
+
+/**
+ * Throws the error `observation` if the nested lists of `value` have other axes than `shape`, as a transposed image has. Adjacent axes may
+ * be merged, and axes of length 1 added or left out, because neither changes the order of the numbers.
+ */
+function requireAxes(value: unknown, shape: readonly number[], name: string): void {
+  const axes: number[] = []
+  for (let inner = value; isList(inner); inner = inner[0]) axes.push(inner.length)
+  const cuts = (lengths: readonly number[]) => lengths.map((_, i) => product(lengths.slice(0, i)))
+  const allowed = cuts([...shape, 1])
+  if (!cuts(axes).every((cut) => allowed.includes(cut)))
+    throw wrongObservation(`"${name}" of shape [${axes}], but its space has [${shape}]; correct one of them.`)
 }
 
 function requireNumbers(row: ArrayLike<number>): void {

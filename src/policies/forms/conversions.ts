@@ -3,7 +3,7 @@
  * network uses. It reuses the code that did the conversion in training.
  */
 import { OBSERVATION_NUMBERS_MAX } from '../../envs/limits.ts'
-import { actionForm } from '../../envs/module/acting.ts'
+import { policyActionForm } from '../../envs/module/acting.ts'
 import type { DeclaredSpace } from '../../envs/module/declared.ts'
 import { policyObservationForm } from '../../envs/module/observing.ts'
 import { maskIn } from '../../envs/module/results.ts'
@@ -57,7 +57,7 @@ function conversions(facts: PolicyFacts, spaces: StoredSpaces | DeclaredSpaces, 
     spaces.action === null
       ? { declared: { kind: 'composite', choices, low: bounds, high: bounds } as const, isInteger: Array(continuous).fill(false) }
       : restoredActions(spaces.action)
-  const acted = actionForm(declared)
+  const acted = policyActionForm(declared)
   const isPythons = 'masked' in spaces
   const read = isPythons && spaces.masked ? withoutFlatMask(spaces.observation, acted.layout.size) : spaces.observation
   const seen = policyObservationForm(restoredObservations(read, facts.observationShape), facts.sequences?.[0]?.rows)

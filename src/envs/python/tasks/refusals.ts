@@ -208,6 +208,7 @@ const SPACES: Readonly<Record<string, string>> = {
   long: 'which is too long to learn from; put a wrapper around the environment that says the same in fewer numbers, such as coordinates.',
   large:
     'which is too large to learn from; put a wrapper around the environment that makes it smaller, such as gymnasium.wrappers.ResizeObservation.',
+  outputs: 'which is too large to learn; split the action into several smaller choices, as MultiDiscrete does.',
   graph:
     'whose edges cannot be learned from; put a wrapper around the environment that gives its nodes as a table: a Sequence, or a Box with a row for each.',
   nested: 'which has a Sequence within a Sequence; give the inner rows as a Sequence of their own, beside it in a Dict.',

@@ -11,7 +11,7 @@ import numpy
 from gymnasium import spaces
 
 from .masks import MaskLayout, choices_layout
-from .observations import bounds, refuse
+from .observations import NUMBERS_MAX, bounds, refuse
 
 # Whole numbers of more values than this are told as numbers and rounded, not as choices.
 CHOICES_MAX = 1_024
@@ -70,12 +70,19 @@ class Numbers:
         return own.astype(self.space.dtype).reshape((len(own), *self.space.shape))
 
 
+def require_room(space, outputs):
+    """Refuses a space for which a network needs more `outputs` than a layer may have, before its masks and buffers are allocated."""
+    if outputs > NUMBERS_MAX:
+        raise refuse("action", space, "outputs", size=outputs, limit=NUMBERS_MAX)
+
+
 def leaf_of(space):
     if isinstance(space, spaces.Discrete):
         return Choices(space.n, space.start, (), space.dtype)
     if isinstance(space, spaces.MultiDiscrete):
         return Choices(space.nvec, getattr(space, "start", numpy.zeros_like(space.nvec)), space.shape, space.dtype)
     if isinstance(space, spaces.MultiBinary):
+        require_room(space, 2 * math.prod(space.shape))
         return Choices(numpy.full(space.shape, 2), numpy.zeros(space.shape, int), space.shape, space.dtype)
     if not isinstance(space, spaces.Box) or space.dtype.kind not in "buif":
         raise refuse("action", space)
@@ -98,6 +105,7 @@ class Actions:
         self.width = len(self.choices) + sum(leaf.size for leaf in self.numbers)
         if self.width == 0:
             raise refuse("action", space, "empty")
+        require_room(space, sum(self.choices) + sum(leaf.size for leaf in self.numbers))
         self.masks = mask_layout(space)
         self.is_discrete = self.width == 1 and len(self.choices) == 1
 

@@ -26,6 +26,8 @@ DOT_MAX = 10_000
 SPACE_SHOWN = 200
 # As in envs/fit/offsets.ts: an argument that is Grapevine's own.
 OFFSETS = "observation offsets"
+# The usual types of a Discrete observation, which need no check for a fraction.
+INTEGERS = (int, numpy.int64)
 
 
 def refuse(which, space, why="kind", **sizes):
@@ -165,10 +167,11 @@ class OneHotPart:
         return {"kind": "vector", "shape": [self.size], **axes, "low": 0, "high": 1}
 
     def places(self, values):
-        """How far `values` [..., choices] lie above `start`. Integers of every dtype are subtracted as int64, which is exact even if they wrap."""
+        """How far `values` [..., choices] lie above `start`. Integers of every dtype are subtracted as int64, which is exact even if they wrap.
+        A fraction gives -1, which is outside every space."""
         if values.dtype.kind in "biu":
             return values.astype(numpy.int64, copy=False) - self.start.astype(numpy.int64, copy=False)
-        return values - self.start
+        return numpy.where(values == numpy.floor(values), values - self.start, -1)
 
     def writer(self, array):
         space, counts, start, shape = self.space, self.counts, self.start, self.space.shape
@@ -186,8 +189,9 @@ class OneHotPart:
         count, first = int(counts[0]), int(start[0])
 
         def write_one(row, value):
-            chosen = int(value if shape == () else numpy.asarray(value).reshape(-1)[0]) - first
-            if not 0 <= chosen < count:
+            given = value if shape == () else numpy.asarray(value).reshape(-1)[0]
+            chosen = int(given) - first
+            if not 0 <= chosen < count or (type(given) not in INTEGERS and given != chosen + first):
                 raise wrong(space, value)
             array[row] = 0
             array[row, chosen] = 1
