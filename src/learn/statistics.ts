@@ -14,7 +14,7 @@ export interface StatisticSpec {
 export const STATISTICS: Readonly<Record<string, StatisticSpec>> = {
   'rollout/ep_rew_mean': {
     meaning:
-      'mean raw return of the last 100 training episodes; of apex: those of the third of its environments that explores least; of a game: games against its fixed opponent',
+      'mean raw return of the last 100 training episodes; random warm-up episodes are dropped at the first update; of apex: those of the third of its environments that explores least; of a game: games against its fixed opponent',
     unit: 'reward',
     cleanRl: 'charts/episodic_return',
   },
