@@ -39,6 +39,14 @@ test('runs go together that differ only in their seed and their machines', () =>
   assert.deepEqual(labels(run(1, 1), { ...run(1, 1), label: 'its other peer' }), ['run 1', 'its other peer'])
 })
 
+test('a single seed of a comparison is named by what was varied', () => {
+  const cells = [1, 2].map((rate) => ({ ...run(1, rate), label: `ppo-seed1-5481d1e0bc9${rate}` }))
+  assert.deepEqual(
+    bySetting(cells).map(({ label }) => label),
+    ['learningRate=1', 'learningRate=2'],
+  )
+})
+
 test('mean and band cover what all seeds reached, on each axis, and a longer seed continues alone', () => {
   const seed = (...points: LinePoint[]) => ({ label: 'a', stroke: '', points })
   const { lines } = withBands({ title: '', about: '', lines: [seed([0, 0, 0], [20, 100, 10]), seed([0, 0, 2], [10, 200, 42])] })

@@ -3,13 +3,14 @@
 import { join } from 'node:path'
 import { IndexClaim } from '../../daemon/index-claim.ts'
 import { earlyNumbered } from '../../daemon/peer-indices.ts'
-import { runPolicy } from '../../daemon/results/run-policy.ts'
+import { runPolicy, storeLastScore } from '../../daemon/results/run-policy.ts'
 import { usualPolicy } from '../../daemon/results/usual-policy.ts'
 import { recordIn } from '../../launch/host/recorded.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'
 import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
+import { scoreOf } from '../../peer/evaluating/baselines.ts'
 import { CUT } from '../../peer/evaluating/limits.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import { engineFor, evaluatePolicy, type PolicyPlay } from '../../saved/evaluate-policy.ts'
@@ -73,7 +74,11 @@ export async function trained(order: RunOrder, folder: string, context: Context)
     const isLast = cell.shared['eval-every'] === '0' && !asksForSearch(cell.flags.search)
     const policy = await hinted(() => (isLast ? runPolicy('self', request) : usualPolicy(request)))
     await hinted(() => exportPolicy(policy, 'safetensors', join(folder, POLICY_FILE), { engine: null, played: null }))
-    return played(policy, choice, { cell, use: 'score', allowed: { steps: EVALUATION_SHARES.each * steps, length } }, context.io)
+    const allowed = { steps: EVALUATION_SHARES.each * steps, length }
+    const { outcomes, ...result } = await played(policy, choice, { cell, use: 'score', allowed }, context.io)
+    // The run itself has only a training return, which `runs` and `report` would show in place of this score.
+    if (isLast) await storeLastScore(folder, scoreOf(outcomes))
+    return result
   })
   const ofTraining = events.flatMap((event) => (event.event === 'warning' ? [[event.code, event.message] as const] : []))
   return { steps, ...curveIn(record), ...scored, warnings: [...new Map(ofTraining).values(), ...warnings] }
@@ -124,7 +129,7 @@ async function played(
   named: EnvironmentChoice,
   { cell, use, allowed }: { readonly cell: RunCell; readonly use: 'score' | 'fresh'; readonly allowed: Allowed },
   io: Io,
-): Promise<Pick<Trained, 'score' | 'scoreSteps' | 'warnings'>> {
+): Promise<Pick<Trained, 'score' | 'scoreSteps' | 'warnings'> & { readonly outcomes: Parameters<typeof scoreOf>[0] }> {
   const choice = { ...named, needsArguments: true as const }
   const { played: policy } = await reportedPlay(saved, choice, io.err)
   const engine = await engineFor(policy.facts)
@@ -136,7 +141,7 @@ async function played(
     deterministic: !policy.facts.needsSampling,
     mostLength: Math.max(CUT.least, Math.ceil(CUT.times * allowed.length)),
   }
-  const { mean, deviation, lengths, successRate, nEnvs, warnings } = await hinted(() =>
+  const { mean, deviation, lengths, successRate, nEnvs, outcomes, warnings } = await hinted(() =>
     interruptible(() => evaluatePolicy(policy, engine, how)),
   )
   if (!Number.isFinite(mean))
@@ -147,7 +152,8 @@ async function played(
     ...{ episodes, steps: lengths.reduce((sum, length) => sum + length, 0) },
     ...(successRate !== undefined && { successRate }),
   }
-  return { score, scoreSteps: stepsPlayed({ episodes, nEnvs }, score.steps / episodes), warnings: warnings.map(({ message }) => message) }
+  const scoreSteps = stepsPlayed({ episodes, nEnvs }, score.steps / episodes)
+  return { score, scoreSteps, outcomes, warnings: warnings.map(({ message }) => message) }
 }
 
 function curveIn({ evaluations, returns, curves }: RunRecord): Pick<Trained, 'curve' | 'curveOf'> {

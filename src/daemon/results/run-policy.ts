@@ -15,6 +15,7 @@ import { keepCopiesIn } from '../../envs/python/file-copies.ts'
 import { COPIES_FOLDER } from '../../envs/role.ts'
 import { plural } from '../../observe/format.ts'
 import { missingOf } from '../../observe/terminal/host-status.ts'
+import type { Score } from '../../peer/evaluating/baselines.ts'
 import { askDaemon } from '../../platform/node/control.ts'
 import { ledgerOfFolder } from '../../platform/node/folder-ledger.ts'
 import { copyFirst } from '../../platform/node/modules/records/copies.ts'
@@ -29,7 +30,7 @@ import { decodeManifest } from '../../wire/manifest.ts'
 import { notedFile } from '../files/noted.ts'
 import { type Compared, choiceAmong, comparedOf } from './comparison.ts'
 import { staleWarning } from './staleness.ts'
-import { storedChoice } from './stored-choice.ts'
+import { storeChoice, storedChoice } from './stored-choice.ts'
 import { bestOfSwarm, fieldOfSwarm, type PeerResult, type SwarmRequest } from './swarm-choice.ts'
 
 export interface RunRequest extends SwarmRequest {
@@ -124,6 +125,19 @@ export async function alreadyChosen(path: string, run = ''): Promise<Omit<Chosen
   const field = isSearch ? fieldOfSwarm(found, await swarmContenders(storage, found)) : { contenders: await contendersOf(storage, found) }
   const stored = field.contenders.length === 1 && !isSearch ? { winner: field.contenders[0]! } : await storedChoice(path, field)
   return stored && besideLast(comparedOf(stored), found.last)
+}
+
+/** Stores the `score` of the run's last policy, as a comparison in which it played alone. This leaves the best policy open. */
+export async function storeLastScore(path: string, score: Score): Promise<void> {
+  const { last } = await runCheckpoints(folderStorage(resolve(path)), path, '')
+  await storeChoice(path, { contenders: [last] }, { winner: last, scores: new Map([[last, score]]), isComplete: true })
+}
+
+/** The run's last policy with the score of `storeLastScore`, or null if it has none. Throws as `alreadyChosen` does. */
+export async function scoredLast(path: string, run: string): Promise<Compared | null> {
+  const { last } = await runCheckpoints(folderStorage(resolve(path)), path, run)
+  const stored = await storedChoice(path, { contenders: [last] })
+  return stored && comparedOf(stored)
 }
 
 /**

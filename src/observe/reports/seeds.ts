@@ -23,6 +23,9 @@ const MAX_SETTING_LABEL = 28
 const INCIDENTAL =
   /^(seed|hosts|rendezvous|cores|localPeers|threads|nice|memoryLimitBytes|mdns|trust|trustGiven|continues|until|metrics|checkpointMs|averaging\.partner)(\.|$)/
 
+/** Matches the names that `compare` gives to data folders. Unlike a name that the user chose, they do not say what was varied. */
+const CELL_FOLDER = /-seed\d+-[0-9a-f]{12}$/
+
 /**
  * Labels each run with the first of these that is unique: its name, its folder's name, a setting that has a different value in every run,
  * its id, or its path.
@@ -47,7 +50,7 @@ export function bySetting(reports: readonly LabelledReport[]): Setting[] {
   const varied = variedTexts(groups.map((runs) => runs[0]!))
   const choices = groups.map((runs, i) => {
     const { name, label, title } = runs[0]!
-    if (runs.length === 1) return [label]
+    if (runs.length === 1) return [(CELL_FOLDER.test(label) && varied[i]) || null, label]
     return [runs.every((run) => run.name === name) ? name : null, varied[i]!, title].map((text) =>
       text ? `${text} (${runs.length} seeds)` : null,
     )

@@ -17,11 +17,23 @@ export function summaryOfPolicy(
   const peer = searchCandidate ? null : host ? host.summary : run
   const known = peer ? [peer, peer.last ?? peer] : []
   const found = known.findLast(({ version }) => version === facts.version) ?? (isLast && !score ? known.at(-1) : undefined)
-  const { steps, peerSteps, seconds, aloneStepsPerSecond, reason, improving } = run
-  const ofRun = { steps, peerSteps, reason, improving, ...(seconds && { seconds }), ...(aloneStepsPerSecond && { aloneStepsPerSecond }) }
-  if (found !== undefined) return host ? { ...found, ...ofRun, lines: [found.lines[0]!, ...run.lines.slice(1)] } : found
-  // No stored summary describes this policy, so use its score from the comparison of saved policies. The baselines (random and constant
-  // actions) did not play in that comparison, so their returns are unknown.
+  if (found === undefined) return summaryOfScore(facts, chosen ?? {}, run)
+  return host ? { ...found, ...ofRun(run), lines: [found.lines[0]!, ...run.lines.slice(1)] } : found
+}
+
+function ofRun({ steps, peerSteps, seconds, aloneStepsPerSecond, reason, improving }: RunSummary) {
+  return { steps, peerSteps, reason, improving, ...(seconds && { seconds }), ...(aloneStepsPerSecond && { aloneStepsPerSecond }) }
+}
+
+/**
+ * The summary of a policy from its score in a comparison. The baselines (random and constant actions) did not play in that comparison, so
+ * their returns are unknown.
+ */
+export function summaryOfScore(
+  facts: Pick<CheckpointFacts, 'steps' | 'needsSampling'>,
+  { score, searchCandidate }: Partial<Choice>,
+  run: RunSummary,
+): RunSummary {
   const { count: episodes = 0, cut: cutEpisodes = 0 } = score ?? {}
   const [mean, std] = episodes > 0 ? [score!.mean, score!.std] : [null, null]
   const success = score?.success && { successRate: score.success.rate }
@@ -38,7 +50,7 @@ export function summaryOfPolicy(
     cutEpisodes,
     ...(facts.needsSampling && { sampled: true }),
     ...success,
-    ...ofRun,
+    ...ofRun(run),
     ...unknown,
     lines: [line, ...run.lines.slice(1, 2)],
   }

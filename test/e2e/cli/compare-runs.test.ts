@@ -39,6 +39,16 @@ for (const [kind, peers] of Object.entries({ ordinary: '1', simulated: '2' })) {
   })
 }
 
+test("report gives a run's policy the return that the comparison gave it", { skip }, async (context) => {
+  const project = new Comparisons(context)
+  const { said } = await project.start(`compare ${ROOM} --peers 1 --seeds 1 --until steps=300`).ended
+  const { score } = JSON.parse(readFileSync(join(project.cwd, 'compare.jsonl'), 'utf8').split('\n')[0]!)
+  const [folder] = readdirSync(join(project.cwd, 'compare-runs')).filter((name) => name.startsWith('ppo-'))
+  await project.start(`report compare-runs/${folder} --csv r.csv`).ended
+  const [, mean, episodes] = /,policy,[^,]*,,\d+,([^,]+),[^,]*,(\d+),/.exec(readFileSync(join(project.cwd, 'r.csv'), 'utf8')) ?? []
+  assert.deepEqual([Number(mean), Number(episodes)], [score.mean, score.episodes], said)
+})
+
 test('a run that fails is a row with its reason, stops no other, and is tried again', { skip }, async (context) => {
   const project = new Comparisons(context)
   const sets = "--set 'env.role={role}' --set env.database=postgres://me:MARKED@db"
