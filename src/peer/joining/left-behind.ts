@@ -21,16 +21,16 @@ export async function leftBehind(
 ): Promise<string> {
   const { run, steps } = stored.facts
   const manifest = decodeManifest(stored.manifestBytes)
-  const { id } = manifest.environment
+  const id = manifest.environment?.id
   const held = `The data folder also holds run ${digitsOf(run)}, which trained ${taskOf(manifest)} for ${steps.toLocaleString('en-US')} steps here and is left as it is`
   // No command can name a class of the caller's program, and `train` continues only a folder's last run.
-  if (caller() === 'train' && sourceOf(id).joinFlag === '--env') return `${held}; to load its policy: ${loadingCall(folder, digitsOf(run))}`
+  if (caller() === 'train' && id !== undefined && sourceOf(id).joinFlag === '--env') return `${held}; to load its policy: ${loadingCall(folder, digitsOf(run))}`
   // A damaged record of the evaluation environment is ignored here. It is reported if the user resumes that run.
   const record = await loadEvalEnvRecord(storage, run).catch(() => null)
   const evaluated = { evalEnv: record?.module?.file ?? record?.id ?? undefined, evalEnvOptions: record?.options }
   // That run remembers its own key and allow-list, which this run's must not replace.
   const ownAccess = { swarmKey: null, allow: null, trust: false }
-  const modules = id === begun.manifest.environment.id ? settings.modules : []
+  const modules = id === begun.manifest.environment?.id ? settings.modules : []
   const command = resumeCommand({ ...settings, ...evaluated, ...ownAccess, modules }, folder, manifest, digitsOf(run))
   return `${held}; to resume that one instead: ${command}`
 }

@@ -57,7 +57,7 @@ test('a new run in the folder of a class leaves the earlier policy, and prints t
   const first = await train(Coin, options)
   const second = await train(Coin, { ...options, initFrom: options.dataDir, verbose: true })
   assert.notEqual(second.facts.run, first.facts.run)
-  const [, folder = '', run] = /to load its policy: await loadPolicy\((".*"), \{ run: "(\w+)" \}\)\n/.exec(stderr()) ?? []
+  const [, folder = '', run = ''] = /to load its policy: await loadPolicy\((".*"), \{ run: "(\w+)" \}\)\n/.exec(stderr()) ?? []
   const loaded = await loadFolder(JSON.parse(folder), { run })
   assert.deepEqual([loaded.facts.run, loaded.facts.steps], [first.facts.run, first.facts.steps])
 })
