@@ -57,7 +57,7 @@ export const MAX_MAX_MEMORY_BYTES = 1_099_511_627_776
 
 /**
  * With shared experience, the preset's averaging period is multiplied by this. Peers that only shared experience learned at least as fast
- * as peers that also averaged (npm run bench -- exploration), and frequent averaging makes all peers explore in the same way.
+ * as peers that also averaged, and frequent averaging makes all peers explore in the same way.
  */
 export const SHARING_PERIOD_TIMES = 10
 

@@ -72,7 +72,7 @@ export async function trainLearner(run: LearnerRun, initial?: Float32Array): Pro
   return { result: { figures, curve: curve.filter(([, value]) => !Number.isNaN(value)) }, parameters }
 }
 
-export const NOT_SUSTAINED = { sustainedSteps: Infinity, sustainedCpuSeconds: Infinity }
+const NOT_SUSTAINED = { sustainedSteps: Infinity, sustainedCpuSeconds: Infinity }
 
 /** Far from the seeds of training, and different for each run and evaluation. */
 export function evaluationSeed(seed: number, index: number): number {

@@ -20,7 +20,7 @@ export const USUAL = { thousands: 200, episodes: 64, maxEpisodeSteps: 50 } as co
 
 export const table = (rows: number, columns: number): BoxSpace => boxSpace([rows, columns], -Infinity, Infinity)
 
-export function rowsOf(values: Float32Array, columns: number): number[][] {
+function rowsOf(values: Float32Array, columns: number): number[][] {
   return Array.from({ length: values.length / columns }, (_, i) => [...values.subarray(i * columns, (i + 1) * columns)])
 }
 

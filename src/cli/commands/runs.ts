@@ -6,7 +6,7 @@ import { type AddCommand, examples } from '../command.ts'
 export const addRuns: AddCommand = (program, { io }, finish) => {
   const command = program
     .command('runs')
-    .description("List runs with their environments, steps and returns.")
+    .description('List runs with their environments, steps and returns.')
     .argument('[folder...]', 'data folders, or folders of such (those here and in ~/.grapevine)')
     .option('--data-dir <folder>', 'the same as naming the folder')
     .option('--json', 'print one JSON object')

@@ -24,7 +24,8 @@ export async function leftBehind(
   const id = manifest.environment?.id
   const held = `The data folder also holds run ${digitsOf(run)}, which trained ${taskOf(manifest)} for ${steps.toLocaleString('en-US')} steps here and is left as it is`
   // No command can name a class of the caller's program, and `train` continues only a folder's last run.
-  if (caller() === 'train' && id !== undefined && sourceOf(id).joinFlag === '--env') return `${held}; to load its policy: ${loadingCall(folder, digitsOf(run))}`
+  if (caller() === 'train' && id !== undefined && sourceOf(id).joinFlag === '--env')
+    return `${held}; to load its policy: ${loadingCall(folder, digitsOf(run))}`
   // A damaged record of the evaluation environment is ignored here. It is reported if the user resumes that run.
   const record = await loadEvalEnvRecord(storage, run).catch(() => null)
   const evaluated = { evalEnv: record?.module?.file ?? record?.id ?? undefined, evalEnvOptions: record?.options }

@@ -26,14 +26,14 @@ describe('scripts that are given what they do not take', () => {
     [
       'an unknown flag',
       'bench/main.ts',
-      ['poison', '--node', '4'],
-      /^Unknown option '--node'.*"npm run bench -- poison --help" says what it takes\.$/,
+      ['swarm', '--node', '4'],
+      /^Unknown option '--node'.*"npm run bench -- swarm --help" says what it takes\.$/,
     ],
     [
       'no number',
       'bench/main.ts',
-      ['bytes', '--seeds', 'x'],
-      /^--seeds x is no number\. "npm run bench -- bytes --help" says what it takes\.$/,
+      ['learn', '--seeds', 'x'],
+      /^--seeds x is no number\. "npm run bench -- learn --help" says what it takes\.$/,
     ],
     [
       'a swarm that cannot be',
@@ -44,10 +44,10 @@ describe('scripts that are given what they do not take', () => {
     [
       'none of its tasks',
       'bench/main.ts',
-      ['exploration', '--tasks', 'Foo'],
-      /^--tasks names no task known here: "Foo"; choose one of DeepSea-v0, MountainCar-v0\. /,
+      ['cooperation', '--tasks', 'Foo'],
+      /^--tasks names no task known here: "Foo"; choose one of Reacher, DoublePole, Hopper\. /,
     ],
-    ['an unknown benchmark', 'bench/main.ts', ['poisson'], /^There is no benchmark poisson\. Choose one of: .*poison/],
+    ['an unknown benchmark', 'bench/main.ts', ['wort'], /^There is no benchmark wort\. Choose one of: .*worth/],
   ] as const) {
     test(`${script}: ${what} is one sentence and exit 2`, () => {
       const { status, stdout, stderr } = run(script, ...args)
