@@ -21,13 +21,14 @@ for (const [holder, sharing] of [
       export default class {
         observationSpace = { kind: 'box', shape: [1], low: 0, high: 999 }
         actionSpace = { kind: 'discrete', n: 2 }
+        steps = 0
         reset({ seed = 0 } = {}) { return { observation: [${holder}.at = seed % 99] } }
-        step() { log('s'); return { observation: [++${holder}.at], reward: 0, terminated: false, truncated: false } }
+        step() { log('s'); return { observation: [++${holder}.at], reward: 0, terminated: ++this.steps % 2 === 0, truncated: false } }
       }`,
     )
     const own = await ownEnvironment(file, {}, true, { rehearses: true })
     const checked = readFileSync(`${file}.log`, 'utf8')
     assert.equal((await rehearsalOf({ ...own!, options: {} }, { hasSeveral: true, depth: 'brief' })).sharing, sharing)
-    // No second import, and only the 20 steps of two instances side by side.
+    // The check's 20 steps hold enough whole episodes. So there is no second import, and only the steps of two instances side by side.
     if (sharing === 'independent') assert.equal(readFileSync(`${file}.log`, 'utf8'), checked + 's'.repeat(40))
   })
