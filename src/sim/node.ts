@@ -305,7 +305,8 @@ export class SimulatedNode {
     if (this.#life !== null || this.#joining !== null) return
     const { addresses, emit } = this.#context
     // Python is allowed, because the run belongs to this simulation and its user named the environment.
-    const settings = { ...this.#context.settings, allowPython: true }
+    // A simulated run has no secret, so a peer that is no guest joins as one that was given `--trust`.
+    const settings = { ...this.#context.settings, allowPython: true, ...(!this.#context.isGuest(this.id) && { trustGiven: true as const }) }
     const ports = await this.open()
     this.#joining = ports.network
     const turn = this.#startsAndCrashes

@@ -7,8 +7,8 @@ import { decodeCheckpoint } from '../../src/store/checkpoint-file.ts'
 import { checkLife, drawLife, type Life } from '../support/lives.ts'
 import { VirtualSwarm } from '../support/virtual-swarm.ts'
 
-// In history 97, one of two honest guests pushes one way for a while.
-for (const seed of [0, 1, 3, 9, 97]) test(`the drawn history ${seed}`, async () => void (await checkLife(drawLife(seed))))
+// In history 84, peers that share their replay rejoin. In history 97, one of two honest guests pushes one way for a while.
+for (const seed of [0, 1, 3, 9, 84, 97]) test(`the drawn history ${seed}`, async () => void (await checkLife(drawLife(seed))))
 
 async function caughtUp(steps: Life['steps'], more: Partial<Life> = {}) {
   const { events } = await checkLife({ seed: 1, way: 'gossip', nodes: 2, steps, seconds: 25, ...more })
