@@ -144,7 +144,7 @@ test('a detached run sets up three hosts behind port 22, and its folder answers 
   const exported = async () => {
     const result = JSON.parse(await grapevine('export night --of swarm --env ./signs.py --out policy.safetensors --json'))
     assert.deepEqual(result.peers.flatMap(({ name, source }: PeerResult) => (source === 'fetched' ? name : [])).sort(), NAMES)
-    return result.evaluation.mean
+    return { mean: result.evaluation.mean, versions: result.peers.map(({ version }: PeerResult) => version) }
   }
 
   const task = '--env ./signs.py --set env.processes=1 --seed 1 --until steps=6k'
@@ -173,7 +173,8 @@ test('a detached run sets up three hosts behind port 22, and its folder answers 
   )
   assert.match(await grapevine('logs b --data-dir night'), /\(reached 6000 steps\)\n$/)
   const late = await exported()
-  assert.ok(late > 8 && late > early, `${early}, then ${late}`)
+  // The greedy policy of two signs can be perfect after one update, so the versions show that the hosts were asked again.
+  assert.ok(late.mean > 8 && Math.max(...late.versions) > Math.max(...early.versions), JSON.stringify([early, late]))
 })
 
 test('with a loopback --listen the peers of another machine stay on loopback, and average through ssh', { skip }, async (context) => {

@@ -13,9 +13,9 @@ import { seededRandom } from '../../src/util/random.ts'
 const ENV = `${import.meta.dirname}/sorter.ts`
 /**
  * Virtual seconds without faults at the end. Ape-X needs longer to reach the floor, with or without faults. A guest takes nobody's replica
- * after a long sleep, and its bounded pieces halve the distance only every 16 s.
+ * after a long sleep, and its bounded pieces halve the distance only every 16 s. After the longest sleep, about 0.05 is left after 45 s.
  */
-const calmSeconds = (way: Life['way'], flags: Life['flags']) => (Number(flags?.guests) > 0 ? 45 : way === 'replay' ? 35 : 25)
+const calmSeconds = (way: Life['way'], flags: Life['flags']) => (Number(flags?.guests) > 0 ? 60 : way === 'replay' ? 35 : 25)
 
 /**
  * Peers that average in pairs drift apart between their rounds, and a round may leave one of them out. So they are judged where they are closest
