@@ -95,7 +95,12 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
     lineLimit: 500,
     outfile: join(lib, TFJS_FOLDER, 'tfjs.cjs'),
   })
-  const agent = await bundled({ entryPoints: [join(src, `${AGENT}.ts`)], format: 'cjs', outfile: join(lib, `${AGENT}.cjs`) })
+  const agent = await bundled({
+    entryPoints: [join(src, `${AGENT}.ts`)],
+    format: 'cjs',
+    outfile: join(lib, `${AGENT}.cjs`),
+    plugins: [withoutComments],
+  })
   // The bundle lies in shared/, because it contains LOCATOR.
   const bridge = await bundled({
     entryPoints: [join(src, THREAD_ENTRIES, `${BRIDGE_THREAD}.ts`)],
@@ -106,7 +111,8 @@ export async function bundle(lib: string, entries: readonly string[]): Promise<L
     plugins: [withoutComments, pureCatalogue],
   })
   write(join(lib, THREAD_ENTRIES, `${BRIDGE_THREAD}.js`), `import '../../../shared/${BRIDGE_THREAD}.js'\n`)
-  for (const { path, text } of [...tfjs.outputFiles, ...agent.outputFiles, ...bridge.outputFiles]) write(path, text)
+  for (const { path, text } of [...tfjs.outputFiles, ...agent.outputFiles, ...bridge.outputFiles])
+    write(path, text.replaceAll(SOURCE_COMMENT, ''))
   copyFileSync(join(dirname(require.resolve('@tensorflow/tfjs-backend-wasm')), TFJS_BINARY), join(lib, TFJS_FOLDER, TFJS_BINARY))
   mkdirSync(join(lib, 'observe/uplot'), { recursive: true })
   for (const name of PLOTS_FILES) copyFileSync(plotsFile(name), join(lib, 'observe/uplot', name))
@@ -155,12 +161,12 @@ const pureCatalogue: Plugin = {
 const withoutComments: Plugin = {
   name: 'without comments',
   setup({ onLoad }) {
-    onLoad({ filter: /\.ts$/, namespace: 'file' }, async ({ path }) => {
+    onLoad({ filter: /\.[jt]s$/, namespace: 'file' }, async ({ path }) => {
       const text = readFileSync(path, 'utf8')
       // This annotation is a comment that lets bundlers drop unused code.
-      if (text.includes('@__PURE__')) return undefined
+      if (text.includes('__PURE__')) return undefined
       const tsconfigRaw = { compilerOptions: { verbatimModuleSyntax: true } }
-      return { contents: (await transform(text, { loader: 'ts', minifyWhitespace: true, tsconfigRaw })).code }
+      return { contents: (await transform(text, { loader: path.endsWith('.ts') ? 'ts' : 'js', minifyWhitespace: true, tsconfigRaw })).code }
     })
   },
 }
