@@ -34,7 +34,7 @@ class Agents(InHome):
         policy = train("classic/tictactoe_v3", 128, n_envs=2, n_steps=32, seed=1)
         stated = dict(policy.facts["environment"])
         self.assertEqual(stated.pop("spaces")["action"], [["action", "Discrete(9)"]])
-        self.assertEqual(stated, {"id": "gym:classic/tictactoe-v3", "version": "1", "options": {}, "players": 2})
+        self.assertEqual(stated, {"id": "gym:classic/tictactoe-v3", "version": "1", "options": {}, "players": 2, "sharing": "independent"})
         game = pettingzoo.make("aec", "classic/tictactoe_v3")
         game.reset()
         for _ in game.agent_iter():
