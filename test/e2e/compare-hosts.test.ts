@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, renameSync, statSync } from 'nod
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { Comparisons } from '../support/comparisons.ts'
-import { processesIn } from '../support/hosts.ts'
+import { killAll, processesIn } from '../support/hosts.ts'
 
 const skip = process.platform === 'linux' ? false : 'finds processes in /proc'
 
@@ -22,7 +22,7 @@ test('the run of a lost host trains elsewhere, all folders come home, and the pr
   assert.ok(!JSON.stringify(processesIn(join(hosts.root, 'homes'))).includes('MARKED'))
   const doomed = processesIn(b)
   renameSync(b, `${b}-gone`)
-  for (const { pid } of doomed) process.kill(pid, 'SIGKILL')
+  killAll(doomed)
   const { code, said } = await first.ended
   assert.equal(code, 0, said)
   assert.match(said, /seed 1, on b: starts again, because the connection was lost/)

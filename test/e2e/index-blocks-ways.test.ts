@@ -65,7 +65,7 @@ test('a launcher returns to a host whose only seats are in use by its peer', { s
 
 test('a second run numbers from 0 with the same options', { skip }, async (context) => {
   const seats = new Seats(context)
-  const runs = ['a', 'b'].map((folder) => seats.spawn(folder, ['start', ...MODULE, ...TWO, '--set', 'env.unused=out/{index}']))
+  const runs = ['a', 'b'].map((folder) => seats.spawn(folder, ['start', ...MODULE, ...TWO, '--set', 'env.folder=out/{index}']))
   assert.deepEqual(await Promise.all(runs.map(toldFirst)), [null, null])
 })
 

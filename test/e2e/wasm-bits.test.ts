@@ -24,7 +24,7 @@ for (const flags of [
   ['--no-enable-avx'],
   ['--no-enable-fma3'],
   ['--no-wasm-loop-unrolling', '--no-wasm-loop-peeling'],
-  ['--turboshaft-wasm'],
+  ['--no-liftoff'],
 ]) {
   test(`the same bits with ${flags.join(' ')}`, () => {
     const found = run(process.execPath, flags)

@@ -17,6 +17,17 @@ shift; cd; printf 'Welcome! '
 exec /bin/sh -c "$*"
 `
 
+/** A process may end by itself once its parent has been killed. */
+export function killAll(processes: readonly { readonly pid: number }[]): void {
+  for (const { pid } of processes) {
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error
+    }
+  }
+}
+
 export class FakeHosts {
   /** Its name needs quoting. */
   readonly root = realpathSync(mkdtempSync(join(tmpdir(), "grapevine hosts' $(x)-")))
@@ -27,7 +38,7 @@ export class FakeHosts {
     program(this.ssh, SSH)
     writeFileSync(join(this.root, 'calls'), '')
     context.after(() => {
-      for (const { pid } of processesIn(this.root)) process.kill(pid, 'SIGKILL')
+      killAll(processesIn(this.root))
       rmSync(this.root, { recursive: true, force: true, maxRetries: 5 })
     })
   }

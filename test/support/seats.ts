@@ -12,7 +12,8 @@ const MODULE = `import { appendFileSync, mkdirSync, rmdirSync } from 'node:fs'
 export default class Seat {
   actionSpace = { kind: 'discrete', n: 2 }
   observationSpace = { kind: 'discrete', n: 2 }
-  constructor({ seat }) {
+  constructor({ seat, folder }) {
+    this.folder = folder
     if (seat === undefined) return
     if (seat >= Number(process.env.SEATS)) throw new Error('there is no such seat')
     try {

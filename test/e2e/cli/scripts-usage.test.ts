@@ -58,11 +58,11 @@ describe('scripts that are given what they do not take', () => {
   }
 
   test('their help is the comment at their head', () => {
-    for (const args of [['chaos/main.ts'], ['bench/main.ts', 'poison']] as const) {
+    for (const args of [['chaos/main.ts'], ['bench/main.ts', 'cooperation']] as const) {
       const [script, ...rest] = args
       const { status, stdout } = run(script, ...rest, '--help')
       assert.equal(status, 0)
-      assert.match(stdout, script === 'chaos/main.ts' ? /--soak 10m/ : /sides: clean,nan.*--results FILE/s)
+      assert.match(stdout, script === 'chaos/main.ts' ? /--soak 10m/ : /sides: one,gossip.*--results FILE/s)
       assert.ok(!stdout.includes('*'))
     }
   })

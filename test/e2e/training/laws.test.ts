@@ -1,15 +1,17 @@
-/** Averaging in lock step obeys its theory: the laws of `npm run bench -- laws`, with fewer seeds. */
+/** Averaging in lock step obeys its theory. */
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { LAWS, measureLaw, measurePushSum } from '../../../scripts/bench/simulator/laws.ts'
 import { resolveSimulation } from '../../../src/sim/options.ts'
 import { runSimulation } from '../../../src/sim/simulate.ts'
+import { LAWS, measureLaw, measurePushSum } from '../../support/laws.ts'
 
 const TOLERANCE = 0.03
+/** With fewer seeds, the tolerance would be within the noise of the random partner rules. */
+const SEEDS = 64
 
 for (const law of LAWS) {
   test(`${law.name}: the contraction of a round is the law's`, async () => {
-    const { ratio } = await measureLaw(law, law.kind === 'mean' ? 64 : 8, law.kind === 'mean' ? 8 : 1)
+    const { ratio } = await measureLaw(law, law.kind === 'mean' ? 64 : 8, law.kind === 'mean' ? SEEDS : 1)
     assert.ok(Math.abs(ratio - 1) < TOLERANCE, `measured / law: ${ratio}`)
   })
 }

@@ -1,6 +1,6 @@
-/** The laws of averaging and how each is measured in a simulation: for the bench, and for the tests, which take fewer seeds. */
-import { resolveSimulation } from '../../../src/sim/options.ts'
-import { runSimulation } from '../../../src/sim/simulate.ts'
+/** The laws of averaging and how each is measured in a simulation. */
+import { resolveSimulation } from '../../src/sim/options.ts'
+import { runSimulation } from '../../src/sim/simulate.ts'
 
 export interface Law {
   readonly name: string
