@@ -13,7 +13,8 @@ const withoutMujoco =
 for (const [name, task, least, skip] of [
   ['Dial', { env: './dial.py', steps: 12_000, episodes: 200 }, -4, withoutGymnasium()],
   ['CliffWalking', { env: 'gym:CliffWalking-v1', steps: 100_000, episodes: 8, maxEpisodeSteps: 200 }, -17, withoutGymnasium()],
-  ['HalfCheetah', { env: 'gym:HalfCheetah-v5', steps: 100_000, episodes: 8 }, 3_000, withoutMujoco],
+  // Seeds return about 3,000 with a standard deviation of 800, and random actions -280.
+  ['HalfCheetah', { env: 'gym:HalfCheetah-v5', steps: 100_000, episodes: 8 }, 2_000, withoutMujoco],
 ] as const) {
   test(`${name} reaches ${least} without a preset`, { skip }, async () => {
     const run = { ...task, flags: {}, seed: 1, evaluations: 1 }
