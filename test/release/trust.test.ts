@@ -34,13 +34,13 @@ test('a peer with the token shares its replay, also after --resume; one that joi
   )
   const { addresses } = await creator.event('listening', DEADLINE_MS)
 
-  // With --trust it offers its transitions and asks for the others'.
-  const guest = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags, '--trust'], { before })
+  // With --trust it offers its transitions, asks for the others', and sends its name, which is shown as a claim.
+  const guest = TestDaemon.spawn(context, ['join', addresses[0]!, ...flags, '--trust', '--peer-name', 'third'], { before })
   await Promise.all([creator, guest].map((daemon) => daemon.event('mix', DEADLINE_MS)))
   const token = (await said(['invite', '--data-dir', creator.dataDir])).out.trim()
   const friend = TestDaemon.spawn(context, ['join', token, ...flags, '--peer-name', 'second'], { before })
   const shared = await creator.status(DEADLINE_MS, ({ counters }) => counters.experienceIn! > 0 && counters.experienceOut! > 0)
-  assert.deepEqual(shared.peers.map(({ name, trusted }) => `${name} ${trusted}`).sort(), ['second true', 'undefined false'])
+  assert.deepEqual(shared.peers.map(({ name, trusted }) => `${name} ${trusted}`).sort(), ['second true', 'third false'])
 
   assert.equal(await friend.terminate(), 0)
   const resumed = TestDaemon.spawn(context, ['start', '--resume', ...flags], { before, dataDir: friend.dataDir })
