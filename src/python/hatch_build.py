@@ -18,7 +18,7 @@ from hatchling.builders.hooks.plugin.interface import BuildHookInterface  # type
 
 ROOT = Path(__file__).resolve().parents[2]
 # Of the repository's packages, those that only check, test and write types.
-NOT_FOR_BUILDING = ("@biomejs/", "@types/", "@typescript/", "dependency-cruiser", "fast-check", "knip", "typescript")
+NOT_FOR_BUILDING = ("node", "@biomejs/", "@types/", "@typescript/", "dependency-cruiser", "fast-check", "knip", "typescript")
 # Of the repository, what a build reads.
 SOURCES = ("src", "scripts", "package-lock.json", "tsconfig.json", "README.md", "LICENSE")
 
