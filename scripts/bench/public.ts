@@ -37,7 +37,7 @@ const SEEN = [
   'FourRoom',
   'HigherLower',
 ]
-/** Version 0.8.0 first ran on these after its recipe was fixed. Obstacles and Motorboat had a part in choosing later defaults. */
+/** These came after the others. Obstacles and Motorboat have since had a part in choosing the defaults. */
 const UNSEEN = ['Blackjack', 'Obstacles', 'Motorboat', 'Resources']
 
 /** Added to Grapevine's seeds, because lower seeds had a part in choosing its defaults. The rival's stored runs keep their seeds. */
