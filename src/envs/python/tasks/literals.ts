@@ -49,7 +49,7 @@ export function isZeroPadded(value: unknown): boolean {
   return typeof value === 'string' && /^[+-]?0[\d_]+$/.test(value)
 }
 
-/** Whether `value` is a text that `--set` would read as a number, a boolean or None, or that earlier releases read so. */
+/** Whether `value` is a text that looks like a number, even with leading zeros, or like a boolean or None. */
 export function isScalarText(value: unknown): value is string {
   return typeof value === 'string' && (Object.hasOwn(WORDS, value) || NUMBER.test(value))
 }
