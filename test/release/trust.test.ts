@@ -45,7 +45,7 @@ test('a peer with the token shares its replay, also after --resume; one that joi
   assert.equal(await friend.terminate(), 0)
   const resumed = TestDaemon.spawn(context, ['start', '--resume', ...flags], { before, dataDir: friend.dataDir })
   const again = await resumed.status(DEADLINE_MS, ({ counters }) => counters.experienceIn! > 0)
-  assert.deepEqual([again.trusts, again.peers.flatMap(({ name }) => name ?? [])], ['invited', ['first']])
+  assert.deepEqual([again.trusts, again.peers.flatMap(({ name, trusted }) => (trusted ? name : []))], ['invited', ['first']])
   const { counters } = await guest.status(DEADLINE_MS)
   assert.deepEqual([counters.experienceIn, counters.experienceOut, guest.all('refused'), creator.all('refused')], [0, 0, [], []])
   await Promise.all([creator, guest, resumed].map((daemon) => daemon.terminate()))
