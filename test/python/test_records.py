@@ -73,6 +73,14 @@ class Files(WithOutput):
         with self.worker(f"open('kept.log', 'a'); {keeping}", role="train"), self.worker("open('other.log', 'a')", role="check"):
             self.assertTrue((self.out / "other.log").exists())
 
+    def test_a_worker_opens_its_next_instances_after_another_run_has_ended(self):
+        # The input waits until the other run has left its claim behind. The alarm ends a worker that waits for its own lock.
+        again = "print('waits', flush=True); input(); import signal; signal.alarm(20); guard_files({'task': {'file': 'task.py'}})"
+        with self.worker(again, "waits", role="check", copies=str(self.folder / "copies")) as kept:
+            self.worker("open('train.log', 'a')", role="train").communicate()
+            self.assertEqual(kept.communicate("\n"), ("done\n", ""))
+        self.assertFalse((self.folder / "copies").exists())
+
     def test_changes_stay_even_after_a_kill_and_what_they_destroy_is_copied_first(self):
         for is_killed in (False, True):
             copies = self.folder / f"copies-{is_killed}"

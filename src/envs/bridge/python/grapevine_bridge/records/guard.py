@@ -41,6 +41,8 @@ class Guard(threading.local):
         self.is_inside = False
 
     def install(self) -> None:
+        # This removes files while it holds the ledger's lock. An installed guard would wait for that lock in order to copy them.
+        ledger.forget_ended()
         Recorders(functools.cache(self._may_record)).install(self._trains)
         sys.addaudithook(lambda event, arguments: self._on_event(event, arguments) if event in writes.EVENTS else None)
 
@@ -162,7 +164,6 @@ def guard_files(request: Mapping[str, Any], refuse: Callable[[str], None] = prin
     """Call this before the task is loaded. A bare id has no code of the user's."""
     os.environ.pop(INHERITED, None)
     if {"file", "module"} & set(request["task"]) and os.environ.get("GRAPEVINE_PROTECT_LOGS") != "0":
-        ledger.forget_ended()
         os.environ[INHERITED] = json.dumps({"role": "check", **request.get("use", {}), "worker": ledger.identity(os.getpid())})
         inherit_guard(refuse)
 
