@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { storedEnvironment } from '../../src/daemon/run-environment.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { BUILT_LAUNCHER } from '../support/built.ts'
 import { TestDaemon } from '../support/daemon.ts'
@@ -93,10 +94,39 @@ test('settings that are refused create no instance', (context) => {
   }
 })
 
-test('a single instance is planned with four instances, one after the other', (context) => {
-  const { lines, command } = project(context, 'shop.mjs')
-  assert.equal(command('start', '--dry-run', '--set', 'n_envs=1').status, 0)
-  assert.equal(lines().join(' '), 'make close make close make close make close')
+for (const awaited of [['reset', 'step', 'close'], ['step'], []])
+  test(`a single instance follows one that is only reset, with the asynchronous methods [${awaited}]`, async (context) => {
+    const { cwd, lines, train } = project(context, 'shop.mjs')
+    const source = ENVIRONMENTS['shop.mjs']('').replace('this.t = 0', "this.t ?? this.note('reset'); this.t = 0")
+    writeFileSync(
+      join(cwd, 'shop.mjs'),
+      awaited.reduce((text, name) => text.replace(` ${name}(`, ` async ${name}(`), source),
+    )
+    const { steps } = await train(['--set', 'n_envs=1'], 100)
+    assert.equal(lines().join(' '), `make reset close make reset ${'step '.repeat(steps)}close`)
+  })
+
+test('a single instance shows the same files as several do', async (context) => {
+  const { cwd, dataDir, train } = project(context, 'shop.mjs')
+  const reading = "readFileSync('level' + Math.floor(50 * Math.random())); this.t = 0"
+  writeFileSync(join(cwd, 'shop.mjs'), ENVIRONMENTS['shop.mjs']('').replace('existsSync', 'readFileSync').replace('this.t = 0', reading))
+  for (let level = 0; level < 50; level++) writeFileSync(join(cwd, `level${level}`), `${level}`)
+  const files = async (instances: number) => {
+    rmSync(dataDir, { recursive: true, force: true })
+    await train(['--set', `n_envs=${instances}`, '--eval-every', '0'], 100)
+    return (await storedEnvironment(dataDir))!.environment.files
+  }
+  const ofOne = await files(1)
+  assert.match(JSON.stringify(ofOne), /level\d/)
+  assert.deepEqual(ofOne, await files(2))
+})
+
+test('the fault of a single instance is named before training', (context) => {
+  const { cwd, command } = project(context, 'shop.mjs')
+  writeFileSync(join(cwd, 'shop.mjs'), ENVIRONMENTS['shop.mjs']('').replace('observation: 0', 'observation: 7'))
+  const { status, stderr } = command('start', '--dry-run', '--set', 'n_envs=1')
+  assert.equal(status, 2)
+  assert.match(stderr, /cannot serve as an environment: .*7/)
 })
 
 for (const name of ['shop.mjs', 'shop.py'] as const)
@@ -112,7 +142,7 @@ for (const name of ['shop.mjs', 'shop.py'] as const)
     ] as const) {
       const { steps, hasSample } = await train(more, until)
       const calls = lines().join(' ')
-      assert.equal(calls.replace(/^(make close )*/, ''), `make ${'step '.repeat(steps - before)}close`, more[0])
+      assert.equal(calls, `make close make ${'step '.repeat(steps - before)}close`, more[0])
       assert.equal(hasSample, false)
       before = steps
       rmSync(join(cwd, 'log'))

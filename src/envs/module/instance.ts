@@ -17,7 +17,7 @@ import { ruled } from '../rules/ruled.ts'
 import { closeBroken } from '../singles/patience.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 import { adaptEnvironment } from './adapt.ts'
-import { isPromise, notePromise } from './promises.ts'
+import { hasAsyncStep, isPromise, notePromise } from './promises.ts'
 import { ONE_AGENT } from './turns.ts'
 
 type Options = Readonly<Record<PropertyKey, unknown>>
@@ -38,17 +38,24 @@ export function isEnvironmentClass(value: unknown): boolean {
   return typeof value === 'function' && typeof value.prototype?.step === 'function'
 }
 
+/** The options that the user's `make` gets. Grapevine applies the others around the instance. */
+export function ownOptions(options: Options): Options {
+  const { [ONE_AGENT]: _, [RULE]: __, ...own } = withoutFitOptions(withoutMaxRows(options))
+  return own
+}
+
 /**
  * Creates one instance of a custom environment with the user's function `make`, and adapts it to the `Environment` interface. Errors of
  * `make` and `adaptEnvironment` are passed on.
  */
 export function ownInstance(id: string, options: Options, make: (options: Options) => unknown, players?: number): Environment {
-  const { [ONE_AGENT]: isOneAgent, [RULE]: rule, ...own } = withoutFitOptions(withoutMaxRows(options))
+  const { [ONE_AGENT]: isOneAgent, [RULE]: rule } = options
   const maxRows = maxRowsIn(options)
-  const opened = openInstance(own, (given) => notingErrors(make, given))
+  const opened = openInstance(ownOptions(options), (given) => notingErrors(make, given))
   const { made } = opened
   // `adaptEnvironment` refuses a promise, but the instance that an asynchronous `make` creates later must still be closed.
   if (isPromise(made)) notePromise(made.then((late) => (late as Partial<Environment> | null)?.close?.()))
+  if (hasAsyncStep(made)) notePromise(Promise.resolve())
   const close = (): void => {
     const returned = opened.close()
     if (isPromise(returned)) notePromise(returned)

@@ -1,4 +1,4 @@
-/** Lists the members of a custom environment that Grapevine uses, for proxies that stand in for an instance in another thread. */
+/** Lists the members of a custom environment that Grapevine uses, for proxies that stand in for an instance. */
 import type { Ahead } from '../types.ts'
 
 export const DATA_MEMBERS = ['observationSpace', 'actionSpace', 'agents', 'players'] as const
@@ -7,6 +7,17 @@ const METHODS = [
   ...['reset', 'step', 'close', 'actionMasks', 'saveState', 'restoreState', 'render'],
   ...['computeReward', 'computeTerminated', 'compute_reward', 'compute_terminated'],
 ]
+
+/** What a proxy must know about an instance. */
+export interface InstanceFacts {
+  /** The spaces, `agents` and `players`. */
+  readonly members: Readonly<Record<string, unknown>>
+  readonly methods: readonly string[]
+}
+
+export function factsOf(own: object): InstanceFacts {
+  return { members: Object.fromEntries(DATA_MEMBERS.map((name) => [name, Reflect.get(own, name)])), methods: methodsOf(own) }
+}
 
 export function methodsOf(own: object): string[] {
   return METHODS.filter((name) => typeof Reflect.get(own, name) === 'function')

@@ -22,6 +22,11 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as Partial<PromiseLike<unknown>> | null | undefined)?.then === 'function'
 }
 
+/** Whether an instance declares `step` as async. That is the only sign before training if the instance may not be stepped. */
+export function hasAsyncStep(made: unknown): boolean {
+  return Object(Object(made).step)[Symbol.toStringTag] === 'AsyncFunction'
+}
+
 /**
  * Records a promise from the user's code that nothing awaits, so that `returnsPromises` learns of it. A rejection of the promise is
  * ignored.

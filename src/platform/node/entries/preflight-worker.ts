@@ -4,6 +4,7 @@
  */
 
 import { workerData } from 'node:worker_threads'
+import { mayProbe } from '../../../envs/grants.ts'
 import { closeInstances, watchCalls } from '../../../envs/life/instances.ts'
 import type { Options } from '../../../envs/options.ts'
 import { keepPythonProcess, loadBridgeAhead } from '../../../envs/python/life/bridge-thread.ts'
@@ -15,10 +16,11 @@ import { findEnvironment } from '../../../envs/registry.ts'
 import { type Alone, type Depth, playAgain, playAlone, type Replay } from '../../../envs/rehearsal/plays.ts'
 import { playOnce, type SampleJob } from '../../../envs/sample/play-once.ts'
 import { namedSource, sourceOf } from '../../../envs/source.ts'
-import { awaitingIfNeeded, loadOwnModule } from '../modules/own-module.ts'
+import type { Glance } from '../modules/glance.ts'
+import { awaitingIfNeeded, glanceAtModule, loadOwnModule } from '../modules/own-module.ts'
 import { controlChance } from '../modules/seeded-chance.ts'
 import { examine, type Tried, tryOut } from '../modules/trying.ts'
-import { CALLS, enter, REMOTE, type Stage } from '../threads/preflight-protocol.ts'
+import { CALLS, enter, type Preflight, REMOTE, type Stage } from '../threads/preflight-protocol.ts'
 import { serveCalls } from '../threads/serve-calls.ts'
 
 const stage: Int32Array = workerData
@@ -27,11 +29,11 @@ const player = { nowMs, chance: controlChance() }
 const enterStage = (name: Stage) => enter(stage, name)
 
 /** Loads the environment and calls `use` with its id. `path` is the value of --env: a module, a Python environment, or an id. */
-async function withEnvironment<T>(path: string, options: Options, use: (id: string) => T): Promise<T> {
+async function withEnvironment<T>(path: string, options: Options, use: (id: string) => T, glance?: Glance): Promise<T> {
   try {
     enterStage('import')
     const known = Atomics.load(stage, REMOTE) === 1 ? ({ isRemote: true } as const) : {}
-    const id = namedSource(path) === null ? path : (await loadOwnModule(path, options, known)).id
+    const id = namedSource(path) === null ? path : (await loadOwnModule(path, options, { ...known, glance })).id
     return await awaitingIfNeeded(() => {
       if (sourceOf(id).kind === 'module' && findEnvironment(id).isRemote) Atomics.store(stage, REMOTE, 1)
       return use(id)
@@ -70,8 +72,14 @@ const calls = {
     return knownDescriptions()
   },
   /** The quick check before a run: whether the environment can be trained on. */
-  async try(path: string, options: Options) {
-    const { alone, ...found } = await withEnvironment(path, options, (id) => tryOut(id, { ...player, path, options, enter: enterStage }))
+  async try(path: string, options: Options): Promise<Preflight> {
+    const tried = (glance?: Glance) =>
+      withEnvironment(path, options, (id) => tryOut(id, { ...player, path, options, enter: enterStage }), glance)
+    enterStage('import')
+    const glance = mayProbe() ? undefined : await glanceAtModule(path, options)
+    const ofStandIns = glance && (await tried(glance))
+    if (glance && ofStandIns?.problems.length === 0) return { ...ofStandIns, glance: { ...glance, answers: undefined } }
+    const { alone, ...found } = await tried()
     ;[loaded, recorded] = [found.id, alone]
     return found
   },

@@ -32,9 +32,9 @@ export async function ownEnvironment(
     return Promise.resolve(trial.rehearses && mayProbe() && describeForRehearsal(env, options))
       .then(() => loadOwnModule(env, options, {}, idSuffix))
       .catch((error: unknown) => beforeTraining(withoutQuotedOptions(error, options)))
-  const { problems, masked, players, goals, isRemote } = await tryModule(env, options, trial)
+  const { problems, masked, players, goals, isRemote, glance } = await tryModule(env, options, trial)
   const [problem] = problems
-  const tried = { masked, ...(players && { players }), ...(goals && { goals }), ...(isRemote && { isRemote }) }
+  const tried = { masked, ...(players && { players }), ...(goals && { goals }), ...(isRemote && { isRemote }), glance }
   if (problem === undefined) return loadOwnModule(env, options, tried, idSuffix)
   const asOneAgent = isNew ? null : await tryModule(env, { ...options, [ONE_AGENT]: true }, trial)
   if (asOneAgent?.problems.length === 0) return loadOwnModule(env, options, { masked: asOneAgent.masked, players: 2 })

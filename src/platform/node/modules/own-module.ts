@@ -5,6 +5,7 @@
 
 import { realpathSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { fileDigest } from '../../../envs/files/digest.ts'
 import { rawVersions } from '../../../envs/files/upgrade-digests.ts'
 import { asProgram } from '../../../envs/life/instances.ts'
@@ -12,8 +13,10 @@ import { CLOSE_TIMEOUT_MS } from '../../../envs/life/limits.ts'
 import { moduleParts, registerModule } from '../../../envs/module/module.ts'
 import { returnsPromises } from '../../../envs/module/promises.ts'
 import { moduleVersion } from '../../../envs/module/version.ts'
+import type { Options } from '../../../envs/options.ts'
 import { assumeTask, chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { nameTask } from '../../../envs/python/tasks/names.ts'
+import { hasRanges } from '../../../envs/singles/varying.ts'
 import { lentName, namedSource } from '../../../envs/source.ts'
 import type { EnvironmentSpec } from '../../../envs/types.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
@@ -24,13 +27,15 @@ import { readAgentFile, registerAgent } from '../agents/task.ts'
 import { systemClock } from '../clock.ts'
 import { noteStack } from '../notes.ts'
 import { followingAttributes } from './attributes.ts'
+import { type Glance, glanceAt, standingIn } from './glance.ts'
 import { watchingDraws } from './import-draws.ts'
 import { keepPrintsApart } from './prints.ts'
 import { guardFiles } from './records/guard.ts'
 import { remoteModule } from './remote/instance.ts'
+import { plain } from './remote/plain.ts'
 import { importFault, importOwn } from './sources.ts'
 import { threadedVector } from './threaded/vector.ts'
-import { usedFilesOf } from './used-files.ts'
+import { usedFilesOf, watchUsedFiles } from './used-files.ts'
 
 /** The modules that `loadOwnModule` has imported in this thread, each with a function that loads the module again. */
 const localLoads = new Map<string, { readonly file: string; again(): Promise<unknown> }>()
@@ -39,19 +44,20 @@ const remoteFiles = new Set<string>()
 
 /**
  * Reads, imports and registers the module, and returns its environment's id. Throws `environment_module` with the reason, or for a Python
- * environment whatever `chooseTask` throws. `options` are needed because a Python environment may not be creatable without them. `tried`
+ * environment whatever `chooseTask` throws. `options` are needed because a Python environment may not be creatable without them. `found`
  * holds what an earlier check of the environment found.
  */
 export async function loadOwnModule(
   path: string,
   options: Readonly<Record<string, unknown>> = {},
-  tried: Pick<OwnModule, 'masked' | 'players' | 'goals' | 'isRemote'> = {},
+  found: Pick<OwnModule, 'masked' | 'players' | 'goals' | 'isRemote'> & { readonly glance?: Glance | undefined } = {},
   idSuffix?: string,
 ): Promise<{ readonly id: string; readonly module: OwnModule }> {
   if (namedSource(path)?.inPython) return chooseTask(path, options, idSuffix)
   if (namedSource(path)?.kind === 'program') return readAgentFile(path)
   const file = lentName(path) === null ? resolve(path) : path
-  const isRemote = tried.isRemote === true || lentName(path) !== null || remoteFiles.has(file)
+  const { glance, ...tried } = found
+  const isRemote = tried.isRemote === true || glance?.isAsync === true || lentName(path) !== null || remoteFiles.has(file)
   const own = lentName(path) === null ? digestOf(path, file) : ''
   const { exported, files, version: stated, loadedVersion, origin } = await exportsOf(file, isRemote)
   const others = files.slice(1)
@@ -59,10 +65,31 @@ export async function loadOwnModule(
   const digests = others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`)
   const version = stated ?? moduleVersion(own, digests)
   const module: OwnModule = { file, version, ...tried, ...(isRemote && { isRemote }), ...(idSuffix && { idSuffix }) }
-  const sources = { used: usedFilesOf(file, isRemote), rawVersions: () => rawVersions(file, others) }
-  if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadOwnModule(file, options, tried, idSuffix) })
+  const sources = { used: usedFilesOf(file, isRemote, glance), rawVersions: () => rawVersions(file, others) }
+  if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadOwnModule(file, options, found, idSuffix) })
   const known = { loadedVersion, origin, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
-  return { id: registerModule(lentName(file) ?? file, exported, version, tried.masked, known, idSuffix), module }
+  const parts = glance ? { ...exported, make: standingIn(moduleParts(file, exported).make, glance) } : exported
+  return { id: registerModule(lentName(file) ?? file, parts, version, tried.masked, known, idSuffix), module }
+}
+
+/**
+ * Takes a glance (glance.ts) at the module `path`, which this thread must not have imported yet. Resolves with undefined if one instance
+ * cannot stand for those of training, or if it fails. The check then creates its own instances, and says what is wrong.
+ */
+export async function glanceAtModule(path: string, options: Options): Promise<Glance | undefined> {
+  if (namedSource(path)?.kind !== 'module' || hasRanges(options)) return undefined
+  const isLent = lentName(path) !== null
+  const file = isLent ? path : resolve(path)
+  const usedFiles = isLent ? undefined : watchUsedFiles(file)
+  try {
+    const { make, makeVector } = moduleParts(file, (await exportsOf(file, isLent)).exported)
+    if (makeVector !== undefined) return undefined
+    const glance = await glanceAt(file, make, options)
+    // The spaces go to another thread, which gets only plain data.
+    return isDeepStrictEqual(plain(glance.members), glance.members) ? { ...glance, files: usedFiles?.() } : undefined
+  } catch {
+    return undefined
+  }
 }
 
 /**

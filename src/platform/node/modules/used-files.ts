@@ -4,9 +4,17 @@
  * files.
  */
 
+import { realpathSync } from 'node:fs'
+import { dirname } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { TRACKING_MS } from '../../../envs/files/limits.ts'
 import type { FileSource, UsedFiles } from '../../../envs/files/used.ts'
 import { GrapevineError } from '../../../util/errors.ts'
+import { seededRandom } from '../../../util/random.ts'
+import { type Glance, instanceOptions } from './glance.ts'
+import { watchOpened } from './opened.ts'
+import { guardFiles } from './records/guard.ts'
+import { isGrapevines, modulesOf } from './sources.ts'
 import { Connection, type GiveUp, startHost } from './transport/connection.ts'
 import { ENDED } from './transport/protocol.ts'
 
@@ -18,15 +26,33 @@ export interface FilesJob {
 
 /**
  * Returns a cached lookup of the files that the module uses with given options. The lookup throws `environment_module` if the thread does
- * not answer.
+ * not answer. The files of a `glance` with the same options need no further instance.
  */
-export function usedFilesOf(file: string, isRemote: boolean): FileSource['used'] {
+export function usedFilesOf(file: string, isRemote: boolean, glance?: Glance): FileSource['used'] {
   const known = new Map<string, UsedFiles>()
   return (options) => {
+    if (glance?.files && isDeepStrictEqual(instanceOptions(options), glance.options)) return glance.files
     const key = JSON.stringify(options)
     const used = known.get(key) ?? track({ file, options, isRemote })
     known.set(key, used)
     return used
+  }
+}
+
+/**
+ * Watches this thread, which must not have imported the module `file` yet. The result gives the files used since. Math.random is seeded
+ * from now on, so that an environment that picks its first level at random opens the same file on every peer.
+ */
+export function watchUsedFiles(file: string): () => UsedFiles {
+  const random = seededRandom(0, 'files')
+  Math.random = () => random.uint32() / 2 ** 32
+  guardFiles()
+  const opened = watchOpened()
+  return () => {
+    const named = realpathSync(file)
+    const seen = opened()
+    const read = seen.opened.filter((path) => !isGrapevines(path))
+    return { ...seen, named, folder: dirname(named), modules: modulesOf(file).map((path) => ({ path })), opened: read }
   }
 }
 

@@ -2,6 +2,7 @@
 
 import type { Goals } from '../../../ports/goals.ts'
 import type { StepCost } from '../../../ports/machine.ts'
+import type { Glance } from '../modules/glance.ts'
 
 /** The stages of a preflight. `load` runs Grapevine's own code, and the others run the user's module. */
 export const STAGES = ['load', 'import', 'make', 'reset', 'step', 'check', 'build', 'pass'] as const
@@ -34,6 +35,8 @@ export interface Preflight {
   readonly goals?: Goals
   /** True if the environment returns promises or lives in the user's program, so that its instances are in another thread. */
   readonly isRemote?: true
+  /** The one instance that the quick check created, if the environment may be a real system. */
+  readonly glance?: Glance
   /** The time of one step in milliseconds. Only the quick check before a run sets this, and not the full check of `envs --check`. */
   readonly stepMs?: number
   /** The measured cost of a step, for planning workers. Only the quick check sets this. */

@@ -6,14 +6,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isLeaving } from '../../../../envs/life/threads.ts'
 import { isMakingCopy } from '../../../../envs/module/instance.ts'
-import { AHEAD } from '../../../../envs/module/members.ts'
+import { AHEAD, type InstanceFacts } from '../../../../envs/module/members.ts'
 import type { Exported } from '../../../../envs/module/module.ts'
 import type { Ahead, Opponent } from '../../../../envs/types.ts'
 import { portable } from '../attributes.ts'
 import type { Connection } from '../transport/connection.ts'
 import { HOST } from '../transport/protocol.ts'
 import { ownerOf } from './connect.ts'
-import type { InstanceFacts, ModuleFacts } from './protocol.ts'
+import type { ModuleFacts } from './protocol.ts'
 
 /** Returns the proxy's exports. Blocks until the owner has loaded the module, and rethrows any error from loading. */
 export function remoteModule(file: string): Omit<ModuleFacts, 'opponents'> {

@@ -2,7 +2,7 @@
 
 import { CHECK_SETTLING_MS, CLOSE_TIMEOUT_MS } from '../../../../envs/life/limits.ts'
 import { isInCheck, isLeaving } from '../../../../envs/life/threads.ts'
-import { DATA_MEMBERS, methodsOf } from '../../../../envs/module/members.ts'
+import { factsOf, type InstanceFacts } from '../../../../envs/module/members.ts'
 import { type Exported, moduleParts } from '../../../../envs/module/module.ts'
 import { isPromise, refuseUnawaited } from '../../../../envs/module/promises.ts'
 import type { Options } from '../../../../envs/options.ts'
@@ -19,7 +19,7 @@ import { LEARNER_HANG_MS } from '../../limits.ts'
 import { followingAttributes } from '../attributes.ts'
 import { type Answer, type Call, ENDED, failure, HOST, LIFE, type Link, OPENING, RUNNING, respond, setLife } from '../transport/protocol.ts'
 import { plain } from './plain.ts'
-import type { InstanceFacts, ModuleFacts } from './protocol.ts'
+import type { ModuleFacts } from './protocol.ts'
 
 /**
  * The longest time that `close` waits for a call in progress, in milliseconds. A step that never settles must not keep its instance open.
@@ -197,9 +197,8 @@ function settling({ own, busy }: Instance, mostMs = isInCheck() && isLeaving() ?
  */
 function created(instance: Instance, made: unknown): InstanceFacts | string | undefined {
   if (typeof made !== 'object' || made === null) return typeof made === 'function' ? 'a function' : made === undefined ? made : String(made)
-  const own = made as Methods
-  instance.own = own
-  return { members: Object.fromEntries(DATA_MEMBERS.map((name) => [name, own[name]])), methods: methodsOf(own) }
+  instance.own = made as Methods
+  return factsOf(made)
 }
 
 function callInstance(instance: Instance, { method, args }: Pick<Call, 'method' | 'args'>): unknown {

@@ -22,13 +22,6 @@ export interface ModuleFacts {
   readonly origin?: Origin | undefined
 }
 
-/** The answer to `make`. */
-export interface InstanceFacts {
-  /** The spaces, `agents` and `players`. */
-  readonly members: Readonly<Record<string, unknown>>
-  readonly methods: readonly string[]
-}
-
 /** The message with which a client connects to the user's program. Both sides then talk over the BroadcastChannel named `channel`. */
 export interface Greeting {
   readonly channel: string
