@@ -121,6 +121,15 @@ test('a single instance shows the same files as several do', async (context) => 
   assert.deepEqual(ofOne, await files(2))
 })
 
+test('the command that follows a changed environment keeps its single instance', async (context) => {
+  const { cwd, dataDir, train, command } = project(context, 'shop.mjs')
+  await train(['--set', 'n_envs=1'], 100)
+  writeFileSync(join(cwd, 'shop.mjs'), ENVIRONMENTS['shop.mjs']('this.isChanged = true'))
+  const advised = (...words: string[]) => command('start', '--data-dir', dataDir, ...words, ...LOCAL).stderr.match(/--set \S+/g)
+  assert.deepEqual(advised('--resume'), ['--set n_envs=1'])
+  assert.deepEqual(advised('--continue', '--set', 'num_envs=1'), ['--set num_envs=1'])
+})
+
 test('the fault of a single instance is named before training', (context) => {
   const { cwd, command } = project(context, 'shop.mjs')
   writeFileSync(join(cwd, 'shop.mjs'), ENVIRONMENTS['shop.mjs']('').replace('observation: 0', 'observation: 7'))

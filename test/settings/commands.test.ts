@@ -15,7 +15,10 @@ const pasted = (line: string) =>
     .slice(0, -1)
 
 const modules = [{ file: '/home/u/my work/task.ts', version: '1' }]
-const manifest = { environment: { id: 'Task-v0', version: '1', options: { level: 3 } }, algorithm: { id: 'ppo' } } as unknown as Manifest
+const manifest = {
+  environment: { id: 'Task-v0', version: '1', options: { level: 3 } },
+  algorithm: { id: 'ppo', hyperparameters: {} },
+} as unknown as Manifest
 
 function given(flags: Record<string, unknown>, addresses: string[] = []) {
   const command = addresses.length === 0 ? 'start' : 'join'

@@ -10,6 +10,7 @@ import { manifestOptions, readArguments, setsOfOptions } from '../../envs/python
 import { GYMNASIUM_VERSION } from '../../envs/python/tasks/names.ts'
 import { namedSource, sourceOf } from '../../envs/source.ts'
 import { algorithmNamed } from '../../learn/algorithms/registry.ts'
+import { limitsOf } from '../../learn/instance-limits.ts'
 import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { caller, flag, flagsText, keyword } from '../../util/advice.ts'
@@ -22,7 +23,7 @@ import { privateEvalNames, privateNames, withoutSets, withPlaceholders, withPriv
 /** The number of digits of the run id in a file name: the fewest that `--resume` accepts. */
 const NAMING_DIGITS = 8
 
-type Task = Pick<Manifest, 'environment' | 'algorithm'>
+type Task = Pick<Manifest, 'environment' | 'algorithm' | 'chosen'>
 
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
   Pick<
@@ -126,7 +127,8 @@ export function takingAdvice(settings: CommandSettings, folder: string, environm
  */
 export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
   const folders = { 'init-from': folder, demonstrations: undefined, 'data-dir': nextFolder(settings, folder) }
-  return caller() === 'train' ? flagsText({ ...more, ...folders }) : similarRun(settings, manifest, { ...more, ...folders })
+  if (caller() !== 'train') return similarRun(settings, manifest, { ...more, ...folders })
+  return flagsText(withFewInstances({ ...more, ...folders }, settings, manifest))
 }
 
 /** Advice to continue from the weights in `folder` with room for `maxRows` rows in each Sequence. */
@@ -153,8 +155,7 @@ export function startOverWith(settings: CommandSettings, manifest: Task, folder:
   if (caller() === 'train') return `call train with \`${flagsText({ set })}\`, and a new ${flag('data-dir')} if you gave one.`
   // The settings of a peer that joined, such as one launched on a host, are not those of the command that created the run.
   if ('join' in settings.run) return `create the run again with \`${flagWords({ set }).join(' ')}\`.`
-  const nameIn = (text: string) => hyperparameterMeant(text.split('=')[0]!) ?? text.split('=')[0]
-  const kept = withSets(settings, []).filter((given) => !set.some((own) => nameIn(own) === nameIn(given)))
+  const kept = withSets(settings, []).filter((given) => !set.some((own) => hyperparameterIn(own) === hyperparameterIn(given)))
   const typed = { ...settings.typed, set: [...kept, ...set] }
   return `\`${similarRun({ ...settings, typed }, manifest, { 'data-dir': nextFolder(settings, folder) })}\``
 }
@@ -163,7 +164,20 @@ function nextFolder({ hosts }: CommandSettings, folder: string): string {
   return hosts === undefined ? `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` : folder
 }
 
-function similarRun(settings: CommandSettings, { environment, algorithm }: Task, more: Flags): string {
+/** A real system or a licence may allow only the few instances that the run was given, and a command that resumes it need not repeat them. */
+function withFewInstances(flags: Flags, settings: CommandSettings, task: Task): Flags {
+  const { instances, isScarce } = limitsOf(task)
+  const isTyped = withSets(settings, flags.set).some((set) => hyperparameterIn(set) === 'environments')
+  return isScarce && !isTyped ? { ...flags, set: [...[flags.set ?? []].flat().map(String), `n_envs=${instances}`] } : flags
+}
+
+function hyperparameterIn(set: string): string {
+  const name = set.split('=')[0]!
+  return hyperparameterMeant(name) ?? name
+}
+
+function similarRun(settings: CommandSettings, task: Task, more: Flags): string {
+  const { environment, algorithm } = task
   const { resume: _, continue: __, ...typed } = settings.typed ?? {}
   const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
   const given = manifestOptions(environment.id, settings.environmentOptions)
@@ -180,7 +194,8 @@ function similarRun(settings: CommandSettings, { environment, algorithm }: Task,
     ...more,
   }
   const file = Object.keys(given).every(isOfRun) ? settings.privateArguments?.file : undefined
-  return commandLine(['start'], withPlaceholders(withPrivateArguments(flags, names, file), privateEvalNames(settings, environment)))
+  const shown = withPrivateArguments(withFewInstances(flags, settings, task), names, file)
+  return commandLine(['start'], withPlaceholders(shown, privateEvalNames(settings, environment)))
 }
 
 /** Advice to repeat this peer's command with `flags`. An invite token or a text argument is not repeated. */
