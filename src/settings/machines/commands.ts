@@ -23,7 +23,7 @@ import { privateEvalNames, privateNames, withoutSets, withPlaceholders, withPriv
 /** The number of digits of the run id in a file name: the fewest that `--resume` accepts. */
 const NAMING_DIGITS = 8
 
-type Task = Pick<Manifest, 'environment' | 'algorithm' | 'chosen'>
+type Task = Pick<Manifest, 'environment' | 'algorithm'>
 
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
   Pick<
@@ -168,7 +168,9 @@ function nextFolder({ hosts }: CommandSettings, folder: string): string {
 function withFewInstances(flags: Flags, settings: CommandSettings, task: Task): Flags {
   const { instances, isScarce } = limitsOf(task)
   const isTyped = withSets(settings, flags.set).some((set) => hyperparameterIn(set) === 'environments')
-  return isScarce && !isTyped ? { ...flags, set: [...[flags.set ?? []].flat().map(String), `n_envs=${instances}`] } : flags
+  return (isScarce || instances === 1) && !isTyped
+    ? { ...flags, set: [...[flags.set ?? []].flat().map(String), `n_envs=${instances}`] }
+    : flags
 }
 
 function hyperparameterIn(set: string): string {
