@@ -11,7 +11,7 @@ function told(averaging: object, story: readonly number[], more: object = {}, se
   let alive = 0
   const listeners = new Set<(event: PeerEvent) => void>()
   const environment = { id: 'CartPole-v1', version: '1', options: { length: 1 } }
-  const manifest = { averaging, environment, algorithm: { id: 'a2c' }, ...more } as unknown as RunManifest
+  const manifest = { averaging, environment, algorithm: { id: 'a2c', hyperparameters: {} }, ...more } as unknown as RunManifest
   const on = (listener: (event: PeerEvent) => void) => {
     listeners.add(listener)
     return () => listeners.delete(listener)
