@@ -1,4 +1,4 @@
-/** The last steps of a start: the first save, training, and the watch for the goal of `--until`. */
+/** The last steps of a start: the first save, and the watch for the goal of `--until`. */
 
 import { systemClock } from '../../platform/node/clock.ts'
 import { baselinesStore } from '../../store/baselines.ts'
