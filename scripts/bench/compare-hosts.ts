@@ -11,11 +11,10 @@ import { once } from 'node:events'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { ownPackage, PROGRAM } from '../../src/launch/package.ts'
+import { PROGRAM } from '../../src/launch/package.ts'
 import { meanOf } from '../../src/util/numbers.ts'
-import { FakeHosts } from '../../test/support/hosts.ts'
-import { NatNetwork } from '../../test/support/nat.ts'
-import { NAMES, startServers } from '../../test/support/sshd.ts'
+import { NAMES } from '../../test/support/sshd.ts'
+import { onSshHosts } from './measures/ssh-hosts.ts'
 import { COUNT_VARIABLE } from './tasks/heating.ts'
 
 const STEPS = 8_000
@@ -39,22 +38,11 @@ interface Timed {
   readonly lines: readonly { readonly seconds: number; readonly text: string }[]
 }
 
-export async function main(): Promise<void> {
-  const cleanUps: (() => unknown)[] = []
-  const context = { after: (cleanUp: unknown) => void cleanUps.unshift(cleanUp as () => unknown) }
-  const network = new NatNetwork()
-  context.after(() => network.remove())
-  try {
-    const hosts = new FakeHosts(context)
-    const machines: ReturnType<NatNetwork['open']>[] = []
-    const ssh = await startServers(context, { open: () => machines[machines.push(network.open()) - 1]! }, hosts)
-    writeFileSync(join(hosts.root, 'heating.ts'), readFileSync(join(import.meta.dirname, 'tasks/heating.ts')))
-    // A clone builds its package for the hosts once, which an installed Grapevine need not do.
-    await ownPackage()
-    await measure(commandIn(hosts.root, network.open().before, ssh), () => kill(machines[NAMES.indexOf('b')]!.before))
-  } finally {
-    for (const cleanUp of cleanUps) await cleanUp()
-  }
+export function main(): Promise<void> {
+  return onSshHosts(({ homes, ssh, before, namespaceOf }) => {
+    writeFileSync(join(homes.root, 'heating.ts'), readFileSync(join(import.meta.dirname, 'tasks/heating.ts')))
+    return measure(commandIn(homes.root, before, ssh), () => kill(namespaceOf('b')))
+  })
 }
 
 async function measure(grapevine: ReturnType<typeof commandIn>, killHost: () => void): Promise<void> {
@@ -147,9 +135,8 @@ function commandIn(cwd: string, before: readonly string[], ssh: string) {
   }
 }
 
-/** Like a power cut, this leaves the launcher's connection unanswered. `before` enters the machine's namespace, and ends with its name. */
-function kill(before: readonly string[]): void {
-  const namespace = before.at(-1)!
+/** Like a power cut, this leaves the launcher's connection unanswered. */
+function kill(namespace: string): void {
   execFileSync('ip', ['-n', namespace, 'link', 'set', 'eth0', 'down'])
   for (const pid of execFileSync('ip', ['netns', 'pids', namespace], { encoding: 'utf8' }).match(/\d+/g) ?? [])
     process.kill(Number(pid), 'SIGKILL')

@@ -33,6 +33,13 @@ export const TASKS: Readonly<Record<string, readonly [env: string, options: obje
   ...EXAMPLES.map((file) => [file, [inCheckout(`scripts/examples/${file}`), {}]]),
 ])
 
+/** The flags with which `start` trains a task. */
+export function taskFlags(task: string, python: string): string[] {
+  const [env, given] = TASKS[task]!
+  const options = { ...given, ...(namedSource(env)!.inPython && { python }) }
+  return ['--env', env, ...Object.entries(options).map(([name, value]) => `--set=env.${name}=${value}`)]
+}
+
 export async function main(args: string[]): Promise<void> {
   const text = { type: 'string' } as const
   const { values } = parseArgs({ args, options: { python: text, other: text, tasks: text } })

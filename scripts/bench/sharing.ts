@@ -13,8 +13,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { namedSource } from '../../src/envs/source.ts'
-import { TASKS } from './samples.ts'
+import { TASKS, taskFlags } from './samples.ts'
 
 interface Run {
   readonly speed: number
@@ -45,14 +44,10 @@ export async function main(args: string[]): Promise<void> {
 }
 
 function measure(side: string, task: string, python: string, seconds: number): Run | null {
-  const [env, given] = TASKS[task]!
   const folder = mkdtempSync(join(tmpdir(), 'sharing-'))
-  const options = Object.entries({ ...given, ...(namedSource(env)!.inPython && { python }) }).map(
-    ([name, value]) => `--set=env.${name}=${value}`,
-  )
   const flags = `--no-http --json --eval-every 0 --seed 1000 --until minutes=${seconds / 60}`.split(' ')
   try {
-    const { stdout } = spawnSync(process.execPath, [side, 'start', '--env', env, '--data-dir', folder, ...options, ...flags], {
+    const { stdout } = spawnSync(process.execPath, [side, 'start', ...taskFlags(task, python), '--data-dir', folder, ...flags], {
       encoding: 'utf8',
     })
     const events = stdout.match(/^\{.*/gm)?.map((line) => JSON.parse(line)) ?? []
