@@ -36,7 +36,7 @@ export async function withRunEnvironment(settings: PeerSettings, run: StatedEnvi
   const [module] = settings.modules
   if (module?.untried === undefined) return settings
   const options = optionsToTry(module, run, settings.environmentOptions, stored)
-  const own = options === null ? null : await ownEnvironment(module.untried, withoutTrials(options), false)
+  const own = options === null ? null : await ownEnvironment(module.untried, withoutTrials(options), false, { run })
   return own === null ? settings : { ...settings, modules: [own.module] }
 }
 
@@ -83,7 +83,7 @@ export function continuedOptions(env: string, run: StatedEnvironment, sets: read
   const source = namedSource(env)
   if (source === null || source.inPython !== sourceOf(run.id).inPython) return {}
   const fileOf = (words: string) => words.split(/[/\\]/).at(-1)
-  if (source.inPython && fileOf(env) !== fileOf(wordsOfVersion(run.version))) return {}
+  if (source.inPython && ![fileOf(wordsOfVersion(run.version)), run.origin?.file].includes(fileOf(env))) return {}
   const given = earlyAssignments(sets)
   const assignments = Object.entries(run.options).flatMap(([name, value]) => {
     const assigned = earlyAssignments([environmentSet({ [name]: value }, source.inPython)])

@@ -71,7 +71,7 @@ export async function loadedDaemon(flags: Flags): Promise<PeerDaemon> {
   const checks = new IndexClaim()
   try {
     await checks.forChecks(earlyNumbered(flagsOf(given), [given.set], options, process.env, stored?.id))
-    const own = await (creates ? ownEnvironment(env, options) : untriedEnvironment(env))
+    const own = await (creates ? ownEnvironment(env, options, true, { run: stored?.environment }) : untriedEnvironment(env))
     return own === null ? daemonOf(flags, null) : daemonOf({ ...given, env: creates ? own.id : undefined }, null, own.module, single)
   } finally {
     await checks.release()

@@ -30,6 +30,8 @@ export interface OwnModule {
   readonly isRemote?: true
   /** Appended to the environment's id when it is registered. */
   readonly idSuffix?: string
+  /** The id under which the environment is registered, if its run was created with its other form (util/class-and-file.ts). */
+  readonly idInRun?: string
   /** The value of `--env`, while the module waits for the options of its run. Until it is loaded, `version` covers only its own file. */
   readonly untried?: string
 }

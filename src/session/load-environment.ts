@@ -60,7 +60,9 @@ export async function loadEnvironment(given: Given, loading: Loading): Promise<L
     return untriedEnvironment(env)
   }
   const loaded =
-    creates || ofRun !== null ? ownEnvironment(env, ofRun ?? options, creates, { rehearses: creates }) : untriedEnvironment(env)
+    creates || ofRun !== null
+      ? ownEnvironment(env, ofRun ?? options, creates, { rehearses: creates, run: stored?.environment })
+      : untriedEnvironment(env)
   const progress = slowPlays(String(env), doing)
   progress.doing(LOADING)
   const own = await loaded

@@ -71,6 +71,22 @@ class SameTask(unittest.TestCase):
         with self.assertLogs("grapevine"):
             self.assertEqual([policy.evaluate(1, env=env).mean for env in (other, self.file)], [5, 9])
 
+    def continued(self, env: Any, run: str, **arguments: Any) -> tuple[int, float | None]:
+        summary = grapevine.train(env, 64, env_kwargs=arguments, n_envs=2, n_steps=32, cores=1, verbose=False, data_dir=self.folder / run).summary
+        return summary.steps, summary.training_mean
+
+    def test_a_class_and_its_file_continue_each_other(self) -> None:
+        toll = self.module.Toll
+        for run, first, second, fee in [("a", toll, self.file, 3), ("b", self.file, toll, 3), ("c", toll, self.file, 3.0)]:
+            with self.subTest(run):
+                self.assertEqual([self.continued(env, run, fee=fee) for env in (first, second)], [(64, 3), (128, 3)])
+        for arguments in ({}, {"fee": 4.0}):
+            with self.assertRaisesRegex(ValueError, "cannot be continued"):
+                self.continued(self.file, "c", **arguments)
+        self.file.write_text(TOLL + "# An edit.\n")
+        with self.assertRaisesRegex(grapevine.TrainingError, "toll.py differs from the run's copy"):
+            self.continued(self.file, "a", fee=3)
+
     def test_an_argument_that_was_pickled_is_asked_for(self) -> None:
         policy, extras = self.exported(self.module.Toll, extras={1, 2}), {"extras": {1, 2}}
         with self.assertRaisesRegex(ValueError, "trained with extras set"):

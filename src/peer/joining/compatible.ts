@@ -32,6 +32,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { strategyNames } from '../../settings/strategy-names.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
+import { listed } from '../../util/listed.ts'
 import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../gossip/snapshots/strategies/registry.ts'
@@ -100,7 +101,11 @@ function checkAveraging({ averaging }: Pick<RunManifest, 'averaging'>): void {
 function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): EnvironmentSpec {
   const { id } = manifest.environment
   const named = 'newRun' in settings.run && settings.run.newRun.asked.given.env !== undefined ? settings.run.newRun.environment : id
-  if (named !== id) throw cannotJoin('environment', `it trains ${id}, not ${named}; for a new run, give another ${flag('data-dir')}`)
+  if (named !== id) {
+    const { held = [] } = manifest.environment.origin ?? {}
+    const again = held.length === 0 ? '' : `a call of train gave it ${listed(held)} as part of its code, so repeat that call, or `
+    throw cannotJoin('environment', `it trains ${id}, not ${named}; ${again}for a new run, give another ${flag('data-dir')}`)
+  }
   const misgiven = sealedFault(manifest, settings, stored)
   if (misgiven !== null) throw cannotJoin('environment', misgiven)
   // A JavaScript module is loaded with all its options, so it is not registered while one of them is sealed.

@@ -7,6 +7,7 @@ import { hasVersion, withCurrentDigest } from '../../envs/files/upgrade-versions
 import { clausesOf, type Difference, differencesOf } from '../../envs/fit/fit.ts'
 import { probeSpaces } from '../../envs/fit/spaces.ts'
 import { asTrained } from '../../envs/module/upgrade-players.ts'
+import { localOrigin } from '../../envs/origin.ts'
 import { isDigest, sealedNames } from '../../envs/privacy/arguments.ts'
 import { comparableOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { withoutKinds } from '../../envs/python/tasks/kinds.ts'
@@ -17,6 +18,7 @@ import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
 import { byCaller, flagsText } from '../../util/advice.ts'
+import { changedBetweenForms, isOtherForm } from '../../util/class-and-file.ts'
 import { listed } from '../../util/listed.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
@@ -85,14 +87,18 @@ function codeFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandS
   const restart = module === undefined ? '' : orNewRun(manifest, settings, stored)
   const options = optionsHere(manifest.environment, settings.environmentOptions)
   const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
+  const local = { id, ...localOrigin(id), files: listing?.files }
+  const isOther = isOtherForm(manifest.environment, local)
   // An environment registered through the library has no file list, so only its version is compared, unless the run used `--include`.
-  if (files !== undefined && (listing !== null || files.included !== undefined)) {
-    const difference = fileDifference(withoutArguments(files, manifest), withoutArguments(listing?.files, manifest))
+  if (isOther || (files !== undefined && (listing !== null || files.included !== undefined))) {
+    const difference = isOther
+      ? { changed: changedBetweenForms(manifest.environment, local)!, missing: [], extra: [] }
+      : fileDifference(withoutArguments(files, manifest), withoutArguments(listing?.files, manifest))
     const clauses = fileClauses(difference)
     const what = `the files of environment ${id} ${stored ? 'have changed since this run was created' : 'are not the same here'}`
     if (clauses.length > 0) return `${what}: ${clauses.join(', and ')}; ${advice(difference, files, listing?.files, stored)}${restart}`
     // `named` is the file given to `--env`. If it was among the compared files, the version need not be compared too.
-    if (listing?.named != null) return null
+    if (isOther || listing?.named != null) return null
   }
   if (hasVersion(here, version)) return null
   const versions = `environment ${id} is version ${version} there and ${here.version} here`
@@ -114,7 +120,7 @@ export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, setti
   const listing = listFiles(here, optionsHere(environment, settings.environmentOptions), settings)
   const names = withoutArguments(listing?.files, manifest)
     .map(([name]) => name)
-    .filter((name) => name !== listing?.named)
+    .filter((name) => name !== listing?.named && name.split('/').at(-1) !== localOrigin(environment.id).origin?.file)
   if (names.length === 0) return null
   return `This run lists no files of its environment, which here also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different environments.`
 }
@@ -128,9 +134,14 @@ function withoutArguments(files: ListedFiles | undefined, { environment }: Manif
   return files?.digests.filter(([, digest]) => !options.includes(`"sha256:${digest}"`)) ?? []
 }
 
-function advice({ changed, missing, extra }: FileDifference, run: ListedFiles, here: ListedFiles | undefined, stored: boolean): string {
+function advice(
+  { changed, missing, extra }: FileDifference,
+  run: ListedFiles | undefined,
+  here: ListedFiles | undefined,
+  stored: boolean,
+): string {
   const flags = (name: string, paths: readonly string[]) => flagsText({ [name]: paths.map(plainWord) })
-  const unrepeated = (run.included ?? []).filter((name) => here?.included?.includes(name) !== true)
+  const unrepeated = (run?.included ?? []).filter((name) => here?.included?.includes(name) !== true)
   if (missing.length > 0 && unrepeated.length > 0) return `the run was created with ${flags('include', unrepeated)}, so add that here too`
   const restore = stored ? 'put the earlier files back' : "get the files from the run's creator"
   if (changed.length > 0) return restore

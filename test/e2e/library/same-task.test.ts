@@ -37,3 +37,22 @@ test('a policy that needs sampling takes its arguments and samples in its file, 
   const greedy = await policy.evaluate({ episodes: 2, env, deterministic: true })
   assert.deepEqual([greedy.mean <= 1, greedy.differences], [true, ["alternate.mjs differs from the run's copy"]])
 })
+
+for (const [first, second] of [
+  ['class', 'file'],
+  ['file', 'class'],
+] as const) {
+  test(`the run of a ${first} is continued with its ${second} and its arguments, until the file changes`, async () => {
+    const folder = scratchFolder()
+    const file = join(folder, 'paying.mjs')
+    const text = ALTERNATE.replace('pays ? this.prize : 0', 'this.prize')
+    writeFileSync(file, text)
+    const forms = { file, class: (await import(pathToFileURL(file).href)).default }
+    const options = { dataDir: join(folder, 'run'), steps: 256, nEnvs: 2, nSteps: 128, cores: 1, verbose: false, noHttp: true }
+    await train(forms[first], { ...options, envKwargs: { prize: 2 } })
+    const { summary } = await train(forms[second], options)
+    assert.deepEqual([summary.steps, summary.trainingMean], [512, 80])
+    writeFileSync(file, `${text}// An edit.\n`)
+    await assert.rejects(train(forms[second], options), /paying\.mjs differs from the run's copy/)
+  })
+}

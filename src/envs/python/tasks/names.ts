@@ -31,9 +31,9 @@ export function wordsOf(task: PythonTask): string {
 }
 
 /** Registers a Python environment (a task) in this thread, and returns its id for a run's manifest. `file` holds the value of `--env`. */
-export function nameTask({ file, version, idSuffix = '' }: OwnModule): string {
+export function nameTask({ file, version, idSuffix = '', idInRun }: OwnModule): string {
   const task = readTask(file)!
-  const id = manifestId(task) + idSuffix
+  const id = idInRun ?? manifestId(task) + idSuffix
   named.set(id, { task, version })
   markCustom(id, 'file' in task)
   return id

@@ -4,6 +4,7 @@ import { mayProbe } from '../../../envs/grants.ts'
 import { ONE_AGENT } from '../../../envs/module/turns.ts'
 import { withoutQuotedOptions } from '../../../envs/privacy/text.ts'
 import { lentName, namedSource } from '../../../envs/source.ts'
+import type { StatedEnvironment } from '../../../ports/files.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
 import { GrapevineError } from '../../../util/errors.ts'
 import { commandLine } from '../../../util/shell/command.ts'
@@ -16,13 +17,14 @@ import { loadOwnModule, untriedModule } from './own-module.ts'
  * Python process failed to describe the environment.
  *
  * `options` come from `--set env.NAME`. `isNew` says whether a run will be created. If not, a module that is invalid as a two-player game
- * is tried again as a single-agent environment, because the run may train it that way (envs/module/upgrade-players.ts).
+ * is tried again as a single-agent environment, because the run may train it that way (envs/module/upgrade-players.ts). `run` is the
+ * environment of the run that is continued or joined.
  */
 export async function ownEnvironment(
   env: unknown,
   options: Readonly<Record<string, unknown>> = {},
   isNew = true,
-  { idSuffix, ...trial }: { readonly idSuffix?: string } & Trial = {},
+  { idSuffix, run, ...trial }: { readonly idSuffix?: string; readonly run?: StatedEnvironment | undefined } & Trial = {},
 ): Promise<{ readonly id: string; readonly module: OwnModule } | null> {
   if (typeof env !== 'string') return null
   const source = namedSource(env)
@@ -30,14 +32,14 @@ export async function ownEnvironment(
   if (source.kind === 'program') return loadOwnModule(env)
   if (source.inPython)
     return Promise.resolve(trial.rehearses && mayProbe() && describeForRehearsal(env, options))
-      .then(() => loadOwnModule(env, options, {}, idSuffix))
+      .then(() => loadOwnModule(env, options, { run }, idSuffix))
       .catch((error: unknown) => beforeTraining(withoutQuotedOptions(error, options)))
   const { problems, masked, players, goals, isRemote, glance } = await tryModule(env, options, trial)
   const [problem] = problems
-  const tried = { masked, ...(players && { players }), ...(goals && { goals }), ...(isRemote && { isRemote }), glance }
+  const tried = { masked, ...(players && { players }), ...(goals && { goals }), ...(isRemote && { isRemote }), glance, run }
   if (problem === undefined) return loadOwnModule(env, options, tried, idSuffix)
   const asOneAgent = isNew ? null : await tryModule(env, { ...options, [ONE_AGENT]: true }, trial)
-  if (asOneAgent?.problems.length === 0) return loadOwnModule(env, options, { masked: asOneAgent.masked, players: 2 })
+  if (asOneAgent?.problems.length === 0) return loadOwnModule(env, options, { masked: asOneAgent.masked, players: 2, run })
   const more = lentName(env) === null ? `; \`${commandLine(['envs'], { check: env })}\` lists all problems` : ''
   const message = `The module ${env} cannot serve as an environment: ${problem.replace(/\.$/, '')}${more}.`
   throw withoutQuotedOptions(new GrapevineError('environment_module', 'local', message), options)

@@ -10,16 +10,19 @@ import { fileDigest } from '../../../envs/files/digest.ts'
 import { rawVersions } from '../../../envs/files/upgrade-digests.ts'
 import { asProgram } from '../../../envs/life/instances.ts'
 import { CLOSE_TIMEOUT_MS } from '../../../envs/life/limits.ts'
-import { moduleParts, registerModule } from '../../../envs/module/module.ts'
+import { type Exported, moduleParts, registerModule } from '../../../envs/module/module.ts'
 import { returnsPromises } from '../../../envs/module/promises.ts'
 import { moduleVersion } from '../../../envs/module/version.ts'
 import type { Options } from '../../../envs/options.ts'
+import { localOrigin } from '../../../envs/origin.ts'
 import { assumeTask, chooseTask } from '../../../envs/python/tasks/choose.ts'
 import { nameTask } from '../../../envs/python/tasks/names.ts'
 import { hasRanges } from '../../../envs/singles/varying.ts'
-import { lentName, namedSource } from '../../../envs/source.ts'
+import { lentName, namedSource, sourceOf } from '../../../envs/source.ts'
 import type { EnvironmentSpec } from '../../../envs/types.ts'
+import type { StatedEnvironment } from '../../../ports/files.ts'
 import type { OwnModule } from '../../../ports/learner-settings.ts'
+import { isOtherForm } from '../../../util/class-and-file.ts'
 import { within } from '../../../util/deadline.ts'
 import { GrapevineError, messageOf } from '../../../util/errors.ts'
 import { onThrown } from '../../../util/thrown.ts'
@@ -37,6 +40,16 @@ import { importFault, importOwn } from './sources.ts'
 import { threadedVector } from './threaded/vector.ts'
 import { usedFilesOf, watchUsedFiles } from './used-files.ts'
 
+interface Found extends Pick<OwnModule, 'masked' | 'players' | 'goals' | 'isRemote'> {
+  readonly glance?: Glance | undefined
+  readonly run?: StatedEnvironment | undefined
+}
+
+interface Loaded {
+  readonly id: string
+  readonly module: OwnModule
+}
+
 /** The modules that `loadOwnModule` has imported in this thread, each with a function that loads the module again. */
 const localLoads = new Map<string, { readonly file: string; again(): Promise<unknown> }>()
 /** The files of the modules that turned out to be asynchronous. Their instances live in another thread (remote/protocol.ts). */
@@ -45,16 +58,26 @@ const remoteFiles = new Set<string>()
 /**
  * Reads, imports and registers the module, and returns its environment's id. Throws `environment_module` with the reason, or for a Python
  * environment whatever `chooseTask` throws. `options` are needed because a Python environment may not be creatable without them. `found`
- * holds what an earlier check of the environment found.
+ * holds what an earlier check of the environment found, and the `run` that it is loaded for. A class and its file both get that run's id.
  */
 export async function loadOwnModule(
   path: string,
   options: Readonly<Record<string, unknown>> = {},
-  found: Pick<OwnModule, 'masked' | 'players' | 'goals' | 'isRemote'> & { readonly glance?: Glance | undefined } = {},
+  found: Found = {},
   idSuffix?: string,
-): Promise<{ readonly id: string; readonly module: OwnModule }> {
-  if (namedSource(path)?.inPython) return chooseTask(path, options, idSuffix)
+): Promise<Loaded> {
   if (namedSource(path)?.kind === 'program') return readAgentFile(path)
+  const { run, ...checked } = found
+  const inPython = namedSource(path)?.inPython === true
+  const own = inPython ? chooseTask(path, options, idSuffix) : await loadModule(path, checked, idSuffix)
+  if (run === undefined || run.id === own.id || sourceOf(run.id).inPython !== inPython) return own
+  if (!isOtherForm(run, { id: own.id, ...localOrigin(own.id) })) return own
+  if (!inPython) return loadModule(path, checked, idSuffix, run.id)
+  const module = { ...own.module, idInRun: run.id }
+  return { id: nameTask(module), module }
+}
+
+async function loadModule(path: string, found: Omit<Found, 'run'>, idSuffix?: string, idInRun?: string): Promise<Loaded> {
   const file = lentName(path) === null ? resolve(path) : path
   const { glance, ...tried } = found
   const isRemote = tried.isRemote === true || glance?.isAsync === true || lentName(path) !== null || remoteFiles.has(file)
@@ -64,12 +87,19 @@ export async function loadOwnModule(
   const nameOf = (other: string) => relative(dirname(realpathSync(file)), other).replaceAll('\\', '/')
   const digests = others.map((other) => `${nameOf(other)} ${digestOf(path, other)}`)
   const version = stated ?? moduleVersion(own, digests)
-  const module: OwnModule = { file, version, ...tried, ...(isRemote && { isRemote }), ...(idSuffix && { idSuffix }) }
+  const module: OwnModule = {
+    file,
+    version,
+    ...tried,
+    ...(isRemote && { isRemote }),
+    ...(idSuffix && { idSuffix }),
+    ...(idInRun && { idInRun }),
+  }
   const sources = { used: usedFilesOf(file, isRemote, glance), rawVersions: () => rawVersions(file, others) }
-  if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadOwnModule(file, options, found, idSuffix) })
+  if (!isRemote) localLoads.set(file + idSuffix, { file, again: () => loadModule(file, found, idSuffix, idInRun) })
   const known = { loadedVersion, origin, ...(files.length > 0 && { files: sources }), ...knownOf(module) }
   const parts = glance ? { ...exported, make: standingIn(moduleParts(file, exported).make, glance) } : exported
-  return { id: registerModule(lentName(file) ?? file, parts, version, tried.masked, known, idSuffix), module }
+  return { id: registerModule(lentName(file) ?? file, withId(parts, module), version, tried.masked, known, idSuffix), module }
 }
 
 /**
@@ -112,7 +142,11 @@ export async function registerOwnModule(module: OwnModule): Promise<string> {
   const { file, version, masked, isRemote = false } = module
   if (namedSource(file)?.inPython) return nameTask(module)
   if (namedSource(file)?.kind === 'program') return registerAgent({ file, version, ...(masked === undefined ? {} : { masked }) })
-  return registerModule(file, (await exportsOf(file, isRemote)).exported, version, masked, knownOf(module), module.idSuffix)
+  return registerModule(file, withId((await exportsOf(file, isRemote)).exported, module), version, masked, knownOf(module), module.idSuffix)
+}
+
+function withId(exported: Exported, { idInRun }: OwnModule): Exported {
+  return idInRun === undefined ? exported : { ...exported, id: idInRun }
 }
 
 /**
