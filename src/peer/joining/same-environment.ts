@@ -7,7 +7,6 @@ import { hasVersion, withCurrentDigest } from '../../envs/files/upgrade-versions
 import { clausesOf, type Difference, differencesOf } from '../../envs/fit/fit.ts'
 import { probeSpaces } from '../../envs/fit/spaces.ts'
 import { asTrained } from '../../envs/module/upgrade-players.ts'
-import { localOrigin } from '../../envs/origin.ts'
 import { isDigest, sealedNames } from '../../envs/privacy/arguments.ts'
 import { comparableOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { withoutKinds } from '../../envs/python/tasks/kinds.ts'
@@ -15,7 +14,7 @@ import { asStoredRead } from '../../envs/python/tasks/upgrade-arguments.ts'
 import { rangesOf } from '../../envs/singles/varying.ts'
 import { lentName, sourceOf } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
-import type { ListedFiles, StatedEnvironment } from '../../ports/files.ts'
+import type { ListedFiles, Origin, StatedEnvironment } from '../../ports/files.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
 import { byCaller, flagsText } from '../../util/advice.ts'
 import { changedBetweenForms, isOtherForm } from '../../util/class-and-file.ts'
@@ -76,6 +75,11 @@ export function sealedFault(manifest: Manifest, settings: CommandSettings, store
   return `${options} ${are} not the same here as in the run, which keeps its text arguments private; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
 }
 
+/** Undefined unless `train` was given the environment as code. */
+export function originOf({ origin, files }: EnvironmentSpec): Origin | undefined {
+  return origin ?? files?.origin?.()
+}
+
 function orNewRun(manifest: Manifest, settings: CommandSettings, stored: boolean): string {
   if (!stored || settings.dataDir === null) return ''
   return `, or begin a new run with what this one learned: \`${successorCommand(settings, manifest, settings.dataDir)}\``
@@ -87,7 +91,7 @@ function codeFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandS
   const restart = module === undefined ? '' : orNewRun(manifest, settings, stored)
   const options = optionsHere(manifest.environment, settings.environmentOptions)
   const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
-  const local = { id, ...localOrigin(id), files: listing?.files }
+  const local = { id, version: here.version, origin: originOf(here), files: listing?.files }
   const isOther = isOtherForm(manifest.environment, local)
   // An environment registered through the library has no file list, so only its version is compared, unless the run used `--include`.
   if (isOther || (files !== undefined && (listing !== null || files.included !== undefined))) {
@@ -120,7 +124,7 @@ export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, setti
   const listing = listFiles(here, optionsHere(environment, settings.environmentOptions), settings)
   const names = withoutArguments(listing?.files, manifest)
     .map(([name]) => name)
-    .filter((name) => name !== listing?.named && name.split('/').at(-1) !== localOrigin(environment.id).origin?.file)
+    .filter((name) => name !== listing?.named && name.split('/').at(-1) !== originOf(here)?.file)
   if (names.length === 0) return null
   return `This run lists no files of its environment, which here also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different environments.`
 }
