@@ -67,6 +67,8 @@ class Carried(InHome):
             importlib.import_module("gymnasium.envs.box2d")
         self.assert_carried("LunarLander-v3", lambda env: setattr(env, "gravity", -3.0))
         self.assert_carried("BipedalWalker-v3", lambda env: setattr(env.world, "gravity", (0, -2)))
+        # Its contact listener holds one of SWIG's pointers, whose class has no module.
+        self.assert_carried("CarRacing-v3", lambda env: setattr(env, "domain_randomize", True))
         self.assert_carried("Pendulum-v1", lambda env: setattr(env, "m", 3))
 
     def test_values_of_modules_and_classes_and_registrations(self):

@@ -18,7 +18,7 @@ from typing import Any
 import numpy as np
 
 from .fingerprint import is_environment, names_in
-from .values import is_own, package_of
+from .values import is_own, module_of, package_of
 
 PLAYING = ("reset", "step", "render", "close", "seed", "observe", "state", "action_masks", "__call__", "__next__", "__getitem__", "__setitem__")
 
@@ -135,7 +135,7 @@ def functions_of(member: Any) -> Iterator[types.FunctionType]:
     """A function, or those behind a decorator."""
     if isinstance(member, types.FunctionType):
         yield member
-    if type(member).__module__ in ("builtins", "functools") and not isinstance(member, (type, types.ModuleType)):
+    if module_of(member) in ("builtins", "functools") and not isinstance(member, (type, types.ModuleType)):
         for name in ("__wrapped__", "fget", "func"):
             if (inner := getattr(member, name, None)) is not None:
                 yield from functions_of(inner)

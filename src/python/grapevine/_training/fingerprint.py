@@ -167,7 +167,7 @@ def _bases(kind: type) -> set[str]:
 
 
 def is_space(value: object) -> bool:
-    return any(base.__module__ == "gymnasium.spaces.space" for base in type(value).__mro__)
+    return any(getattr(base, "__module__", "") == "gymnasium.spaces.space" for base in type(value).__mro__)
 
 
 def _module_name(name: str) -> str:

@@ -16,7 +16,7 @@ import numpy as np
 
 from .changes import Changes, Unordered
 from .fingerprint import Fingerprint, is_environment, is_space, settings_of
-from .values import COLLECTIONS, bridge, is_data, is_generator, is_own, package_of
+from .values import COLLECTIONS, bridge, is_data, is_generator, is_own, module_of, package_of
 
 # What Gymnasium and Python note in an instance or class by themselves.
 BOOKKEEPING = ("render_mode", "_np_random", "_np_random_seed", "_cached_spec", "_saved_kwargs", "__orig_class__")
@@ -34,7 +34,7 @@ class Sameness(Fingerprint):
         def counts(name: str, value: Any) -> bool:
             is_code = (holder is None or isinstance(holder, type)) and (callable(value) or isinstance(value, types.ModuleType))
             # `self.book.update()` leaves the book's other attributes as they are.
-            is_helper = is_own(type(value).__module__) and not isinstance(value, (dict, *COLLECTIONS)) and not self._changes.assigns(holder, name)
+            is_helper = is_own(module_of(value)) and not isinstance(value, (dict, *COLLECTIONS)) and not self._changes.assigns(holder, name)
             return not self._changes.has(holder, name) or is_code or is_helper or is_space(value)
 
         def counted() -> Iterator[tuple[str, Any]]:
@@ -63,7 +63,7 @@ class Sameness(Fingerprint):
             return self._members(value, fields.items())
         if is_environment(kind):
             return self._of(kind), self._members(value, _attributes(value))
-        if is_own(kind.__module__) and self._changes.touches(value):
+        if is_own(module_of(value)) and self._changes.touches(value):
             items = dict(value) if isinstance(value, dict) else list(value) if isinstance(value, COLLECTIONS) else None
             return self._of([kind, items]), self._members(value, _attributes(value))
         return super()._object(value)
@@ -106,5 +106,5 @@ def _is_opaque(value: Any) -> bool:
     """A library's object, such as a simulator or a window, whose settings cannot be told from its state."""
     if isinstance(value, (dict, *COLLECTIONS)):
         return bool(value) and all(map(_is_opaque, value.values() if isinstance(value, dict) else value))
-    is_known = callable(value) or isinstance(value, np.ndarray) or is_own(type(value).__module__) or is_environment(type(value))
+    is_known = callable(value) or isinstance(value, np.ndarray) or is_own(module_of(value)) or is_environment(type(value))
     return not (is_known or package_of(value) == "sklearn" or is_data(value) or bridge("life.rebuilt").native_settings(value) is not None)

@@ -33,8 +33,13 @@ def bridge(module: str) -> Any:
     return importlib.import_module(f"grapevine_bridge.{module}")
 
 
+def module_of(value: object) -> str:
+    """The module of its class. A native class, such as that of SWIG's pointers, may have none."""
+    return str(getattr(type(value), "__module__", ""))
+
+
 def package_of(value: object) -> str:
-    return str(type(value).__module__).partition(".")[0]
+    return module_of(value).partition(".")[0]
 
 
 def is_own(module: str | None) -> bool:
@@ -68,7 +73,7 @@ def is_data(value: Any, seen: set[int] | None = None) -> bool:
         parts = [cell.cell_contents for cell in value.__closure__ or () if cell != types.CellType()]
     elif isinstance(value, functools.partial):
         parts = [value.func, value.args, value.keywords]
-    elif type(value).__name__ in HOLDERS or (is_own(type(value).__module__) and not is_environment(type(value))):
+    elif type(value).__name__ in HOLDERS or (is_own(module_of(value)) and not is_environment(type(value))):
         parts = [*getattr(value, "__dict__", {}).values(), *(getattr(value, name, None) for name in getattr(type(value), "__slots__", ()))]
     else:
         is_array = type(value) is np.ndarray or (package_of(value) == "torch" and getattr(value, "is_cpu", False))

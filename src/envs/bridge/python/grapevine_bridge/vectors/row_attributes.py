@@ -67,7 +67,7 @@ def _layers(env: Any) -> Iterator[Any]:
 
 class _Pickler(pickle.Pickler):
     def reducer_override(self, value: Any) -> Any:
-        if isinstance(value, gymnasium.Env) or str(type(value).__module__).startswith(("multiprocessing", "mujoco", "Box2D")):
+        if isinstance(value, gymnasium.Env) or str(getattr(type(value), "__module__", "")).startswith(("multiprocessing", "mujoco", "Box2D")):
             raise pickle.PicklingError("it belongs to its process")
         return NotImplemented
 
