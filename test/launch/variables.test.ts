@@ -23,6 +23,12 @@ test('a source names a variable however it reads it', () => {
   assert.deepEqual(namedVariables([source('b.py', 'MOVES = ["LANG", "EDITOR"]'), source('c.txt', 'os.environ["A"]')]), [])
 })
 
+test('the data in the middle of a large pickle is not searched, and its strings are', () => {
+  const data = 'A'.repeat(2 ** 22)
+  const pickle = source('Shop-env.py', `from grapevine_bridge.pickled import load\nPAYLOAD = "${data}=$MIDDLE=${data}="\nreturn ['FEE']\n`)
+  assert.deepEqual(namedVariables([pickle]), ['FEE'])
+})
+
 test('a variable that differs on a host is named, without its value', async () => {
   const [here, there] = [
     { FEE: 'secret-1', SAME: 'x', MODE: 'secret-2' },

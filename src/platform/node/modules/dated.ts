@@ -1,5 +1,5 @@
 /** Finds out whether a custom environment's source reads the date, in Python and in TypeScript. The source is only searched as text. */
-import { textOf } from './variables.ts'
+import { searchedText } from './variables.ts'
 
 /** A call that gives the present date. One that is at once formatted with the time of day serves a log or a file's name, and is left out. */
 const DATE =
@@ -9,5 +9,5 @@ const DATE =
 const PERIOD = /(?:\btime\.time\(\)|\bDate\.now\(\))\)?\s*[/%]/
 
 export function readsDate(paths: readonly string[]): boolean {
-  return paths.map(textOf).some((source) => DATE.test(source) || PERIOD.test(source))
+  return paths.map(searchedText).some((source) => DATE.test(source) || PERIOD.test(source))
 }
