@@ -19,6 +19,7 @@ import { withoutTrials } from '../envs/trials/option.ts'
 import { singleOf } from '../learn/instance-limits.ts'
 import { expectedRun } from '../peer/joining/obtain.ts'
 import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
+import { untriedModule } from '../platform/node/modules/own-module.ts'
 import { folderStorage } from '../platform/node/storage.ts'
 import type { StatedEnvironment } from '../ports/files.ts'
 import type { OwnModule } from '../ports/learner-settings.ts'
@@ -36,7 +37,8 @@ export async function withRunEnvironment(settings: PeerSettings, run: StatedEnvi
   const [module] = settings.modules
   if (module?.untried === undefined) return settings
   const options = optionsToTry(module, run, settings.environmentOptions, stored)
-  const own = options === null ? null : await ownEnvironment(module.untried, withoutTrials(options), false, { run })
+  if (options === null) return { ...settings, modules: [untriedModule(module.untried, run)] }
+  const own = await ownEnvironment(module.untried, withoutTrials(options), false, { run })
   return own === null ? settings : { ...settings, modules: [own.module] }
 }
 

@@ -36,6 +36,11 @@ function formOf({ version }: Stated): string | undefined {
   return FILE_VERSION.exec(version)?.[1]
 }
 
+/** Whether two lists, which may begin in different folders, name one file. */
+function isSameName(a: string, b: string): boolean {
+  return `/${a}`.endsWith(`/${b}`) || `/${b}`.endsWith(`/${a}`)
+}
+
 function isPython({ version, origin }: Stated): boolean {
   return /\.py( |$)/.test(origin?.file ?? version)
 }
@@ -75,11 +80,21 @@ export function changedBetweenForms(trained: Stated, here: Stated): string[] | n
   const [before, now] = [fileOf(trained)?.digest, fileOf(here)?.digest]
   const own = trained.origin?.file ?? here.origin?.file
   if (before === undefined || now === undefined || own === undefined) return null
-  const isSameName = (a: string, b: string): boolean => `/${a}`.endsWith(`/${b}`) || `/${b}`.endsWith(`/${a}`)
   const others = (trained.files?.digests ?? []).filter(([name, digest]) => {
     const namesakes = (here.files?.digests ?? []).filter(([other]) => isSameName(name, other))
     const isPickle = trained.version.startsWith(`./${name} `)
     return !isSameName(name, own) && !isPickle && namesakes.length > 0 && namesakes.every(([, other]) => other !== digest)
   })
   return [...(before === now ? [] : [own]), ...others.map(([name]) => name)]
+}
+
+/**
+ * The files of a run that its other form `here` may use without listing them. A TypeScript class lists none, and each Python form lists
+ * all its modules, but only the data below its own folder.
+ */
+export function unlistedByForm(run: Stated, here: Stated): string[] {
+  const known = [...(here.files?.digests ?? []).map(([name]) => name), run.origin?.file ?? here.origin?.file ?? '']
+  return (run.files?.digests ?? [])
+    .map(([name]) => name)
+    .filter((name) => !name.endsWith('.py') && !known.some((one) => isSameName(name, one)))
 }

@@ -75,6 +75,10 @@ class SameTask(unittest.TestCase):
         summary = grapevine.train(env, 64, env_kwargs=arguments, n_envs=2, n_steps=32, cores=1, verbose=False, data_dir=self.folder / run).summary
         return summary.steps, summary.training_mean
 
+    def refused_resume(self, run: str, *words: Any) -> str:
+        command = [sys.executable, "-m", "grapevine", "start", "--resume", self.folder / run, "--until", "steps=1", *words]
+        return subprocess.run(command, capture_output=True, text=True, check=False).stderr
+
     def test_a_class_and_its_file_continue_each_other(self) -> None:
         toll = self.module.Toll
         for run, first, second, fee in [("a", toll, self.file, 3), ("b", self.file, toll, 3), ("c", toll, self.file, 3.0)]:
@@ -83,6 +87,9 @@ class SameTask(unittest.TestCase):
         for arguments in ({}, {"fee": 4.0}):
             with self.assertRaisesRegex(ValueError, "cannot be continued"):
                 self.continued(self.file, "c", **arguments)
+        self.assertIn("fee is 4 here", self.refused_resume("a", "--env", self.file, "--set", "env.fee=4"))
+        (stored,) = (self.folder / "b" / "environments").glob("*/Toll-env.py")
+        self.assertIn(str(Path("a", *stored.parts[-3:])), self.refused_resume("a"))
         self.file.write_text(TOLL + "# An edit.\n")
         with self.assertRaisesRegex(grapevine.TrainingError, "toll.py differs from the run's copy"):
             self.continued(self.file, "a", fee=3)

@@ -17,7 +17,7 @@ import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles, Origin, StatedEnvironment } from '../../ports/files.ts'
 import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
 import { byCaller, flagsText } from '../../util/advice.ts'
-import { changedBetweenForms, isOtherForm } from '../../util/class-and-file.ts'
+import { changedBetweenForms, isOtherForm, unlistedByForm } from '../../util/class-and-file.ts'
 import { listed } from '../../util/listed.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 
@@ -91,30 +91,42 @@ function codeFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandS
   const restart = module === undefined ? '' : orNewRun(manifest, settings, stored)
   const options = optionsHere(manifest.environment, settings.environmentOptions)
   const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
-  const local = { id, version: here.version, origin: originOf(here), files: listing?.files }
-  const isOther = isOtherForm(manifest.environment, local)
-  // An environment registered through the library has no file list, so only its version is compared, unless the run used `--include`.
-  if (isOther || (files !== undefined && (listing !== null || files.included !== undefined))) {
-    const difference = isOther
-      ? { changed: changedBetweenForms(manifest.environment, local)!, missing: [], extra: [] }
-      : fileDifference(withoutArguments(files, manifest), withoutArguments(listing?.files, manifest))
+  const what = `the files of environment ${id} ${stored ? 'have changed since this run was created' : 'are not the same here'}`
+  const filesFault = (difference: FileDifference): string | null => {
     const clauses = fileClauses(difference)
-    const what = `the files of environment ${id} ${stored ? 'have changed since this run was created' : 'are not the same here'}`
-    if (clauses.length > 0) return `${what}: ${clauses.join(', and ')}; ${advice(difference, files, listing?.files, stored)}${restart}`
+    return clauses.length === 0
+      ? null
+      : `${what}: ${clauses.join(', and ')}; ${advice(difference, files, listing?.files, stored)}${restart}`
+  }
+  const run = { ...manifest.environment, files: { digests: withoutArguments(files, manifest) } }
+  const local = { id, version: here.version, origin: originOf(here), files: listing?.files }
+  if (isOtherForm(run, local))
+    return filesFault({ changed: changedBetweenForms(run, local)!, missing: [], extra: [] }) ?? formFault(run, local)
+  // An environment registered through the library has no file list, so only its version is compared, unless the run used `--include`.
+  if (files !== undefined && (listing !== null || files.included !== undefined)) {
+    const fault = filesFault(fileDifference(run.files.digests, withoutArguments(listing?.files, manifest)))
     // `named` is the file given to `--env`. If it was among the compared files, the version need not be compared too.
-    if (isOther || listing?.named != null) return null
+    if (fault !== null || listing?.named != null) return fault
   }
   if (hasVersion(here, version)) return null
   const versions = `environment ${id} is version ${version} there and ${here.version} here`
   if (module === undefined) return versions
   // The wording depends on whether the user came from the command line, TypeScript or Python.
-  const what = byCaller({
+  const code = byCaller({
     shell: `${module.file}, or a file that it imports,`,
     typescript: lentName(module.file) === null ? `${module.file}, or a file that it imports,` : `the code of ${module.file}`,
     python: `${module.file} (its code, or a value or file that it uses)`,
   })
-  if (!stored) return `${byCaller({ shell: `${versions}: `, python: '' })}${what} is not the one of this run; get theirs`
-  return `${what} has changed since this run was created; put it back${restart}`
+  if (!stored) return `${byCaller({ shell: `${versions}: `, python: '' })}${code} is not the one of this run; get theirs`
+  return `${code} has changed since this run was created; put it back${restart}`
+}
+
+/** Null unless the other form of the run's environment leaves some of the run's files uncompared. */
+function formFault(run: StatedEnvironment, local: Omit<StatedEnvironment, 'options'>): string | null {
+  const unlisted = unlistedByForm(run, local)
+  if (unlisted.length === 0) return null
+  const [given, first] = run.origin === undefined ? ['a class', `its file ${local.origin?.file}`] : ['this file', 'its class']
+  return `its environment uses ${shownNames(unlisted)}, which cannot be compared for ${given}; give ${first}, as when the run was created`
 }
 
 /** A warning where the manifest lists no files and the environment here has more than one; null otherwise. */

@@ -56,3 +56,14 @@ for (const [first, second] of [
     await assert.rejects(train(forms[second], options), /paying\.mjs differs from the run's copy/)
   })
 }
+
+test('a class does not continue the run of a file whose helper it cannot compare', async () => {
+  const folder = scratchFolder()
+  const file = join(folder, 'helped.mjs')
+  writeFileSync(join(folder, 'prize.mjs'), 'export const PRIZE = 1')
+  writeFileSync(file, `import { PRIZE } from './prize.mjs'\n${ALTERNATE.replace('prize = 0', 'prize = PRIZE')}`)
+  const options = { dataDir: join(folder, 'run'), steps: 256, cores: 1, verbose: false, noHttp: true }
+  await train(file, options)
+  const { default: Alternate } = await import(pathToFileURL(file).href)
+  await assert.rejects(train(Alternate, options), /uses prize\.mjs, which cannot be compared for a class; give its file helped\.mjs/)
+})

@@ -12,7 +12,7 @@ import type { Flags } from '../../../util/shell/command.ts'
  */
 export function namingFlags({ data }: GrapevineError, folders: readonly string[]): Flags {
   const flags = data.flags as Flags
-  const [, file, digest] = /^\.\/([\w.-]+\.py) ([0-9a-f]+)$/.exec(String(data.version)) ?? []
+  const [, file, digest] = /^\.\/([\w.-]+\.py) ([0-9a-f]+)(?:\+|$)/.exec(String(data.version)) ?? []
   const paths = file === undefined ? [] : folders.map((folder) => `${folder.replace(/[/\\]+$/, '')}/environments/${digest}/${file}`)
   const env = paths.find((path) => existsSync(path)) ?? flags.env
   return env === undefined ? { set: flags.set } : { ...flags, env }

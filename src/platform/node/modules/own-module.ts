@@ -68,11 +68,19 @@ export async function loadOwnModule(
 ): Promise<Loaded> {
   if (namedSource(path)?.kind === 'program') return readAgentFile(path)
   const { run, ...checked } = found
-  const inPython = namedSource(path)?.inPython === true
-  const own = inPython ? chooseTask(path, options, idSuffix) : await loadModule(path, checked, idSuffix)
-  if (run === undefined || run.id === own.id || sourceOf(run.id).inPython !== inPython) return own
-  if (!isOtherForm(run, { id: own.id, ...localOrigin(own.id) })) return own
-  if (!inPython) return loadModule(path, checked, idSuffix, run.id)
+  if (namedSource(path)?.inPython) return taskInRun(chooseTask(path, options, idSuffix), run)
+  const own = await loadModule(path, checked, idSuffix)
+  return standsFor(own, run) ? loadModule(path, checked, idSuffix, run.id) : own
+}
+
+/** Whether a loaded environment needs the id of `run`, whose environment is its class or its file. */
+function standsFor({ id }: Loaded, run: StatedEnvironment | undefined): run is StatedEnvironment {
+  if (run === undefined || run.id === id || sourceOf(run.id).inPython !== sourceOf(id).inPython) return false
+  return isOtherForm(run, { id, ...localOrigin(id) })
+}
+
+function taskInRun(own: Loaded, run: StatedEnvironment | undefined): Loaded {
+  if (!standsFor(own, run)) return own
   const module = { ...own.module, idInRun: run.id }
   return { id: nameTask(module), module }
 }
@@ -131,8 +139,8 @@ export async function loadPlayedModule(path: string, typed: Readonly<Record<stri
 }
 
 /** Names the module `path` without running any of its code. Throws `environment_module` if its file cannot be read. */
-export function untriedModule(path: string): OwnModule {
-  if (namedSource(path)?.inPython) return { ...assumeTask(path).module, untried: path }
+export function untriedModule(path: string, run?: StatedEnvironment): OwnModule {
+  if (namedSource(path)?.inPython) return { ...taskInRun(assumeTask(path), run).module, untried: path }
   const file = lentName(path) === null ? resolve(path) : path
   return { file, version: moduleVersion(lentName(path) === null ? digestOf(path, file) : '', []), untried: path }
 }
