@@ -114,9 +114,6 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
   try {
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
   } catch {
-    const [module] = settings.modules
-    if (module !== undefined && module.untried === undefined)
-      throw cannotJoin('environment', `it trains ${id}, and ${module.file} gives another environment; give the run's`)
     const command = 'newRun' in settings.run ? '' : `: ${againWith(settings, { env: 'MODULE' })}`
     throw cannotJoin(
       'environment',
