@@ -112,6 +112,10 @@ describe('can this peer run that manifest?', () => {
     const before = 'Cannot take part in this run:'
     assert.equal(
       refusal({ environment: { ...manifest.environment, id: 'Foo-v0' } }, GIB, false, joining).message,
+      `${before} it trains Foo-v0, and /home/me/task.ts is another environment; name the run's: \`grapevine join 127.0.0.1:4001 --env MODULE\`.`,
+    )
+    assert.equal(
+      refusal({ environment: { ...manifest.environment, id: 'Foo-v0' } }, GIB, false, { ...joining, modules: [] }).message,
       `${before} environment Foo-v0 is not registered here (a custom environment needs --env MODULE): \`grapevine join 127.0.0.1:4001 --env MODULE\`.`,
     )
     assert.equal(

@@ -15,7 +15,7 @@ import { sealedNames } from '../../envs/privacy/arguments.ts'
 import { optionsHere, requireNamed } from '../../envs/python/tasks/arguments.ts'
 import { namingFlags } from '../../envs/python/tasks/naming.ts'
 import { findEnvironment } from '../../envs/registry.ts'
-import { sourceOf } from '../../envs/source.ts'
+import { lentName, sourceOf } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import { wrapperIds } from '../../envs/wrappers/wrap.ts'
 import { ALGORITHMS } from '../../learn/algorithms/registry.ts'
@@ -115,11 +115,12 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     environment = findEnvironment(id, optionsHere(manifest.environment, settings.environmentOptions))
   } catch {
     const command = 'newRun' in settings.run ? '' : `: ${againWith(settings, { env: 'MODULE' })}`
-    throw cannotJoin(
-      'environment',
-      `environment ${id} is not registered here (a custom environment needs ${flag('env', 'MODULE')})${command}`,
-      'environment_missing',
-    )
+    const loaded = settings.modules.find(({ untried }) => untried === undefined)
+    const why =
+      loaded === undefined
+        ? `environment ${id} is not registered here (a custom environment needs ${flag('env', 'MODULE')})`
+        : `it trains ${id}, and ${lentName(loaded.file) ?? loaded.file} is another environment; name the run's`
+    throw cannotJoin('environment', why + command, 'environment_missing')
   }
   if (sourceOf(id).inPython) checkBridged(manifest, settings, stored)
   const fault = ofEnvironment(() => environmentFault(manifest, environment, settings, stored))
