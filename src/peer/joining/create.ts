@@ -44,7 +44,7 @@ import { normaliserBytes } from '../../wire/normaliser.ts'
 import { MAX_CHANGE_NORMALISER_BYTES } from '../gossip/limits.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { agreedBy } from './agreed.ts'
-import { originOf } from './same-environment.ts'
+import { statedOrigin } from './same-environment.ts'
 
 /** A manifest without the digest of the initial weights, which is computed from it. */
 export type RunPlan = Omit<Manifest, 'initialDigest'>
@@ -80,7 +80,7 @@ export function explainRun(
   }
   const { agreed, cooperation } = agreedBy(newRun, model, facts, random, self)
   const listing = files && listFiles(environment, newRun.environmentOptions, files)
-  const origin = originOf(environment)
+  const origin = statedOrigin(environment)
   const plan: RunPlan = {
     ...agreed,
     environment: {

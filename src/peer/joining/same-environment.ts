@@ -76,7 +76,7 @@ export function sealedFault(manifest: Manifest, settings: CommandSettings, store
 }
 
 /** Undefined unless `train` was given the environment as code. */
-export function originOf({ origin, files }: EnvironmentSpec): Origin | undefined {
+export function statedOrigin({ origin, files }: EnvironmentSpec): Origin | undefined {
   return origin ?? files?.origin?.()
 }
 
@@ -99,7 +99,7 @@ function codeFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandS
       : `${what}: ${clauses.join(', and ')}; ${advice(difference, files, listing?.files, stored)}${restart}`
   }
   const run = { ...manifest.environment, files: { digests: withoutArguments(files, manifest) } }
-  const local = { id, version: here.version, origin: originOf(here), files: listing?.files }
+  const local = { id, version: here.version, origin: statedOrigin(here), files: listing?.files }
   if (isOtherForm(run, local))
     return filesFault({ changed: changedBetweenForms(run, local)!, missing: [], extra: [] }) ?? formFault(run, local)
   // An environment registered through the library has no file list, so only its version is compared, unless the run used `--include`.
@@ -136,7 +136,7 @@ export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, setti
   const listing = listFiles(here, optionsHere(environment, settings.environmentOptions), settings)
   const names = withoutArguments(listing?.files, manifest)
     .map(([name]) => name)
-    .filter((name) => name !== listing?.named && name.split('/').at(-1) !== originOf(here)?.file)
+    .filter((name) => name !== listing?.named && name.split('/').at(-1) !== statedOrigin(here)?.file)
   if (names.length === 0) return null
   return `This run lists no files of its environment, which here also uses ${shownNames(names)}; make sure that every peer has the same, or the run learns from different environments.`
 }
