@@ -291,7 +291,7 @@ test('a damaged newest checkpoint is passed over, which is said', async () => {
   assert.equal(code, 0)
   const [damaged, stale, rest] = err.split('\n')
   assert.equal(damaged, `grapevine: The checkpoint checkpoints/${newest} cannot be used (it has no checksum); an older one is taken.`)
-  assert.match(stale!, /far older than its run\. The latest checkpoint is from step \d+ .* to its step 30,000/)
+  assert.match(stale!, /far older than its run\. The latest checkpoint is from step [\d,]+ .* to its step 30,000/)
   assert.equal(rest, '')
   assert.doesNotMatch(out, new RegExp(newest))
 })
