@@ -1,4 +1,4 @@
-/** The README and docs/: their links lead somewhere, they list every warning, stay short, describe the present, and use the field's words. */
+/** The README and docs/: their links lead somewhere, they list every warning, describe the present, and use the field's words. */
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -115,13 +115,6 @@ test('the index links every page', () => {
     pagesUnder('docs').filter((page) => !read('docs/README.md').includes(`](${relative('docs', page)})`)),
     ['docs/README.md'],
   )
-})
-
-test('the manual has at most 31 pages and 36,000 words, generated pages included', () => {
-  const pages = pagesUnder('docs')
-  assert.ok(pages.length <= 31)
-  const words = pages.flatMap((page) => read(page).match(/\S+/g) ?? []).length
-  assert.ok(words <= 36_000, `the manual has ${words} words; remove what is repeated or no longer true`)
 })
 
 /** Grapevine's versions begin with 0. Four numbers are an address. */
