@@ -37,6 +37,7 @@ export function glossary(): string {
       ),
     ),
     row('`info/NAME`', '-', 'mean of NAME in the last info of the last 100 training episodes, over those that have it', 'all'),
+    row('`info_sum/NAME`', '-', "mean of NAME's sum over each of those episodes, if NAME comes at every step", 'all'),
     '',
     'Success rate and `info/NAME` are there only where the environment [reports them](environments.md#success-rate-and-other-metrics).',
     '',

@@ -108,6 +108,8 @@ export interface StepResult {
   readonly team?: AgentSteps
   /** For a goal-conditioned environment: the info, encoded for `computeRewards` (goals/infos.ts). */
   readonly goalInfo?: string | undefined
+  /** The task's own reward, if wrappers inside the environment have scaled `reward` for learning. */
+  readonly taskReward?: number | undefined
 }
 
 /** The result of one step for each agent of one environment. Every array has one entry per agent, and flags are 0 or 1. */
@@ -360,6 +362,8 @@ export interface VectorEnvironment {
   restoreState?(bytes: Uint8Array): void
   /** The `goalInfo` of the last step in `row`, as in StepResult. */
   goalInfo?(row: number): string | undefined
+  /** The `taskReward` of the last step in `row`, as in StepResult. */
+  taskReward?(row: number): number | undefined
   render?(row: number): Picture
   close(): void
 }

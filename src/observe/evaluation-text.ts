@@ -12,6 +12,7 @@ export function withText(played: Omit<EvaluationTable, 'text'>): EvaluationTable
 
 function evaluationText({ episodes, seed, baseline, rows }: Omit<EvaluationTable, 'text'>): string {
   const metrics = [...new Set(rows.flatMap(({ info = {} }) => Object.keys(info)))]
+  const summed = new Set(rows.flatMap(({ infoSums = {} }) => Object.keys(infoSums)))
   const hasSuccess = rows.some(({ successRate }) => successRate !== undefined)
   const isCompared = rows.some(({ difference }) => difference !== null)
   const known = (value: number | undefined, shown: (value: number) => string) => (value === undefined ? '-' : shown(value))
@@ -24,7 +25,10 @@ function evaluationText({ episodes, seed, baseline, rows }: Omit<EvaluationTable
     ['player', ({ player }) => player],
     ['return', (row) => meanWithError({ ...row, episodes: row.returns.length }), true],
     ...(hasSuccess ? [['success', ({ successRate }) => known(successRate, percent), true] satisfies Column] : []),
-    ...metrics.map((name): Column => [name, ({ info }) => known(info?.[name], mean), true]),
+    ...metrics.flatMap((name): Column[] => [
+      [name, ({ info }) => known(info?.[name], mean), true],
+      ...(summed.has(name) ? [[`${name} (sum)`, ({ infoSums }) => known(infoSums?.[name], mean), true] satisfies Column] : []),
+    ]),
     ...(isCompared ? compared : []),
   ]
   const cells = [columns.map(([head]) => head), ...rows.map((row) => columns.map(([, cell]) => cell(row)))]
@@ -33,6 +37,7 @@ function evaluationText({ episodes, seed, baseline, rows }: Omit<EvaluationTable
     `Each row has the same ${plural(episodes, 'episode')} of seed ${seed}, and ± is the standard error.`,
     isCompared && 'A difference is paired by episode, and has its 95% interval in brackets.',
     metrics.length > 0 && "A metric is the mean of its value in an episode's last step.",
+    summed.size > 0 && 'A sum is over all steps of an episode.',
     sampling.length === 0 ? 'Policies take greedy actions.' : `Actions are sampled for ${sampling.join(', ')}.`,
   ]
   const lines = table(

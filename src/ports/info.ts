@@ -1,6 +1,6 @@
-/** Metrics from `info`: the numbers and booleans in the last `info` of an episode, and their means over episodes. */
+/** Metrics from `info`: the numbers and booleans in the last `info` of an episode, their sums over its steps, and means over episodes. */
 
-/** One episode's values by name. Booleans become 0 and 1. */
+/** One episode's values by name. Booleans become 0 and 1. The name of a sum has a prefix (envs/infos/read.ts). */
 export type EpisodeInfo = Readonly<Record<string, number>>
 
 /** Means over a set of episodes. Each mean covers only the episodes that reported the value, and is absent if none did. */
@@ -9,6 +9,8 @@ export interface InfoMetrics {
   readonly successRate?: number
   /** The means of all other values, by name. The names come from the environment, limited in length and without control characters. */
   readonly info?: Readonly<Record<string, number>>
+  /** For each name of `info` that came at every step, such as a cost: the mean of its sums over an episode. */
+  readonly infoSums?: Readonly<Record<string, number>>
 }
 
 /** The `info` metrics of the most recent training episodes. */

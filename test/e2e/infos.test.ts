@@ -56,7 +56,7 @@ test('an environment in Python trains until a success rate, which CSV and eval t
   assert.equal(run.code, 0, run.out + run.err)
   assert.match(
     run.out,
-    /success rate [\d.]+%, profit [\d.]+, 0 other peers\nThe policy has learned.*\n.*reached the success rate.*\nNext: .*\nthis peer stopped after [\d,]+ steps \(success\)\n$/,
+    /success rate [\d.]+%, profit [\d.]+ \(sum [\d.]+\), 0 other peers\nThe policy has learned.*\n.*reached the success rate.*\nNext: .*\nthis peer stopped after [\d,]+ steps \(success\)\n$/,
   )
   const csv = readdirSync(join(folder, 'metrics'), { recursive: true, encoding: 'utf8' }).find((name) => name.endsWith('.csv'))
   const [header, ...rows] = readFileSync(join(folder, 'metrics', csv!), 'utf8')
@@ -64,11 +64,15 @@ test('an environment in Python trains until a success rate, which CSV and eval t
     .split('\n')
     .map((row) => row.split(','))
   assert.ok(rows.some((row) => Number(row[header!.indexOf('rollout/success_rate')]) >= 0.9) && header!.includes('info/profit'))
+  assert.ok(header!.includes('info_sum/profit'))
   const { returns, mean, successRate, info } = JSON.parse((await grapevine(['eval', folder, '--env', env, '--json'], home)).out)
   assert.equal(successRate, returns.filter((hits: number) => hits >= 9).length / 100)
   assert.ok(Math.abs(info.profit - 2.5 * mean) < 1e-9)
   const { out } = await grapevine(['eval', folder, '--env', env, '--of', 'swarm'], home)
-  assert.match(out, /RETURN +SUCCESS +POLICY\n.* [\d.]+% .*\n.*; success rate [\d.]+%\n {2}info\/profit [\d.]+ \(in the last step\)\n$/)
+  assert.match(
+    out,
+    /RETURN +SUCCESS +POLICY\n.* [\d.]+% .*\n.*; success rate [\d.]+%\n {2}info\/profit [\d.]+ \(in the last step\), [\d.]+ \(summed over the episode\)\n$/,
+  )
 })
 
 test('any key is text in status, curves, Prometheus and evaluations, and another limit exits with code 4', async (context) => {

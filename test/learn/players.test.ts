@@ -72,8 +72,9 @@ test('each row has the return, the metrics and the paired difference, in each si
   // The differences -2, -4, -6 and -8 have the standard error sqrt(5 / 3), and Student's t is 3.182 for three degrees of freedom.
   assertClose([mean, low!, high!], [-5, -5 - 3.182 * Math.sqrt(5 / 3), -5 + 3.182 * Math.sqrt(5 / 3)])
   assert.deepEqual([verdict, rows[3]!.difference, rows[4]!.successRate, rows[4]!.info], ['worse', null, 0.75, { last: 2 }])
-  assert.match(text, /^base +player +return +success +last +minus one +verdict\n0 +one +5\.00 ± 1\.29 +75% +2\.00\n/)
-  assert.match(text, /\n100 +a +200\.0 ± 0\.0 +75% +2\.00 +-5\.00 \[-9\.11, -0\.892\] +worse\n/)
+  assert.match(text, /^base +player +return +success +last +last \(sum\) +minus one +verdict\n0 +one +5\.00 ± 1\.29 +75% +2\.00 +3\.00\n/)
+  assert.match(text, /\n100 +a +200\.0 ± 0\.0 +75% +2\.00 +3\.00 +-5\.00 \[-9\.11, -0\.892\] +worse\n/)
+  assert.deepEqual(rows[4]!.infoSums, { last: 3 })
   assert.match(text, /in an episode's last step/)
 })
 

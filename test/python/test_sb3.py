@@ -95,6 +95,7 @@ class Callback(WithPeers):
         with mock.patch.object(grapevine.Swarm, "_event", lambda _, event: events.append(event)):
             model.learn(10**9, callback=[self.callback(), watching])
         self.assertIn((1, {"cost": 2.5}), [(event.get("successRate"), event.get("info")) for event in events])
+        self.assertTrue(all(event["infoSums"]["cost"] >= 2.5 * 8 for event in events if "info" in event))
 
     def test_processes_with_one_seed_play_different_episodes(self):
         starts = []

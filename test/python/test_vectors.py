@@ -151,7 +151,7 @@ class Frames(unittest.TestCase):
             "SyncVectorEnv has 2 environments where 4 were asked for": lambda n: make(2),
             "Tour has no num_envs": lambda n: Tour(),
             "statistics of NormalizeObservation": lambda n: gym.wrappers.vector.NormalizeObservation(make(n)),
-            "statistics of NormalizeReward": lambda n: gym.vector.VectorWrapper(gym.wrappers.vector.NormalizeReward(make(n))),
+            "running statistics of NormalizeObservation": lambda n: gym.wrappers.vector.NormalizeReward(gym.wrappers.vector.NormalizeObservation(make(n))),
         }
         if HAS_SB3:
             from stable_baselines3.common.vec_env import VecNormalize

@@ -30,6 +30,8 @@ export async function assertSameEpisodes(settings: LearnerSettings, what: string
   learner.dispose()
   const { info, returnMean, lengthMean, successRate, successes, statistics } = progress
   assert.deepEqual(info, { profit: returnMean, steps: lengthMean }, what)
+  // An episode of n steps counts 1, 2, ... n of them.
+  assert.ok(statistics['info_sum/steps']! >= (lengthMean! * (lengthMean! + 1)) / 2 - 1e-9, what)
   assert.deepEqual([successes!.count / 100, successes!.unreported], [successRate, 0], what)
   assert.deepEqual([statistics['rollout/success_rate'], statistics['info/profit']], [successRate, returnMean], what)
   return progress

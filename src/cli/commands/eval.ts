@@ -9,7 +9,7 @@ import { isRule } from '../../envs/rules/option.ts'
 import { namedSource } from '../../envs/source.ts'
 import { figureText } from '../../observe/figure.ts'
 import { plural, mean as shownMean, terminalSafe } from '../../observe/format.ts'
-import { infoTexts, successText } from '../../observe/terminal/info-text.ts'
+import { infoLines, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import type { RunAt } from '../../ports/hosts.ts'
 import type { Importance } from '../../ports/play.ts'
@@ -166,11 +166,7 @@ export const addEval: AddCommand = (program, { io }) => {
     const played = games === undefined ? unit : `${plural(episodes, 'game')} against ${terminalSafe(games.opponent)}`
     const result = `${terminalSafe(environment.id)}, version ${version}, from ${policy.from}: mean return ${figureText({ mean, std: deviation, episodes }, played)} with ${sampled ? 'sampled actions' : 'greedy actions'}`
     const seats = games === undefined ? [] : seatLines(games, mean)
-    const text = [
-      [result, ...successText(metrics)].join('; '),
-      ...seats,
-      ...infoTexts(metrics).map((line) => `  info/${line} (in the last step)`),
-    ].join('\n')
+    const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoLines(metrics)].join('\n')
     const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
     io.out.write(
       json ? `${JSON.stringify(all)}\n` : `${peerTable(chosen?.peers)}${text}\n${parts === null ? '' : ranking(parts)}${hostsNote.text}`,

@@ -9,19 +9,28 @@ export const SUCCESS = 'is_success'
  * The key used by PointMaze, AntMaze and Meta-World. It stands in for a missing `is_success`, but only if its value is from 0 to 1, because
  * a larger value would be a count.
  */
-const OTHER_SUCCESS = 'success'
+export const OTHER_SUCCESS = 'success'
+
+/** In an EpisodeInfo, this prefix and a number's name give that number's sum over the episode (sums.ts). */
+export const SUM_PREFIX = 'grapevine/sum/'
 
 /**
- * Copies `is_success` and the first INFO_NAMES_MAX other finite numbers and booleans. Returns undefined if there are none. Applying this
- * function to its own result changes nothing.
+ * Copies `is_success` and the first INFO_NAMES_MAX other finite numbers and booleans, with their sums. Returns undefined if there are none.
+ * Applying this function to its own result changes nothing.
  */
 export function readInfo(info: unknown): EpisodeInfo | undefined {
   if (typeof info !== 'object' || info === null || Array.isArray(info) || ArrayBuffer.isView(info)) return undefined
   const found = new Map<string, number>()
-  for (const key of Object.keys(info)) {
-    const value = key === SUCCESS || key === '' ? null : numberAt(info, key)
+  const keys = Object.keys(info)
+  for (const key of keys) {
+    const value = key === SUCCESS || key === '' || key.startsWith(SUM_PREFIX) ? null : numberAt(info, key)
     if (value !== null) found.set(nameOf(key), value)
     if (found.size === INFO_NAMES_MAX) break
+  }
+  for (const key of keys) {
+    if (!key.startsWith(SUM_PREFIX)) continue
+    const [name, sum] = [nameOf(key.slice(SUM_PREFIX.length)), numberAt(info, key)]
+    if (sum !== null && found.has(name)) found.set(SUM_PREFIX + name, sum)
   }
   const other = numberAt(info, OTHER_SUCCESS)
   const success = numberAt(info, SUCCESS) ?? (other !== null && other >= 0 && other <= 1 ? other : null)
@@ -29,7 +38,8 @@ export function readInfo(info: unknown): EpisodeInfo | undefined {
   return found.size === 0 ? undefined : Object.fromEntries(found)
 }
 
-function numberAt(info: object, key: string): number | null {
+/** The finite number or boolean under `key`, or null. */
+export function numberAt(info: object, key: string): number | null {
   try {
     const value: unknown = Reflect.get(info, key)
     const number = typeof value === 'number' || typeof value === 'boolean' || typeof value === 'bigint' ? Number(value) : Number.NaN

@@ -108,7 +108,7 @@ function play(environment: Environment, steps: number, problems: Problems): Play
     }
     if (typeof action !== 'number' && action.some((value, k) => value !== (before as Float32Array)[k]))
       problems.add('step() changed the array of the action; copy it first.')
-    see('step()', result, { reward: [result.reward], ended: [Number(result.terminated || result.truncated)] })
+    see('step()', result, { reward: [result.taskReward ?? result.reward], ended: [Number(result.terminated || result.truncated)] })
     if ((result.terminated || result.truncated) && !begin()) return seen
   }
   return seen

@@ -36,7 +36,7 @@ export function unsavedTexts({ unsaved = [] }: EnvironmentSpec, only?: 'observat
     .filter(({ of }) => of === (only ?? of))
     .map(({ name, of }) =>
       of === 'rewards'
-        ? `${name} keeps running statistics of rewards inside the environment, which are not saved or shared, and the reported returns are its scaled ones. Remove it: PPO and A2C normalise rewards themselves (wrapper normaliseRewards) and report the true returns.`
+        ? `${name} keeps running statistics of rewards inside the environment, which are not saved or shared. If it scales rewards with them, the reported returns are the scaled ones. Then leave that scaling out: PPO and A2C normalise rewards themselves (wrapper normaliseRewards) and report the true returns.`
         : `${name} keeps running statistics of observations inside the environment, which are not saved or shared: evaluation, a resumed run, other peers and an exported policy see differently scaled observations. Remove it: PPO, A2C and SAC normalise observations themselves (wrapper normaliseObservations) and save the statistics with the policy.`,
     )
 }

@@ -7,6 +7,7 @@ import { RunningEpisodes } from '../agents/running-episodes.ts'
 import { allocateActions, allocateBuffers } from '../buffers.ts'
 import { choicesOf, sampleAction, sizeOf } from '../spaces.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
+import { unscale } from '../wrappers/task-rewards.ts'
 
 export interface Sample {
   /** The total steps of all rows. */
@@ -87,6 +88,7 @@ export function sampleVector(vector: VectorEnvironment, { seed, random, steps, n
     const beganMs = nowMs()
     vector.step(actions, out)
     tookMs.push(nowMs() - beganMs)
+    unscale(vector, out.rewards)
     see()
     for (const [row, player] of moved.entries()) {
       if (player === 1) out.rewards[row] = 0 - out.rewards[row]!

@@ -103,6 +103,7 @@ class Awaited {
       ...(inner.taken && { taken: (actions) => this.#inner!.taken!(actions) }),
       ...(inner.finalInfo && { finalInfo: (row) => (this.#hasStepped(row) ? this.#inner!.finalInfo!(row) : undefined) }),
       ...(inner.goalInfo && { goalInfo: (row) => (this.#hasStepped(row) ? this.#inner!.goalInfo!(row) : undefined) }),
+      ...(inner.taskReward && { taskReward: (row) => (this.#hasStepped(row) ? this.#inner!.taskReward!(row) : undefined) }),
       ...(inner.render && { render: (row) => this.#inner!.render!(row) }),
       // During an outage no episode is running, and the saved state is empty.
       ...(inner.saveState && { saveState: () => (this.#inner === null ? new Uint8Array(0) : this.#inner.saveState!()) }),

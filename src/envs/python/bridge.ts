@@ -62,6 +62,8 @@ export class Bridge implements Transport {
   /** Computes rewards for hindsight replay in the first worker process. If that process has failed, the rewards are NaN. */
   readonly computeRewards?: ComputeRewards
   readonly #plan: BridgePlan
+  /** Per row, the last step's reward beneath the wrappers that scale it, or null. */
+  readonly #taskRewards: (number | null)[]
   /** The actions of the steps that the bridge thread sends, in shared memory. */
   readonly #actions: Int32Array | Float32Array
   /** For each lane, the two buffers to which the worker's answers are written alternately. */
@@ -92,6 +94,7 @@ export class Bridge implements Transport {
     this.lanes = lanes.length
     this.infos = Array(plan.count).fill(undefined)
     this.goalInfos = Array(plan.count).fill(undefined)
+    this.#taskRewards = Array(plan.count).fill(null)
     if (options.arguments.render_mode === DRAWING) this.render = (row) => this.#render(row)
     if (description.goals && goalLayout(this.observationSpace)) this.computeRewards = (pairs, infos) => this.#computeRewards(pairs, infos)
     const numbers = (plan.count * actionBytesPerRow) / 4
@@ -126,9 +129,14 @@ export class Bridge implements Transport {
     if (this.#endError !== null) throw this.#endError
     const { first, layout } = this.#plan.lanes[lane]!
     for (let row = first; row < first + layout.count; row++) this.infos[row] = this.goalInfos[row] = undefined
+    this.#taskRewards.fill(null, first, first + layout.count)
     if (this.#direct.begin(lane, actions)) return
     this.#actions.set(actions, (first * actions.length) / layout.count)
     this.#send({ lane, request: 'step' })
+  }
+
+  taskReward(row: number): number | undefined {
+    return this.#taskRewards[row] ?? undefined
   }
 
   finish(lanes: readonly number[]): void {
@@ -208,6 +216,7 @@ export class Bridge implements Transport {
     const inPeer = firstRowInPeer(this.#plan) + row
     if ('info' in notice) this.infos[row] = readInfo(notice.info)
     else if ('goalInfos' in notice) this.goalInfos.splice(row, notice.goalInfos.length, ...notice.goalInfos)
+    else if ('taskRewards' in notice) this.#taskRewards.splice(row, notice.taskRewards.length, ...notice.taskRewards)
     else if (this.#plan.description.vector) this.#report(`The vector environment ${this.#plan.id} ${notice.reason}.`)
     else this.#report(`Environment ${inPeer} of ${this.#plan.id} ${notice.reason}; it was recreated and its episode was cut.`)
   }

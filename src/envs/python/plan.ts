@@ -95,12 +95,13 @@ export type BridgeAnswer = Drawn | Moved | Uint8Array
 /**
  * A report about one row, counted from the lane's first row. With `reason`, a fault ended the row's episode and its environment was
  * recreated; `reason` is a phrase such as "raised ...". With `info`, the row's episode ended with that info. `goalInfos` has the infos that
- * hindsight replay needs, for this row and the following rows.
+ * hindsight replay needs, for this row and the following rows. `taskRewards` has those rows' rewards beneath the wrappers that scale them.
  */
 export type RowNotice = { readonly row: number } & (
   | { readonly reason: string }
   | { readonly info: unknown }
   | { readonly goalInfos: readonly string[] }
+  | { readonly taskRewards: readonly (number | null)[] }
 )
 
 /** A rendered row, or the reason why it could not be rendered ("raised ..."). */

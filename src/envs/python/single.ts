@@ -56,6 +56,7 @@ export class BridgeSingle implements Environment {
     if (terminated || truncated) this.#phase = 'over'
     const { observation, info } = this.#seen()
     const [goalInfo] = this.#bridge.goalInfos
+    const taskReward = this.#bridge.taskReward(0)
     return {
       observation,
       reward: answer.rewards[0]!,
@@ -63,6 +64,7 @@ export class BridgeSingle implements Environment {
       truncated,
       info: { ...this.#bridge.infos[0], ...info },
       ...(goalInfo && { goalInfo }),
+      ...(taskReward !== undefined && { taskReward }),
     }
   }
 

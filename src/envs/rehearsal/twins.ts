@@ -11,6 +11,7 @@ import { COMPARED_EPISODES, Repeats } from '../module/repeats.ts'
 import { forMs } from '../module/sample.ts'
 import { choicesOf, sampleAction } from '../spaces.ts'
 import type { VectorEnvironment } from '../types.ts'
+import { unscale } from '../wrappers/task-rewards.ts'
 
 /** Whether both halves of `values`, one per instance, are equal. */
 export function halvesAgree(values: Float32Array | Uint8Array): boolean {
@@ -43,6 +44,7 @@ export function areTwins(pair: VectorEnvironment, observations: Float32Array, st
       }
       actions.copyWithin(actions.length / 2, 0)
       pair.step(actions, out)
+      unscale(pair, out.rewards)
       if (![out.rewards, out.terminated, out.truncated].every(halvesAgree)) return null
       digests.push(digestOf(out.rewards))
       if (team?.over[0] ?? out.terminated[0]! | out.truncated[0]!) return digests.join()

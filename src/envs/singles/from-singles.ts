@@ -7,7 +7,7 @@ import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import { allocateMasks, allocateMovers } from '../buffers.ts'
-import { readInfo } from '../infos/read.ts'
+import { InfoSums } from '../infos/sums.ts'
 import { checkActions, sizeOf } from '../spaces.ts'
 import type {
   ActionMasks,
@@ -29,7 +29,8 @@ import { packStates, unpackStates } from './states.ts'
  * the vector has the per-agent flags `team` even for a single agent.
  */
 export function vectorOfSingles(singles: readonly Environment[], masked = () => false, asTeam = false): VectorEnvironment {
-  const vector: VectorEnvironment = new SinglesVector(singles, masked, asTeam)
+  const sums = singles.map(() => new InfoSums())
+  const vector: VectorEnvironment = new SinglesVector(singles, sums, masked, asTeam)
   const saves = singles.every(({ saveState, restoreState }) => saveState !== undefined && restoreState !== undefined)
   const draws = singles.every(({ render }) => render !== undefined)
   const { agents = 1 } = singles[0]!
@@ -37,9 +38,9 @@ export function vectorOfSingles(singles: readonly Environment[], masked = () => 
     vector,
     saves
       ? {
-          saveState: () => packStates(singles.map((single) => single.saveState!())),
+          saveState: () => packStates(singles.map((single, i) => sums[i]!.save(single.saveState!()))),
           restoreState(bytes: Uint8Array) {
-            for (const [i, part] of unpackStates(bytes, singles.length).entries()) singles[i]!.restoreState!(part)
+            for (const [i, part] of unpackStates(bytes, singles.length).entries()) singles[i]!.restoreState!(sums[i]!.restore(part))
           },
         }
       : {},
@@ -68,6 +69,8 @@ class SinglesVector implements VectorEnvironment {
   readonly #infos: (StepResult['info'] | undefined)[]
   readonly #finalInfos: (EpisodeInfo | undefined)[]
   readonly #goalInfos: (string | undefined)[] = []
+  readonly #sums: readonly InfoSums[]
+  readonly #taskRewards: (number | undefined)[] = []
   readonly #isRemote: boolean
   #masks: ActionMasks | undefined
   #begun = false
@@ -76,10 +79,11 @@ class SinglesVector implements VectorEnvironment {
   /** True once `actionMasks` has been read as undefined. Masks may not appear after that. */
   #reportedNoMasks = false
 
-  constructor(singles: readonly Environment[], masked: () => boolean, asTeam: boolean) {
+  constructor(singles: readonly Environment[], sums: readonly InfoSums[], masked: () => boolean, asTeam: boolean) {
     const [first] = singles
     if (first === undefined) throw new GrapevineError('shape', 'local', 'A vector environment needs at least one environment.')
     this.#singles = singles
+    this.#sums = sums
     this.#agents = first.agents ?? 1
     this.count = singles.length * this.#agents
     if (asTeam || this.#agents > 1) this.team = teamRows(this.#agents, this.count)
@@ -120,6 +124,8 @@ class SinglesVector implements VectorEnvironment {
       const result = single.step(this.#actionOf(actions, i))
       const over = result.terminated || result.truncated
       this.#infos[i] = result.info
+      this.#sums[i]!.add(result.info)
+      this.#taskRewards[i * this.#agents] = result.taskReward
       this.#goalInfos[i] = result.goalInfo
       if (team === undefined) {
         out.rewards[i] = result.reward
@@ -146,6 +152,10 @@ class SinglesVector implements VectorEnvironment {
 
   goalInfo(row: number): string | undefined {
     return this.#goalInfos[row]
+  }
+
+  taskReward(row: number): number | undefined {
+    return this.#taskRewards[row]
   }
 
   close(): void {
@@ -177,7 +187,7 @@ class SinglesVector implements VectorEnvironment {
   #begin(single: Environment, i: number, observations: Float32Array, options: { readonly seed?: number }): void {
     const info = this.#infos[i]
     // In a game, `info.player` is not a metric.
-    this.#finalInfos[i] = readInfo(this.movers === undefined ? info : { ...info, player: undefined })
+    this.#finalInfos[i] = this.#sums[i]!.finish(this.movers === undefined ? info : { ...info, player: undefined })
     this.#infos[i] = undefined
     this.#writeObservation(single.reset(options), i, observations)
   }

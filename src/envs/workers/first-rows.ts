@@ -33,6 +33,7 @@ export function firstRows(whole: Transport, count: number): Transport {
     get goalInfos() {
       return stepped.map((row) => whole.goalInfos[row])
     },
+    ...(whole.taskReward && { taskReward: (row: number) => whole.taskReward!(stepped[row]!) }),
     rows(lane) {
       const rows = whole.rows(lane)
       if (!views.has(rows)) views.set(rows, headOf(rows, counts[lane]!))

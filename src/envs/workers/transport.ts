@@ -33,6 +33,7 @@ export interface Transport extends Pick<VectorEnvironment, 'observationSpace' | 
   readonly infos: readonly (EpisodeInfo | undefined)[]
   /** For each row of the vector, the `goalInfo` of the row's last step. */
   readonly goalInfos: readonly (string | undefined)[]
+  taskReward?: VectorEnvironment['taskReward']
   rows(lane: number): LaneRows
   /** Resets the environments whose first row is flagged (null: all); environment i gets `seed` + i (null: no new seed). */
   reset(seed: number | null, flags: Uint8Array | null): void

@@ -31,6 +31,7 @@ export class WorkerVector implements VectorEnvironment {
   readonly saveState?: () => Uint8Array
   readonly restoreState?: (bytes: Uint8Array) => void
   readonly render?: (row: number) => Picture
+  readonly taskReward?: (row: number) => number | undefined
   readonly #transport: Transport
   readonly #lanes: Lane[] = []
   /** Lengths of one row's observation and action mask. */
@@ -58,6 +59,7 @@ export class WorkerVector implements VectorEnvironment {
     if (masks) this.actionMasks = allocateMasks(this.actionSpace, this.count)
     if (team) this.team = teamRows(team.agents, this.count)
     if (movers) this.movers = allocateMovers(this.count)
+    if (transport.taskReward) this.taskReward = (row) => transport.taskReward!(row)
     if (transport.render) this.render = (row) => this.#settled().render!(row)
     if (transport.saveState) this.saveState = () => this.#settled().saveState!()
     if (transport.restoreState) this.restoreState = (bytes) => this.#settled().restoreState!(bytes)

@@ -32,7 +32,9 @@ export function penaliseFaults(inner: VectorEnvironment, _options: unknown, cont
   const episodes = new Float64Array(2 * count)
   const [returns, lengths] = [episodes.subarray(0, count), episodes.subarray(count)]
   const rawRewards = context.rawRewards ?? new Float32Array(count)
-  /** For each row whose episode has just ended, its return. */
+  /** [n] How far the reported return of each running episode is above the learner's, if the environment's own wrappers scale rewards. */
+  const excess = new Float64Array(count)
+  /** For each row whose episode has just ended, its reported return. */
   const lastReturns = new Float64Array(count)
   const isBroken = new Uint8Array(count / agents)
 
@@ -41,6 +43,7 @@ export function penaliseFaults(inner: VectorEnvironment, _options: unknown, cont
     let ended = 0
     for (let row = 0; row < count; row++) {
       returns[row]! += rewards[row]!
+      if (inner.taskReward?.(row) !== undefined) excess[row]! += rawRewards[row]! - rewards[row]!
       totals[PENALTY] = Math.max(totals[PENALTY]!, Math.abs(returns[row]!))
       totals[LONGEST] = Math.max(totals[LONGEST]!, ++lengths[row]!)
       if ((team?.over[row] ?? terminated[row]! | truncated[row]!) === 0) continue
@@ -49,9 +52,9 @@ export function penaliseFaults(inner: VectorEnvironment, _options: unknown, cont
         ended++
         isBroken[instance] = Number(hasFaultMark(inner.finalInfo!(row)))
       }
-      if (isBroken[instance] === 0) totals[LOWEST] = Math.min(totals[LOWEST]!, returns[row]!)
-      lastReturns[row] = returns[row]!
-      returns[row] = lengths[row] = 0
+      lastReturns[row] = returns[row]! + excess[row]!
+      if (isBroken[instance] === 0) totals[LOWEST] = Math.min(totals[LOWEST]!, lastReturns[row]!)
+      returns[row] = lengths[row] = excess[row] = 0
     }
     return ended
   }
@@ -76,9 +79,10 @@ export function penaliseFaults(inner: VectorEnvironment, _options: unknown, cont
     reset(seed, observations) {
       inner.reset(seed, observations)
       episodes.fill(0)
+      excess.fill(0)
     },
     restarted(flags) {
-      for (const [row, flag] of flags.entries()) if (flag === 1) returns[row] = lengths[row] = 0
+      for (const [row, flag] of flags.entries()) if (flag === 1) returns[row] = lengths[row] = excess[row] = 0
     },
     step(actions, out) {
       inner.step(actions, out)

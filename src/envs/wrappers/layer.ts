@@ -139,6 +139,7 @@ export function overlay(inner: VectorEnvironment, changes: Changes, memory: read
       : { begin: changes.begin ?? ((actions: Int32Array | Float32Array) => inner.begin!(actions)) }),
     ...(inner.taken === undefined ? {} : { taken: (actions: Int32Array | Float32Array) => inner.taken!(actions) }),
     ...(inner.finalInfo === undefined ? {} : { finalInfo: (row: number) => inner.finalInfo!(row) }),
+    ...(inner.taskReward === undefined ? {} : { taskReward: (row: number) => inner.taskReward!(row) }),
     ...(inner.ignore === undefined ? {} : { ignore: (flags: Uint8Array | null) => inner.ignore!(flags) }),
     ...(inner.restart === undefined ? {} : { restart }),
     ...(inner.render === undefined ? {} : { render: (row: number) => inner.render!(row) }),

@@ -21,6 +21,7 @@ import { openBounds } from './open-bounds.ts'
 import { screenOutliers } from './outliers.ts'
 import { scalePictures } from './pictures.ts'
 import { asTable } from './table.ts'
+import { reportTaskRewards } from './task-rewards.ts'
 import { limitSteps, stackFrames } from './time.ts'
 import type { ValueNormaliser } from './values/normaliser.ts'
 import { RETURN, STEP } from './values/units.ts'
@@ -62,7 +63,8 @@ export interface WrappedVector extends VectorEnvironment {
   /** The normalisers' statistics, innermost first. They are saved with the policy and shared with other peers. */
   readonly moments: readonly RunningMoments[]
   /**
-   * [n] The last step's rewards before any wrapper changed them, except that screenOutliers replaces absurd values here too, and that
+   * [n] The last step's rewards before any wrapper changed them, including the environment's own reward normalisers (task-rewards.ts),
+   * except that screenOutliers replaces absurd values here too, and that
    * frequent faults lower a return (fault-penalty.ts). Null if no wrapper can change rewards.
    */
   readonly rawRewards: Float32Array | null
@@ -128,7 +130,7 @@ export function wrapVector(
   let scaleRewards: WrappedVector['scaleRewards'] = null
   let values: ValueNormaliser | null = null
   let discount: Layer['discount']
-  for (const { wrap, options } of layersOf(uses, environment.finalInfo !== undefined)) {
+  for (const { wrap, options } of layersOf(uses, environment)) {
     const layer: ReturnType<Wrap> = wrap(wrapped, options, { shared: shared.slice(moments.length), training, suspect, rawRewards })
     if (layer.environment.observationSpace !== wrapped.observationSpace) scaling = layer.scaling ?? null
     wrapped = layer.environment
@@ -161,9 +163,13 @@ export function wrapVector(
 }
 
 /** The penalty for faults follows screenOutliers, so that no absurd reward sets its size, and no penalty is taken for an outlier. */
-function layersOf(uses: readonly WrapperUse[], penalisesFaults: boolean): { wrap: Wrap; options: WrapperUse['options'] }[] {
+function layersOf(
+  uses: readonly WrapperUse[],
+  { finalInfo, taskReward }: VectorEnvironment,
+): { wrap: Wrap; options: WrapperUse['options'] }[] {
   const layers = uses.map(({ id, options }) => ({ wrap: findWrapper(id), options }))
-  if (penalisesFaults) layers.splice(uses.findIndex(({ id }) => id === 'screenOutliers') + 1, 0, { wrap: penaliseFaults, options: {} })
+  const own = [...(taskReward ? [reportTaskRewards] : []), ...(finalInfo ? [penaliseFaults] : [])].map((wrap) => ({ wrap, options: {} }))
+  layers.splice(uses.findIndex(({ id }) => id === 'screenOutliers') + 1, 0, ...own)
   return layers
 }
 

@@ -5,7 +5,7 @@
  */
 
 import { type FinalInfo, RunningEpisodes } from '../../envs/agents/running-episodes.ts'
-import { InfoTable, infoTableBytes } from '../../envs/infos/table.ts'
+import { InfoTable, lastValuesBytes } from '../../envs/infos/table.ts'
 import type { TeamStep } from '../../envs/types.ts'
 import type { Bound, EpisodeInfo, TrainingInfo } from '../../ports/info.ts'
 import type { Progress } from '../../ports/learner.ts'
@@ -255,8 +255,12 @@ export class Episodes {
   state(fields: StateFields): void {
     fields.array('returns', this.#lastReturns)
     fields.array('lengths', this.#lastLengths)
-    if (fields.restoring) this.#lastInfos = fields.has('infos', infoTableBytes(EPISODE_WINDOW)) ? new InfoTable(EPISODE_WINDOW) : null
-    if (this.#lastInfos !== null) fields.array('infos', this.#lastInfos.bytes)
+    if (fields.restoring) this.#lastInfos = fields.has('infos', lastValuesBytes(EPISODE_WINDOW)) ? new InfoTable(EPISODE_WINDOW) : null
+    if (this.#lastInfos !== null) {
+      const { bytes, sums } = this.#lastInfos
+      fields.array('infos', bytes)
+      if (!fields.restoring || fields.has('infoSums', sums.length)) fields.array('infoSums', sums)
+    }
     fields.numbers(
       'counters',
       () => [this.steps, this.finished, this.#recorded, this.solved?.steps ?? -1, this.solved?.returnMean ?? 0],

@@ -48,6 +48,7 @@ export function splitOf(
       begin: (actions) => lanes.begin(lane, actions),
       step: (_, out) => lanes.finish(lane, out),
       ...(inner.finalInfo && { finalInfo: (row: number) => inner.finalInfo!(first + row) }),
+      ...(inner.taskReward && { taskReward: (row: number) => inner.taskReward!(first + row) }),
       close: () => undefined,
     })
   })

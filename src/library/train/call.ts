@@ -162,7 +162,7 @@ export class Call {
     const isStale = this.#withEpisodes !== undefined && (this.#latest.returnMean === null || attributeCalls < curriculum.changedAt)
     if (isStale && curriculum.changedAt > 0 && !isLast) return null
     if (!isStale && this.#latest.returnMean !== null) this.#withEpisodes = this.#latest
-    const { returnMean, returnBound, successRate = null, info = {} } = this.#withEpisodes ?? this.#latest
+    const { returnMean, returnBound, successRate = null, info = {}, infoSums = {} } = this.#withEpisodes ?? this.#latest
     this.#reportedSteps = steps
     const { dataDir, dashboard, invitation } = ready
     const figures = { steps, swarmSteps: swarm?.steps ?? steps, updates, episodes, seconds: (performance.now() - atMs) / 1_000, peers }
@@ -172,7 +172,7 @@ export class Call {
       envMethod: { value: (name: string, ...args: unknown[]) => curriculum.call(name, args) },
     }
     return Object.defineProperties(
-      { ...figures, returnMean, ...(returnBound && { returnBound }), successRate, info, ...this.#evaluated, dataDir, dashboard },
+      { ...figures, returnMean, ...(returnBound && { returnBound }), successRate, info, infoSums, ...this.#evaluated, dataDir, dashboard },
       hidden,
     ) as Statistics
   }

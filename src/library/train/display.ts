@@ -3,7 +3,8 @@
  * line at the first return, and every PLAIN_PERIOD_MS.
  */
 
-import { bounded, compact, count, duration, mean, percent, terminalSafeLines } from '../../observe/format.ts'
+import { bounded, compact, count, duration, percent, terminalSafeLines } from '../../observe/format.ts'
+import { infoTexts } from '../../observe/terminal/info-text.ts'
 import { FIRST_RETURN_POLL_MS, PLAIN_PERIOD_MS } from '../../session/limits.ts'
 import type { Ready } from '../../session/train/events.ts'
 import { drawn } from '../../util/control-characters.ts'
@@ -85,7 +86,7 @@ export class Display {
  * do not fit into `width` characters are left out.
  */
 export function progressLine(
-  { seconds, returnMean, returnBound, successRate, info, peers }: Statistics,
+  { seconds, returnMean, returnBound, successRate, info, infoSums, peers }: Statistics,
   made: number,
   steps: number | null,
   width = Number.POSITIVE_INFINITY,
@@ -103,9 +104,7 @@ export function progressLine(
     ...left,
     `${compact(made / seconds)}/s`,
     ...(peers === 0 ? [] : [`peers ${peers}`]),
-    ...Object.entries(info)
-      .slice(0, INFO_SHOWN)
-      .map(([name, value]) => `${name} ${mean(value)}`),
+    ...infoTexts({ info, infoSums }, INFO_SHOWN),
   ]
   while (figures.length > 1 && figures.join(', ').length > width) figures.pop()
   return terminalSafeLines(figures.join(', ')).slice(0, width)

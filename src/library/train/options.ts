@@ -33,6 +33,8 @@ export interface Statistics {
   readonly successRate: number | null
   /** The means of the other numbers in each episode's last `info`, by key. */
   readonly info: Readonly<Record<string, number>>
+  /** For each key of `info` that comes at every step, such as a cost: the mean of its sums over an episode. */
+  readonly infoSums: Readonly<Record<string, number>>
   /** The number of other peers that are training the run now. */
   readonly peers: number
   readonly dataDir: string

@@ -9,6 +9,7 @@
 export const SUCCESS_RATE = 'rollout/success_rate'
 export const EVALUATION = 'eval/mean_reward'
 const INFO = 'info/'
+const INFO_SUM = 'info_sum/'
 
 /** The large charts. Each page writes their captions, because it draws other lines in them. */
 export const LARGE = /** @type {const} */ ({
@@ -65,12 +66,17 @@ export const TRAINING = [
   statistic('train/learning_rate', 'Learning rate', 'Value of the schedule, times the factor for the number of peers.'),
 ]
 
-/** One for each metric from the environment's `info`, by name. @param {readonly string[]} keys */
+/** One for each metric from the environment's `info`, by name, followed by one for its sum. @param {readonly string[]} keys */
 export function infoPanels(keys) {
   return keys
     .filter((key) => key.startsWith(INFO))
     .sort()
-    .map((key) => statistic(key, key.slice(INFO.length), 'Value in the last info of an episode, mean of the last 100 episodes.'))
+    .map((key) => key.slice(INFO.length))
+    .flatMap((name) => [
+      statistic(INFO + name, name, 'Value in the last info of an episode, mean of the last 100 episodes.'),
+      statistic(INFO_SUM + name, `${name} (sum)`, 'Sum over the steps of an episode, mean of the last 100 episodes.'),
+    ])
+    .filter(({ key = '' }) => keys.includes(key))
 }
 
 /** @type {Panel} */

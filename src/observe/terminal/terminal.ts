@@ -99,7 +99,7 @@ function dashboardLines({ dashboard, dataDir }: Greeting): string[] {
 
 /** A peer's progress: the fields that a `stats` event and a status have in common. */
 export type LiveStatus = Pick<EventNamed<'stats'>, 'steps' | 'stepsPerSecond' | 'returnMean' | 'episodes' | 'peers'> &
-  Pick<PeerStatus, 'steadyStepsPerSecond' | 'observing' | 'returnBound' | 'swarm' | 'successRate' | 'info' | 'search'> & {
+  Pick<PeerStatus, 'steadyStepsPerSecond' | 'observing' | 'returnBound' | 'swarm' | 'successRate' | 'info' | 'infoSums' | 'search'> & {
     /** The names of the other peers, for those that have a name. */
     readonly names?: readonly string[]
   }

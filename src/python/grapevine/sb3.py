@@ -85,6 +85,8 @@ class Swarm(BaseCallback):
         self._updates, self._steps = self.model._n_updates, self.num_timesteps
         self._returns: list[float] = []
         self._infos: list[dict[str, float]] = []
+        # The sums over each environment's episode. Those of an episode that an earlier `learn` began are not known.
+        self._sums: list[dict[str, float] | None] = [{} if self.model.num_timesteps > 0 else None for _ in range(self.training_env.num_envs)]
         if (_launched.rank() > 0 or self.swarm._has_joined) and not self._is_reused:
             self._reseed(0 if _launched.rank() > 0 else zlib.crc32(self.swarm.address.encode()))
         if _launched.rank() == 0 and self.verbose > 0 and not self._is_reused:
@@ -123,10 +125,13 @@ class Swarm(BaseCallback):
         return self._peer
 
     def _on_step(self) -> bool:
-        for info in self.locals.get("infos", ()):
+        infos = bridge("infos")
+        for row, info in enumerate(self.locals.get("infos", ())):
+            self._sums[row] = infos.added(self._sums[row], info)
             if "episode" in info:
                 self._returns.append(float(info["episode"]["r"]))
-                self._infos.append(bridge("infos").numbers_of({key: value for key, value in info.items() if key not in _ADDED_BY_VEC_ENV}))
+                self._infos.append(infos.with_sums({key: value for key, value in info.items() if key not in _ADDED_BY_VEC_ENV}, self._sums[row]))
+                self._sums[row] = None
         return True
 
     def _on_rollout_start(self) -> None:

@@ -22,6 +22,7 @@ export interface Progress extends Pick<PeerStatus, 'steps' | 'updates' | 'episod
   readonly swarm: PeerStatus['swarm']
   readonly successRate: number | undefined
   readonly info: Readonly<Record<string, number>> | undefined
+  readonly infoSums: Readonly<Record<string, number>> | undefined
   /** The steps that all peers together have yet to make, or null if the run has no limit on its total steps. */
   readonly totalLeft: number | null
   /** The number of `set_attr` and `env_method` calls that had taken effect when these means were computed. */

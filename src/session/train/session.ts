@@ -198,7 +198,7 @@ class Reporter {
 
   #progress(): void {
     const status = this.#daemon.status()
-    const { steps, updates, episodes, returnMean, returnBound, successRate, info, swarm, totalSteps = 0 } = status
+    const { steps, updates, episodes, returnMean, returnBound, successRate, info, infoSums, swarm, totalSteps = 0 } = status
     const { until } = this.#settings
     const totalLeft = 'total' in until ? until.total - totalSteps : null
     this.#say({
@@ -210,6 +210,7 @@ class Reporter {
       returnBound,
       successRate,
       info,
+      infoSums,
       swarm,
       totalLeft,
       attributeCalls: this.#daemon.attributeCalls ?? 0,

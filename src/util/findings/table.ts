@@ -41,7 +41,7 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
     [['time_limit_observed', 'truncations_vary'], 'a [truncation](algorithms.md#rewards-and-outliers) seems to be meant as a termination'],
     [['outside_bounds'], 'an observation lies outside its space'],
     [['identical_episodes', 'not_reproducible', 'draws_at_import', 'evaluation_repeats'], 'the environment does not draw from a generator that `reset` [seeds](environments.md#seeds)'],
-    [['returns_scaled'], 'a wrapper scales rewards with running statistics, so the reported returns are its scaled ones'],
+    [['returns_scaled'], 'custom code keeps running statistics of rewards, so the reported returns may be scaled ones'],
     [['environment_away', 'environment_back'], 'the peer [waits](environments.md#when-an-environment-fails) for its environment'],
     [['no_success', 'success_unreported'], 'episodes lack [`is_success`](environments.md#success-rate-and-other-metrics)'],
     [['peer_differs', 'environment_dated', 'files_not_compared', 'returns_differ', 'hash_seed'], "two processes' [environments](environments.md#one-environment-on-every-machine) may differ"],

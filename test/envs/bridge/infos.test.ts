@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { allocateBuffers } from '../../../src/envs/buffers.ts'
+import { SUM_PREFIX } from '../../../src/envs/infos/read.ts'
 import { chooseTask } from '../../../src/envs/python/tasks/choose.ts'
 import { makeEnv, makeVectorEnv } from '../../../src/envs/registry.ts'
 import { assertSameEpisodes, scoredSettings } from '../../support/scored.ts'
@@ -23,18 +24,23 @@ function finalInfo(options: Readonly<Record<string, unknown>>, steps: number) {
   }
 }
 
+const summed = (sums: Readonly<Record<string, number>>) =>
+  Object.fromEntries(Object.entries(sums).map(([name, sum]) => [SUM_PREFIX + name, sum]))
+
 describe('infos in Python', { skip: withoutGymnasium() }, () => {
   test('numbers count in the forms of NumPy, at a time limit too, and anything else costs only its key', () => {
     assert.deepEqual(finalInfo({ kind: 'forms', maxEpisodeSteps: 3 }, 3), {
       ...{ profit: 3, steps: 3, is_success: 1, flag: 1, whole: 2, half: 0.5, scalar: 3, one: 4, listed: 5 },
       ...{ [`${'x'.repeat(32)}…${'x'.repeat(31)}`]: 6, ['__proto__']: 7 },
+      ...summed({ profit: 6, steps: 6, flag: 3, whole: 6, half: 1.5, scalar: 9, one: 12, listed: 15 }),
+      ...summed({ [`${'x'.repeat(32)}…${'x'.repeat(31)}`]: 18, ['__proto__']: 21 }),
     })
     const many = finalInfo({ kind: 'many' }, 5)
-    assert.deepEqual([Object.keys(many).length, many.is_success], [33, 1])
+    assert.deepEqual([Object.keys(many).filter((key) => !key.startsWith(SUM_PREFIX)).length, many.is_success], [33, 1])
   })
 
   test('with several agents a value is the mean over those that have it, each as it left', () => {
-    assert.deepEqual(finalInfo({ kind: 'relay' }, 3), { is_success: 0.5, steps: 2, bonus: 7 })
+    assert.deepEqual(finalInfo({ kind: 'relay' }, 3), { is_success: 0.5, steps: 2, bonus: 7, ...summed({ steps: 3.5, bonus: 21 }) })
   })
 
   test('a single environment has them in every step', (context) => {

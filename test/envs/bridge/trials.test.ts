@@ -33,5 +33,5 @@ test('what reset draws lasts for a trial, and noise does not, whichever generato
     steps.map(({ over }) => over),
     [0, 0, 1, 0, 0, 1],
   )
-  assert.deepEqual(vector.finalInfo!(2), { arm: 2 })
+  assert.deepEqual(vector.finalInfo!(2), { arm: 2, 'grapevine/sum/arm': 2 })
 })

@@ -25,7 +25,8 @@ goes to standard error. A frame is a header of four little-endian 32-bit words (
            action masks u8[n, m] and final ones u8[n, m] where there are masks, padded to 8, observations [n, d], final observations [k, d] of the k rows whose episode ended, in the
            order of the rows (none without autoreset); u8 or f32 as the description says
     PICTURE width u32, height u32, RGB bytes; both 0 and, in the place of the bytes, why there is none
-    NOTICE JSON: what befell a row, or the numbers in the last info of its episode (without autoreset: of its step), or a step's infos for compute_reward; any number of them come before an answer
+    NOTICE JSON: what befell a row, or the numbers in the last info of its episode (without autoreset: of its step), or a step's infos for compute_reward,
+           or its rewards beneath wrappers that scale them; any number of them come before an answer
     ALIVE  one byte: another call of an instance begins, and has the whole deadline; any number of them come before an answer, and while closing
     FAILED JSON: why a request could not be answered; the child ends after it
 

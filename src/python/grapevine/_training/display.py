@@ -114,11 +114,15 @@ class Display:
             self._bar = None
 
 
+def _metric(now: Statistics, name: str) -> str:
+    return f"{_number(now.info[name])}" + (f" (sum {_number(now.info_sums[name])})" if name in now.info_sums else "")
+
+
 def _figures(now: Statistics, steps_per_second: float) -> list[str]:
     shown = {
         {"lower": "return at least", "upper": "return at most"}.get(now.return_bound or "", "return"): _number(now.return_mean),
         "success": None if now.success_rate is None else f"{now.success_rate:.0%}",
-        **{name: _number(now.info[name]) for name in list(now.info)[:INFO_SHOWN] if name not in ("return", "success")},
+        **{name: _metric(now, name) for name in list(now.info)[:INFO_SHOWN] if name not in ("return", "success")},
         "peers": now.peers or None,
     }
     speed = [f"{steps_per_second:,.{0 if steps_per_second >= 10 else 2}f} steps/s"] if steps_per_second > 0 else []

@@ -33,6 +33,8 @@ class EvaluationRow:
     success_rate: float | None
     #: Means of the other numbers in the last `info` of an episode.
     info: Mapping[str, float]
+    #: For each of those numbers that comes at every step, such as a cost: the mean of its sums over an episode.
+    info_sums: Mapping[str, float] = field(default_factory=dict, kw_only=True)
     #: The return minus the baseline's, paired by episode, and its 95 % confidence interval. None in the baseline's own row.
     difference: float | None
     interval: tuple[float, float] | None

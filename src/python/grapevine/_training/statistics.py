@@ -10,9 +10,10 @@ from .curriculum import CURRENT, Curriculum
 
 
 def info_metrics(said: Mapping[str, Any]) -> dict[str, Any]:
-    """The fields `success_rate` and `info`, from a message of the daemon. Values are converted to float, because JSON writes 1.0 as 1."""
+    """The fields `success_rate`, `info` and `info_sums`, from a message of the daemon. Values are converted to float, because JSON writes 1.0 as 1."""
     rate = said.get("successRate")
-    return {"success_rate": None if rate is None else float(rate), "info": {name: float(mean) for name, mean in said.get("info", {}).items()}}
+    info, sums = ({name: float(mean) for name, mean in said.get(key, {}).items()} for key in ("info", "infoSums"))
+    return {"success_rate": None if rate is None else float(rate), "info": info, "info_sums": sums}
 
 
 @dataclass(frozen=True)
@@ -35,6 +36,8 @@ class Statistics:
     success_rate: float | None
     #: Means of the other numbers in the last `info` of an episode.
     info: Mapping[str, float]
+    #: For each of those numbers that comes at every step, such as a cost: the mean of its sums over an episode.
+    info_sums: Mapping[str, float] = field(default_factory=dict, kw_only=True)
     #: The number of other peers that are training in this run.
     peers: int
     data_dir: str
@@ -174,6 +177,8 @@ class Evaluation:
     success_rate: float | None
     #: Means of the other numbers in the last `info` of an episode.
     info: Mapping[str, float]
+    #: For each of those numbers that comes at every step, such as a cost: the mean of its sums over an episode.
+    info_sums: Mapping[str, float] = field(default_factory=dict, kw_only=True)
     returns: list[float]
     lengths: list[int]
     #: This and the fields below are None unless the environment is a turn-based game.
@@ -190,5 +195,5 @@ class Evaluation:
 
     def __repr__(self) -> str:
         of_games = () if self.seats is None else ("opponent", "wins", "draws", "losses")
-        shown = ("mean", "std", "success_rate", "info", *of_games)
+        shown = ("mean", "std", "success_rate", "info", *(("info_sums",) if self.info_sums else ()), *of_games)
         return f"Evaluation({', '.join(f'{name}={getattr(self, name)!r}' for name in shown)})"

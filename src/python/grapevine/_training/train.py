@@ -345,7 +345,7 @@ class _Call:
         if self._with_episodes is not None and (latest["returnMean"] is None or latest["attributeCalls"] < self._curriculum.changed_at):
             if self._curriculum.changed_at > 0 and not is_last:
                 return
-            means: dict[str, Any] = {name: self._with_episodes[name] for name in ("returnMean", "successRate", "info") if name in self._with_episodes}
+            means: dict[str, Any] = {name: self._with_episodes[name] for name in ("returnMean", "successRate", "info", "infoSums") if name in self._with_episodes}
             latest = {**latest, **means}
         if latest["returnMean"] is not None:
             self._with_episodes = latest

@@ -12,6 +12,7 @@ from typing import Any
 from gymnasium import spaces
 
 from .actions import CHOICES_MAX
+from .infos import added
 from .life.instances import instances
 from .mask_sources import MASK
 from .refusal import Refusal, reason_of
@@ -35,7 +36,7 @@ class PlainSteps:
 
     def advance(self, payload: bytes, ignored: bytes | None = None) -> None:
         rows, rewards, views, turn = self._rows, self._rewards, self._views, instances.turn
-        worlds, infos, write = rows.worlds, rows.infos, rows.writers[0]
+        worlds, infos, sums, write = rows.worlds, rows.infos, rows.sums, rows.writers[0]
         actions: Iterable[Any] = map(self._choices.__getitem__, memoryview(payload).cast("i")) if self._choices else rows.form.read(payload, worlds)
         for at, action in zip(range(len(worlds)), actions):
             if ignored and ignored[at]:
@@ -50,6 +51,8 @@ class PlainSteps:
                     if is_usual and not (terminated or truncated):
                         rewards[at] = reward
                         infos[at] = info
+                        if sums[at] is None or sums[at]:
+                            sums[at] = added(sums[at], info)
                         if views is not None:
                             try:
                                 views[at][:] = observation

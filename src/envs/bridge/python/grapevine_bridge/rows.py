@@ -5,6 +5,7 @@ it last saw it. The rules are those of single environments in TypeScript (single
 a world that does nothing but fail ends the run.
 """
 
+import math
 import sys
 
 import numpy
@@ -15,7 +16,7 @@ from .agents.opponents import move
 from .attributes import Attributes
 from .form import Form, make_world
 from .goals import answer_goals, encoded_info, reads_info
-from .infos import mean_of, numbers_of
+from .infos import added, mean_of, numbers_of, with_sums
 from .life.instances import instances
 from .life.variants import KeptVariant
 from .lives import LIFE_LOST
@@ -24,9 +25,10 @@ from .observations import require_numbers, surely_numbers
 from .plain_steps import STEP_VALUES, PlainSteps
 from .refusal import Refusal, Trouble, reason_of
 from .resting import Resting
-from .rewards import reward_of
+from .rewards import NUMBER_MAX, reward_of
 from .ruled import Ruled
 from .sequences import TooManyRows
+from .task_rewards import meter_of
 from .worlds import SharedWorld, SoloWorld
 
 # Odd and far from every small multiple: seeds after a fault do not meet those of neighbours.
@@ -79,6 +81,8 @@ class Rows:
         self.rule, self.rests = request.get("rule"), request.get("rests")
         self.in_turns = request.get("players") == 2
         self.attributes = Attributes(request.get("attributes"))
+        # Of each world whose wrappers scale rewards: what measures the task's own.
+        self.meters = {}
         self.worlds = [self.made(at) for at in range(request["count"])]
         self.form = form = Form(self.worlds[0], request["mask"])
         self.agents = form.agents
@@ -89,6 +93,8 @@ class Rows:
         self.notices = []
         # Of each row: the info of its last step.
         self.infos = [None] * count
+        # Of each row: the sums of the numbers in the infos of its episode.
+        self.sums = [None] * count
         # Whether the episode of any row ended in this step.
         self.ended = False
         # Of each row: its last step's info for compute_reward. None where that takes no notice of infos.
@@ -132,6 +138,8 @@ class Rows:
     def made(self, at):
         instances.turn(at)
         world = make_world(self.task, {**self.arguments, **self.indexed[at]}, self.limit, self.in_turns)
+        if type(world) is SoloWorld and (meter := meter_of(world.env)):
+            self.meters[at] = meter
         if self.keeps_variant:
             world.env = KeptVariant(world.env)
         if self.rule:
@@ -172,6 +180,9 @@ class Rows:
                     self.require_numbers(at)
                 except Trouble as trouble:
                     self.lose(at, str(trouble))
+        if self.meters:
+            measured = {at: meter() for at, meter in self.meters.items()}
+            self.report_task_rewards(0, [measured.get(at) and measured[at][0] for at in range(self.count)])
         if self.goal_infos is not None:
             self.notices.append({"row": 0, "goalInfos": self.goal_infos})
             self.goal_infos = [""] * self.count
@@ -237,7 +248,7 @@ class Rows:
         observation, reward, terminated, truncated, info = answer
         self.writers[0](at, observation)
         self.rewards[at] = reward_of(reward)
-        self.infos[at] = info
+        self.infos[at], self.sums[at] = info, added(self.sums[at], info)
         if self.goal_infos is not None:
             self.goal_infos[at] = encoded_info(info)
         if self.form.mask or (self.form.choices and info and not self.told_of_masks):
@@ -259,6 +270,7 @@ class Rows:
             if self.present[first + agent]:
                 # One that leaves keeps a copy, because the environment may go on writing into its info.
                 self.infos[first + agent] = infos[agent] if world.present[agent] else numbers_of(infos[agent])
+                self.sums[first + agent] = added(self.sums[first + agent], infos[agent])
             if terminated[agent] or truncated[agent]:
                 self.end(first + agent, terminated[agent], truncated[agent])
         self.admit(at)
@@ -272,6 +284,7 @@ class Rows:
         self.write_mask(at, world, seat, observation, info, terminated or truncated)
         self.require_numbers(at)
         self.rewards[at], self.movers[at], self.infos[at] = reward, seat, info
+        self.sums[at] = added(self.sums[at], info)
         if terminated or truncated:
             self.final_movers[at] = seat
             self.end(at, terminated, truncated)
@@ -296,11 +309,20 @@ class Rows:
             self.begin(at, None, None)
 
     def report(self, at):
-        """Tells the numbers in the last info of a world; with several agents, their means."""
+        """Tells the numbers in the last info of a world, and their sums; with several agents, their means."""
         first = at * self.agents
-        info = numbers_of(self.infos[at]) if self.agents == 1 else mean_of(self.infos[first : first + self.agents])
+        # Without autoreset, the other side gets every step's numbers, and adds them up itself.
+        each = [with_sums(self.infos[row], self.sums[row] if self.autoreset else None) for row in range(first, first + self.agents)]
+        info = each[0] if self.agents == 1 else mean_of(each)
         if info:
             self.notices.append({"row": first, "info": info})
+
+    def report_task_rewards(self, first, rewards):
+        """Tells the task's own rewards of the rows from `first` on. None stands for the reward in the frame."""
+        told = [None if own is None or flag == LOST else float(numpy.asarray(own).item()) for own, flag in zip(rewards, self.truncated[first:].tolist())]
+        # Clipping hides an infinite reward from the learner, and JSON cannot carry one.
+        told = [None if own is None or math.isnan(own) else max(-NUMBER_MAX, min(NUMBER_MAX, own)) for own in told]
+        self.notices.append({"row": first, "taskRewards": told})
 
     def begin(self, at, seed, options):
         """Until an episode has begun; a world that fails is made anew with another seed."""
@@ -369,6 +391,7 @@ class Rows:
 
     def forget_infos(self, at):
         self.infos[at * self.agents : (at + 1) * self.agents] = [None] * self.agents
+        self.sums[at * self.agents : (at + 1) * self.agents] = [None] * self.agents
 
     def see(self, at, observations, infos):
         """An agent without an observation keeps its last one."""

@@ -12,12 +12,13 @@ from typing import Any
 
 import numpy
 
-from ..infos import numbers_of
 from ..mask_sources import MASK
 from ..observations import require_numbers
 from ..refusal import Trouble
 from .batched import Array, Reasons, taken, write_masks, write_observations, write_rewards
 from .drivers import NEXT_STEP, SAME_STEP, Driver
+from .info_sums import InfoSums
+from .task_rewards import VectorMeter
 
 # Resets in a row that may give a bad first observation before the whole vector counts as broken.
 RESETS_MAX = 3
@@ -28,7 +29,7 @@ IDLE_STEPS_MAX = 10_000
 class Batch:
     """`used`: the leading rows that the caller acts in; a vector of a fixed size may have more. `limit`: the steps of an episode at most."""
 
-    def __init__(self, driver: Driver, form: Any, used: int, limit: int | None) -> None:
+    def __init__(self, driver: Driver, form: Any, used: int, limit: int | None, meter: VectorMeter | None = None) -> None:
         self.driver, self.used = driver, used
         self._form, self._limit = form, limit
         self._masker = driver.masker() if form.mask == "method" else None
@@ -37,10 +38,14 @@ class Batch:
         self.masks = numpy.ones((size, form.choices if form.mask else 0), "u1")
         self.finals, self.final_masks = self.observations.copy(), self.masks.copy()
         self.rewards = numpy.zeros(size)
+        #: The rewards beneath the wrappers that scale them. None without a `meter` that has found such a wrapper.
+        self.task_rewards: Array | None = None
+        self._meter = meter or None
+        self.sums = InfoSums(driver)
         self.terminated, self.truncated, self.idle = numpy.zeros((3, size), bool)
         #: The infos of the last step or whole reset, in the library's form.
         self.infos: Any = None
-        #: By row: the numbers in the last info of each episode that the last step ended.
+        #: By row: the numbers in the last info of each episode that the last step ended, and their sums.
         self.final_infos: dict[int, dict[str, float]] = {}
         #: The episodes that a bad value cost in the last step.
         self.lost: Reasons = {}
@@ -70,6 +75,8 @@ class Batch:
         if (self._has_idle and self._form.mask) or self.used < driver.size:
             actions = self._completed(actions)
         self._last_actions = actions
+        if self._meter is not None:
+            self._meter.begin_step()
         observations, rewards, self.terminated, self.truncated, self.infos = driver.step(self._form.actions, actions)
         done = over = self.terminated | self.truncated
         self.elapsed += 1
@@ -79,10 +86,14 @@ class Batch:
         begun = done if driver.mode == SAME_STEP else self._due
         unseen = self._see(observations, self.infos, None, over & ~begun if self._form.mask else over)
         self.lost = write_rewards(rewards, self.rewards)
+        if self._meter is not None:
+            self.task_rewards = numpy.where(self.idle, 0, self._meter.beneath(self.rewards))
         if not (unseen or self.lost or self._has_idle or over.any()):
+            self.sums.add(self.infos)
             return False
         self._due = done.copy() if driver.mode == NEXT_STEP else self._no_rows
         self._end_episodes(over & ~self.idle, begun, unseen)
+        self.sums.add(self.infos)
         self._settle()
         return True
 
@@ -93,7 +104,7 @@ class Batch:
         self.final_infos = {}
         for row in rows[rows < self.used].tolist():
             info = self._read_final(row) if begun[row] else self.infos and self.driver.info_of(self.infos, row)
-            self.final_infos[row] = numbers_of(info) if info else {}
+            self.final_infos[row] = self.sums.metrics(row, info, is_added=False) if info else {}
         for row, reason in unseen.items():
             (self.false_starts if begun[row] else self.lost)[row] = reason
         self.lost = {row: reason for row, reason in self.lost.items() if not self.idle[row]}
@@ -134,6 +145,7 @@ class Batch:
                 self._autoreset()
             else:
                 self._reset_all(None, None)
+        self.sums.begin(self.elapsed == 0)
         self._has_idle = bool(self.idle.any())
         if self._has_idle and (self.idle & (self.elapsed > IDLE_STEPS_MAX))[: self.used].any():
             raise Trouble(f"has a row that began no episode in {IDLE_STEPS_MAX} steps, and cannot be reset alone")

@@ -98,7 +98,7 @@ class Driver:
         self.render_mode: str | None = None
         self._actions: Any = None
         self._has_instances = has_base(type(self.layers[-1]), "SyncVectorEnv", "DummyVecEnv")
-        self._has_processes = has_base(type(self.layers[-1]), "AsyncVectorEnv", "SubprocVecEnv")
+        self.has_processes = has_base(type(self.layers[-1]), "AsyncVectorEnv", "SubprocVecEnv")
 
     def reset(self, seed: int | None, options: Any) -> tuple[Any, Any]:
         """Observations and infos of all rows. Row i gets `seed` + i."""
@@ -146,8 +146,8 @@ class Driver:
         for layer in self.layers:
             if METHOD in dir(layer):
                 return getattr(layer, METHOD)  # type: ignore[no-any-return]
-        if (self._has_instances or self._has_processes) and all(self._call("has_wrapper_attr", METHOD)):
-            return lambda: self._call(METHOD)
+        if (self._has_instances or self.has_processes) and all(self.call("has_wrapper_attr", METHOD)):
+            return lambda: self.call(METHOD)
         return None
 
     def instances(self) -> list[Any]:
@@ -156,11 +156,11 @@ class Driver:
 
     def attribute_names(self) -> set[str] | None:
         """What `set_attr` may set; None where only other processes know."""
-        return None if self._has_processes else {name for one in [*self.layers, *self.instances()[:1]] for name in settable_names(one)}
+        return None if self.has_processes else {name for one in [*self.layers, *self.instances()[:1]] for name in settable_names(one)}
 
     def set_attr(self, name: str, value: Callable[[], Any]) -> None:
         """`value` returns a new copy each time."""
-        has_singles = self._has_instances or self._has_processes
+        has_singles = self._has_instances or self.has_processes
         holder = next((layer for layer in self.layers[: -1 if has_singles else None] if name.removesuffix(CALLED) in dir(layer)), None)
         if holder is not None or not has_singles:
             set_or_call(self.layers[-1] if holder is None else holder, name, value())
@@ -169,9 +169,9 @@ class Driver:
                 set_attribute(env, name, value())
         elif name.endswith(CALLED):
             args, kwargs = value()
-            self._call(name.removesuffix(CALLED), *args, **kwargs)
-        elif all(self._call("has_wrapper_attr", name)):
-            self._call("set_wrapper_attr", name, value())
+            self.call(name.removesuffix(CALLED), *args, **kwargs)
+        elif all(self.call("has_wrapper_attr", name)):
+            self.call("set_wrapper_attr", name, value())
         else:
             raise AttributeError(f"The environments of {self.name} have no attribute {name!r} for set_attr")
 
@@ -202,7 +202,7 @@ class Driver:
             raise refusal(f"{self.name} {reason}", 'set metadata["autoreset_mode"] to a gymnasium.vector.AutoresetMode')
         return mode
 
-    def _call(self, method: str, *arguments: Any, **keywords: Any) -> list[Any]:
+    def call(self, method: str, *arguments: Any, **keywords: Any) -> list[Any]:
         inner = self.layers[-1]
         return list((inner.env_method if has_base(type(inner), "VecEnv") else inner.call)(method, *arguments, **keywords))
 

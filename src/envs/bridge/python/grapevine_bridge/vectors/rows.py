@@ -19,6 +19,7 @@ from ..refusal import Refusal, reason_of
 from ..rows import BROKEN, LOST
 from .batch import Batch, action_type
 from .description import vector_world
+from .task_rewards import VectorMeter
 
 ROW_CUT = "the episode of that row was cut"
 
@@ -46,7 +47,7 @@ class Rows(single.Rows):
             if self.autoreset:
                 # A time limit on the other side may have ended these episodes.
                 for row in numpy.flatnonzero(chosen & (batch.elapsed[: batch.used] > 0)).tolist():
-                    self._report(at + row, numbers_of(batch.driver.info_of(batch.infos, row)))
+                    self._report(at + row, batch.sums.metrics(row, batch.driver.info_of(batch.infos, row), is_added=True))
             # Without autoreset, the batch has begun the episode that is asked for now.
             has_begun = not self.autoreset and self.ended and seeds[at] is None and options is None
             if chosen.all() and not has_begun:
@@ -83,6 +84,8 @@ class Rows(single.Rows):
                 finals += self._end_episodes(at, finals)
             else:
                 self.observations[rows], self.masks[rows] = batch.observations[: batch.used], batch.masks[: batch.used]
+            if batch.task_rewards is not None:
+                self.report_task_rewards(at, batch.task_rewards[: batch.used].tolist())
         self.ended = finals > 0
         if self.autoreset:
             return finals
@@ -152,7 +155,8 @@ class Rows(single.Rows):
         self._batches[at] = self._batch_of(at)
 
     def _batch_of(self, at: int) -> Batch:
-        return Batch(self.worlds[at].env, self.form, min(self._size, self.count - at), self.limit)
+        driver = self.worlds[at].env
+        return Batch(driver, self.form, min(self._size, self.count - at), self.limit, VectorMeter(driver))
 
     def picture(self, row: int) -> Any:
         return self._batches[row - row % self._size].driver.picture(row % self._size)
