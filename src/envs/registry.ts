@@ -187,6 +187,8 @@ function hasVectorForm(spec: EnvironmentSpec, options: Options): boolean {
   // A custom JavaScript `makeVector` writes observations that are already flat, so the parts of a Dict cannot be reordered,
   // and no offset can be subtracted before they are rounded.
   if ((PART_ORDER in options || offsetsIn(options).length > 0) && !sourceOf(spec.id).inPython) return false
+  // An evaluation gives each episode a seed of its own, and a custom `makeVector` takes only one for all its rows.
+  if (RESTS in options && sourceOf(spec.id).kind === 'module') return false
   return spec.makeVector !== undefined && !hasRanges(options) && !keepsByReset(spec.id, options)
 }
 

@@ -1,35 +1,55 @@
 /**
- * The seeds that Grapevine invents for environments. Simulators such as SUMO take a seed as a signed 32-bit integer, so each stays below
- * 2^31, also after a vector has added an environment's index. A built-in environment takes any seed.
+ * The seeds that Grapevine invents for environments. Each is a hash, because a weak generator gives neighbouring seeds nearly the same
+ * first draws. Simulators such as SUMO take a seed as a signed 32-bit integer, so each stays below 2^31.
+ *
+ * Vectors, threads and shards count up from one number, as Gymnasium's vectors do. So an invented number is a position in a sequence of
+ * hashes, and `instanceSeed` turns it into the seed at the last moment:
+ *
+ *     vector.reset(drawSeed(random), observations)       // the caller
+ *     instance.reset({ seed: instanceSeed(seed + i) })   // the vector
  */
 import type { Random } from '../ports/random.ts'
+import { seededRandom } from '../util/random.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
 import { sourceOf } from './source.ts'
 
 /** The exclusive upper bound of what `reset` gets. */
 export const SEED_LIMIT = 2_147_483_648
 
-/** The exclusive upper bound of a vector's seed, which leaves room for the index of every row. The bridge's rows.py repeats it. */
-const VECTOR_SEED_LIMIT = SEED_LIMIT - VECTOR_ROWS_MAX
+/** The exclusive upper bound of a hash. It leaves room for a user's own vector to add the index of a row. The bridge's rows.py repeats it. */
+const HASH_LIMIT = SEED_LIMIT - VECTOR_ROWS_MAX
 
-/** The seed offset per fault. It is odd and large, so that the seeds after faults do not coincide with those of neighbouring rows. */
-const SEED_STRIDE = 0x9e3779b1
+/** Numbers from here on are positions in the sequence of hashes. Smaller ones are seeds that a user or a stored sample gave. */
+const FIRST_POSITION = 0x1_0000_0000_0000
 
-/** `seed` itself if every simulator takes it with any row's index added, and otherwise a smaller one that follows from it. */
-export function fittingSeed(seed: number): number {
-  return seed % VECTOR_SEED_LIMIT
-}
+/** The multipliers of MurmurHash3's finaliser. Both are odd, so multiplying by them permutes the numbers below 2^31. */
+const MIXERS = [0x85ebca6b, 0xc2b2ae35]
 
-/** The seed that the environment `id` gets for `seed`. */
-export function seedFor(id: string, seed: number): number {
-  return sourceOf(id).kind === 'builtin' ? seed : fittingSeed(seed)
+/** The seed that an instance gets for the number `seed`. Neighbouring positions never get the same seed. */
+export function instanceSeed(seed: number): number {
+  if (seed < FIRST_POSITION) return seed
+  let hash = (seed - FIRST_POSITION) % HASH_LIMIT
+  // Permuting again until the result is in range permutes that range.
+  do for (const mixer of MIXERS) hash = Math.imul(hash ^ (hash >>> 15), mixer) & (SEED_LIMIT - 1)
+  while (hash >= HASH_LIMIT)
+  return hash
 }
 
 export function drawSeed(random: Pick<Random, 'uint32'>): number {
-  return fittingSeed(random.uint32() % SEED_LIMIT)
+  return FIRST_POSITION + random.uint32()
 }
 
-/** The seed that replaces `seed` after this number of `faults`. */
+/** The position from which the seeds for `key` are counted. Different keys give unrelated episodes. */
+export function seedsFrom(...key: readonly (number | string)[]): number {
+  return drawSeed(seededRandom('seeds', ...key))
+}
+
+/** The number from which the environment `id` counts its seeds. A built-in environment hashes its seed itself, as NumPy does. */
+export function seedFor(id: string, seed: number): number {
+  return sourceOf(id).kind === 'builtin' ? seed : seedsFrom(seed)
+}
+
+/** The number that replaces `seed` after this number of `faults`. */
 export function seedAfter(seed: number, faults: number): number {
-  return faults === 0 ? seed : fittingSeed(seed + faults * SEED_STRIDE)
+  return faults === 0 ? seed : seedsFrom(seed, 'fault', faults)
 }

@@ -292,6 +292,8 @@ export interface OwnVector {
   readonly agents?: number
   /** The number of environments, if the user supplied an existing vector environment. Null if the vector can be created with any number. */
   readonly size: number | null
+  /** True if the vector holds single environments, each of which gets a seed of its own. */
+  readonly seedsRows?: boolean
 }
 
 /**
@@ -314,8 +316,8 @@ export interface VectorEnvironment {
    */
   readonly movers?: Movers | undefined
   /**
-   * Begins new episodes in all rows, and writes the observations [n, d]. Environment i is seeded with `seed` + i; null continues the random
-   * streams.
+   * Begins new episodes in all rows, and writes the observations [n, d]. Environment i is seeded with `seed` + i, or with a hash of that
+   * sum if Grapevine has drawn `seed` (seeds.ts). Null continues the random streams.
    */
   reset(seed: number | null, observations: Float32Array): void
   /** Actions: Int32Array [n] for a discrete space, Float32Array [n, a] for a box or a composite space. */
@@ -371,8 +373,8 @@ export interface VectorEnvironment {
 /** Receives reports of an environment's faults. `first` is the number that messages give to the vector's first row. */
 export interface FaultTeller {
   readonly first: number
-  /** Reports which environment was recreated, and why. */
-  tell(message: string): void
+  /** Reports which environment was recreated, and why. `cause` is what an instance of this thread threw. */
+  tell(message: string, cause?: unknown): void
   /**
    * Reports a reward or observation that was replaced because it lay far outside all earlier values. `finding` continues a sentence whose
    * subject is the environment.

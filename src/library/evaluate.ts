@@ -1,8 +1,10 @@
 /** `evaluate`: several policies and rules on the same episodes. */
+
 import { fileURLToPath } from 'node:url'
 import { isRule, ruleName } from '../envs/rules/option.ts'
 import { fileOfPolicy } from '../policies/forms/own-policy.ts'
 import type { EvaluationTable } from '../ports/evaluation-table.ts'
+import { brokenRuleOf } from '../saved/broken-rule.ts'
 import { wholeNumber } from '../settings/values.ts'
 import { usageError } from '../util/errors.ts'
 import { type Kwargs, named, travels, unreadKwargs } from './environments.ts'
@@ -22,7 +24,17 @@ export interface TableOptions extends Omit<EvaluateOptions, 'opponent'> {
   readonly vary?: Readonly<Record<string, readonly unknown[]>>
 }
 
-const OPTIONS: readonly (keyof TableOptions)[] = ['baseline', 'vary', 'episodes', 'deterministic', 'seed', 'env', 'envKwargs', 'nEnvs']
+const OPTIONS: readonly (keyof TableOptions)[] = [
+  'baseline',
+  'vary',
+  'episodes',
+  'deterministic',
+  'seed',
+  'env',
+  'envKwargs',
+  'nEnvs',
+  'accept',
+]
 
 /**
  * Plays several policies and rules on the same episodes, and compares each with a baseline.
@@ -37,6 +49,7 @@ export async function evaluate(players: Readonly<Record<string, Player>>, option
     throw usageError('evaluate() takes its players by name, such as { ppo: policy, pid }.')
   requireOptions(options, OPTIONS)
   const { baseline, episodes = 100, seed = 1, nEnvs, deterministic, envKwargs } = options
+  const broken = brokenRuleOf(options.accept)
   // `compare` needs the prefix, so it is taken here too.
   const vary = Object.fromEntries(Object.entries(options.vary ?? {}).map(([name, values]) => [name.replace(/^env\./, ''), values]))
   for (const [name, value] of Object.entries({ episodes, nEnvs: nEnvs ?? 1, seed })) {
@@ -58,7 +71,7 @@ export async function evaluate(players: Readonly<Record<string, Player>>, option
   try {
     const flag = env === undefined ? undefined : thread.flagOf(named(env, { ...kwargs, ...situations[0]!.shown }))
     const sent = all.map(([name, player]) => sendable(name, player, thread))
-    return await thread.call('players', { players: sent, env: flag, situations, episodes, seed, nEnvs, deterministic })
+    return await thread.call('players', { players: sent, env: flag, situations, episodes, seed, nEnvs, deterministic, broken })
   } finally {
     await thread.end()
   }

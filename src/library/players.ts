@@ -1,6 +1,7 @@
 /** The side of `evaluate` that runs in the library's worker thread. */
 
 import { namedSource } from '../envs/source.ts'
+import type { BrokenRule } from '../learn/evaluate/broken.ts'
 import { withText } from '../observe/evaluation-text.ts'
 import { awaitingIfNeeded, loadPlayedModule } from '../platform/node/modules/own-module.ts'
 import { loadRule } from '../platform/node/modules/own-rule.ts'
@@ -20,6 +21,7 @@ export interface PlayersJob {
   readonly episodes: number
   readonly seed: number
   readonly nEnvs: number | undefined
+  readonly broken: BrokenRule
   readonly deterministic: boolean | undefined
 }
 

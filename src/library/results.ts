@@ -6,13 +6,16 @@
 import { writeSettings } from '../daemon/results/search-result.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { EVAL_ID_SUFFIX, namedSource } from '../envs/source.ts'
+import { playedEpisodes } from '../learn/evaluate/evaluation.ts'
 import type { GameResults } from '../learn/evaluate/results.ts'
 import { awaitingIfNeeded, loadPlayedModule } from '../platform/node/modules/own-module.ts'
 import { registerSavedNetwork } from '../platform/node/modules/own-network.ts'
 import type { EvaluationWarning } from '../ports/evaluator.ts'
 import type { InfoMetrics } from '../ports/info.ts'
 import type { BackendName } from '../ports/learner-settings.ts'
+import type { PlayedEpisodes } from '../ports/played-episodes.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
+import { brokenRuleOf } from '../saved/broken-rule.ts'
 import { chosenOpponent } from '../saved/chosen-opponent.ts'
 import { engineFor, evaluatePolicy } from '../saved/evaluate-policy.ts'
 import { type ExportFormat, exportPolicy, formatOf } from '../saved/export-policy.ts'
@@ -38,6 +41,8 @@ export interface EvaluationChoice extends ReplicaChoice {
   readonly deterministic?: boolean
   /** The seed for environments and actions (default 1). Equal seeds give equal evaluations. */
   readonly seed?: number
+  /** `broken_episodes` counts an episode in which the environment fails with what it had earned. Otherwise that failure is an error. */
+  readonly accept?: string | readonly string[]
   /** In a game: `random`, an opponent that the environment provides, or the path of a policy. The default is the run's opponent. */
   readonly opponent?: string
   /** Another environment with the same spaces, in any form. The default is the training environment. */
@@ -47,13 +52,10 @@ export interface EvaluationChoice extends ReplicaChoice {
 }
 
 /** The result of an evaluation. For a game, it also has the fields of GameResults. */
-export interface EvaluatedPolicy extends InfoMetrics, Partial<GameResults> {
+export interface EvaluatedPolicy extends InfoMetrics, PlayedEpisodes, Partial<GameResults> {
   readonly mean: number
   /** The standard deviation of the returns. */
   readonly std: number
-  readonly returns: readonly number[]
-  /** The episode lengths, in steps. */
-  readonly lengths: readonly number[]
   /** The number of updates that produced the policy. */
   readonly version: number
   /** How the environment differed from the training environment. Absent if there was no difference. */
@@ -123,7 +125,7 @@ export function policyFileOf({ facts, parameters, critics }: PolicyFile): Policy
 
 async function evaluated(
   saved: () => Promise<PolicyFile>,
-  { episodes = 100, nEnvs, deterministic, isAsJudged, seed = 1, opponent: named, env, set }: Evaluating,
+  { episodes = 100, nEnvs, deterministic, isAsJudged, seed = 1, opponent: named, env, set, accept }: Evaluating,
   network: string | null,
   backend: BackendName | undefined,
 ): Promise<EvaluatedPolicy> {
@@ -138,13 +140,15 @@ async function evaluated(
     savedPolicy({ ...(await meantRun({ path, run: '' }, BY_CHECKPOINT, warnOfChoice)), choice: { ...environment, id } })
   const isGreedy = ({ needsSampling }: PolicyFacts): boolean => deterministic ?? (isAsJudged === true && !needsSampling)
   const opponent = named === undefined ? undefined : await chosenOpponent(String(named), policy.facts, load, isGreedy)
-  const play = { episodes, deterministic: isGreedy(policy.facts), seed, opponent, nEnvs }
-  const { mean, deviation, returns, lengths, games, warnings, ...metrics } = evaluatePolicy(policy, engine, play)
+  const play = { episodes, deterministic: isGreedy(policy.facts), seed, opponent, nEnvs, broken: brokenRuleOf(accept) }
+  const evaluation = evaluatePolicy(policy, engine, play)
+  const { mean, deviation, games, warnings } = evaluation
   return {
     ...{ mean, std: deviation },
     ...games,
-    ...infoMetrics(metrics),
-    ...{ returns: [...returns], lengths: [...lengths], version: policy.facts.version },
+    ...infoMetrics(evaluation),
+    ...playedEpisodes(evaluation),
+    version: policy.facts.version,
     ...(differences.length === 0 ? {} : { differences }),
     ...(warnings.length === 0 ? {} : { warnings }),
   }

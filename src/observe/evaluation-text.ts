@@ -1,6 +1,6 @@
 /** The table of an evaluation of several players, as text. */
 import type { Difference, EvaluationRow, EvaluationTable } from '../ports/evaluation-table.ts'
-import { meanWithError } from './figure.ts'
+import { meanWithError, tooFewText } from './figure.ts'
 import { mean, percent, plural, terminalSafe } from './format.ts'
 import { table } from './terminal/table.ts'
 
@@ -33,12 +33,14 @@ function evaluationText({ episodes, seed, baseline, rows }: Omit<EvaluationTable
   ]
   const cells = [columns.map(([head]) => head), ...rows.map((row) => columns.map(([, cell]) => cell(row)))]
   const sampling = [...new Set(rows.flatMap(({ player, actions }) => (actions === 'sampled' ? terminalSafe(player) : [])))]
+  const doubted = rows.find(({ tooFewEpisodes }) => tooFewEpisodes)
   const notes = [
     `Each row has the same ${plural(episodes, 'episode')} of seed ${seed}, and ± is the standard error.`,
     isCompared && 'A difference is paired by episode, and has its 95% interval in brackets.',
     metrics.length > 0 && "A metric is the mean of its value in an episode's last step.",
     summed.size > 0 && 'A sum is over all steps of an episode.',
     sampling.length === 0 ? 'Policies take greedy actions.' : `Actions are sampled for ${sampling.join(', ')}.`,
+    doubted && tooFewText(doubted.returns),
   ]
   const lines = table(
     cells.map((row) => row.map(terminalSafe)),

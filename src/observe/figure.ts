@@ -1,6 +1,8 @@
 /** The one form in which a policy's return is shown. "±" is always a standard error. These are pure functions. */
+
 import type { RuleComparison, RunSummary } from '../ports/summary.ts'
-import { plural, mean as shown } from './format.ts'
+import { episodesNeeded, LEAST_EPISODES } from '../util/statistics.ts'
+import { count, plural, mean as shown } from './format.ts'
 
 /** The mean and the standard deviation of the returns of `episodes` episodes. Null stands for an unknown value. */
 export interface Figure {
@@ -9,8 +11,8 @@ export interface Figure {
   readonly episodes: number
 }
 
-export function figureOf({ mean, std, count }: { readonly mean: number; readonly std: number; readonly count: number }): Figure {
-  return { mean, std, episodes: count }
+export function figureOf({ mean, std, count: episodes }: { readonly mean: number; readonly std: number; readonly count: number }): Figure {
+  return { mean, std, episodes }
 }
 
 /**
@@ -36,6 +38,14 @@ export function meanWithError(figure: Figure): string {
 /** Such as "-18.4 ± 0.48 (standard error) over 32 episodes". */
 export function figureText(figure: Figure, played = plural(figure.episodes, 'episode')): string {
   return `${meanWithError(figure)}${standardError(figure) === null ? '' : ' (standard error)'} over ${played}`
+}
+
+/** What a result with these `returns` says if its episodes are too few. */
+export function tooFewText(returns: readonly number[]): string {
+  const needed = episodesNeeded(returns)
+  const why = needed > LEAST_EPISODES ? 'a few far returns decide the mean' : 'a rare loss may not be among them'
+  const remedy = returns.length < needed ? `${why}; play at least ${count(needed)}` : 'they are not independent'
+  return `The episodes are too few to trust the standard error, because ${remedy}.`
 }
 
 /** A gap below this share of the rule's lead over random actions is of no use, however certain it is. */

@@ -4,6 +4,7 @@ import type { Engine } from '../engines/engine.ts'
 import { type Picture, withAspect } from '../envs/picture.ts'
 import { rasterise } from '../envs/raster.ts'
 import { findEnvironment, makeEnv } from '../envs/registry.ts'
+import { seedsFrom } from '../envs/seeds.ts'
 import { vectorOfSingles } from '../envs/singles/from-singles.ts'
 import { choicesOf } from '../envs/spaces.ts'
 import { hasTrials } from '../envs/trials/option.ts'
@@ -65,7 +66,7 @@ export function* playPictures(
       ended = { episodeReturn, steps, isOver: true }
     })
     runner.load(replicaOf(policy))
-    runner.reset(seed)
+    runner.reset(seedsFrom(seed))
     picture = single.render()
     const random = deterministic ? null : seededRandom(seed, 'policy')
     for (let frame = 1; ; frame++) {

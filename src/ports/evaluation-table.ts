@@ -1,5 +1,7 @@
 /** The result of playing several policies and rules on the same episodes, in one or more situations. Plain JSON. */
+
 import type { InfoMetrics } from './info.ts'
+import type { PlayedEpisodes } from './played-episodes.ts'
 
 /** A player's return minus the baseline's, paired by episode. */
 export interface Difference {
@@ -7,11 +9,11 @@ export interface Difference {
   /** The ends of the 95 % confidence interval, or null after a single episode. */
   readonly low: number | null
   readonly high: number | null
-  /** `better` and `worse` mean that the interval lies on one side of 0. */
+  /** `better` and `worse` mean that the interval lies on one side of 0, also without gains from cut or broken episodes. */
   readonly verdict: 'better' | 'worse' | 'unclear'
 }
 
-export interface EvaluationRow extends InfoMetrics {
+export interface EvaluationRow extends InfoMetrics, PlayedEpisodes {
   /** The name of the policy or the rule. */
   readonly player: string
   /** The environment's options that vary between the rows, as they were given. */
@@ -21,8 +23,6 @@ export interface EvaluationRow extends InfoMetrics {
   /** The standard deviation of the returns, and the standard error of their mean. */
   readonly std: number
   readonly error: number
-  readonly returns: readonly number[]
-  readonly lengths: readonly number[]
   /** Null in the baseline's own row. */
   readonly difference: Difference | null
 }

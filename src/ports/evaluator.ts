@@ -7,7 +7,7 @@ import type { Replica } from './replica.ts'
 
 /** Why the result of an evaluation may mislead. */
 export interface EvaluationWarning {
-  readonly code: 'evaluation_cut' | 'evaluation_repeats'
+  readonly code: 'evaluation_cut' | 'evaluation_repeats' | 'broken_episodes'
   readonly message: string
 }
 
@@ -15,6 +15,8 @@ export interface EvaluationWarning {
 export interface Outcome {
   readonly value: number
   readonly isCut: boolean
+  /** Set if a fault of the environment ended the episode. */
+  readonly isBroken?: true
   /** The episode's steps. */
   readonly length?: number
   /** The episode's `is_success`, as 0 or 1. Absent if it reported none. */

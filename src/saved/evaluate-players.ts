@@ -2,11 +2,15 @@
  * Plays several policies and rules on the same episodes, in each of several situations, and compares each with the first. Everything that
  * can be refused without playing is refused first.
  */
+
 import { withoutFitOptions } from '../envs/fit/options.ts'
 import { infoMetrics } from '../envs/infos/metrics.ts'
 import { withoutMaxRows } from '../envs/max-rows.ts'
 import type { Options } from '../envs/options.ts'
+import type { BrokenRule } from '../learn/evaluate/broken.ts'
 import type { EvaluationProgress } from '../learn/evaluate/evaluate.ts'
+import { playedEpisodes } from '../learn/evaluate/evaluation.ts'
+import { certainGain } from '../learn/evaluate/gain.ts'
 import { requirePlayable } from '../learn/evaluate/instances.ts'
 import { interruptible } from '../platform/node/interrupts.ts'
 import type { Difference, EvaluationRow, EvaluationTable } from '../ports/evaluation-table.ts'
@@ -15,7 +19,7 @@ import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { assignment } from '../util/advice.ts'
 import { usageError } from '../util/errors.ts'
 import { sortedJson } from '../util/sorted-json.ts'
-import { errorOf, sampleOf, studentQuantile } from '../util/statistics.ts'
+import { errorOf, intervalOf, sampleOf } from '../util/statistics.ts'
 import { engineFor, evaluatePolicy, type PlayedPolicy, type PolicyEvaluation } from './evaluate-policy.ts'
 import { type EnvironmentChoice, playedHere } from './played-environment.ts'
 
@@ -32,6 +36,7 @@ export interface Tournament {
   readonly episodes: number
   readonly seed: number
   readonly nEnvs?: number | undefined
+  readonly broken: BrokenRule
   /** The module of a custom network. */
   readonly network?: string | null | undefined
   isGreedy(facts: PolicyFacts): boolean
@@ -48,7 +53,7 @@ export async function evaluatePlayers(
   situations: readonly Situation[],
   how: Tournament,
 ): Promise<Omit<EvaluationTable, 'text'>> {
-  const { episodes, seed, nEnvs } = how
+  const { episodes, seed, nEnvs, broken } = how
   const twice = entrants.find(({ name }, i) => entrants.findIndex((other) => other.name === name) < i)
   if (twice !== undefined) throw usageError(`Two players are called ${twice.name}; give each once, or under another name.`)
   const warned = new Set<string>()
@@ -67,7 +72,7 @@ export async function evaluatePlayers(
       const what = [entrant.name, ...Object.entries(shown).map((pair) => pair.join('='))].join(', ')
       const progress: EvaluationProgress = (now) => how.progress?.(now, what)
       const rule = 'rule' in entrant ? entrant.rule : undefined
-      const play = { episodes, seed, nEnvs, rule, deterministic: how.isGreedy(policy.facts), progress }
+      const play = { episodes, seed, nEnvs, broken, rule, deterministic: how.isGreedy(policy.facts), progress }
       const evaluation = interruptible(() => evaluatePolicy(policy, engine, play))
       for (const { message } of evaluation.warnings) warnOnce(message)
       played.set(entrant, evaluation)
@@ -117,18 +122,21 @@ function requireSameEnvironment(...both: readonly [name: string, policy: PlayedP
 }
 
 function rowOf(entrant: Entrant, situation: Situation['shown'], own: PolicyEvaluation, baseline: PolicyEvaluation): EvaluationRow {
-  const { mean, deviation: std, returns, lengths, sampled, outcomes } = own
+  const { mean, deviation: std, returns, sampled, outcomes } = own
   return {
     ...{ player: entrant.name, situation, actions: 'rule' in entrant ? 'rule' : sampled ? 'sampled' : 'greedy' },
     ...{ mean, std, error: errorOf({ mean, std, count: returns.length }), ...infoMetrics(own) },
-    ...{ returns: [...returns], lengths: [...lengths], difference: own === baseline ? null : differenceOf(outcomes, baseline.outcomes) },
+    ...playedEpisodes(own),
+    difference: own === baseline ? null : differenceOf(outcomes, baseline.outcomes),
   }
 }
 
 function differenceOf(own: readonly (Outcome | null)[], baseline: readonly (Outcome | null)[]): Difference {
-  const gains = sampleOf(own.flatMap((ours, episode) => (ours && baseline[episode] ? ours.value - baseline[episode].value : [])))
-  const { mean, count } = gains
-  if (count < 2) return { mean, low: null, high: null, verdict: 'unclear' }
-  const margin = studentQuantile(count - 1) * errorOf(gains)
-  return { mean, low: mean - margin, high: mean + margin, verdict: mean > margin ? 'better' : mean < -margin ? 'worse' : 'unclear' }
+  const pairs = own.flatMap((ours, episode) => (ours && baseline[episode] ? [[ours, baseline[episode]] as const] : []))
+  const gains = sampleOf(pairs.map(([ours, theirs]) => ours.value - theirs.value))
+  const [low, high] = intervalOf(gains) ?? [null, null]
+  const leads = (of: readonly (readonly [Outcome, Outcome])[]) =>
+    (intervalOf(sampleOf(of.map((pair) => certainGain(...pair))))?.[0] ?? 0) > 0
+  const verdict = leads(pairs) ? 'better' : leads(pairs.map(([ours, theirs]) => [theirs, ours])) ? 'worse' : 'unclear'
+  return { mean: gains.mean, low, high, verdict }
 }

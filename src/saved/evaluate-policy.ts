@@ -3,7 +3,8 @@
 import { createEngine } from '../engines/create.ts'
 import type { Engine } from '../engines/engine.ts'
 import { instancesWithin, withAllAgents } from '../learn/collect/instances.ts'
-import { type Evaluation, type EvaluationOptions, finished } from '../learn/evaluate/evaluate.ts'
+import { type EvaluationOptions, finished } from '../learn/evaluate/evaluate.ts'
+import type { Evaluation } from '../learn/evaluate/evaluation.ts'
 import { Exploitability } from '../learn/evaluate/exploitability.ts'
 import { withMoreRows } from '../learn/evaluate/more-rows.ts'
 import type { OpponentChoice } from '../learn/evaluate/opponents.ts'
@@ -16,7 +17,6 @@ import { replicaOf } from '../policies/saved-statistics.ts'
 import type { BackendName } from '../ports/learner-settings.ts'
 import type { Importance } from '../ports/play.ts'
 import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
-import { GrapevineError } from '../util/errors.ts'
 
 export interface PolicyPlay extends EvaluationOptions {
   /** The opponent in a two-player game. Defaults to the opponent of the policy's run. */
@@ -54,8 +54,8 @@ function copiesFor({ facts }: PolicyFile, { episodes, nEnvs }: PolicyPlay): numb
 }
 
 /**
- * Plays whole episodes and returns their statistics. Throws the environment registry's errors, and `network_mismatch` if the environment's
- * spaces do not fit the policy.
+ * Plays whole episodes and returns their statistics. Throws the environment registry's errors, `network_mismatch` if the environment's
+ * spaces do not fit the policy, and by default `broken_episodes` if the environment fails.
  */
 export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: PolicyPlay): PolicyEvaluation {
   const rows = copiesFor(policy, options)
@@ -64,17 +64,17 @@ export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: Po
   const exact = Exploitability.of(policy.facts, engine)
   try {
     const replica = replicaOf(policy)
-    const how = { ...options, inOrder: nEnvs === 1, omitsBroken: true, ...(rule !== undefined && { baseline: 'rule' as const }) }
+    const how = {
+      broken: 'fails' as const,
+      ...options,
+      inOrder: nEnvs === 1,
+      countsAlikeOnce: true,
+      ...(rule !== undefined && { baseline: 'rule' as const }),
+    }
     const first = evaluator.evaluate(replica, how)
     // Each copy of such an environment begins with the same entry of its set, whatever the seed.
     const isOrdered = !first.inOrder && evaluator.opened().describe().seeding === 'ordered'
     const { games, ...evaluation } = isOrdered && nEnvs === undefined ? evaluator.evaluate(replica, { ...how, inOrder: true }) : first
-    if (evaluation.returns.length === 0)
-      throw new GrapevineError(
-        'environment_failed',
-        'local',
-        'The environment failed in every episode, so there is no result; mend that fault.',
-      )
     const isWarned = evaluation.inOrder || evaluation.warnings.some(({ code }) => code === 'evaluation_repeats')
     const repeats = isOrdered && !isWarned ? [repeatsWarning(rows - 1, rows)] : []
     const measured = exact && { exploitability: exact.measure(replica, options.deterministic) }
@@ -83,6 +83,7 @@ export function evaluatePolicy(policy: PlayedPolicy, engine: Engine, options: Po
       ...(games && { games: { ...games, ...measured } }),
       sampled: rule === undefined && evaluator.opened().samples && !options.deterministic,
       nEnvs: evaluation.inOrder ? 1 : rows,
+      areDependent: evaluation.areDependent || (isOrdered && !evaluation.inOrder),
       warnings: [...evaluation.warnings, ...repeats, ...keptLimitWarnings(evaluation.lengths, policy.keptLimit)],
     }
   } finally {

@@ -50,7 +50,7 @@ export async function exportPolicy(
   { engine, played, episodes = MEAN_EPISODES, progress }: ExportOptions,
 ): Promise<ExportOutcome> {
   const { facts, lacking } = await describedFacts(withSeals(policy.facts, policy.facts.run), format, engine)
-  const play = { episodes, progress, deterministic: !facts.needsSampling, seed: MEAN_SEED }
+  const play = { episodes, progress, deterministic: !facts.needsSampling, seed: MEAN_SEED, broken: 'worst' as const }
   const evaluation = played && engine && evaluatePolicy(played, await createEngine(engine, { deterministic: true }), play)
   const evaluated = { ...policy, facts: evaluation === null ? facts : { ...facts, returnMean: evaluation.mean } }
   if (format === 'tfjs') {

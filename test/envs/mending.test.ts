@@ -4,6 +4,7 @@ import { allocateBuffers } from '../../src/envs/buffers.ts'
 import { hasFaultMark } from '../../src/envs/infos/fault-mark.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../../src/envs/limits.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
+import { instanceSeed, seedAfter } from '../../src/envs/seeds.ts'
 import type { Environment } from '../../src/envs/types.ts'
 
 /** Observes the steps of its episode plus its seed; throws in the steps, resets and makings (counted over all of its kind) that `fails` says. */
@@ -69,7 +70,7 @@ test('one that throws in step ends truncated where it was last seen, is made ane
   assert.deepEqual([...out.finalObservations], [-1, 2])
   assert.deepEqual(told, ['Environment 4 of Test/Brittle-v0 was recreated: no step.'])
   assert.deepEqual([log.makes, log.closes], [3, 1])
-  assert.deepEqual(log.seeds, [7, 8, 508_000_697])
+  assert.deepEqual(log.seeds, [7, 8, instanceSeed(seedAfter(8, 1))])
   step()
   assert.deepEqual([...out.observations], [0, 1])
   assert.deepEqual(

@@ -1,12 +1,14 @@
 /** The seeds that Grapevine invents fit a signed 32-bit integer, and follow from the run's seed. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { makeVectorEnv, registerEnv, savedRegistry } from '../../src/envs/registry.ts'
-import { drawSeed, seedAfter, seedFor } from '../../src/envs/seeds.ts'
+import { drawSeed, instanceSeed, seedAfter, seedFor } from '../../src/envs/seeds.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import { learnerSettings } from '../../src/peer/run/run.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
+import { sampleOf } from '../../src/util/statistics.ts'
 
 const ID = 'Test/Crossing-v0'
 
@@ -43,13 +45,25 @@ test("a creator's seed follows from the run's alone, and joiners and resumed pee
     actorSeed(seed, 'c', true),
   ])
   assert.equal(new Set(all).size, 12)
-  assert.ok(Math.max(...all) < 2 ** 31)
 })
 
-test('a seed leaves room for the index of every row, and only a built-in environment takes any', () => {
-  assert.deepEqual([seedFor(ID, 5), seedFor(ID, 2 ** 31 - 1), seedFor('CartPole-v1', 2 ** 32 - 1)], [5, 2 ** 20 - 1, 2 ** 32 - 1])
-  assert.equal(drawSeed({ uint32: () => 2 ** 32 - 1 }), 2 ** 20 - 1)
-  for (let faults = 1; faults < 20; faults++) assert.ok(seedAfter(7, faults) + 2 ** 20 <= 2 ** 31)
+test('the instances of a run get hashes that leave room for an index, and no two get the same', (t) => {
+  const seeds = crossing(t)
+  const vector = makeVectorEnv(ID, 2_000)
+  for (const seed of [actorSeed(1, 'a', false), drawSeed({ uint32: () => 2 ** 32 - 1 }), seedAfter(7, 1)]) {
+    seeds.length = 0
+    vector.reset(seed, new Float32Array(2_000))
+    assert.equal(new Set(seeds).size, 2_000)
+    assert.ok(Math.min(...seeds) >= 0 && Math.max(...seeds) + 2 ** 20 <= 2 ** 31)
+    // The first draws of the README's generator. Those of independent seeds differ by a third on average, with a standard error of 0.006.
+    const draws = seeds.map((one) => ((one * 75 + 74) % 65_537) / 65_537)
+    const { mean } = sampleOf(draws.slice(1).map((draw, i) => Math.abs(draw - draws[i]!)))
+    assert.ok(Math.abs(mean - 1 / 3) < 0.025, `neighbours differ by ${mean}`)
+  }
+})
+
+test('a seed that was given stays as it is, and so does that of a built-in environment, which hashes it itself', () => {
+  assert.deepEqual([instanceSeed(5), instanceSeed(seedFor('CartPole-v1', 2 ** 32 - 1))], [5, 2 ** 32 - 1])
 })
 
 test('ranges and trials seed each episode below 2^31', (t) => {

@@ -1,8 +1,10 @@
 /** Which episodes an evaluation plays, also where the environment keeps its seed, as sumo-rl does, or is a test set. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { createEngine } from '../../src/engines/create.ts'
 import { makeEnv, registerEnv } from '../../src/envs/registry.ts'
+import { instanceSeed, seedsFrom } from '../../src/envs/seeds.ts'
 import type { BoxSpace, Environment, Space } from '../../src/envs/types.ts'
 import { type EvaluationOptions, Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { evaluatedInstances } from '../../src/learn/evaluate/instances.ts'
@@ -53,6 +55,9 @@ function returnsOf(id: string, copies: number, options: Partial<EvaluationOption
 
 const from = (first: number) => Array.from({ length: 20 }, (_, k) => first + k)
 
+/** The numbers that an environment which keeps its seed gives to the first episodes of the seed 100. */
+const numbersOf = (episodes: number) => Array.from({ length: episodes }, (_, k) => instanceSeed(seedsFrom(100) + k) % 1_000)
+
 for (const [kind, space] of Object.entries(SPACES)) {
   const id = register(`Toy/KeptSeed-${kind}`, space, (seed, before) => (seed === undefined ? before : seed % 1_000))
   for (const [actions, options] of Object.entries({
@@ -60,9 +65,9 @@ for (const [kind, space] of Object.entries(SPACES)) {
     sampled: { deterministic: false },
     random: { baseline: 'random' },
   } as const))
-    test(`episode k has seed + k and the same ${actions} ${kind} actions, whatever the number of copies`, () => {
+    test(`episode k has its own seed and the same ${actions} ${kind} actions, whatever the number of copies`, () => {
       const alone = returnsOf(id, 1, options)
-      assert.deepEqual(alone.map(Math.round), from(100))
+      assert.deepEqual(alone.map(Math.round), numbersOf(20))
       assert.equal(new Set(alone.map((value) => (value % 1).toFixed(2))).size > 1, actions !== 'greedy')
       for (const copies of [3, 8]) assert.deepEqual(returnsOf(id, copies, options), alone)
       assert.deepEqual(returnsOf(id, 1, { ...options, inOrder: true }), alone, 'in order, every episode would be the first')
@@ -85,7 +90,8 @@ test('one instance plays a test set in order, also if its first entries are equa
 
 test('no further step is made unless all episodes are alike, and in a possible real system not because they begin alike', () => {
   returnsOf('Toy/KeptSeed-discrete', 8, { episodes: 24 })
-  assert.equal(steps, 8 * (1 + 2 + 3), 'a copy whose episode has ended makes no step either')
+  const lengths = numbersOf(24).reduce((sum, number) => sum + 1 + (number % 3), 0)
+  assert.equal(steps, lengths, 'a copy whose episode has ended makes no step either')
   const id = register('Toy/Fixed', SPACES.discrete!, () => 0)
   returnsOf(id, 1, { deterministic: false }, 1)
   assert.equal(steps, 20)

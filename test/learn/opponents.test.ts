@@ -7,7 +7,8 @@ import { makeVectorEnv } from '../../src/envs/registry.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import { Episodes } from '../../src/learn/collect/episodes.ts'
 import { Rollout } from '../../src/learn/collect/rollout.ts'
-import { type Evaluation, Evaluator } from '../../src/learn/evaluate/evaluate.ts'
+import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
+import type { Evaluation } from '../../src/learn/evaluate/evaluation.ts'
 import { playedVector } from '../../src/learn/evaluate/match.ts'
 import { ratingFrom, scoreOf } from '../../src/learn/games/elo.ts'
 import { MAX_SNAPSHOTS, RATING_GAMES, REMATCH_GAMES } from '../../src/learn/games/limits.ts'
@@ -159,7 +160,8 @@ test('the pool keeps 16 snapshots across the run, and one that wins its rematch 
         deviation: 0.87,
         outcomes: [],
         inOrder: false,
-        areAlike: false,
+        areDependent: false,
+        episodes: [],
         warnings: [],
       }
     }

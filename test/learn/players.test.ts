@@ -53,7 +53,7 @@ function rule(name: string, given: unknown, file = `${name}.ts`): Entrant {
 
 const USUAL = [{ shown: {}, choice: {} }]
 const tableOf = (entrants: Entrant[], situations: Parameters<typeof evaluatePlayers>[1] = USUAL, episodes = 4) =>
-  evaluatePlayers(entrants, situations, { episodes, seed: 1, isGreedy: () => true, warn: () => undefined }).then(withText)
+  evaluatePlayers(entrants, situations, { episodes, seed: 1, broken: 'fails', isGreedy: () => true, warn: () => undefined }).then(withText)
 
 test('each row has the return, the metrics and the paired difference, in each situation', async () => {
   const situations = [0, 100].map((base) => ({ shown: { base }, choice: { options: { base } } }))

@@ -7,13 +7,15 @@ import { VECTOR_ROWS_MAX } from '../../envs/limits.ts'
 import { endTemplate, startTemplate } from '../../envs/python/life/template.ts'
 import { isRule } from '../../envs/rules/option.ts'
 import { namedSource } from '../../envs/source.ts'
-import { figureText } from '../../observe/figure.ts'
+import { playedEpisodes } from '../../learn/evaluate/evaluation.ts'
+import { figureText, tooFewText } from '../../observe/figure.ts'
 import { plural, mean as shownMean, terminalSafe } from '../../observe/format.ts'
 import { infoLines, successText } from '../../observe/terminal/info-text.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import type { RunAt } from '../../ports/hosts.ts'
 import type { Importance } from '../../ports/play.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
+import { brokenRuleOf } from '../../saved/broken-rule.ts'
 import type { PolicyPlay } from '../../saved/evaluate-policy.ts'
 import { BY_CHECKPOINT, meantRun } from '../../saved/meant-run.ts'
 import { withArgumentsIn } from '../../saved/saved-policy.ts'
@@ -44,6 +46,7 @@ interface Flags {
   readonly set?: readonly string[]
   readonly network?: string
   readonly explain?: boolean
+  readonly accept?: readonly string[]
   readonly baseline?: string
   readonly vary?: readonly string[]
   readonly names?: string
@@ -63,6 +66,7 @@ export const addEval: AddCommand = (program, { io }) => {
     .option('--opponent <name>', "in a game: random, the game's own, or a policy file")
     .option('--gif <file>', 'write an animation of the first episode')
     .option('--explain', 'rank observation features by the return lost when each is shuffled')
+    .option('--accept <code>', 'broken_episodes counts those with what they had earned', collected)
     .option('--json', 'print one JSON object')
     // Python's `evaluate` is greedy by default, except for a policy that needs sampling.
     .addOption(new Option('--as-judged').hideHelp())
@@ -85,6 +89,7 @@ export const addEval: AddCommand = (program, { io }) => {
     const wanted = wholeFlag('--episodes', flags.episodes, 1, MAX_EVAL_EPISODES)
     const copies = flags.nEnvs === undefined ? undefined : wholeFlag('--n-envs', flags.nEnvs, 1, VECTOR_ROWS_MAX)
     const seed = wholeFlag('--seed', flags.seed, 0, 4_294_967_295)
+    const broken = brokenRuleOf(flags.accept)
     const isGreedy = ({ needsSampling }: PolicyFacts): boolean => flags.deterministic ?? (flags.asJudged === true && !needsSampling)
     if (env !== undefined && namedSource(env)?.inPython) {
       startTemplate(earlyOptions([set]).python, env)
@@ -108,14 +113,14 @@ export const addEval: AddCommand = (program, { io }) => {
         return withArgumentsIn(flags.argumentsIn, await savedPolicy(await chosenReplica(asked ?? 'best', request, io.err), request))
       }
       const { printPlayers } = await import('../policies/players.ts')
-      const how = { episodes: wanted, seed, nEnvs: copies, network, isGreedy, json }
+      const how = { episodes: wanted, seed, nEnvs: copies, broken, network, isGreedy, json }
       return printPlayers({ ...how, players, names: names && JSON.parse(names), vary, choice, load }, io)
     }
     const [at] = await namedRuns('eval', players[0], run, io.err)
     const of = asked ?? (await usualReplica(at))
     const request = requestFor(at)
     const playOf = async ({ facts }: PolicyFile): Promise<PolicyPlay> => {
-      const usual = { episodes: wanted, nEnvs: copies, deterministic: isGreedy(facts), seed }
+      const usual = { episodes: wanted, nEnvs: copies, deterministic: isGreedy(facts), seed, broken }
       if (flags.opponent === undefined) return usual
       const { chosenOpponent } = await import('../../saved/chosen-opponent.ts')
       const { usualPolicy } = await import('../../daemon/results/usual-policy.ts')
@@ -132,10 +137,12 @@ export const addEval: AddCommand = (program, { io }) => {
     const play = await playOf(policy)
     await warnOfStatistics(policy, io.err)
     const engine = await engineFor(policy.facts, network)
-    const { returns, lengths, mean, deviation, sampled, games, nEnvs, warnings, ...metrics } = await withProgress(io.err, (progress) =>
+    const evaluation = await withProgress(io.err, (progress) =>
       hinted(() => interruptible(() => evaluatePolicy(policy, engine, { ...play, progress }))),
     )
-    const episodes = returns.length
+    const { mean, deviation, sampled, games, nEnvs, warnings } = evaluation
+    const [metrics, counted] = [infoMetrics(evaluation), playedEpisodes(evaluation)]
+    const episodes = counted.returns.length
     for (const { message } of warnings) io.err.write(`grapevine: ${message}\n`)
     const explained = (progress: PolicyPlay['progress']) => interruptible(() => explainPolicy(policy, engine, { ...play, progress }))
     const parts = explain === true ? await withProgress(io.err, explained) : null
@@ -155,7 +162,7 @@ export const addEval: AddCommand = (program, { io }) => {
       mean,
       deviation,
       ...games,
-      ...infoMetrics(metrics),
+      ...metrics,
       ...(differences.length === 0 ? {} : { differences }),
       ...(warnings.length === 0 ? {} : { warnings }),
       ...(chosen?.peers && { peers: chosen.peers }),
@@ -166,8 +173,9 @@ export const addEval: AddCommand = (program, { io }) => {
     const played = games === undefined ? unit : `${plural(episodes, 'game')} against ${terminalSafe(games.opponent)}`
     const result = `${terminalSafe(environment.id)}, version ${version}, from ${policy.from}: mean return ${figureText({ mean, std: deviation, episodes }, played)} with ${sampled ? 'sampled actions' : 'greedy actions'}`
     const seats = games === undefined ? [] : seatLines(games, mean)
-    const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoLines(metrics)].join('\n')
-    const all = { ...report, returns: [...returns], lengths: [...lengths], ...(parts === null ? {} : { parts }) }
+    const doubts = counted.tooFewEpisodes ? [tooFewText(counted.returns)] : []
+    const text = [[result, ...successText(metrics)].join('; '), ...seats, ...infoLines(metrics), ...doubts].join('\n')
+    const all = { ...report, ...counted, ...(parts === null ? {} : { parts }) }
     io.out.write(
       json ? `${JSON.stringify(all)}\n` : `${peerTable(chosen?.peers)}${text}\n${parts === null ? '' : ranking(parts)}${hostsNote.text}`,
     )

@@ -11,7 +11,6 @@ import { refusal } from '../../envs/grants.ts'
 import { useOf } from '../../envs/indexed.ts'
 import { LOCAL_OPTIONS } from '../../envs/privacy/arguments.ts'
 import { usedFor } from '../../envs/role.ts'
-import { SEED_LIMIT } from '../../envs/seeds.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { instancesWithin } from '../../learn/collect/instances.ts'
 import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
@@ -141,7 +140,7 @@ async function* choices({ contenders, episodes }: Field, facts: PlayedFacts, how
       if (systemClock.now() > giveUpAtMs) throw new Error(TOO_SLOW)
       how.progress?.(now, what)
     }
-    const options = { ...plan!, deterministic: !plan!.samples, seed: seed % SEED_LIMIT, progress }
+    const options = { ...plan!, deterministic: !plan!.samples, seed, progress }
     const played = interruptible(() => evaluator.evaluate(replica, options))
     steps += played.lengths.reduce((sum, length) => sum + length, 0)
     const outcomes = played.outcomes.map((outcome) => (outcome && isEndless ? { ...outcome, isCut: false } : outcome))

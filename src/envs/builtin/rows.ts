@@ -4,10 +4,12 @@
  * `singleOf` derive the vector environment and the single environment from one `Rows`, so a single environment behaves exactly like one row
  * of the vector environment.
  */
+
 import { GrapevineError } from '../../util/errors.ts'
 import { checkBuffers, checkLength } from '../buffers.ts'
 import { packArrays, type StateArray, unpackArrays } from '../memory.ts'
 import type { Picture } from '../picture.ts'
+import { instanceSeed } from '../seeds.ts'
 import { asRow, checkActions, sizeOf } from '../spaces.ts'
 import type {
   ActionMasks,
@@ -92,7 +94,7 @@ class RowsVector implements VectorEnvironment {
     const { agents } = this.#rows
     checkLength('observations', observations.length, this.count * this.#width)
     for (let row = 0; row < this.count; row += agents) {
-      if (seed !== null) this.#rows.seed(row, seed + row / agents)
+      if (seed !== null) this.#rows.seed(row, instanceSeed(seed + row / agents))
       this.#begin(row, observations)
     }
   }

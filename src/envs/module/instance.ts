@@ -14,6 +14,7 @@ import { maxRowsIn, withoutMaxRows } from '../max-rows.ts'
 import { ATTRIBUTES_FILE } from '../python/tasks/attributes.ts'
 import { RULE } from '../rules/option.ts'
 import { ruled } from '../rules/ruled.ts'
+import { instanceSeed } from '../seeds.ts'
 import { closeBroken } from '../singles/patience.ts'
 import type { Environment, VectorEnvironment } from '../types.ts'
 import { adaptEnvironment } from './adapt.ts'
@@ -92,6 +93,9 @@ export function ownVector(options: Options, make: (options: Options) => VectorEn
   const { made, close } = openInstance(own, make)
   if (typeof made !== 'object' || made === null) return made
   const methods = new Map<PropertyKey, unknown>([['close', close]])
+  methods.set('reset', (seed: number | null, observations: Float32Array) =>
+    callInstance(() => made.reset(seed === null ? null : instanceSeed(seed), observations)),
+  )
   return new Proxy(Object.create(made) as VectorEnvironment, {
     get(added, name) {
       if (Object.hasOwn(added, name)) return Reflect.get(added, name)

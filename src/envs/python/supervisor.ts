@@ -11,7 +11,7 @@ import { showPrinted } from '../../util/prints.ts'
 import { indexedOptions, withIndex, withRole } from '../indexed.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 import { ruleParts } from '../rules/option.ts'
-import { seedAfter } from '../seeds.ts'
+import { instanceSeed, seedAfter } from '../seeds.ts'
 import type { AnswerFile } from './answer-file.ts'
 import { ChildFailure, PythonChild } from './child.ts'
 import { withCopiesFolder } from './file-copies.ts'
@@ -264,7 +264,7 @@ export class Supervisor {
       await this.#rows(resetFrame(flags, seeds, options))
     } catch (error) {
       if (seeds === null) throw failedIn('reset', error)
-      throw failedIn(`reset with the ${seeds.length === 1 ? `seed ${seeds[0]}` : `seeds ${seeds[0]} to ${seeds.at(-1)}`}`, error)
+      throw failedIn(`reset with the ${seeds.length === 1 ? `seed ${seeds[0]}` : `seeds ${seeds.join(', ')}`}`, error)
     }
   }
 
@@ -331,8 +331,7 @@ export class Supervisor {
    * process.
    */
   #seeds(isUnseeded: boolean): number[] {
-    const seeds = this.#worlds.map((world) => this.#seed + world)
-    return isUnseeded ? seeds.map((seed) => seedAfter(seed, this.#restarts)) : seeds
+    return this.#worlds.map((world) => instanceSeed(seedAfter(this.#seed + world, isUnseeded ? this.#restarts : 0)))
   }
 
   /**

@@ -9,6 +9,7 @@ import { PREFLIGHT_STEPS, PREFLIGHT_STEPS_MS, SURVEY_REPEAT_MS, SURVEY_STEPS, SU
 import { BoundsWatch, type Outside } from '../module/bounds.ts'
 import { type Contents, ContentsWatch, WATCHED_OBSERVATIONS } from '../module/contents.ts'
 import { forMs, type Sample, sampleVector } from '../module/sample.ts'
+import { seedsFrom } from '../seeds.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { openVectors, spansOf } from '../wrappers/spans.ts'
 import { type Levels, LevelWatch } from './levels.ts'
@@ -16,7 +17,7 @@ import { isUndecided } from './narrow.ts'
 
 type Actions = Int32Array | Float32Array
 
-export const SEED = 7
+export const SEED = seedsFrom('rehearsal')
 
 /** The further resets that show how an input varies if it is drawn once in an episode. They must fit into PREFLIGHT_STEPS_MS. */
 const MORE_RESETS = 8
@@ -126,7 +127,7 @@ export function record(
     usualSteps++
     return true
   }
-  const random = seededRandom(SEED, 'survey', vector.count)
+  const random = seededRandom(7, 'survey', vector.count)
   chance?.seed(0)
   const sample = sampleVector(vector, {
     seed: SEED,

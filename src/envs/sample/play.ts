@@ -2,9 +2,11 @@
  * Plays the episodes of a sample in a new vector environment of one instance, and notes what each reset and step gave. The values are
  * those that training receives: flat 32-bit floats, with a Discrete observation one-hot.
  */
+
 import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { allocateActions, allocateBuffers } from '../buffers.ts'
+import { instanceSeed, seedsFrom } from '../seeds.ts'
 import { choicesOf, sampleAction, sampledRange, sizeOf } from '../spaces.ts'
 import type { VectorBuffers, VectorEnvironment } from '../types.ts'
 import { spansOf } from '../wrappers/spans.ts'
@@ -67,7 +69,11 @@ export function playRandomly(vector: VectorEnvironment, playing: Playing): Play 
     }).flat()
   const episodes: Episode[] = []
   for (let steps = FIRST_EPISODE_STEPS; hasRoom() && episodes.length < SAMPLE_FRAMES_MAX; steps *= EPISODE_GROWTH)
-    episodes.push(player.episode(episodes.length, (step) => (step < steps && hasRoom() ? randomActions() : undefined)))
+    episodes.push(
+      player.episode(instanceSeed(seedsFrom('sample') + episodes.length), (step) =>
+        step < steps && hasRoom() ? randomActions() : undefined,
+      ),
+    )
   return { episodes, pooled: player.pooled }
 }
 

@@ -3,11 +3,13 @@
  * with same-step autoreset. Asynchronous instances, which live in another thread, all start each call before any result is awaited, and so
  * run concurrently.
  */
+
 import type { EpisodeInfo } from '../../ports/info.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { endAbsentSteps, teamRows } from '../agents/team-rows.ts'
 import { allocateMasks, allocateMovers } from '../buffers.ts'
 import { InfoSums } from '../infos/sums.ts'
+import { instanceSeed } from '../seeds.ts'
 import { checkActions, sizeOf } from '../spaces.ts'
 import type {
   ActionMasks,
@@ -177,9 +179,9 @@ class SinglesVector implements VectorEnvironment {
     this.#isStepping = true
   }
 
-  /** Begins episodes in the environments at `indices`. Environment i gets `seed` + i. */
+  /** Begins episodes in the environments at `indices`. `seed` is as in `VectorEnvironment.reset`. */
   #beginAll(indices: readonly number[], observations: Float32Array, seed: number | null): void {
-    const optionsOf = (i: number): { readonly seed?: number } => (seed === null ? {} : { seed: seed + i })
+    const optionsOf = (i: number): { readonly seed?: number } => (seed === null ? {} : { seed: instanceSeed(seed + i) })
     for (const i of indices) this.#singles[i]!.ahead?.reset(optionsOf(i))
     for (const i of indices) this.#begin(this.#singles[i]!, i, observations, optionsOf(i))
   }

@@ -8,8 +8,10 @@
  * The info of that step has FAULT_MARK, by which training learns to avoid actions that cause faults (wrappers/fault-penalty.ts). If the
  * environment keeps failing, the error `environment_failed` is thrown.
  */
+
 import { FAULT_MARK } from '../infos/fault-mark.ts'
 import { withoutResets } from '../module/members.ts'
+import { instanceSeed } from '../seeds.ts'
 import { sizeOf } from '../spaces.ts'
 import type { Ahead, Environment, FaultTeller, ResetOptions, StepResult } from '../types.ts'
 import { closeBroken, Patience } from './patience.ts'
@@ -50,8 +52,9 @@ export class Mended extends Wrapper implements Environment {
 
   reset(options: ResetOptions = {}): ReturnType<Environment['reset']> {
     if (options.seed !== undefined) this.#seed = options.seed
-    for (;;) {
-      const given = this.#unseeded ? { ...options, seed: this.#patience.freshSeed(this.#seed) } : options
+    for (let isRetry = false; ; isRetry = true) {
+      const needsSeed = isRetry || (this.#unseeded && options.seed === undefined)
+      const given = needsSeed ? { ...options, seed: instanceSeed(this.#patience.freshSeed(this.#seed)) } : options
       try {
         const begun = this.inner.reset(given)
         this.#unseeded = false
@@ -87,7 +90,7 @@ export class Mended extends Wrapper implements Environment {
   #recreate(error: unknown, seed?: number): void {
     const told = this.#patience.failed(error, seed)
     closeBroken(this.inner)
-    this.#teller.tell(told)
+    this.#teller.tell(told, error)
     try {
       this.inner = this.#make()
       this.#unseeded = true

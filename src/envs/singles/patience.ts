@@ -5,7 +5,7 @@ import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { BROKEN_EPISODES_MAX, ENVIRONMENT_FAULTS_MAX, ENVIRONMENT_RECOVERED_STEPS } from '../limits.ts'
 import { isTooManyRows, TOO_MANY_ROWS } from '../max-rows.ts'
 import { isPromiseRefusal } from '../module/promises.ts'
-import { seedAfter } from '../seeds.ts'
+import { instanceSeed, seedAfter } from '../seeds.ts'
 
 export class Patience {
   readonly #name: string
@@ -34,7 +34,7 @@ export class Patience {
   failed(error: unknown, seed?: number): string {
     if (isTooManyRows(error) || isPromiseRefusal(error) || (error instanceof GrapevineError && error.data.isFinal === true)) throw error
     const reason = messageOf(error).replace(/\.$/, '')
-    const where = seed === undefined ? '' : ` in reset with the seed ${seed}`
+    const where = seed === undefined ? '' : ` in reset with the seed ${instanceSeed(seed)}`
     this.#faults++
     this.#goodSteps = 0
     this.#inARow++

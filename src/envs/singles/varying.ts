@@ -8,7 +8,7 @@ import { GrapevineError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import { withoutResets } from '../module/members.ts'
 import type { Options } from '../options.ts'
-import { seedFor } from '../seeds.ts'
+import { instanceSeed, seedFor } from '../seeds.ts'
 import { sizeOf } from '../spaces.ts'
 import type { Ahead, Environment, ResetOptions, Space, StepResult } from '../types.ts'
 import { Wrapper } from './wrapper.ts'
@@ -120,7 +120,7 @@ class Varied extends Wrapper implements Environment {
     if (seed !== undefined) this.#random = seededRandom(seed, 'variation')
     this.inner.close()
     this.inner = this.#draw(this.#random)
-    return this.inner.reset({ ...rest, seed: seedFor(this.#id, this.#random.uint32()) })
+    return this.inner.reset({ ...rest, seed: instanceSeed(seedFor(this.#id, this.#random.uint32())) })
   }
 
   step(action: number | Float32Array): StepResult {

@@ -13,7 +13,7 @@ import { seededRandom } from '../../util/random.ts'
 import { mayProbe } from '../grants.ts'
 import { withoutResets } from '../module/members.ts'
 import { isPromiseRefusal } from '../module/promises.ts'
-import { fittingSeed } from '../seeds.ts'
+import { drawSeed, instanceSeed } from '../seeds.ts'
 import { randomActions } from '../spaces.ts'
 import type { Environment, ResetOptions, ResetResult, StepResult } from '../types.ts'
 
@@ -46,8 +46,8 @@ export function keepingVariant(inner: Environment, keeping: Keeping): Environmen
       hasStepped = false
       if (keeps && keeping === 'steps') return first
       if (options.seed !== undefined) random = seededRandom(options.seed, 'trial')
-      if (!keeps) seed = fittingSeed(random.uint32())
-      const begun = seededReset(inner, { ...options, seed, stepSeed: fittingSeed(random.uint32()) })
+      if (!keeps) seed = instanceSeed(drawSeed(random))
+      const begun = seededReset(inner, { ...options, seed, stepSeed: instanceSeed(drawSeed(random)) })
       // Copy the observation, because the environment may keep writing into its array.
       first = { ...begun, observation: begun.observation.slice() }
       return first

@@ -1,7 +1,9 @@
 /** Action wrappers: clipping and rescaling to the bounds of a box, and sticky actions. */
+
 import { GrapevineError } from '../../util/errors.ts'
 import { Pcg64Rows } from '../builtin/pcg64.ts'
 import { type Options, readOptions, refuseOptions, wrongOption } from '../options.ts'
+import { instanceSeed } from '../seeds.ts'
 import { boxSpace, sizeOf, wrongShape } from '../spaces.ts'
 import type { BoxSpace, Space, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
@@ -163,7 +165,7 @@ export function stickActions(inner: VectorEnvironment, options: Options): Layer 
         inner.reset(seed, observations)
         begun.fill(0)
         if (seed === null) return
-        for (let row = 0; row < count; row++) streams.seed(row, (seed + row + STREAM_OFFSET) % (2 * STREAM_OFFSET))
+        for (let row = 0; row < count; row++) streams.seed(row, (instanceSeed(seed + row) + STREAM_OFFSET) % (2 * STREAM_OFFSET))
       },
       step(actions, out) {
         requireLength(actions, executed)

@@ -6,7 +6,7 @@ import type { FaultTeller } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { instancesWithin, trainedInstances, withAllAgents } from '../collect/instances.ts'
 import { EVALUATION_ROWS } from '../limits.ts'
-import { evaluatedInstances, FAILING } from './instances.ts'
+import { evaluatedInstances } from './instances.ts'
 import { type PlayedVector, playedVector } from './match.ts'
 import { evaluationWorkers } from './workers.ts'
 
@@ -27,14 +27,13 @@ export function evaluationEnvironments(settings: LearnerSettings, faults?: Fault
 /** The environments for evaluations during training, spread evenly over the workers that `evaluationWorkers` allows. */
 export function environmentsInWorkers(settings: LearnerSettings, rule?: string): PlayedVector {
   const workers = evaluationWorkers(settings)
-  const faults = settings.inEvalEnv && sourceOf(settings.environment.id).inPython ? FAILING : undefined
-  if (workers === 1) return evaluationEnvironments(settings, faults, undefined, rule)
+  if (workers === 1) return evaluationEnvironments(settings, undefined, undefined, rule)
   const { id } = settings.environment
   const options = evaluationOptions(settings)
   const rows = workers * Math.max(1, Math.floor(Math.min(EVALUATION_ROWS, settings.machine!.environments) / workers))
   const placed = sourceOf(id).inPython ? { ...options, processes: workers } : options
   return playedVector(
     settings,
-    evaluatedInstances(settings.environment, placed, { copies: rows, faults, workers, rule, wrappers: settings.wrappers }),
+    evaluatedInstances(settings.environment, placed, { copies: rows, workers, rule, wrappers: settings.wrappers }),
   )
 }

@@ -93,7 +93,7 @@ export class EpisodeRunner {
       moments.setOwn(normalisers[i]?.count && moments !== ofHorizon ? normalisers[i] : noMoments(moments.size))
   }
 
-  /** Begins new episodes in all rows. Environment i is seeded with `seed` + i. */
+  /** Begins new episodes in all rows. `seed` is as in `VectorEnvironment.reset`. */
   reset(seed: number): void {
     this.running.forget()
     this.#remembered?.clear()
@@ -104,6 +104,9 @@ export class EpisodeRunner {
   /** Begins the next episode of the first environment, which rests, and leaves the others as they are. */
   restartFirst(): void {
     const flags = new Uint8Array(this.environment.count).fill(1, 0, 1)
+    // The last episode may have been cut.
+    this.running.forget(0, 1)
+    this.#remembered?.clear()
     this.environment.restart!(flags, this.#out.observations)
   }
 
@@ -111,6 +114,11 @@ export class EpisodeRunner {
   seen(first: number, rows: number): number {
     const width = this.environment.observationSpace.low.length
     return hashed(1, new Int32Array(this.#out.observations.buffer), first * width, (first + rows) * width)
+  }
+
+  /** Whether the last step has truncated one of `rows` rows, starting at row `first`. */
+  wasTruncated(first: number, rows: number): boolean {
+    return this.#out.truncated.subarray(first, first + rows).includes(1)
   }
 
   /** The forward pass over the current observations. Its outputs are unmasked until `step`. */

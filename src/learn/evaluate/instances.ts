@@ -3,17 +3,21 @@
 import { describedVector } from '../../envs/fit/described.ts'
 import type { Options } from '../../envs/options.ts'
 import { findEnvironment, makeVectorEnv, takesTurns, vectorOfInstances } from '../../envs/registry.ts'
-import { makeInstances, type Placed } from '../../envs/rehearsal/instances.ts'
+import { isOwnVector, makeInstances, type Placed } from '../../envs/rehearsal/instances.ts'
 import { RULE, ruleError, ruleParts } from '../../envs/rules/option.ts'
 import { RESTS } from '../../envs/singles/resting.ts'
 import { sourceOf } from '../../envs/source.ts'
 import { hasTrials } from '../../envs/trials/option.ts'
 import type { FaultTeller, VectorEnvironment } from '../../envs/types.ts'
-import { GrapevineError } from '../../util/errors.ts'
+import { Faults } from './broken.ts'
 
 export interface EvaluatedVector extends VectorEnvironment {
   /** True if an instance whose episode has ended waits for the caller's reset (envs/singles/resting.ts). */
   readonly rests?: boolean | undefined
+  /** The faults after which an instance was made anew. */
+  readonly faults?: Faults | undefined
+  /** True for a user's own vector that takes one seed for all its rows. */
+  readonly sharesSeed?: boolean | undefined
 }
 
 export interface Placing {
@@ -26,41 +30,32 @@ export interface Placing {
   readonly wrappers?: readonly { readonly id: string }[]
 }
 
-/**
- * Makes the evaluation fail if a Python environment raises, just as it does if a JavaScript environment throws. Otherwise the Python bridge
- * would recreate the instance, and its broken episode would be scored.
- */
-export const FAILING: FaultTeller = {
-  first: 0,
-  tell(message) {
-    throw new GrapevineError('environment_failed', 'local', message.replace(/; it was recreated.*/s, ''))
-  },
-}
-
 /** Throws `rule` if the rule cannot play in this environment. */
 export function evaluatedInstances(
   placed: Placed,
   given: Options,
-  { copies, workers, faults, rule, wrappers = [] }: Placing,
+  { copies, workers, faults: told, rule, wrappers = [] }: Placing,
 ): EvaluatedVector {
   const { id } = placed
   const { inPython, kind } = sourceOf(id)
   if (rule !== undefined) requirePlayable(rule, id, given)
-  const { makeVector } = findEnvironment(id, given)
+  const faults = new Faults(told)
   // An instance does not see the ends that the wrapper timeLimit makes.
   const seesEnds = !wrappers.some((wrapper) => wrapper.id === 'timeLimit')
-  const isSingle = inPython ? isPlain(id, given) : kind !== 'builtin' && makeVector === undefined && !hasTrials(given)
+  const isSingle = inPython ? isPlain(id, given) : kind !== 'builtin' && !hasTrials(given)
   const rests = isSingle && seesEnds
   const options = { ...given, ...(rests && { [RESTS]: true }), ...(rule !== undefined && { [RULE]: rule }) }
   // A rule may keep its state anywhere, also in a global variable. So in Python each copy gets a process, and otherwise one copy plays.
   const vector =
     rule === undefined
-      ? makeInstances(placed, copies, options, faults, workers)
+      ? makeInstances(placed, copies, options, kind === 'builtin' ? undefined : faults, workers)
       : inPython
-        ? makeVectorEnv(id, copies, { ...options, processes: copies }, FAILING)
-        : vectorOfInstances(id, [options], () => describedVector(id, given).actionMasks !== undefined)
+        ? makeVectorEnv(id, copies, { ...options, processes: copies }, faults)
+        : vectorOfInstances(id, [options], () => describedVector(id, given).actionMasks !== undefined, faults)
   // In TypeScript only an instance shows whether it has several agents or players, and such a one does not rest.
-  return Object.assign(vector, { rests: rests && (inPython || (vector.team ?? vector.movers) === undefined) })
+  const isResting = rests && (inPython || (vector.team ?? vector.movers) === undefined)
+  const sharesSeed = kind !== 'builtin' && isOwnVector(id, options) && findEnvironment(id, given).vector?.seedsRows !== true
+  return Object.assign(vector, { rests: isResting, faults, sharesSeed })
 }
 
 /** Whether the environment is a single one with one agent, whose episodes are the caller's. */

@@ -24,7 +24,7 @@ import { type NamedOpponent, type OpponentChoice, opponentOf } from './opponents
 /** The settings that define a policy's network and the environment in which it acts. */
 export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
 
-export interface PlayedVector extends WrappedVector, Pick<EvaluatedVector, 'rests'> {
+export interface PlayedVector extends WrappedVector, Pick<EvaluatedVector, 'rests' | 'faults' | 'sharesSeed'> {
   /** Set for a game. */
   readonly match?: Match
   /** Whether the environment has a time limit, so that every episode ends. */
@@ -43,11 +43,10 @@ export function playedVector(
   opponent?: OpponentChoice,
   disturbed = (seen: VectorEnvironment) => seen,
 ): PlayedVector {
-  const hasTimeLimit = () => {
-    const { maxEpisodeSteps = findEnvironment(environment.id, environment.options).maxEpisodeSteps } = environment.options
-    return maxEpisodeSteps !== null
-  }
-  const own = { hasTimeLimit, rests: inner.rests, hasFailed: (row: number) => hasFaultMark(inner.finalInfo?.(row)) }
+  let isLimited: boolean | undefined
+  const hasTimeLimit = () => (isLimited ??= limitsEpisodes(environment))
+  const { rests, faults, sharesSeed } = inner
+  const own = { hasTimeLimit, rests, faults, sharesSeed, hasFailed: (row: number) => hasFaultMark(inner.finalInfo?.(row)) }
   try {
     if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), ...own }
     const match = new Match(inner, opponentOf(environment, inner.actionSpace, opponent))
@@ -56,6 +55,11 @@ export function playedVector(
     inner.close()
     throw error
   }
+}
+
+function limitsEpisodes({ id, options }: Played['environment']): boolean {
+  const { maxEpisodeSteps = findEnvironment(id, options).maxEpisodeSteps } = options
+  return maxEpisodeSteps !== null
 }
 
 export class Match {

@@ -1,6 +1,9 @@
 /** Warnings for the user about what makes an evaluation's result misleading. */
+
 import type { EvaluationWarning, Seeding } from '../../ports/evaluator.ts'
 import { assignment, byCaller } from '../../util/advice.ts'
+import { BROKEN_EPISODES } from './broken.ts'
+import type { Episode } from './rounds.ts'
 
 /** The warning that `cut` of the `played` episodes were stopped after `mostLength` steps. `wanted` episodes were asked for. */
 export function cutWarning(cut: number, played: number, wanted: number, mostLength: number): EvaluationWarning {
@@ -10,9 +13,30 @@ export function cutWarning(cut: number, played: number, wanted: number, mostLeng
   return { code: 'evaluation_cut', message }
 }
 
-export function brokenWarning(broken: number, wanted: number): EvaluationWarning {
-  const message = `The environment failed in ${broken} of ${wanted} episodes, so the result leaves those out. It is too good if the policy causes the faults.`
+export function stuckWarning(stuck: number, played: number): EvaluationWarning {
+  const message = `In ${stuck} of ${played} episodes the policy was stuck: observations and rewards stood still, or repeated in a cycle, for thousands of steps. Those episodes were cut, and count with their return so far. If the policy repeats a move that changes nothing, forbid that move with an action mask. If the environment really waits that long, set a time limit with ${assignment('env.maxEpisodeSteps', 'N')}.`
   return { code: 'evaluation_cut', message }
+}
+
+/** The seeds that a warning lists. The result has all of them. */
+const LISTED_SEEDS = 3
+
+export function brokenWarning(broken: readonly Pick<Episode, 'seed'>[], played: number, isFloored: boolean): EvaluationWarning {
+  const seeds = broken.flatMap(({ seed }) => seed ?? []).slice(0, LISTED_SEEDS)
+  const which = seeds.length === 0 ? '' : `, as with the seed${seeds.length === 1 ? '' : 's'} ${seeds.join(', ')}`
+  const counted = isFloored ? 'as no better than the worst episode seen' : 'with what they had earned, which may be too good'
+  const message = `The environment failed in ${broken.length} of ${played} episodes of an evaluation${which}. Those episodes count ${counted}.`
+  return { code: BROKEN_EPISODES, message }
+}
+
+/** For an environment of which no further instance may be made. `repeats` of the `played` episodes were equal to an earlier one. */
+export function countedOnceWarning(repeats: number, played: number): EvaluationWarning {
+  const found =
+    repeats > 0
+      ? `${repeats} of ${played} episodes only repeated an earlier episode of their instance, and such repeats count once`
+      : 'The returns depend on the instance that plays, so the episodes are not independent, and the standard error is too small'
+  const message = `${found}. No further instance was made, because the environment may be a real system. Draw each episode from the seed that reset gets.`
+  return { code: 'evaluation_repeats', message }
 }
 
 /**

@@ -4,7 +4,7 @@
  * the clearest winner. If it loses the rematch too, the winner becomes the `rival`, which plays one side in some training games until the
  * next snapshot is rated. A full pool drops a snapshot where the snapshots are closest together in steps.
  */
-import type { Evaluation } from '../evaluate/evaluate.ts'
+import type { Evaluation } from '../evaluate/evaluation.ts'
 import type { StateFields } from '../state.ts'
 import { ratingFrom, scoreOf } from './elo.ts'
 import { FIRST_SNAPSHOT_STEPS, LOST_BY_ERRORS, MAX_POOL_BYTES, MAX_SNAPSHOTS, RATED_SHARE, RATING_GAMES, REMATCH_GAMES } from './limits.ts'

@@ -5,6 +5,7 @@
 
 import { goalLayout } from '../../envs/goals/layout.ts'
 import { makeEnv } from '../../envs/registry.ts'
+import { instanceSeed } from '../../envs/seeds.ts'
 import type { ComputeRewards, Environment } from '../../envs/types.ts'
 import type { LearnerSettings } from '../../ports/learner-settings.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
@@ -35,7 +36,7 @@ export function goalSource(
   const connect = (): ComputeRewards | string => {
     try {
       spare = makeEnv(id, trainingOptions(settings))
-      spare.reset({ seed: actorSeed })
+      spare.reset({ seed: instanceSeed(actorSeed) })
     } catch (error) {
       return `compute_reward needs an instance that does not train, and creating one failed (${messageOf(error).replace(/\.$/, '')})`
     }

@@ -6,7 +6,6 @@
  * A candidate's schedules advance by the steps of all candidates that share the learner, so they end at the peer's `horizonSteps`.
  * Everything here is synchronous, and depends only on the seeds and the calls.
  */
-import { SEED_LIMIT } from '../../envs/seeds.ts'
 import type { CandidateState, Copy, Finding, SearchAnswer, SearchCall, SearchEvent, SearchProgress } from '../../ports/search.ts'
 import type { SearchSpace, SearchValues } from '../../ports/search-space.ts'
 import { GrapevineError } from '../../util/errors.ts'
@@ -269,7 +268,7 @@ export class Population {
   }
 
   #play(state: CandidateState, episodes: number, seed: number): Float64Array {
-    const { returns, lengths } = this.#trainee.play(state, episodes, seed % SEED_LIMIT)
+    const { returns, lengths } = this.#trainee.play(state, episodes, seed)
     this.#roster.episodeSteps = Math.max(1, lengths.reduce((sum, length) => sum + length, 0) / episodes)
     return returns
   }

@@ -21,7 +21,7 @@ export interface Summary extends Omit<RunSummary, 'last' | 'lines'> {
   readonly text: string
 }
 
-export interface EvaluateOptions extends Pick<EvaluationChoice, 'episodes' | 'nEnvs' | 'seed' | 'env'> {
+export interface EvaluateOptions extends Pick<EvaluationChoice, 'episodes' | 'nEnvs' | 'seed' | 'env' | 'accept'> {
   /** Whether to take the most probable actions instead of sampling. The default is true, unless the policy needs sampling. */
   readonly deterministic?: boolean
   /** Options of the environment. Without `env`, they override the options that were used in training. */
@@ -55,7 +55,16 @@ interface Training {
   readonly envKwargs: Kwargs | undefined
 }
 
-const EVALUATE_OPTIONS: readonly (keyof EvaluateOptions)[] = ['episodes', 'deterministic', 'seed', 'env', 'envKwargs', 'opponent', 'nEnvs']
+const EVALUATE_OPTIONS: readonly (keyof EvaluateOptions)[] = [
+  'episodes',
+  'deterministic',
+  'seed',
+  'env',
+  'envKwargs',
+  'opponent',
+  'nEnvs',
+  'accept',
+]
 
 const origins = new WeakMap<object, { readonly file: PolicyFile; readonly training: Training }>()
 

@@ -6,6 +6,7 @@
  *     const contest = new Contest(play, 10, clock)
  *     if (await contest.wins(holder, last, ({ nextMs }) => nextMs < 1_000)) keep(holder)
  */
+import { certainGain } from '../../learn/evaluate/gain.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Outcome } from '../../ports/evaluator.ts'
 import { sampleOf } from '../../util/statistics.ts'
@@ -120,16 +121,10 @@ function stateOf(gains: readonly number[]): Standing['state'] {
   return sampleOf(gains).mean > 0 ? 'leads' : 'trails'
 }
 
-/**
- * The return of `own` minus that of `rival` in each episode. If an episode was stopped at the step limit (`isCut`), its remaining rewards
- * are assumed to have the sign of its return so far, and a positive difference counts only if they could not reverse it. A policy is thus
- * not beaten merely because its reward comes at the end of a long episode.
- */
+/** The certain gain of `own` over `rival` in each episode that both have played. */
 function gainsOf(own: Round, rival: Round): number[] {
   return own.outcomes.flatMap((ours, episode) => {
     const theirs = rival.outcomes[episode]
-    if (!isScored(ours) || !isScored(theirs)) return []
-    const mayBeUndone = (ours.isCut && ours.value <= 0) || (theirs.isCut && theirs.value >= 0)
-    return Math.min(ours.value - theirs.value, mayBeUndone ? 0 : Number.POSITIVE_INFINITY)
+    return isScored(ours) && isScored(theirs) ? certainGain(ours, theirs) : []
   })
 }

@@ -119,8 +119,6 @@ class Policy:
     _file_spaces: Mapping[Role | None, Spaces | None] = {}
     # The roles that were trained with masks, until a missing one was warned of.
     _masked: Sequence[Role | None] = ()
-    # The seeds of the environments in each evaluation so far.
-    _seeds: frozenset[range] = frozenset()
     # Of SAC, where its file holds them.
     _critics: Network | None = None
     #: Whether the run worked. Only a policy that `train` returned has it.
@@ -317,22 +315,22 @@ class Policy:
         opponent: str | os.PathLike[str] | Policy | None = None,
         n_envs: int | None = None,
         vector: bool = False,
+        accept: saved.Accepted = None,
     ) -> Evaluation:
         """
         Plays whole episodes in worker processes, as `grapevine eval` does: the same ones for the same `seed`. `env`, `env_kwargs` and `vector` are as for `train`,
         and need the same spaces; by default they are those of training, or the environment that `load_policy` was given. The environment of
         training gets the arguments of training, unless it is an instance; a ValueError asks for those that the policy lacks. A game is played against
         `opponent`, half of the episodes in each seat: "random", one that the environment brings, a policy or its file; by default that of training.
-        Episode k is seeded with `seed` + k, however many copies (`n_envs`) share the episodes; with n_envs=1, one instance plays them in order, as a test set needs.
+        Episode k is seeded with a hash of `seed` and k, however many copies (`n_envs`) share the episodes; with n_envs=1, one instance plays them in order, as a test set needs.
         By default actions are greedy, unless only sampled ones worked in training (`summary.sampled`).
+        An episode in which the environment fails raises an error; accept="broken_episodes" counts it with what it had earned.
         """
         against = opponent._data if isinstance(opponent, Policy) else opponent
         chosen = self._env if env is None else env
         played = saved.played_in(chosen, env_kwargs, self.facts, vector)
-        result, seeds = saved.evaluated(self._data, played, episodes, deterministic, seed, against, n_envs, self.data_dir)
-        saved.warn_of_overlap(seeds, self._seeds)
-        self._seeds |= {seeds}
-        return result
+        how = saved.playing_flags(episodes, deterministic, seed, n_envs, accept, self.data_dir)
+        return saved.evaluated(self._data, played, how, against, self.data_dir)
 
     def save(self, path: str | os.PathLike[str]) -> None:
         """Writes a .safetensors file for `load_policy`, or an .onnx model, which includes the normalisation of observations."""

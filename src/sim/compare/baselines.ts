@@ -1,6 +1,6 @@
 /** Measures an environment's returns without any learning: with random actions, and with the best constant action. */
 import { layout } from '../../engines/layout/layout.ts'
-import type { Evaluation } from '../../learn/evaluate/evaluate.ts'
+import type { Evaluation } from '../../learn/evaluate/evaluation.ts'
 import { constantsOf } from '../../peer/evaluating/baselines.ts'
 import type { Baseline } from '../../ports/evaluator.ts'
 import { type Cell, type CellPlan, measured, openEvaluator } from './cell.ts'

@@ -24,6 +24,7 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
     [['precision_lost'], 'float32 rounds an observation\'s changes away, and no [offset](networks.md#default-settings) keeps them'],
     [['noise_repeats'], 'the episodes of a [trial](networks.md#meta-learning) have the same noise'],
     [['hidden_turns'], 'the agents of a [game](games.md#games-in-turns) take turns, and would be moved all at once'],
+    [['broken_episodes'], 'the environment [failed in an episode](policies.md#broken-and-stuck-episodes) of `eval` or `evaluate`; in training this is a warning'],
   ],
   leave: [
     [['environment_differs'], "a peer's [environment](environments.md#one-environment-on-every-machine) behaves differently from the run's"],

@@ -36,8 +36,6 @@ LAST_LINES_SECONDS = 1.0
 
 # Lines of its standard error that explain a process which ended without an error of its own.
 LAST_LINES = 5
-# Part of the error of an evaluation without a whole episode, which names no exception: saved/evaluate-policy.ts.
-ALL_FAILED = "failed in every episode"
 
 Message = dict[str, Any]
 
@@ -136,7 +134,7 @@ class Command:
             return None
         if self._error is not None:
             message = self._error["message"]
-            return error_of(self._error["code"], message, code, self.raised(None if ALL_FAILED in message else message))
+            return error_of(self._error["code"], message, code, self.raised(message))
         how = f"was ended by signal {-code}" if code < 0 else f"exited with code {code}"
         return TrainingError("\n".join([f"Grapevine's daemon {how}.", *self._remarks, *self._last]))
 
@@ -196,8 +194,6 @@ class Answer(NamedTuple):
     said: Message
     #: The file `out` in the command's folder, if it wrote one.
     out: bytes
-    #: What the environment raised without ending the command.
-    raised: Raised | None
 
 
 def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True, data_dir: str | None = None) -> Answer:
@@ -210,7 +206,7 @@ def answer(words: Callable[[Path], Sequence[str]], remarks: bool = True, data_di
         if failure := command.failure(remarks=remarks):
             raise failure
         out = Path(folder, "out")
-        return Answer(said[-1], out.read_bytes() if out.exists() else b"", command.raised())
+        return Answer(said[-1], out.read_bytes() if out.exists() else b"")
 
 
 def _traceback_text(link: Message) -> str:

@@ -10,7 +10,7 @@ from .._terminal import visible
 BAD_USAGE = 2
 
 # Codes with that exit code where the environment is at fault, not the call.
-OF_ENVIRONMENT = ("environment_module", "environment_failed")
+OF_ENVIRONMENT = ("environment_module", "environment_failed", "broken_episodes")
 
 # The file of a pickle, and the id that is made of its name. A home folder on Windows often has a space. A keyword and a quote before the path stay.
 PICKLE = r"""(?:\b[A-Za-z]:\\[^:]*|(?!\w*=|["'])\S*)[/\\]environments[/\\][0-9a-f]{16}[/\\]([\w-]+?)(?:-env)?\.py|(?:gym:|\./)?([\w-]+)-env(?:-v0|\.py)"""

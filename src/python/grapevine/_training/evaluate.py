@@ -16,7 +16,7 @@ from . import saved
 from .command import answer, log
 from .environment import Environment, EnvLike, environment_of
 from .rules import in_python, is_rule_file, rule_flag, rule_name
-from .statistics import info_metrics
+from .statistics import info_metrics, played_episodes
 
 
 @dataclass(frozen=True)
@@ -42,6 +42,11 @@ class EvaluationRow:
     verdict: str | None
     returns: list[float] = field(repr=False)
     lengths: list[int] = field(repr=False)
+    #: These are as in the result of `Policy.evaluate`.
+    seeds: list[int | None] = field(repr=False)
+    cut: list[int] = field(repr=False)
+    broken: list[int] = field(repr=False)
+    too_few_episodes: bool
 
 
 @dataclass(frozen=True)
@@ -68,6 +73,7 @@ def evaluate(
     env: EnvLike | None = None,
     env_kwargs: Mapping[str, Any] | None = None,
     n_envs: int | None = None,
+    accept: saved.Accepted = None,
 ) -> EvaluationTable:
     """Plays several policies and rules on the same episodes, and compares each with a baseline.
 
@@ -93,12 +99,10 @@ def evaluate(
 
     def words(folder: Path) -> list[str]:
         paths = [_path_of(player, name, folder / str(at)) for at, (name, player) in enumerate(named)]
-        how = saved.playing_flags(episodes, deterministic, seed, n_envs, data_dir)
+        how = saved.playing_flags(episodes, deterministic, seed, n_envs, accept, data_dir)
         return ["eval", *paths, f"--names={json.dumps([name for name, _ in named])}", *varied, *how, *saved.environment_flags(environment, folder)]
 
-    said, _, raised = answer(words, data_dir=data_dir)
-    if raised is not None and not (environment and environment.restarts):
-        raise raised.error(f"The environment {raised.reason} while it was evaluated.")
+    said = answer(words, data_dir=data_dir).said
     for note in said["notes"]:
         log.warning("Grapevine: %s", note)
     return EvaluationTable([_row_of(row) for row in said["rows"]], said["baseline"], said["text"])
@@ -153,6 +157,5 @@ def _row_of(said: Mapping[str, Any]) -> EvaluationRow:
         difference=difference and float(difference["mean"]),
         interval=interval,
         verdict=difference and difference["verdict"],
-        returns=[float(one) for one in said["returns"]],
-        lengths=said["lengths"],
+        **played_episodes(said),
     )

@@ -6,7 +6,7 @@ import contextlib
 import json
 import os
 import statistics
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -15,10 +15,12 @@ from .._tensors import read
 from .command import Answer, answer, log
 from .environment import Environment, environment_of
 from .files import write_whole
-from .statistics import Evaluation, game_results, info_metrics
+from .statistics import Evaluation, game_results, info_metrics, played_episodes
 
 # A name, a path, the bytes of a policy, or None for that of the run.
 Opponent = str | os.PathLike[str] | bytes | None
+# The codes of the refusals that the caller overrides.
+Accepted = str | Sequence[str] | None
 
 CHECKPOINT = b'"grapevine checkpoint '
 # The digits of a run's id in the names of its files.
@@ -231,44 +233,33 @@ def _with_agents(spaces: Mapping[Any, tuple[Any, Any]], is_masked: bool) -> Envi
     return environment_of(StandIn, None)
 
 
-def evaluated(
-    data: bytes, environment: Environment, episodes: int, deterministic: bool | None, seed: int | None, opponent: Opponent, n_envs: int | None, data_dir: str | None
-) -> tuple[Evaluation, range]:
-    """With the seeds of its episodes."""
+def evaluated(data: bytes, environment: Environment, how: Sequence[str], opponent: Opponent, data_dir: str | None) -> Evaluation:
+    """`how` is a result of `playing_flags`."""
 
     def words(folder: Path) -> list[str]:
-        how = playing_flags(episodes, deterministic, seed, n_envs, data_dir)
         return ["eval", _written(data, folder), *how, *_against(opponent, folder), *environment_flags(environment, folder)]
 
     try:
-        said, _, raised = answer(words, data_dir=data_dir)
+        said = answer(words, data_dir=data_dir).said
     except ValueError as error:
         _, refused, why = str(error).partition(" cannot be the opponent. ")
         if refused and isinstance(opponent, bytes):
             # Its file was a temporary one.
             raise ValueError(f"The policy given as opponent= does not fit. {why}") from None
         raise
-    if raised is not None and not environment.restarts:
-        raise raised.error(f"The environment {raised.reason} while it was evaluated.")
-    returns = [float(one) for one in said["returns"]]
+    played = played_episodes(said)
     games = game_results({**said, "opponent": "a policy"} if isinstance(opponent, bytes) else said)
-    result = Evaluation(statistics.fmean(returns), statistics.pstdev(returns), returns=returns, lengths=said["lengths"], **info_metrics(said), **games)
-    return result, range(said["seed"], said["seed"] + (1 if n_envs == 1 else episodes))
+    mean, std = statistics.fmean(played["returns"]), statistics.pstdev(played["returns"])
+    interval = said["interval"] and (float(said["interval"][0]), float(said["interval"][1]))
+    return Evaluation(mean, std, interval=interval, **played, **info_metrics(said), **games)
 
 
-def playing_flags(episodes: int, deterministic: bool | None, seed: int | None, n_envs: int | None, data_dir: str | None) -> list[str]:
+def playing_flags(episodes: int, deterministic: bool | None, seed: int | None, n_envs: int | None, accept: Accepted, data_dir: str | None) -> list[str]:
     """The flags of `grapevine eval` for these arguments of `evaluate`."""
     acting = ["--as-judged"] if deterministic is None else ["--deterministic"] if deterministic else []
-    given = (("episodes", episodes), ("seed", seed), ("n-envs", n_envs), ("arguments-in", data_dir))
+    codes = [accept] if isinstance(accept, str) else accept or []
+    given = (("episodes", episodes), ("seed", seed), ("n-envs", n_envs), ("arguments-in", data_dir), *(("accept", code) for code in codes))
     return [*acting, *(f"--{name}={value}" for name, value in given if value is not None)]
-
-
-def warn_of_overlap(seeds: range, earlier: Collection[range]) -> None:
-    """Evaluations with different seeds look independent, and are not where their episodes share seeds."""
-    near = next((other for other in earlier if other.start != seeds.start and (other.start in seeds or seeds.start in other)), None)
-    if near is not None and seeds not in earlier:
-        message = "Grapevine: The evaluations with seed=%d and seed=%d share episodes, because episode k gets seed + k; use seeds %d or more apart."
-        log.warning(message, near.start, seeds.start, max(len(near), len(seeds)))
 
 
 def _against(opponent: Opponent, folder: Path) -> list[str]:

@@ -167,6 +167,12 @@ def game_results(said: Mapping[str, Any]) -> dict[str, Any]:
     return {**same, "seats": seats, "distinct_games": said["distinctGames"]}
 
 
+def played_episodes(said: Mapping[str, Any]) -> dict[str, Any]:
+    """The fields that list the episodes of an evaluation, from the output of `grapevine eval`."""
+    same = {name: said[name] for name in ("lengths", "seeds", "cut", "broken")}
+    return {**same, "returns": [float(one) for one in said["returns"]], "too_few_episodes": said["tooFewEpisodes"]}
+
+
 @dataclass(frozen=True)
 class Evaluation:
     """The result of playing whole episodes. `mean` and `std` describe their returns, as in Stable-Baselines3's `evaluate_policy`."""
@@ -181,6 +187,15 @@ class Evaluation:
     info_sums: Mapping[str, float] = field(default_factory=dict, kw_only=True)
     returns: list[float]
     lengths: list[int]
+    #: The seed that `reset` got for each episode, or None for an episode that had none of its own.
+    seeds: list[int | None]
+    #: The indices of the episodes that were cut because they were stuck or endless, and of those that a fault of the environment ended.
+    cut: list[int]
+    broken: list[int]
+    #: The 95 % confidence interval of `mean`, or None after a single episode.
+    interval: tuple[float, float] | None
+    #: True if the independent episodes are too few for that interval to be trusted.
+    too_few_episodes: bool
     #: This and the fields below are None unless the environment is a turn-based game.
     opponent: str | None = None
     wins: int | None = None
@@ -196,4 +211,5 @@ class Evaluation:
     def __repr__(self) -> str:
         of_games = () if self.seats is None else ("opponent", "wins", "draws", "losses")
         shown = ("mean", "std", "success_rate", "info", *(("info_sums",) if self.info_sums else ()), *of_games)
+        shown += ("too_few_episodes",) if self.too_few_episodes else ()
         return f"Evaluation({', '.join(f'{name}={getattr(self, name)!r}' for name in shown)})"

@@ -6,6 +6,7 @@ a world that does nothing but fail ends the run.
 """
 
 import math
+import random
 import sys
 
 import numpy
@@ -31,8 +32,6 @@ from .sequences import TooManyRows
 from .task_rewards import meter_of
 from .worlds import SharedWorld, SoloWorld
 
-# Odd and far from every small multiple: seeds after a fault do not meet those of neighbours.
-SEED_STRIDE = 0x9E3779B1
 # A seed stays below 2^31 when a vector adds its rows' indices (envs/seeds.ts).
 VECTOR_SEED_LIMIT = 2**31 - 2**20
 # In the place of a flag: the episode ended so, and where it was last seen.
@@ -67,7 +66,7 @@ class Faults:
         self.at = step
         if self.barren > self.limits["barrenFaults"] or self.in_a_row > self.limits["brokenEpisodes"]:
             raise Refusal("faults", times=self.in_a_row, reason=reason, stillSteps=self.barren <= self.limits["barrenFaults"])
-        self.seed = (self.seed + SEED_STRIDE) % VECTOR_SEED_LIMIT
+        self.seed = random.Random(self.seed).randrange(VECTOR_SEED_LIMIT)
 
 
 class Rows:

@@ -93,7 +93,7 @@ def describe(task: Any, arguments: Mapping[str, Any], stopwatch: Stopwatch, alon
         **form.described(),
         # The vector has its own time limits.
         **dict.fromkeys(("threshold", "maxEpisodeSteps", "id", "release")),
-        "vector": {"size": task.vector_size, **({"agents": driver.agents} if driver.agents > 1 else {})},
+        "vector": {"size": task.vector_size, "seedsRows": driver.seeds_rows, **({"agents": driver.agents} if driver.agents > 1 else {})},
         "spaces": stored_spaces(world, form),
         "actionNames": None if single is None else names_of(single, form.actions),
         "unsaved": [*statistics_in(driver.layers[-1]), *unsaved_statistics(single)],

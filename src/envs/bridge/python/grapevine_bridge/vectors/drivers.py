@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import warnings
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import gymnasium
@@ -19,6 +19,7 @@ from ..unsaved import statistics_in
 from .batched import Array, Misshapen, array_of, taken
 from .copies import recipe_of
 from .layers import games_in, has_base, is_pool, is_supersuit, layers_of, link_of
+from .seeds import RowSeeds
 
 # The values of Gymnasium's AutoresetMode.
 NEXT_STEP, SAME_STEP, DISABLED = "NextStep", "SameStep", "Disabled"
@@ -99,9 +100,13 @@ class Driver:
         self._actions: Any = None
         self._has_instances = has_base(type(self.layers[-1]), "SyncVectorEnv", "DummyVecEnv")
         self.has_processes = has_base(type(self.layers[-1]), "AsyncVectorEnv", "SubprocVecEnv")
+        #: Whether the rows are single environments, which can each take a seed.
+        self.seeds_rows = self._has_instances or self.has_processes
+        #: The seeds that the first rows should get, if the next reset has the first of them.
+        self.row_seeds: Sequence[int | None] = ()
 
     def reset(self, seed: int | None, options: Any) -> tuple[Any, Any]:
-        """Observations and infos of all rows. Row i gets `seed` + i."""
+        """Observations and infos of all rows."""
         seed = self._seeded(seed)
         return self._values(self.layers[0].reset(seed=seed, options=options), "reset", "observations", "infos")
 
@@ -209,6 +214,8 @@ class Driver:
     def _seeded(self, seed: int | None) -> int | None:
         """The seed to pass on. An EnvPool takes one only in its constructor, so the pool is replaced."""
         inner = self.layers[-1]
+        if seed is not None and self.seeds_rows:
+            return RowSeeds(seed, self.row_seeds)
         if seed is None or not (is_pool(inner) or has_base(type(inner), "AtariVectorEnv")):
             return seed
         seed %= NATIVE_SEEDS - self.size

@@ -44,6 +44,7 @@ class Rows(single.Rows):
         self.rewards[:] = self.flags[:] = 0
         for at, batch in self._batches.items():
             chosen = numpy.frombuffer(flags, "u1", batch.used, at) != 0
+            batch.driver.row_seeds = seeds[at : at + batch.used]
             if self.autoreset:
                 # A time limit on the other side may have ended these episodes.
                 for row in numpy.flatnonzero(chosen & (batch.elapsed[: batch.used] > 0)).tolist():
