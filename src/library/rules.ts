@@ -1,7 +1,7 @@
 /** The forms in which the library takes a rule, the user's own controller. */
 import { resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { controllerOf } from '../envs/rules/ruled.ts'
+import { boundController } from '../platform/node/modules/rules/bound.ts'
 import type { Named } from './environments.ts'
 
 // biome-ignore lint/suspicious/noExplicitAny: a rule's observation has the type of its own environment
@@ -15,9 +15,9 @@ interface Actor {
 
 /**
  * A function from an observation to an action, an object or class with `act` and perhaps `reset`, or the path of a .ts, .js or .py file
- * that has one, as `FILE` or `FILE:NAME`.
+ * that has one, as `FILE` or `FILE:NAME`. A constructor whose parameter is called `env` gets the instance that the rule plays.
  */
-export type Rule = Acting | Actor | (new () => Actor) | string | URL
+export type Rule = Acting | Actor | (new (env: never) => Actor) | string | URL
 
 /** A rule in a form that another thread can use. Throws `rule` if `rule` is none. */
 export function namedRule(rule: Rule, given?: string): Named {
@@ -25,6 +25,6 @@ export function namedRule(rule: Rule, given?: string): Named {
     return { name: '', options: [], flag: rule instanceof URL ? fileURLToPath(rule) : resolve(rule) }
   const own = typeof rule === 'function' ? rule.name : Object(rule).constructor?.name.replace(/^Object$/, '')
   const name = (given ?? own).replace(/[^\w.-]/g, '') || 'baseline'
-  const controller = controllerOf(name, rule)
+  const controller = boundController(name, rule)
   return { name, options: [], lent: { name, files: [], exported: { id: name, make: () => controller } } }
 }

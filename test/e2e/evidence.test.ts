@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { evaluate, loadPolicy, train } from '../../src/index.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
+import { Market } from '../support/price-env.ts'
 import { scratchFolder } from '../support/scratch.ts'
 
 const SOURCES = join(import.meta.dirname, '../../src')
@@ -108,6 +109,22 @@ policy = grapevine.train(Day, steps=256, baseline=valve, seed=1, verbose=0, data
 table = grapevine.evaluate({"ppo": policy, "colorsys": lambda seen: valve(seen), "r\\xe8gle 2": lambda seen: seen}, baseline=valve, episodes=2)
 print(ascii([policy.summary.baseline.name, *(row.player for row in table.rows)]))`)
   assert.equal(stdout.trim(), "['valve', 'valve', 'ppo', 'colorsys', 'r\\xe8gle 2']", stderr)
+})
+
+test('a rule in TypeScript that holds an environment gets the played one, or is refused if another thread has that', async () => {
+  const { cwd, grapevine } = folder()
+  const [env, dataDir, file] = [new Market(), join(cwd, 'run'), join(import.meta.dirname, '../support/price-env.ts')]
+  const holding = () => env.best()
+  const policy = await train(Market, { steps: 256, baseline: holding, seed: 1, verbose: false, dataDir })
+  const { rows } = await evaluate({ policy }, { baseline: holding, episodes: 4 })
+  assert.deepEqual([policy.summary.baseline?.mean, rows[0]!.mean], [10, 10])
+  await assert.rejects(evaluate({ policy }, { baseline: holding, env: file, episodes: 4 }), /reads `price` of a Market.*both as files/)
+  writeFileSync(
+    join(cwd, 'rule.ts'),
+    `import { Market } from ${JSON.stringify(file)}\nconst env = new Market()\nexport default () => env.best()`,
+  )
+  const { stdout, stderr } = grapevine(`eval run --env ${file} --baseline ./rule.ts --episodes 4 --json`)
+  assert.equal(JSON.parse(stdout || '{}').rows?.[0].mean, 10, stderr)
 })
 
 test("TypeScript's train and evaluate play a rule of the program in its class", async () => {

@@ -73,6 +73,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'python/records',
     'python/loops',
     'python/policy',
+    'python/rules',
     'python/deployed',
     // The dashboard, and a browser tab
     'e2e/browser/page',

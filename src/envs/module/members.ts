@@ -29,6 +29,9 @@ export function methodsOf(own: object): string[] {
  */
 export const AHEAD = Symbol('ahead')
 
+/** The key under which such a proxy has a text by which the other thread finds the instance. */
+export const INSTANCE_KEY = Symbol('instance key')
+
 /**
  * Returns the interface that starts calls of `own` without waiting, adapted to take flat actions, which `native` converts. Returns
  * undefined unless `own` stands for an instance in another thread.

@@ -1,7 +1,7 @@
 /** Lets a rule in TypeScript play an instance (option.ts). The platform loads the rule, and registers it in the thread that plays it. */
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { type DeclaredSpace, leavesOf, type OwnEnvironment } from '../module/declared.ts'
-import { AHEAD } from '../module/members.ts'
+import { AHEAD, INSTANCE_KEY } from '../module/members.ts'
 import { isPromise } from '../module/promises.ts'
 import { type Beginning, maskIn, readBeginning, readResult } from '../module/results.ts'
 import { isList } from '../module/values.ts'
@@ -9,7 +9,10 @@ import { ruleError } from './option.ts'
 
 /** A rule in the form of an environment, so that the user's program can lend one to other threads as it lends those. */
 export interface Controller {
-  reset(options: object): unknown
+  /** The user's own object or function. Absent if that is in another thread. */
+  readonly own?: object
+  /** `played` is the instance that the rule plays, or its INSTANCE_KEY if another thread has it. */
+  reset(options: { readonly played?: object | string | undefined }): unknown
   step(seen: { readonly observation: unknown; readonly actionMask: unknown }): unknown
 }
 
@@ -23,13 +26,14 @@ export function registerRule(rule: string, make: () => Controller): void {
   controllers.set(rule, make)
 }
 
-/** `given` is what the user calls a rule. Throws `rule` if it is none. */
-export function controllerOf(rule: string, given: unknown): Controller {
+/** `given` is what the user calls a rule. Throws `rule` if it is none. A class is constructed with `values`. */
+export function controllerOf(rule: string, given: unknown, ...values: unknown[]): Controller {
   const isClass = typeof given === 'function' && /^class\b/.test(Function.prototype.toString.call(given))
-  const own: Members = isClass ? guarded(rule, () => new (given as new () => Members)()) : Object(given)
+  const own: Members = isClass ? guarded(rule, () => new (given as new (...values: unknown[]) => Members)(...values)) : Object(given)
   const { act = own, reset } = own
   if (typeof act !== 'function') throw ruleError(rule, `must be ${FORMS}`)
   return {
+    own,
     reset: () => (typeof reset === 'function' ? reset.call(own) : undefined),
     step: ({ observation, actionMask }) => act.call(own, observation, actionMask === undefined ? {} : { actionMask }),
   }
@@ -53,7 +57,7 @@ export function ruled<Made extends object>(made: Made, rule: string): Made {
     step() {
       const { observation, info } = seen
       const actionMask = own.actionMasks?.() ?? maskIn(info) ?? maskIn(observation)
-      if (isFirst) guarded(rule, () => controller.reset({}))
+      if (isFirst) guarded(rule, () => controller.reset({ played: Reflect.get(made, INSTANCE_KEY) ?? made }))
       isFirst = false
       const chosen = guarded(rule, () => controller.step({ observation, actionMask }))
       if (isPromise(chosen)) throw ruleError(rule, 'returned a promise; return the action itself')

@@ -2,17 +2,22 @@
 import { existsSync } from 'node:fs'
 import { basename, resolve } from 'node:path'
 import { isRule, ruleError, ruleParts } from '../../../envs/rules/option.ts'
-import { type Controller, controllerOf, registerRule } from '../../../envs/rules/ruled.ts'
+import { type Controller, registerRule } from '../../../envs/rules/ruled.ts'
 import { lentName } from '../../../envs/source.ts'
 import { usageError } from '../../../util/errors.ts'
 import { remoteModule } from './remote/instance.ts'
+import { boundController } from './rules/bound.ts'
 import { importFault, importOwn } from './sources.ts'
 
 /** Returns the rule with an absolute path, by which it can be played here. Python loads its own rules. Throws `rule` and `usage`. */
 export async function loadRule(given: string): Promise<string> {
   if (!isRule(given)) throw usageError(`A rule is a .py, .ts or .js file, such as ./pid.py or ./rules.ts:pid, not "${given}".`)
   if (lentName(given) !== null) {
-    registerRule(given, () => (remoteModule(given).exported.make as (options: object) => Controller)({}))
+    registerRule(given, () => {
+      const { reset, step } = (remoteModule(given).exported.make as (options: object) => Controller)({})
+      // An instance of this thread cannot be sent to the program's.
+      return { reset: ({ played }) => reset({ played: typeof played === 'string' ? played : undefined }), step }
+    })
     return given
   }
   const { file, name, inPython } = ruleParts(given)
@@ -26,7 +31,7 @@ export async function loadRule(given: string): Promise<string> {
   const chosen = name ?? ['default', 'rule'].find((usual) => names.includes(usual)) ?? (names.length === 1 ? names[0]! : 'default')
   const choice = names.length === 0 ? 'export it' : `write ${basename(file)}:NAME, where NAME is one of ${names.join(', ')}`
   if (!names.includes(chosen)) throw ruleError(rule, `is not there, because ${basename(file)} has no export ${chosen}; ${choice}`)
-  const controller = controllerOf(rule, exported[chosen])
+  const controller = boundController(rule, exported[chosen])
   registerRule(rule, () => controller)
   return rule
 }

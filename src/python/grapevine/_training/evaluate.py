@@ -15,7 +15,7 @@ from ..policy import Policy
 from . import saved
 from .command import answer, log
 from .environment import Environment, EnvLike, environment_of
-from .rules import in_python, is_rule_file, rule_flag, rule_name
+from .rules import in_python, is_in_python, is_rule_file, rule_flag, rule_name
 from .statistics import info_metrics, played_episodes
 
 
@@ -93,12 +93,12 @@ def evaluate(
     policy = next((player for _, player in named if isinstance(player, Policy)), None)
     data_dir = None if policy is None else policy.data_dir
     environment = _environment(policy, env, env_kwargs)
-    if environment is not None and any(_is_rule(player) and not str(player).endswith((".ts", ".js")) for _, player in named):
+    if environment is not None and any(_is_rule(player) and is_in_python(player) for _, player in named):
         environment = in_python(environment)
     varied = [f"--vary=env.{name.removeprefix('env.')}={_listed(name, values)}" for name, values in (vary or {}).items()]
 
     def words(folder: Path) -> list[str]:
-        paths = [_path_of(player, name, folder / str(at)) for at, (name, player) in enumerate(named)]
+        paths = [_path_of(player, name, folder / str(at), environment) for at, (name, player) in enumerate(named)]
         how = saved.playing_flags(episodes, deterministic, seed, n_envs, accept, data_dir)
         return ["eval", *paths, f"--names={json.dumps([name for name, _ in named])}", *varied, *how, *saved.environment_flags(environment, folder)]
 
@@ -125,12 +125,12 @@ def _environment(policy: Policy | None, env: EnvLike | None, env_kwargs: Mapping
     return None if env is None else environment_of(env, env_kwargs)
 
 
-def _path_of(player: Any, name: str, folder: Path) -> str:
+def _path_of(player: Any, name: str, folder: Path, environment: Environment | None) -> str:
     folder.mkdir()
     if isinstance(player, Policy):
         player.save(folder / "policy.safetensors")
         return str(folder / "policy.safetensors")
-    return rule_flag(player, folder, name)
+    return rule_flag(player, folder, environment, name)
 
 
 def _listed(name: str, values: Iterable[Any]) -> str:

@@ -25,7 +25,8 @@ DEPTH_MAX = 5
 class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
     """Notes what it meets. `generators` are replaced by their numbers, and `drawn` has those in the latest pickle."""
 
-    def __init__(self, folder: str) -> None:
+    def __init__(self, folder: str, played: Any = None) -> None:
+        """`played`: the instance that a pickled rule will play. That instance and its parts are replaced by their paths in it."""
         self._file = io.BytesIO()
         super().__init__(self._file)
         self.classes: set[type] = set()
@@ -37,6 +38,7 @@ class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         self.drawn: set[int] = set()
         self.has_instance = False
         self._folder = folder
+        self._places = {} if played is None else bridge("held.paths").places_in(played)
         self._numbers: dict[int, int | str] = {id(one): module for module, one in bridge("life.chance").global_generators().items()}
         self._generator_classes = frozenset(bridge("life.chance").generator_classes())
 
@@ -49,7 +51,9 @@ class Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         return self._file.getvalue()
 
     def persistent_id(self, value: object) -> object:
-        """Of generators, and of paths into the folder, which has another place on a host."""
+        """Of the played instance, of generators, and of paths into the folder, which has another place on a host."""
+        if id(value) in self._places:
+            return self._places[id(value)][1]
         if type(value) in self._generator_classes:
             number = self._numbers.setdefault(id(value), len(self.generators))
             if number == len(self.generators):

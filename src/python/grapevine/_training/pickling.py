@@ -94,15 +94,15 @@ class Pickled:
         return path
 
 
-def pickled(create: Callable[..., Any], folder: str | None = None, options: object = None) -> Pickled:
+def pickled(create: Callable[..., Any], folder: str | None = None, options: object = None, played: object = None) -> Pickled:
     """
     `folder`: of the environment's files; by default the script's, or a notebook's working directory. `options`: arguments that come through the daemon,
-    which may name a registered id. Raises what pickling raises.
+    which may name a registered id. `played`: the instance that a pickled rule will play. Raises what pickling raises.
     """
     from .pickler import Pickler
 
     root = folder or script_folder()
-    pickler = Pickler(root)
+    pickler = Pickler(root, played)
     pickler.dumps(options)
     data = pickler.dumps(create)
     has_instance = pickler.has_instance

@@ -26,7 +26,7 @@ from .display import Display
 from .environment import VECTOR_CALL, Environment, EnvLike, environment_of
 from .errors import Raised, TrainingError, with_class_names
 from .eval_env import eval_environment_of, with_code_of_evaluations
-from .rules import in_python, rule_flag
+from .rules import in_python, is_in_python, rule_flag
 from .signals import before_termination
 from .statistics import Statistics, info_metrics, summary_of
 from .zoo_entry import id_for_entry
@@ -152,15 +152,16 @@ def train(
         if demonstrations is not None:
             request["keywords"]["demonstrations"] = demonstrations_flag(demonstrations, command.folder)
         environment = environment_of(env, env_kwargs, vector)
-        if baseline is not None:
-            request["keywords"]["baseline"] = rule_flag(baseline, command.folder)
-            environment = in_python(environment) if request["keywords"]["baseline"].endswith(".py") else environment
+        if baseline is not None and is_in_python(baseline):
+            environment = in_python(environment)
         environment = dataclasses.replace(environment, restarts=restart_envs, processes=_plain("processes", processes))
         if environment.vector_size is not None and join is None:
             request["keywords"] = _with_size(request["keywords"], environment.vector_size, processes)
         folder = _new_folder(environment) if data_dir is None else Path(data_dir).expanduser().absolute()
         environment = environment.stored_in(folder)
         evaluated = eval_environment_of(environment, eval_env, eval_env_kwargs, eval_vector)
+        if baseline is not None:
+            request["keywords"]["baseline"] = rule_flag(baseline, command.folder, evaluated or environment)
         call = _Call(command, environment, display, callback, request["keywords"])
         try:
             env_flag = environment.env_flag(folder)

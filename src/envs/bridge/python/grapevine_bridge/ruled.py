@@ -9,6 +9,7 @@ import gymnasium
 import numpy as np
 from gymnasium import spaces
 
+from .held.binding import Binding, Unbound
 from .mask_sources import MASK, METHOD
 from .refusal import Refusal, reason_of
 from .rules import Player, clipped, loaded, player, refusal_of
@@ -20,7 +21,8 @@ class Ruled(gymnasium.Wrapper):  # type: ignore[misc,type-arg,unused-ignore]
     def __init__(self, env: Any, file: str, name: str | None) -> None:
         super().__init__(env)
         self._refused = functools.partial(refusal_of, file, name)
-        self._rule = loaded(file, name)
+        self._rule = loaded(file, name, env)
+        self._binding = Binding(self._rule, env)
         self._player: Player | None = None
         self._seen: tuple[Any, Any] = (None, {})
 
@@ -31,10 +33,11 @@ class Ruled(gymnasium.Wrapper):  # type: ignore[misc,type-arg,unused-ignore]
 
     def step(self, _given: Any) -> Any:
         try:
-            self._player = self._player or player(self._rule)
-            chosen = self._player(self._seen[0], self._mask)
+            chosen = self._binding.call(self._choose, self._choose_anew)
         except Refusal:
             raise
+        except Unbound as error:
+            raise self._refused(str(error)) from None
         except Exception as error:  # noqa: BLE001
             raise self._refused(reason_of(error)) from None
         space = self.env.action_space
@@ -45,6 +48,14 @@ class Ruled(gymnasium.Wrapper):  # type: ignore[misc,type-arg,unused-ignore]
         answer = self.env.step(action)
         self._seen = answer[0], answer[-1]
         return answer
+
+    def _choose(self) -> Any:
+        self._player = self._player or player(self._rule)
+        return self._player(self._seen[0], self._mask)
+
+    def _choose_anew(self) -> Any:
+        self._player = None
+        return self._choose()
 
     def _mask(self) -> Any:
         if self.env.has_wrapper_attr(METHOD):

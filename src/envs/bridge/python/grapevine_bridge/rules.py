@@ -20,6 +20,8 @@ from .refusal import Refusal, reason_of
 #: From an observation and a function that gives its action mask, to the action.
 Player = Callable[[Any, Callable[[], Any]], Any]
 
+ENV_PARAMETERS = ("env", "environment")
+
 FORMS = "a function from an observation to an action, or an object with predict(), act() or __call__()"
 
 
@@ -40,8 +42,10 @@ def player(rule: Any) -> Player:
     predicts = {"state", "episode_start", "deterministic"} <= taken
     facts = getattr(rule, "facts", None) or getattr(getattr(act, "__self__", None), "facts", None)
     is_greedy = not (isinstance(facts, Mapping) and facts.get("needsSampling"))
-    reset = getattr(getattr(act, "__self__", rule), "reset", None)
-    if callable(reset):
+    owner = getattr(act, "__self__", rule)
+    reset = getattr(owner, "reset", None)
+    # The rule may be a method of the environment, whose episode has just begun.
+    if callable(reset) and not (hasattr(owner, "step") and hasattr(owner, "action_space") and hasattr(owner, "unwrapped")):
         reset()
     state, is_first = None, True
 
@@ -74,18 +78,26 @@ def clipped(space: Any, action: Any) -> Any:
     return action
 
 
-def loaded(path: str, name: str | None) -> Any:
-    """The rule `name` of a file. Without a name it is `rule`, or the file's only function or class. A class is instantiated. Raises Refusal."""
+def loaded(path: str, name: str | None, env: Any) -> Any:
+    """
+    The rule `name` of a file, for playing `env`. Without a name it is `rule`, or the file's only function or class. A class is instantiated.
+    Raises Refusal.
+    """
+    from .held.paths import playing
     from .tasks import import_file
 
     refused = functools.partial(refusal_of, path, name)
     # The environment's own file is not run a second time.
     known = (module for module in list(sys.modules.values()) if getattr(module, "__dict__", {}).get("__file__") == path)
+    playing.append(env)
     try:
-        module = next(known, None) or import_file(path)
+        # A pickled rule is loaded for one instance.
+        module = next((module for module in known if "PAYLOAD" not in vars(module)), None) or import_file(path)
     except Refusal as refusal:
         missing = refusal.json.get("missing")
         raise refused(f"imports {missing}, which is not installed" if missing else f"{refusal.json.get('reason')} when it was imported") from None
+    finally:
+        playing.pop()
     own = [key for key, value in vars(module).items() if callable(value) and getattr(value, "__module__", None) == module.__name__]
     public = [key for key in own if not key.startswith("_")]
     name = name or ("rule" if "rule" in vars(module) or len(public) != 1 else public[0])
@@ -95,12 +107,24 @@ def loaded(path: str, name: str | None) -> Any:
         raise refused(f"is not there, because {file} has no `{name}`{choice}")
     rule = vars(module)[name]
     try:
-        rule = rule() if isinstance(rule, type) else rule
+        rule = _created(rule, env) if isinstance(rule, type) else rule
     except Exception as error:  # noqa: BLE001
         raise refused(f"{reason_of(error)} when it was created") from None
     if acting(rule) is None:
         raise refused(f"is {rule!r:.100}; it must be {FORMS}")
     return rule
+
+
+def _created(kind: type, env: Any) -> Any:
+    """A constructor gets the environment if it requires one. A default may stand for a model that the rule makes itself."""
+    try:
+        parameters = inspect.signature(kind).parameters
+    except ValueError:
+        return kind()
+    name = next((name for name in ENV_PARAMETERS if name in parameters and parameters[name].default is inspect.Parameter.empty), None)
+    if name is None:
+        return kind()
+    return kind(env) if parameters[name].kind is inspect.Parameter.POSITIONAL_ONLY else kind(**{name: env})
 
 
 def refusal_of(path: str, name: str | None, reason: str) -> Refusal:

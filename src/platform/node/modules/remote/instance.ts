@@ -4,9 +4,10 @@
  */
 
 import { isDeepStrictEqual } from 'node:util'
+import { threadId } from 'node:worker_threads'
 import { isLeaving } from '../../../../envs/life/threads.ts'
 import { isMakingCopy } from '../../../../envs/module/instance.ts'
-import { AHEAD, type InstanceFacts } from '../../../../envs/module/members.ts'
+import { AHEAD, INSTANCE_KEY, type InstanceFacts } from '../../../../envs/module/members.ts'
 import type { Exported } from '../../../../envs/module/module.ts'
 import type { Ahead, Opponent } from '../../../../envs/types.ts'
 import { portable } from '../attributes.ts'
@@ -43,6 +44,7 @@ let instances = HOST
 class RemoteInstance {
   readonly #connection: Connection
   readonly #number = ++instances
+  readonly #key = `${threadId}.${this.#number}`
   /** The options for the owner's `make` call, or null once that call has begun. */
   #unmade: Exported | null
   /** The id of the `make` call, from when the call begins until its result is taken. */
@@ -82,11 +84,12 @@ class RemoteInstance {
       return this.#connection.result(id, method)
     }
     const calls = methods.map((method) => [method, (...args: unknown[]) => call(method, args)])
-    return { ...members, ...Object.fromEntries(calls), close: () => this.#close(), [AHEAD]: ahead }
+    return { ...members, ...Object.fromEntries(calls), close: () => this.#close(), [AHEAD]: ahead, [INSTANCE_KEY]: this.#key }
   }
 
   #beginMake(): void {
-    if (this.#unmade !== null) this.#making = this.#connection.begin({ instance: this.#number, method: 'make', args: [this.#unmade] })
+    if (this.#unmade !== null)
+      this.#making = this.#connection.begin({ instance: this.#number, method: 'make', args: [this.#unmade, this.#key] })
     this.#unmade = null
   }
 

@@ -58,10 +58,19 @@ interface Instance {
   /** A promise for the end of the instance's latest call, or null if no call is pending. The promise never rejects. */
   busy: Promise<void> | null
   calledAtMs: number
+  /** The instance's entry in `owned`. */
+  key?: string
 }
 
 interface Client extends Link {
   readonly instances: Map<number, Instance>
+}
+
+/** The open instances of all owners in this thread, by the INSTANCE_KEY of their proxies. */
+const owned = new Map<string, object>()
+
+export function ownedInstance(key: string): object | undefined {
+  return owned.get(key)
 }
 
 export class InstanceOwner {
@@ -140,7 +149,7 @@ export class InstanceOwner {
     const succeed = (value: unknown): void => {
       // A promise within a result would reach the client as an empty object.
       if (call.method === 'reset' || call.method === 'step') refuseUnawaited(value, `${call.method}()`)
-      send({ id, value: plain(call.method === 'make' ? created(instance, value) : value) })
+      send({ id, value: plain(call.method === 'make' ? created(instance, value, call.args[1] as string) : value) })
     }
     const fail = (error: unknown): void => {
       send(failure(id, error, error instanceof GrapevineError ? undefined : this.#onThrown?.(error), this.#hide))
@@ -195,15 +204,20 @@ function settling({ own, busy }: Instance, mostMs = isInCheck() && isLeaving() ?
  * Stores the object that `make` returned, and returns its data members and method names. Any other value is only described. The client
  * checks whether the result is a valid environment.
  */
-function created(instance: Instance, made: unknown): InstanceFacts | string | undefined {
+function created(instance: Instance, made: unknown, key: string): InstanceFacts | string | undefined {
   if (typeof made !== 'object' || made === null) return typeof made === 'function' ? 'a function' : made === undefined ? made : String(made)
   instance.own = made as Methods
+  instance.key = key
+  owned.set(key, made)
   return factsOf(made)
 }
 
 function callInstance(instance: Instance, { method, args }: Pick<Call, 'method' | 'args'>): unknown {
   const { own } = instance
-  if (method === 'close') instance.own = undefined
+  if (method === 'close') {
+    instance.own = undefined
+    owned.delete(instance.key ?? '')
+  }
   const call = () => own?.[method]?.(...args)
   const { seed, stepSeed } = method === 'reset' ? (args[0] as ResetOptions) : ({} as ResetOptions)
   // Only the resets of a meta-learning trial have a `stepSeed`. Such a reset runs with a seeded Math.random. The seeding must happen here,

@@ -1,0 +1,1 @@
+"""Gives a rule that holds an environment the instance that it plays."""
