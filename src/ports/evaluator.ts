@@ -21,6 +21,15 @@ export interface Outcome {
   readonly length?: number
   /** The episode's `is_success`, as 0 or 1. Absent if it reported none. */
   readonly success?: number
+  /** Present if the plan asked for `traces`, except in a game. */
+  readonly trace?: Trace
+}
+
+/** Some observations of an episode, before any wrapper. The last point has the final observation. */
+export interface Trace {
+  /** `earned` is the sum of the rewards of the first `step` steps. `features` is the observation, shortened if it is large. */
+  readonly points: readonly { readonly step: number; readonly earned: number; readonly features: readonly number[] }[]
+  readonly isTruncated: boolean
 }
 
 /** The mean unnormalised returns of one evaluation. The metrics from `info` come from the greedy episodes. */
@@ -60,6 +69,8 @@ export interface EvaluationPlan {
   readonly baseline?: Baseline
   /** If set, a policy that can sample plays as many episodes again with sampled actions. */
   readonly alsoSamples?: true
+  /** If true, each outcome has the trace of its episode. */
+  readonly traces?: boolean
   /** If true, one new instance of the environment plays all episodes, as an environment whose `Seeding` is `ordered` needs. */
   readonly inOrder?: boolean
 }

@@ -35,7 +35,7 @@ export type EvaluationProgress = (
   what?: string,
 ) => void
 
-export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLength' | 'baseline' | 'inOrder'>> {
+export interface EvaluationOptions extends Partial<Pick<EvaluationPlan, 'mostLength' | 'baseline' | 'inOrder' | 'traces'>> {
   /** The total number of episodes, over all environments. */
   readonly episodes: number
   /** Takes the most probable actions instead of sampling. Policies of the algorithms with a replay buffer act greedily either way. */

@@ -79,13 +79,14 @@ export function playedEpisodes({ episodes, returns, lengths, mean, deviation: st
   }
 }
 
-function outcomeOf({ value, length, end, info }: Episode): Outcome {
+function outcomeOf({ value, length, end, info, trace }: Episode): Outcome {
   const success = info?.[SUCCESS]
   return {
     value,
     length,
     isCut: end === 'cut' || end === 'stuck',
     ...(end === 'broken' && { isBroken: true }),
+    ...(trace && { trace }),
     ...(success !== undefined && { success }),
   }
 }

@@ -20,6 +20,7 @@ import { seededRandom } from '../../util/random.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { EvaluatedVector } from './instances.ts'
 import { type NamedOpponent, type OpponentChoice, opponentOf } from './opponents.ts'
+import { Tracer } from './traces.ts'
 
 /** The settings that define a policy's network and the environment in which it acts. */
 export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network'>
@@ -27,6 +28,8 @@ export type Played = Pick<LearnerSettings, 'environment' | 'wrappers' | 'network
 export interface PlayedVector extends WrappedVector, Pick<EvaluatedVector, 'rests' | 'faults' | 'sharesSeed'> {
   /** Set for a game. */
   readonly match?: Match
+  /** Set unless the environment is a game. */
+  readonly tracer?: Tracer
   /** Whether the environment has a time limit, so that every episode ends. */
   hasTimeLimit?(): boolean
   /** Whether a fault of the environment ended the episode that the last step ended in `row`. */
@@ -48,7 +51,8 @@ export function playedVector(
   const { rests, faults, sharesSeed } = inner
   const own = { hasTimeLimit, rests, faults, sharesSeed, hasFailed: (row: number) => hasFaultMark(inner.finalInfo?.(row)) }
   try {
-    if (inner.movers === undefined) return { ...wrapFor(network.input, disturbed(inner), wrappers), ...own }
+    const tracer = inner.movers === undefined && new Tracer(inner)
+    if (tracer) return { ...wrapFor(network.input, disturbed(tracer.environment), wrappers), tracer, ...own }
     const match = new Match(inner, opponentOf(environment, inner.actionSpace, opponent))
     return { ...wrapFor(network.input, disturbed(match.game), wrappers), match, ...own }
   } catch (error) {

@@ -5,7 +5,7 @@
  */
 import { hashed } from '../../envs/module/repeats.ts'
 import { instanceSeed, seedsFrom } from '../../envs/seeds.ts'
-import type { Baseline } from '../../ports/evaluator.ts'
+import type { Baseline, Trace } from '../../ports/evaluator.ts'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { Random, RowRandom } from '../../ports/random.ts'
 import { seededRandom } from '../../util/random.ts'
@@ -16,6 +16,9 @@ import type { ActingReplica } from './episode-runner.ts'
 import type { EvaluationOptions } from './evaluate.ts'
 import { LEAST_LOOP_STEPS, type Loops, WATCHED_FROM_STEP } from './loops.ts'
 import { TRACED_STEPS } from './seeding.ts'
+
+/** Later rounds of an evaluation record no traces (traces.ts), which keeps those of one evaluation near 2 MB. */
+const TRACED_EPISODES = 128
 
 export interface Episode {
   /** What `reset` got, or null if the episode has no seed of its own. */
@@ -35,6 +38,8 @@ export interface Episode {
   readonly path: number
   /** In a game: a hash of the seat, the positions and the moves. */
   readonly game?: number | undefined
+  /** Present if the options ask for `traces`. */
+  readonly trace?: Trace | undefined
 }
 
 /** How the episodes get their instances and seeds: a seed each, one copy that goes on in order, or a new instance and a seed each. */
@@ -143,6 +148,7 @@ export class Rounds {
     })
     while (this.#streams.length < copies.idle.length) this.#streams.push(seededRandom(this.#options.seed, 'idle'))
     copies.idle.fill(0)
+    if (runner.environment.tracer) runner.environment.tracer.isOn = this.#options.traces === true && dealt < TRACED_EPISODES
     this.#reset()
     runner.environment.match?.seats.set(this.#turns.map(({ episode }) => episode % 2))
     this.#dealt += players * each
@@ -238,7 +244,8 @@ export class Rounds {
     const [episode, row] = [turn.episode++, copy * this.#copies.agents]
     const game = this.#copies.runner.environment.match?.ended[row]
     const { start, path } = turn
-    this.#episodes[episode] = { ...ending, seed: this.#seedOf(episode), position: this.#first + episode, copy, start, path, game }
+    const trace = ending.end === 'broken' ? undefined : this.#copies.runner.environment.tracer?.traceOf(row)
+    this.#episodes[episode] = { ...ending, seed: this.#seedOf(episode), position: this.#first + episode, copy, start, path, game, trace }
     this.#now.played++
     this.#options.ended?.(row, ending.value, ending.length, ending.info)
   }
