@@ -206,7 +206,8 @@ class Daemon implements PeerDaemon {
     announce(running, place, entered, this.#interfaces)
     if (cloned !== null) this.#emit(cloned)
 
-    const deadline = await saveFirst(running, signal)
+    const isPretrained = entered.isNew === true && (starting.settings.initFrom !== null || cloned !== null)
+    const deadline = await saveFirst(running, isPretrained, signal)
     const rehearsed = entered.isNew && planned.rehearsed
     this.#sample = watchSample(running, { rehearsed, passed: entered.passed, fail: (error) => this.#fail(error, 'failed') })
     this.#sample?.start()

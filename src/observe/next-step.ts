@@ -4,6 +4,7 @@ import type { Findings, RunSummary } from '../ports/summary.ts'
 import { assignment, byCaller, flag } from '../util/advice.ts'
 import { ruleVerdict } from './figure.ts'
 import { count, percent, plural } from './format.ts'
+import { isSpoiled, spoiledAdvice } from './start-text.ts'
 
 type Figures = Omit<RunSummary, 'lines'>
 
@@ -66,6 +67,8 @@ export function nextStep(figures: Figures, taking: string, wasSolved = false): s
   const { mean, learned, improving, reason, randomMean, successRate, opponent } = figures
   const hasReachedGoal = reason === 'solved' || reason === 'success'
   if (reason === 'failed') return 'follow the advice of the error, or fix its cause and resume the run.'
+  // More steps of the same training would do more harm. Only a summary with `last` describes a policy that has escaped that harm.
+  if (isSpoiled(figures)) return figures.last && learned !== false ? `${spoiledAdvice()} Otherwise ${taking}` : spoiledAdvice()
   if (successRate !== 0 && ((wasSolved && learned === null) || (mean !== null && hasReachedGoal && learned !== false))) return taking
   if (mean === null) return 'train for longer. If the episodes never end, give them a time limit.'
   if (opponent !== undefined && !learned) return gameAdvice(figures)

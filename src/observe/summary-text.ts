@@ -7,6 +7,7 @@ import { listed } from '../util/listed.ts'
 import { ruleVerdict } from './figure.ts'
 import { bounded, count, duration, mean, percent, plural, terminalSafe } from './format.ts'
 import { findingsText, nextStep } from './next-step.ts'
+import { isSpoiled, startText } from './start-text.ts'
 
 export type SummaryFigures = Omit<RunSummary, 'lines'>
 
@@ -59,7 +60,8 @@ export function withLines(figures: SummaryFigures, result: string, taking: strin
   const { steps, reason, improving, continuingPeers } = figures
   const peerSteps = figures.peerSteps?.filter((made) => made > 0).sort((a, b) => b - a) ?? []
   const unknown = reason === 'steps' || reason === 'minutes' ? '; whether more steps would help is not known' : ''
-  const trend = improving === null ? unknown : `; the return was ${improving ? 'still' : 'no longer'} rising`
+  const rising = improving === null ? unknown : `; the return was ${improving ? 'still' : 'no longer'} rising`
+  const trend = improving === null && isSpoiled(figures) ? '' : rising
   const why = ENDS[reason ?? ''] ?? 'it was stopped'
   const end = continuingPeers
     ? `This peer has left, because ${why}. The run continues on ${plural(continuingPeers, 'other peer')}, and has ${plural(steps, 'step')} so far`
@@ -99,7 +101,7 @@ function timeText({ steps, seconds, aloneStepsPerSecond, continuingPeers }: Summ
 }
 
 export function resultLine(figures: SummaryFigures, notes: ResultNotes): string {
-  const { cutEpisodes = 0, episodes, last } = figures
+  const { cutEpisodes = 0, episodes, last, start } = figures
   const { sampling, earlierSteps, bestMean, outdated } = notes
   const beaten = last === undefined ? '' : `, which has beaten the last one${last.mean === null ? '' : ` (${mean(last.mean)})`}`
   const counted = episodes === 0 ? '' : ', and counted their returns so far'
@@ -111,7 +113,8 @@ export function resultLine(figures: SummaryFigures, notes: ResultNotes): string 
     figures.inEvalEnv && figures.source === 'evaluation' && evalEnvText(figures),
     cutEpisodes > 0 && `The evaluation cut ${cutEpisodes} of ${plural(episodes || cutEpisodes, 'episode')} short${counted}.`,
     sampling !== undefined && samplingText(sampling, figures.sampled),
-    earlierSteps !== undefined && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
+    earlierSteps !== undefined && !start?.isKept && `This is the policy from step ${earlierSteps.toLocaleString('en-US')}${beaten}.`,
+    start && startText(start, last?.start),
     outdated && `The policy from step ${count(outdated.steps)} returned ${mean(outdated.mean)} with greedy actions.`,
     bestMean !== undefined && `An earlier policy returns ${mean(bestMean)}; ${keeping} gives that one.`,
     notes.ignoresSeed && 'The environment ignores its seed, so these episodes may not be typical.',

@@ -14,7 +14,7 @@ import { infoMetrics } from '../envs/infos/metrics.ts'
 import { seedingWarnings } from '../learn/evaluate/warnings.ts'
 import type { EvaluationPlan, EvaluationReturns, ReplicaEvaluator } from '../ports/evaluator.ts'
 import type { Progress } from '../ports/learner.ts'
-import type { RuleComparison } from '../ports/summary.ts'
+import type { RuleComparison, StartComparison } from '../ports/summary.ts'
 import type { BaselinesStore } from '../store/baselines.ts'
 import { withEvalEnvAdvice } from '../util/advice.ts'
 import { within } from '../util/deadline.ts'
@@ -22,7 +22,7 @@ import { messageOf } from '../util/errors.ts'
 import { sampleOf } from '../util/statistics.ts'
 import { dropStaleBaselines } from './evaluating/baseline-episodes.ts'
 import { type Constants, carriedOver, clearWin, judge, scoreOf, tryConstants, unjudged, type Verdict } from './evaluating/baselines.ts'
-import { BestPolicy, type BestStore, fallWarning } from './evaluating/best.ts'
+import { BestPolicy, type BestStore, fallWarning, haveSameWeights } from './evaluating/best.ts'
 import type { EvaluationBudget } from './evaluating/budget.ts'
 import type { Patience } from './evaluating/contest.ts'
 import { earlyBaselines } from './evaluating/early-baselines.ts'
@@ -37,9 +37,12 @@ import {
   SAVED_EXCESS,
 } from './evaluating/limits.ts'
 import { contestAfter, type PolicyContest } from './evaluating/policy-contest.ts'
+import type { Task } from './evaluating/ranking.ts'
 import { ASKED, hasCut, type Played, type Policy, Referee } from './evaluating/referee.ts'
 import { comparedWithRule } from './evaluating/rule.ts'
+import { comparedWithStart } from './evaluating/start.ts'
 import type { Measured } from './evaluating/trend.ts'
+import { beats } from './evaluating/verdict.ts'
 import type { PeerContext } from './membership/context.ts'
 
 /** Called after each evaluation. The next evaluation waits for it to finish. */
@@ -51,6 +54,8 @@ export interface Judged extends Verdict {
   readonly version: number
   /** Present only at the end of a run that has a rule. */
   readonly againstRule?: RuleComparison
+  /** Present only at the end of a run that began with a trained policy. */
+  readonly againstStart?: StartComparison
 }
 
 interface EvaluationsOptions extends PeerContext {
@@ -71,6 +76,8 @@ interface EvaluationsOptions extends PeerContext {
   readonly playedIn?: string
   /** The name of the user's rule, if the evaluator can play one. */
   readonly rule?: string | undefined
+  /** Training's discount factor. */
+  readonly gamma: number
 }
 
 export class Evaluations {
@@ -101,6 +108,8 @@ export class Evaluations {
   /** The latest comparison with the baselines. */
   #compared: Verdict | null = null
   #best: BestPolicy | null = null
+  /** The trained policy that this peer began with, or null if it began from scratch. */
+  #startingPolicy: Policy | null = null
   #running: Promise<void> | null = null
   /** The baselines that have yet to play, or null before the first. */
   #baselines: AsyncGenerator<number, void> | null = null
@@ -140,13 +149,24 @@ export class Evaluations {
    * was not evaluated, because".
    */
   get obstacle(): string | null {
-    const { learner, budget, obstacle } = this.#options
+    const { budget, obstacle } = this.#options
     if (obstacle?.()) return obstacle()
     if (this.#isAway) return 'its environment was failing'
     if (this.#failures > 0) return 'its last evaluation failed'
     if (this.inEvalEnv) return null
-    if (learner.progress().steps < LEAST_JUDGED_STEPS && !this.#options.rule) return 'the run has been too short for that'
+    if (this.#isTooShort) return 'the run has been too short for that'
     return budget?.final() ? null : 'its episodes take too long'
+  }
+
+  /** Whether the run is only a smoke test. It is none if there is a rule or a starting policy to compare with. */
+  get #isTooShort(): boolean {
+    const { learner, rule } = this.#options
+    return learner.progress().steps < LEAST_JUDGED_STEPS && !rule && this.#startingPolicy === null
+  }
+
+  get #task(): Task {
+    const { gamma, learner } = this.#options
+    return { gamma, isEndless: learner.progress().episodes === 0 }
   }
 
   /** Why no evaluation has been made lately although there is no obstacle. The text completes the same sentence as `obstacle`. */
@@ -161,9 +181,14 @@ export class Evaluations {
     return !this.inEvalEnv && this.#options.learner.progress().outage !== undefined
   }
 
-  /** From now on, evaluations choose the best policy, and keep it in `store`. */
-  keepBestIn(store: BestStore): void {
-    this.#best = new BestPolicy(store, () => this.latest?.baselines?.random.mean)
+  /** From now on, evaluations choose the best policy, and keep it in `store`. `start` is the trained policy that this peer begins with. */
+  keepBestIn(store: BestStore, start: Policy | null = null): void {
+    this.#startingPolicy = start
+    this.#best = new BestPolicy(
+      store,
+      () => this.#task,
+      () => this.latest?.baselines?.random.mean,
+    )
   }
 
   /** From now on, the baselines' results are kept in `store`, and those that it has are used. Call this before `watch`. */
@@ -213,6 +238,8 @@ export class Evaluations {
   }
 
   async #concludeWithRoom(reachedGoal: boolean, makeRoom: () => Promise<void>): Promise<void> {
+    // A few updates can spoil a trained policy before the first training episode has ended.
+    if (this.#startingPolicy !== null) this.#options.budget?.assumeLength()
     const lacksRoom = (): boolean => this.#failures > 0 && this.history.length === 0 && this.#running === null
     const isLimited = this.#options.waitsForEnd && (reachedGoal || this.obstacle === null)
     if (!(isLimited || lacksRoom())) await this.#conclude(reachedGoal)
@@ -223,11 +250,11 @@ export class Evaluations {
   }
 
   async #conclude(reachedGoal: boolean): Promise<void> {
-    const { budget, everySteps, learner, clock, rule } = this.#options
+    const { budget, everySteps, clock, rule } = this.#options
     // Evaluations that the user asked for are part of the run, however long they take.
     if (everySteps !== null) await this.settled()
     this.#concluding = true
-    if (budget === undefined || (!reachedGoal && !rule && !this.inEvalEnv && learner.progress().steps < LEAST_JUDGED_STEPS)) return
+    if (budget === undefined || (!reachedGoal && !this.inEvalEnv && this.#isTooShort)) return
     const patienceMs = (plannedMs: number): number => FINAL_PATIENCE.times * plannedMs + FINAL_PATIENCE.moreMs
     await within(clock, this.inEvalEnv ? budget.slowFinalMs : patienceMs(budget.finalMs), this.settled())
     const final = budget.final()
@@ -388,15 +415,36 @@ export class Evaluations {
     const atItsBest: Policy = this.latest.needsSampling ? { ...last, samples: true } : last
     await contest.played(atItsBest)
     this.latest = await this.#withRule(this.latest, atItsBest, contest, mostMs)
-    const winner = await this.#best?.settle(atItsBest, contest, budget.patience(budget.finalMs, mostMs))
+    if (this.#best === null) return
+    const patience = (): Patience => budget.patience(budget.finalMs, mostMs)
+    const start = await this.#startAtItsBest(last, contest, verdictOn)
+    const winner = await this.#best.settle(atItsBest, start, contest, patience)
     this.#warnOfFall()
-    if (winner === undefined) return
     const greedy = winner.samples ? { replica: winner.replica, steps: winner.steps } : winner
     if (winner !== atItsBest) {
       const verdict = await verdictOn(greedy)
       this.earlierBest = await this.#withRule(verdict, verdict.needsSampling ? { ...greedy, samples: true } : greedy, contest, mostMs)
     }
-    await this.#best!.keepAsJudged(winner, last, this.earlierBest ?? this.latest)
+    await this.#best.keepAsJudged(winner, last, this.earlierBest ?? this.latest)
+    if (start === null) return
+    const withStart = async (verdict: Judged, policy: Policy): Promise<Judged> => {
+      const againstStart = await comparedWithStart(contest, policy, start, policy === winner, this.#task, patience())
+      return againstStart.episodes > 0 ? { ...verdict, againstStart } : verdict
+    }
+    this.latest = await withStart(this.latest, atItsBest)
+    this.earlierBest &&= await withStart(this.earlierBest, winner)
+  }
+
+  /** The starting policy, with sampled actions if only those beat the baselines. Null if there is none, or training has not changed it. */
+  async #startAtItsBest(last: Policy, contest: PolicyContest, verdictOn: (policy: Policy) => Promise<Judged>): Promise<Policy | null> {
+    const start = this.#startingPolicy
+    if (start === null || haveSameWeights(start, last)) return null
+    const { baselines } = this.latest!
+    if (baselines === null || start.samples) return start
+    await contest.played(start)
+    const score = scoreOf(contest.outcomesOf(start))
+    if (beats(score, baselines.random) && beats(score, baselines.constant)) return start
+    return (await verdictOn(start)).needsSampling ? { ...start, samples: true } : start
   }
 
   /** `verdict` with the comparison of its `policy` with the user's rule, if there is one. A rule that fails costs only that comparison. */

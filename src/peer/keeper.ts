@@ -17,8 +17,9 @@ import type { Storage } from '../ports/storage.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { saveAddresses } from '../store/addresses.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile, type Evaluated } from '../store/checkpoint-file.ts'
-import { CheckpointWriter, loadBest, loadCheckpoint } from '../store/checkpoints.ts'
+import { CheckpointWriter, loadBest, loadCheckpoint, readCheckpoint, startName } from '../store/checkpoints.ts'
 import { MAX_CHECKPOINT_BYTES } from '../store/limits.ts'
+import { digitsOf } from '../store/numbered-files.ts'
 import { within } from '../util/deadline.ts'
 import { messageOf } from '../util/errors.ts'
 import { turns } from '../util/turns.ts'
@@ -150,14 +151,36 @@ export class Keeper implements BestStore {
   async loadBest(): Promise<Policy | null> {
     const { ports, run } = this.#options
     const stored = await loadBest(ports.storage, run.id).catch(() => null)
-    if (stored === null) return null
-    const [{ state }, { version, steps, needsSampling }] = [stored, stored.facts]
-    const [parameters, target] = [state.parameters as Float32Array, (state.target ?? null) as Float32Array | null]
-    return {
-      replica: { parameters, target, version, steps, normalisers: normalisersOf(state) },
-      steps,
-      ...(needsSampling && { samples: true }),
+    return stored && policyOf(stored)
+  }
+
+  async loadStart(): Promise<Policy | null> {
+    const { ports, run } = this.#options
+    const stored = await readCheckpoint(ports.storage, this.#startName, digitsOf(run.id)).catch(() => null)
+    return stored?.checkpoint ? policyOf(stored.checkpoint) : null
+  }
+
+  /**
+   * Stores the trained policy that this peer begins with, so that it remains a candidate for the best if no final evaluation follows. An
+   * earlier starting policy that still awaits its comparison is kept instead. It never rejects.
+   */
+  async saveStart({ replica, steps }: Policy): Promise<void> {
+    const { storage, workers } = this.#options.ports
+    if ((await this.loadStart()) !== null) return
+    try {
+      await storage.write(this.#startName, await workers.compute.sealTensors(checkpointFile(this.ofReplica(replica, steps, null))))
+    } catch (error) {
+      this.#warn('checkpoint_failed', `The starting policy could not be saved, so only this process can choose it: ${messageOf(error)}`)
     }
+  }
+
+  /** An error is ignored, because a file that stays only takes part in one more comparison. */
+  async dropStart(): Promise<void> {
+    await this.#options.ports.storage.remove(this.#startName).catch(() => undefined)
+  }
+
+  get #startName(): string {
+    return startName(digitsOf(this.#options.run.id))
   }
 
   async saveBest({ replica, steps, samples }: Policy, evaluation: Evaluated): Promise<void> {
@@ -411,6 +434,15 @@ export class Keeper implements BestStore {
 
   #warn(code: string, message: string): void {
     this.#options.emit({ event: 'warning', code, message })
+  }
+}
+
+function policyOf({ state, facts: { version, steps, needsSampling } }: Checkpoint): Policy {
+  const [parameters, target] = [state.parameters as Float32Array, (state.target ?? null) as Float32Array | null]
+  return {
+    replica: { parameters, target, version, steps, normalisers: normalisersOf(state) },
+    steps,
+    ...(needsSampling && { samples: true }),
   }
 }
 

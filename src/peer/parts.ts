@@ -8,6 +8,7 @@ import { evaluationWorkers } from '../learn/evaluate/workers.ts'
 import { messageOf } from '../util/errors.ts'
 import { Gcra } from '../util/gcra.ts'
 import { EvaluationBudget } from './evaluating/budget.ts'
+import { gammaOf } from './evaluating/ranking.ts'
 import { Evaluations } from './evaluations.ts'
 import { REPORTED_REFUSALS } from './gossip/gate/limits.ts'
 import type { PeerContext } from './membership/context.ts'
@@ -71,6 +72,7 @@ export function evaluationsOf(context: PeerContext, choice: EvaluationChoice): E
     seed,
     inEvalEnv,
     playedIn,
+    gamma: gammaOf(settings),
     rule: settings.rule && ruleName(settings.rule),
     ...(budget && { budget }),
   })

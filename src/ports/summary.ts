@@ -39,6 +39,8 @@ export interface RunSummary {
   readonly improving: boolean | null
   /** The comparison with the rule of `--baseline`. Absent without one. */
   readonly baseline?: RuleComparison | undefined
+  /** The comparison with the policy that training began with: a loaded, cloned or resumed one. Absent if training began from scratch. */
+  readonly start?: StartComparison | undefined
   readonly findings?: Findings | undefined
   /** The steps of all peers. */
   readonly steps: number
@@ -69,6 +71,22 @@ export interface RuleComparison {
   readonly episodes: number
   /** What the policy is, by about three standard errors. */
   readonly verdict: 'better' | 'worse' | 'unclear'
+}
+
+/** The policy against the one that training began with, on the same `episodes`. */
+export interface StartComparison {
+  /** This peer's steps when it began with that policy: 0 unless the run was resumed. */
+  readonly steps: number
+  /** The starting policy's mean return. */
+  readonly mean: number
+  /** The policy's return minus the starting policy's, and its standard error. */
+  readonly gain: number
+  readonly error: number
+  readonly episodes: number
+  /** What training has made of the starting policy, by about three standard errors. */
+  readonly verdict: 'better' | 'worse' | 'unclear'
+  /** True if the summary describes the starting policy itself, because training made it worse. `gain` is then 0. */
+  readonly isKept: boolean
 }
 
 /** Possible problems that were noticed during training, apart from what the return shows. */

@@ -6,8 +6,9 @@ import type { Storage } from '../ports/storage.ts'
 import type { RunSummary } from '../ports/summary.ts'
 import type { CandidatePolicy } from '../store/candidate-policies.ts'
 import type { Checkpoint } from '../store/checkpoint-file.ts'
-import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint } from '../store/checkpoints.ts'
+import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint, startName } from '../store/checkpoints.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
+import { digitsOf } from '../store/numbered-files.ts'
 
 /**
  * The peer that launched others with `--hosts` counts as left behind once a launched peer has made this many times its steps. That happens
@@ -28,6 +29,8 @@ export interface RunCheckpoint {
    * Set if the checkpoint was fetched from another peer. `summary` is that peer's summary, or null if the folder does not have it.
    */
   readonly host?: { readonly summary: RunSummary | null }
+  /** Set for the trained policy that the run began or resumed with. */
+  readonly isStart?: true
   /** Set if the checkpoint holds a candidate of a hyperparameter search. */
   readonly searchCandidate?: Pick<CandidatePolicy, 'member' | 'steps' | 'values'> | undefined
 }
@@ -76,7 +79,19 @@ export async function contendersOf(storage: Storage, found: RunCheckpoints): Pro
   const { own, hosts, isLeftBehind } = found
   const stored = await loadBest(storage, own.facts.run)
   const [best, ofHosts] = [stored && ofOwn(stored), hosts.flatMap(unbeaten)]
-  return favouriteFirst(isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts], found)
+  const trained = isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts]
+  const start = stored && isSettled(stored.facts, own.facts) ? null : await startOf(storage, own.facts.run)
+  if (start === null || haveSameWeights(start, found.last)) return favouriteFirst(trained, found)
+  // The best checkpoint may hold the starting policy too, and then also says whether the last one has fallen.
+  const twin = trained.find((one) => haveSameWeights(one, start))
+  return favouriteFirst([...trained.filter((one) => one !== twin), { ...(twin ?? start), isStart: true }], found)
+}
+
+/** The run's starting policy, unless it has none that awaits a comparison. */
+async function startOf(storage: Storage, run: string): Promise<RunCheckpoint | null> {
+  const name = startName(digitsOf(run))
+  const { checkpoint } = await readCheckpoint(storage, name, run)
+  return checkpoint && ofOwn({ ...checkpoint, name })
 }
 
 /**

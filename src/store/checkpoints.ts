@@ -177,6 +177,14 @@ export function bestName(run: string): string {
   return `${FOLDER}/best-${run}.${ENDING}`
 }
 
+/**
+ * The file name of the trained policy that a run began or resumed with. The file exists until a final evaluation has compared that policy
+ * with the others. `run` is the first digits of the run's id.
+ */
+export function startName(run: string): string {
+  return `${FOLDER}/start-${run}.${ENDING}`
+}
+
 /** The result of reading one checkpoint. `size` is in bytes, and is 0 if the file could not be read. */
 export type ReadCheckpoint =
   | { readonly checkpoint: Checkpoint; readonly problem: null; readonly missing: false; readonly size: number }

@@ -4,8 +4,10 @@
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
+import type { StartComparison } from '../ports/summary.ts'
 import { parsedJson } from '../util/json.ts'
 import { digitsOf } from './numbered-files.ts'
+import { startSchema } from './start-comparison.ts'
 
 interface StoredScore {
   readonly mean: number
@@ -22,11 +24,18 @@ export interface StoredChoice {
   readonly scores: Readonly<Record<string, StoredScore>>
   /** False if time ran out before all policies had been compared. */
   readonly isComplete: boolean
+  /** The winner against the run's starting policy, if that was compared. */
+  readonly start?: StartComparison | undefined
 }
 
 const success = z.exactOptional(z.object({ rate: z.number(), count: z.number() }))
 const score = z.object({ mean: z.number(), std: z.number(), count: z.number(), cut: z.number(), success })
-const schema = z.object({ winner: z.string(), scores: z.record(z.string(), score), isComplete: z.boolean() })
+const schema = z.object({
+  winner: z.string(),
+  scores: z.record(z.string(), score),
+  isComplete: z.boolean(),
+  start: z.optional(startSchema),
+})
 
 /** `run` is the run's id or its first digits, and `comparison` is a digest of what was compared. */
 export async function loadChoice(storage: Storage, run: string, comparison: string): Promise<StoredChoice | null> {

@@ -12,6 +12,7 @@ import { readLedger } from '../wire/ledger/encoding.ts'
 import type { Checkpoint } from './checkpoint-file.ts'
 import { readCheckpoint } from './checkpoints.ts'
 import { digitsOf } from './numbered-files.ts'
+import { startSchema } from './start-comparison.ts'
 
 /**
  * The endings of the fetched files. `policy` is a peer's best policy (see swarm-policies.ts), and `newest` is its last checkpoint without
@@ -45,6 +46,7 @@ const findings = z.object({
 
 const summaryFields = {
   findings: z.optional(z.partial(findings)),
+  start: z.optional(startSchema),
   ...{ successRate: z.optional(z.number()), opponent: z.optional(z.string()), exploitability: z.optional(z.number()) },
   ...{ source: z.enum(['evaluation', 'training']), mean: number, std: number, episodes: z.number(), steps: z.number(), reason: text },
   ...{ randomMean: number, constantMean: number, learned: flag, improving: flag, lines: z.array(z.string()) },

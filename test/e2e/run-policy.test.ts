@@ -4,12 +4,13 @@ import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { before, test } from 'node:test'
 import { run } from '../../src/cli/main.ts'
+import { alreadyChosen } from '../../src/daemon/results/run-policy.ts'
 import { layout } from '../../src/engines/layout/layout.ts'
 import { loadPolicy } from '../../src/library/saved.ts'
 import { folderStorage } from '../../src/platform/node/storage.ts'
 import { loadReturned } from '../../src/session/train/returned.ts'
 import { type Checkpoint, type CheckpointFacts, checkpointFile } from '../../src/store/checkpoint-file.ts'
-import { bestName, type LoadedCheckpoint, loadCheckpoint } from '../../src/store/checkpoints.ts'
+import { bestName, type LoadedCheckpoint, loadCheckpoint, startName } from '../../src/store/checkpoints.ts'
 import { sealTensors } from '../../src/store/formats/sealed-tensors.ts'
 import { fetchedName, saveHost, unaskedHost } from '../../src/store/hosts.ts'
 import { digitsOf } from '../../src/store/numbered-files.ts'
@@ -127,6 +128,61 @@ test('a stored score decides nothing, the last policy wins a tie, and a settled 
     ],
   ]
   for (const [last, best, expected] of cases) assert.deepEqual(await exported(await folderOf([last, best])), expected)
+})
+
+test('a starting policy that no final evaluation has compared is a contender, and the choice remembers the gain', async () => {
+  const chosenWith = async (last: Saved, start: Saved) => {
+    const path = await folderOf([last])
+    await folderStorage(path).write(startName(digitsOf(usual.facts.run)), bytesOf(usual, start))
+    const [version] = await exported(path)
+    const { gain, verdict, isKept } = (await alreadyChosen(path))!.start!
+    return [version, Math.round(gain), verdict, isKept]
+  }
+  assert.deepEqual(await chosenWith([0, 9], [1, 0]), [0, 0, 'worse', true])
+  assert.deepEqual(await chosenWith([1, 9], [0, 0]), [9, 5, 'better', false])
+  assert.deepEqual(await chosenWith([1, 9], [1, 0]), [9, 0, 'unclear', false])
+})
+
+test('an earlier policy that earns more only by using up a field does not win, but one that earns more for good does', async () => {
+  const field = join(root, 'field.mjs')
+  // Action 1 earns 1.5 a step in place of 1. If the field `tires`, it earns nothing after four such steps, and an episode has five.
+  writeFileSync(
+    field,
+    `export default function make({ tires = true } = {}) {
+      let [steps, used] = [0, 0]
+      return {
+        observationSpace: { kind: 'discrete', n: 5 },
+        actionSpace: { kind: 'discrete', n: 2 },
+        reset: () => ((steps = used = 0), { observation: 0, info: {} }),
+        step(action) {
+          const reward = used === 4 ? 0 : 1 + action / 2
+          if (tires) used = Math.min(4, used + action)
+          return { observation: used, reward, terminated: false, truncated: ++steps === 5, info: {} }
+        },
+      }
+    }`,
+  )
+  const versions = []
+  for (const tires of [true, false]) {
+    const base = await trained('--env', field, '--set', `env.tires=${tires}`)
+    versions.push(
+      (
+        await exported(
+          await folderOf(
+            [
+              [0, 9],
+              [1, 3, scored(6)],
+            ],
+            {},
+            base,
+          ),
+          '--env',
+          field,
+        )
+      )[0],
+    )
+  }
+  assert.deepEqual(versions, [9, 3])
 })
 
 test("a launcher's folder gives its hosts' last and best policy, which a test set does not choose", async () => {

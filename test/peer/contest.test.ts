@@ -10,6 +10,8 @@ import { seededRandom } from '../../src/util/random.ts'
 
 const always = () => true
 const never = () => false
+const task = () => ({ gamma: 0.99, isEndless: false })
+const NO_START = { loadStart: async () => null, dropStart: async () => undefined }
 const FACTS = { samples: true, choices: [2], continuous: 0, isMasked: false }
 
 /** An episode takes a millisecond. */
@@ -117,7 +119,7 @@ async function bestAfter(evaluations: readonly ((version: number, episode: numbe
   const saveBest = async (policy: Policy) => {
     kept = policy
   }
-  const best = new BestPolicy({ loadBest: async () => kept, saveBest })
+  const best = new BestPolicy({ ...NO_START, loadBest: async () => kept, saveBest }, task)
   const versions = []
   for (const [version, returnOf] of evaluations.entries()) {
     const [policy, contest] = [
@@ -125,7 +127,7 @@ async function bestAfter(evaluations: readonly ((version: number, episode: numbe
       contestOf<Player | Baseline>((player, episode) => returnOf((player as Policy).steps, episode)),
     ]
     await contest.played(policy)
-    await (version < evaluations.length - 1 ? best.challenge(policy, contest, never) : best.settle(policy, contest, always))
+    await (version < evaluations.length - 1 ? best.challenge(policy, contest, never) : best.settle(policy, null, contest, () => always))
     versions.push(kept!.steps)
   }
   return versions
@@ -148,12 +150,12 @@ test('a fall must be large and last, is stored with the best policy, and ends wh
   const saveBest = async (_: Policy, { hasFallen }: { hasFallen?: true | undefined }) => {
     isMarked = hasFallen === true
   }
-  const best = new BestPolicy({ loadBest: async () => null, saveBest }, () => -50)
+  const best = new BestPolicy({ ...NO_START, loadBest: async () => null, saveBest }, task, () => -50)
   const marks = []
   for (const version of returns.keys()) {
     const [policy, contest] = [policyOf(version), contestOf<Player | Baseline>((player) => returns[(player as Policy).steps]!)]
     await contest.played(policy)
-    await (version < returns.length - 1 ? best.challenge(policy, contest, never) : best.settle(policy, contest, always))
+    await (version < returns.length - 1 ? best.challenge(policy, contest, never) : best.settle(policy, null, contest, () => always))
     marks.push(Number(isMarked))
   }
   assert.deepEqual([marks.join(''), best.fall], ['000000101', { steps: 0, best: -5, latest: -40 }])

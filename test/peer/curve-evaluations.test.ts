@@ -29,7 +29,12 @@ async function trained(seconds: number, cpuMs: number, playedStepMs = STEP_MS): 
   const budget = new EvaluationBudget(clock, learner as never, ALLOWANCES.usual, WORKERS)
   const snapshots = { take: async () => ({ parameters: Float32Array.of(clock.now()) }) }
   const evaluations = new Evaluations({ clock, learner, evaluator, budget, snapshots, emit() {}, everySteps: null, seed: 1 } as never)
-  evaluations.keepBestIn({ loadBest: async () => null, saveBest: async () => undefined })
+  evaluations.keepBestIn({
+    loadBest: async () => null,
+    saveBest: async () => undefined,
+    loadStart: async () => null,
+    dropStart: async () => undefined,
+  })
   evaluations.watch()
   const run = async (): Promise<void> => {
     while (clock.now() < 1_000 * seconds) await clock.sleep(500, signal).then(() => report(progress()))

@@ -88,7 +88,12 @@ async function scheduled(
     emit: (event: never) => events.push(event),
   }
   const evaluations = new Evaluations({ ...context, everySteps: null, playsBaselines: true, seed: 1 } as never)
-  evaluations.keepBestIn({ loadBest: async () => null, saveBest: async () => undefined })
+  evaluations.keepBestIn({
+    loadBest: async () => null,
+    saveBest: async () => undefined,
+    loadStart: async () => null,
+    dropStart: async () => undefined,
+  })
   evaluations.watch()
   const run = async () => {
     while (clock.now() < 1_000 * seconds) await clock.sleep(100, signal).then(() => report(learner.progress()))

@@ -9,6 +9,8 @@ test('the summary, the best policy and the plateau', { skip }, () => runPython('
 
 test('the summary is that of the policy that is returned', { skip }, () => runPython('test_verdict'))
 
+test('the starting policy is a candidate, and a time limit favours no earlier one', { skip }, () => runPython('test_best'))
+
 test('a saved policy plays the task of training, as a class or as a file', { skip }, () => runPython('test_same_task'))
 
 test('evaluations play eval_env', { skip }, () => runPython('test_eval_env'))

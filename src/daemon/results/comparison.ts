@@ -1,6 +1,6 @@
 /**
  * Chooses the best of a run's saved policies by letting them play the same episodes, with greedy actions unless a policy needs sampled
- * ones. The first contender is kept unless another beats it by more than noise explains. The candidates of a hyperparameter search sample
+ * ones. The first contender is kept unless another outranks it (peer/evaluating/ranking.ts). The candidates of a hyperparameter search sample
  * their actions, and none is preferred, so the highest mean wins. The choice is stored (stored-choice.ts), and is not made again.
  *
  * If the comparison cannot be played, a warning says which policy is taken instead, and why. Only one that `isAsked` for throws.
@@ -19,19 +19,23 @@ import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { normalisersOf } from '../../learn/state.ts'
 import { plural } from '../../observe/format.ts'
 import { type Score, scoreOf } from '../../peer/evaluating/baselines.ts'
+import type { Patience } from '../../peer/evaluating/contest.ts'
 import { CUT, FOLLOW_UP_SHARE } from '../../peer/evaluating/limits.ts'
 import { contestAfter } from '../../peer/evaluating/policy-contest.ts'
+import { gammaOf, outranks, paysOffLater } from '../../peer/evaluating/ranking.ts'
 import { type Player, Referee } from '../../peer/evaluating/referee.ts'
+import { comparedWithStart } from '../../peer/evaluating/start.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { interruptible } from '../../platform/node/interrupts.ts'
 import { awaitingIfNeeded } from '../../platform/node/modules/own-module.ts'
 import { SavedEvaluator } from '../../platform/node/saved-evaluator.ts'
 import type { ReplicaEvaluator } from '../../ports/evaluator.ts'
 import type { PolicyFacts } from '../../ports/policy.ts'
+import type { StartComparison } from '../../ports/summary.ts'
 import { engineFor } from '../../saved/evaluate-policy.ts'
 import { type EnvironmentChoice, playedHere } from '../../saved/played-environment.ts'
 import type { RunCheckpoint } from '../../saved/run-checkpoints.ts'
-import { fromCheckpoint } from '../../saved/saved-policy.ts'
+import { fromCheckpoint, manifestOf } from '../../saved/saved-policy.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { decodeManifest } from '../../wire/manifest.ts'
 import { storedEvalEnv } from '../eval-env/stored.ts'
@@ -60,6 +64,8 @@ export interface Comparing {
 export interface Compared extends RunCheckpoint {
   /** The policy's returns in the comparison. Absent if no comparison was played. */
   readonly score?: Score
+  /** Present if the run's starting policy played in the comparison. */
+  readonly start?: StartComparison
 }
 
 /** `isOfRun` is false if the policies play in another environment than the run's own, so that the result is not the run's choice. */
@@ -96,9 +102,9 @@ export async function choiceAmong(field: Field, how: Comparing): Promise<Choice>
   return choice
 }
 
-export function comparedOf({ winner, scores }: Pick<Choice, 'winner'> & Partial<Choice>): Compared {
+export function comparedOf({ winner, scores, start }: Pick<Choice, 'winner'> & Partial<Choice>): Compared {
   const score = scores?.get(winner)
-  return score ? { ...winner, score } : winner
+  return { ...winner, ...(score && { score }), ...(start && { start }) }
 }
 
 /** Orders scores by their means. A policy without one comes last. */
@@ -121,8 +127,8 @@ function withWarning(choice: Choice, { contenders }: Field, why: string, { path,
 async function* choices({ contenders, episodes }: Field, facts: PlayedFacts, how: Comparing): AsyncGenerator<Choice> {
   const players = contenders.map((saved) => {
     const { state, facts: own } = saved.checkpoint
-    const replica = { parameters: state.parameters as Float32Array, normalisers: normalisersOf(state) }
-    return { saved, replica, ...((own.needsSampling || saved.searchCandidate) && { samples: true as const }) }
+    const replica = { parameters: state.parameters as Float32Array, normalisers: normalisersOf(state), version: own.version }
+    return { saved, replica, steps: own.steps, ...((own.needsSampling || saved.searchCandidate) && { samples: true as const }) }
   })
   let holder = players[0]!
   const engine = await engineFor(facts, how.network)
@@ -131,6 +137,7 @@ async function* choices({ contenders, episodes }: Field, facts: PlayedFacts, how
   const trained = holder.saved.checkpoint.facts
   // If no training episode has ever ended, the policies are compared by their returns over a fixed number of steps.
   const isEndless = trained.episodes === 0
+  const task = { gamma: gammaOf(manifestOf(holder.saved.checkpoint)), isEndless }
   const mostLength = Math.max(CUT.least, isEndless ? 0 : Math.ceil((CUT.times * trained.steps) / trained.episodes))
   const giveUpAtMs = how.isAsked ? Number.POSITIVE_INFINITY : systemClock.now() + GIVE_UP_MS
   let steps = 0
@@ -166,19 +173,23 @@ async function* choices({ contenders, episodes }: Field, facts: PlayedFacts, how
       })
       return { winner: holder.saved, scores: new Map(scored), isComplete }
     }
+    const mayGoOn: Patience = ({ state, nextMs }) => {
+      // Only a challenger that is ahead may use the whole budget of steps and time, because more episodes seldom change any other outcome.
+      const share = state === 'leads' ? 1 : FOLLOW_UP_SHARE
+      return episodes === undefined && steps < share * MOST_PAIR_STEPS && nextMs < share * (endMs - systemClock.now())
+    }
     for (const challenger of players.slice(1)) {
       steps = 0
-      const wins = await contest.wins(challenger, holder, ({ state, nextMs }) => {
-        // Only a challenger that is ahead may use the whole budget of steps and time, because more episodes seldom change any other
-        // outcome.
-        const share = state === 'leads' ? 1 : FOLLOW_UP_SHARE
-        return episodes === undefined && steps < share * MOST_PAIR_STEPS && nextMs < share * (endMs - systemClock.now())
-      })
+      const wins = await outranks(contest, challenger, holder, task, mayGoOn)
       const leads = challenger.saved.searchCandidate && rankOf(scoreOfPlayer(challenger)) > rankOf(scoreOfPlayer(holder))
-      if (wins || leads) holder = challenger
+      if (wins || (leads && !(await paysOffLater(contest, holder, challenger, task, mayGoOn)))) holder = challenger
       yield soFar(false)
     }
     yield soFar(true)
+    const start = players.find(({ saved }) => saved.isStart)
+    if (start === undefined) return
+    const againstStart = await comparedWithStart(contest, holder, start, true, task, mayGoOn)
+    if (againstStart.episodes > 0) yield { ...soFar(true), start: againstStart }
   } finally {
     evaluator.dispose()
   }

@@ -3,6 +3,7 @@
 import { resolve } from 'node:path'
 import type { Score } from '../../peer/evaluating/baselines.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
+import type { StartComparison } from '../../ports/summary.ts'
 import type { RunCheckpoint } from '../../saved/run-checkpoints.ts'
 import { loadChoice, saveChoice } from '../../store/choices.ts'
 import { parameterDigest, sha256Hex } from '../../util/sha256.ts'
@@ -23,6 +24,8 @@ export interface Choice {
   readonly scores: ReadonlyMap<RunCheckpoint, Score>
   /** False if time ran out before all contenders had been compared. */
   readonly isComplete: boolean
+  /** The winner against the run's starting policy, if that was a contender. */
+  readonly start?: StartComparison | undefined
 }
 
 /** The choice that the data folder at `path` has stored for `field`, or null. */
@@ -32,14 +35,14 @@ export async function storedChoice(path: string, field: Field): Promise<Choice |
   const winner = stored && byDigest.get(stored.winner)
   if (!winner) return null
   const scores = [...byDigest].flatMap(([digest, one]) => (stored.scores[digest] ? [[one, stored.scores[digest]] as const] : []))
-  return { winner, scores: new Map(scores), isComplete: stored.isComplete }
+  return { winner, scores: new Map(scores), isComplete: stored.isComplete, start: stored.start }
 }
 
 /** Fails with `storage`. */
-export function storeChoice(path: string, field: Field, { winner, scores, isComplete }: Choice): Promise<void> {
+export function storeChoice(path: string, field: Field, { winner, scores, isComplete, start }: Choice): Promise<void> {
   const { run, comparison } = identify(field)
   const byDigest = Object.fromEntries([...scores].map(([one, score]) => [digestOf(one), score]))
-  return saveChoice(folderStorage(resolve(path)), run, comparison, { winner: digestOf(winner), scores: byDigest, isComplete })
+  return saveChoice(folderStorage(resolve(path)), run, comparison, { winner: digestOf(winner), scores: byDigest, isComplete, start })
 }
 
 function identify({ contenders, episodes }: Field): { run: string; comparison: string; byDigest: Map<string, RunCheckpoint> } {

@@ -1,5 +1,6 @@
 /** The last steps of a start: the first save, and the watch for the goal of `--until`. */
 
+import type { Policy } from '../../peer/evaluating/referee.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { baselinesStore } from '../../store/baselines.ts'
 import { loadDeadline } from '../../store/deadline.ts'
@@ -12,17 +13,33 @@ import type { Starting } from './starting.ts'
 
 type Deadline = Awaited<ReturnType<typeof loadDeadline>>
 
-/** Saves a new run, and connects the evaluations to the data folder. Returns the run's stored deadline. */
-export async function saveFirst({ peer, keeper, ports, closers }: Running, signal: AbortSignal): Promise<Deadline> {
+/**
+ * Saves a new run, and connects the evaluations to the data folder. Returns the run's stored deadline. `isPretrained` is true for a new run
+ * whose policy was loaded or cloned.
+ */
+export async function saveFirst(running: Running, isPretrained: boolean, signal: AbortSignal): Promise<Deadline> {
+  const { peer, keeper, ports, closers } = running
   const { run, evaluations } = peer
   // Save before anyone can join, so that the creator can resume the run after a power cut.
   if (!run.joined) await keeper.checkpoint()
+  const start = await startingPolicy(running, isPretrained)
+  if (start !== null) await keeper.saveStart(start)
   closers.push(await keepSnapshots(peer, keeper, ports))
   const deadline = await loadDeadline(ports.storage, run.id, systemClock)
   await evaluations?.keepBaselinesIn(baselinesStore(ports.storage, run.id))
   signal.throwIfAborted()
-  evaluations?.keepBestIn(keeper)
+  evaluations?.keepBestIn(keeper, start)
   return deadline
+}
+
+/** The trained policy that this peer begins with. Null for a new network, a search's candidates, and a replica that a joiner has just copied. */
+async function startingPolicy({ peer, keeper }: Running, isPretrained: boolean): Promise<Policy | null> {
+  const { manifest, resumedAtMs, learner, needsSampling } = peer.run
+  if (manifest.program || manifest.search !== undefined || (!isPretrained && resumedAtMs === undefined)) return null
+  const replica = await peer.recentSnapshot(0)
+  // A run that is resumed before its first update still has the policy that it was created with.
+  if (!isPretrained && replica.version === 0) return keeper.loadStart()
+  return { replica, steps: learner.progress().steps, ...(needsSampling && { samples: true }) }
 }
 
 /** Ends the daemon when the goal of `--until` is reached, once the final policy is examined and the environments are compared. */

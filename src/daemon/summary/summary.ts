@@ -176,7 +176,7 @@ export class Summariser {
 }
 
 function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFigures, 'improving' | 'steps' | 'reason'> {
-  const { baselines, learned, needsSampling, version, againstRule } = judged
+  const { baselines, learned, needsSampling, version, againstRule, againstStart } = judged
   const { mean, std, count, cut, success } = needsSampling ? judged.sampled! : judged.greedy
   return {
     source: 'evaluation',
@@ -192,6 +192,7 @@ function figuresOf(judged: Judged, trainingMean: number | null): Omit<SummaryFig
     constantMean: baselines?.constant.mean ?? null,
     learned,
     ...(againstRule && { baseline: againstRule }),
+    ...(againstStart && { start: againstStart }),
   }
 }
 

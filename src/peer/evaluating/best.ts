@@ -2,6 +2,7 @@
  * Chooses a peer's best policy. The best policy so far (the holder) and a newer one (the challenger) play the same new episodes, so a lucky
  * stored score decides nothing. During training the challenger must be significantly better, because replacing the holder at every tie
  * would follow a slow decline in return. At the end of the run, the final policy is kept unless the holder is significantly better.
+ * ranking.ts says what is better. A trained policy that this peer began with is the first holder, and competes again at the end.
  *
  * `mayGoOn` says whether there is time for another round of episodes.
  */
@@ -11,12 +12,16 @@ import type { Score, Verdict } from './baselines.ts'
 import type { Patience } from './contest.ts'
 import { FALL } from './limits.ts'
 import type { PolicyContest } from './policy-contest.ts'
+import { outranks, type Task } from './ranking.ts'
 import type { Policy } from './referee.ts'
 
-/** Persistent storage for the best policy. Neither method rejects. */
+/** Persistent storage for the best policy. No method rejects. */
 export interface BestStore {
   loadBest(): Promise<Policy | null>
   saveBest(policy: Policy, evaluation: Evaluated): Promise<void>
+  /** The starting policy that no final evaluation has compared yet, which may be that of an earlier process. */
+  loadStart(): Promise<Policy | null>
+  dropStart(): Promise<void>
 }
 
 /** The mean returns of the best and the latest policy. `steps` are this peer's when it had the best one. */
@@ -30,13 +35,15 @@ export class BestPolicy {
   /** Null unless the latest policy is clearly worse than the best. */
   fall: Fall | null = null
   readonly #store: BestStore
+  readonly #task: () => Task
   readonly #randomMean: () => number | undefined
   #holder: Policy | null = null
   /** The policies in a row that were clearly worse. */
   #fallen = 0
 
   /** `randomMean` gives the return of random actions, if it is known. */
-  constructor(store: BestStore, randomMean: () => number | undefined = () => undefined) {
+  constructor(store: BestStore, task: () => Task, randomMean: () => number | undefined = () => undefined) {
+    this.#task = task
     this.#store = store
     this.#randomMean = randomMean
   }
@@ -46,10 +53,12 @@ export class BestPolicy {
    * played the first round of `contest`.
    */
   async challenge(challenger: Policy, contest: PolicyContest, mayGoOn: Patience): Promise<void> {
-    const holder = await this.#rivalOf(challenger)
-    const takesOver = holder === challenger || (await contest.wins(challenger, holder, mayGoOn)) || playedAlike(contest, challenger, holder)
+    const found = this.#holder ?? (await this.#store.loadBest()) ?? (await this.#store.loadStart())
+    const holder = found === null || haveSameWeights(found, challenger) ? challenger : found
+    const wins = await outranks(contest, challenger, holder, this.#task(), mayGoOn)
+    const takesOver = holder === challenger || wins || playedAlike(contest, challenger, holder)
     const hadFallen = this.fall !== null
-    const isBeaten = !takesOver && (await contest.wins(holder, challenger, () => false))
+    const isBeaten = !takesOver && (await outranks(contest, holder, challenger, this.#task(), () => false))
     const fall = isBeaten ? this.#fallOf(challenger, holder, contest, FALL.inTraining) : null
     this.#fallen = fall === null ? 0 : this.#fallen + 1
     this.fall = this.#fallen >= FALL.evaluations ? fall : null
@@ -58,14 +67,19 @@ export class BestPolicy {
   }
 
   /**
-   * Compares the run's final policy, `last`, with the best one so far, and stores and returns the winner. `last` must have played the first
-   * round of `contest`.
+   * Compares the run's final policy, `last`, with the best one so far and with the one that this peer began with (`start`), and stores
+   * and returns the winner. `last` must have played the first round of `contest`. Each comparison gets its own `patience`.
    */
-  async settle(last: Policy, contest: PolicyContest, mayGoOn: Patience): Promise<Policy> {
-    const holder = await this.#rivalOf(last)
-    const winner = (await contest.wins(holder, last, mayGoOn)) ? holder : last
-    this.fall = winner === last ? null : this.#fallOf(last, holder, contest, FALL.atEnd)
+  async settle(last: Policy, start: Policy | null, contest: PolicyContest, patience: () => Patience): Promise<Policy> {
+    const found = [last, start, this.#holder ?? (await this.#store.loadBest()), await this.#store.loadStart()].filter((one) => one !== null)
+    const rivals = found.filter((one, i) => found.findIndex((other) => haveSameWeights(one, other)) === i).slice(1)
+    let winner = last
+    // The later policy plays first, and so wins a tie.
+    for (const rival of rivals.sort((a, b) => b.replica.version - a.replica.version))
+      if (await outranks(contest, rival, winner, this.#task(), patience())) winner = rival
+    this.fall = winner === last ? null : this.#fallOf(last, winner, contest, FALL.atEnd)
     await this.#keep(winner, contest, { lastVersion: last.replica.version })
+    await this.#store.dropStart()
     return winner
   }
 
@@ -85,13 +99,6 @@ export class BestPolicy {
     const fall = { steps: holder.steps, best: contest.meanOf(holder), latest: contest.meanOf(latest) }
     const gained = Math.abs(fall.best - (this.#randomMean() ?? 0))
     return fall.best - fall.latest > share * gained ? fall : null
-  }
-
-  /** The best policy so far. Returns `policy` itself if there is no best policy yet, or if both have the same weights. */
-  async #rivalOf(policy: Policy): Promise<Policy> {
-    const holder = this.#holder ?? (await this.#store.loadBest())
-    const { parameters } = policy.replica
-    return holder === null || holder.replica.parameters.every((value, i) => value === parameters[i]) ? policy : holder
   }
 
   /** Stores `policy` as the best. `lastVersion` is the update count of the run's final policy, once the two have been compared. */
@@ -118,6 +125,10 @@ interface FallWarning {
 export function fallWarning({ steps, best, latest }: Fall): FallWarning {
   const message = `The policy has become clearly worse since step ${count(steps)}: it returns ${mean(latest)}, where the policy of that step returns ${mean(best)}. The better one is kept as the best policy. If the return does not recover, look for a change in the environment, or lower the learning rate.`
   return { code: 'policy_fell', message }
+}
+
+export function haveSameWeights(a: Policy, b: Policy): boolean {
+  return a === b || a.replica.parameters.every((value, i) => value === b.replica.parameters[i])
 }
 
 function playedAlike(contest: PolicyContest, a: Policy, b: Policy): boolean {

@@ -31,6 +31,8 @@ export class EvaluationBudget {
   #leastCut: number = CUT.least
   readonly #beganAtMs: number
   #spentMs = 0
+  /** The length of an episode while no training episode has ended. */
+  #assumedLength: number | null = null
   /** The run's time at which the last evaluation began. */
   #lastAtMs = 0
   /** The measured time of one episode in the last evaluation. Greedy episodes may be far longer than those of training. */
@@ -78,7 +80,12 @@ export class EvaluationBudget {
   /** The mean length of the training episodes. A resumed peer may have no recent lengths, and then divides its steps by its episodes. */
   get #lengthMean(): number | null {
     const { lengthMean, steps, episodes } = this.#learner.progress()
-    return lengthMean ?? (episodes > 0 ? steps / episodes : null)
+    return lengthMean ?? (episodes > 0 ? steps / episodes : this.#assumedLength)
+  }
+
+  /** From now on, evaluations are planned even if no training episode has ended, as if episodes were as long as the lowest step limit. */
+  assumeLength(): void {
+    this.#assumedLength = CUT.least
   }
 
   /** The usual time for the final evaluation and its comparisons. */

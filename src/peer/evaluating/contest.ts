@@ -64,6 +64,11 @@ export class Contest<Player> {
     return (this.#rounds.get(player)?.length ?? 0) > round || this.#saved(player, round, this.#sizeOf(round)) !== undefined
   }
 
+  /** The number of rounds that both players have played. */
+  sharedRounds(a: Player, b: Player): number {
+    return Math.min(this.#rounds.get(a)?.length ?? 0, this.#rounds.get(b)?.length ?? 0)
+  }
+
   #sizeOf(round: number): number {
     return this.#firstEpisodes << Math.max(0, round - 1)
   }
@@ -94,15 +99,16 @@ export class Contest<Player> {
   }
 
   /**
-   * Whether the returns of `own` are significantly higher than those of `rival`. Plays further rounds as needed, while `mayGoOn` allows.
+   * Whether the returns of `own` are significantly higher than those of `rival`. Plays further rounds as needed, while `mayGoOn` allows. If
+   * the task `isEndless`, an episode that was stopped at the step limit counts as complete.
    */
-  async wins(own: Player, rival: Player, mayGoOn: Patience): Promise<boolean> {
+  async wins(own: Player, rival: Player, mayGoOn: Patience, isEndless = false): Promise<boolean> {
     if (own === rival) return false
     for (let rounds = 1; ; rounds++) {
       const [ofOwn, ofRival] = [await this.played(own, rounds), await this.played(rival, rounds)]
-      const gains = gainsOf(ofOwn, ofRival)
+      const gains = gainsOf(ofOwn, ofRival, isEndless)
       const [state, episodes] = [stateOf(gains), ofOwn.outcomes.length]
-      if (gains.length === 0 || isGain(gainsOf(ofRival, ofOwn))) return false
+      if (gains.length === 0 || isGain(gainsOf(ofRival, ofOwn, isEndless))) return false
       const msOf = (player: Player, { ms }: Round): number => (this.knows(player, rounds) ? 0 : ms)
       const nextMs = msOf(own, ofOwn) + msOf(rival, ofRival)
       // CONTEST gives the most episodes for a comparison in each state.
@@ -122,9 +128,10 @@ function stateOf(gains: readonly number[]): Standing['state'] {
 }
 
 /** The certain gain of `own` over `rival` in each episode that both have played. */
-function gainsOf(own: Round, rival: Round): number[] {
+function gainsOf(own: Round, rival: Round, isEndless: boolean): number[] {
+  const counted = (outcome: Outcome): Outcome => (isEndless ? { ...outcome, isCut: false } : outcome)
   return own.outcomes.flatMap((ours, episode) => {
     const theirs = rival.outcomes[episode]
-    return isScored(ours) && isScored(theirs) ? certainGain(ours, theirs) : []
+    return isScored(ours) && isScored(theirs) ? certainGain(counted(ours), counted(theirs)) : []
   })
 }

@@ -156,3 +156,22 @@ export const LASTING = 1.5
 
 /** After a plateau, the hyperparameter schedules are annealed to their final values within this share of the run's time so far. */
 export const ANNEALING_SHARE = 0.2
+
+/**
+ * The estimate of what follows a time limit (continuation.ts).
+ * - `episodes`: the most episodes of each policy that it uses.
+ * - `horizon`: it looks ahead for at most this many episode lengths, because a small error in a reward per step grows with the horizon.
+ * - `drift`: a final observation may lie outside the range of the episodes' first halves by the share `ofOwn` of that range, or by the
+ *   share `ofBoth` of all that both policies saw. A steady drift lies outside by the whole range.
+ * - `numbers`: it is fitted to about this many observed values, which keeps it near a tenth of a second.
+ * - `fits`, `trees`, `sweeps`: it grows that many trees in each fit, and then repeats the Bellman update that often.
+ */
+export const CONTINUATION = {
+  episodes: 128,
+  horizon: 4,
+  drift: { ofOwn: 0.25, ofBoth: 0.05 },
+  numbers: 60_000,
+  fits: 3,
+  trees: 6,
+  sweeps: 40,
+}

@@ -96,7 +96,7 @@ export class Referee {
     // The evaluator's start-up is left out of the measured time, unless every evaluation needs new environment instances.
     await evaluator.describe()
     const [beganAtMs, inOrder] = [clock.now(), this.seeding === 'ordered']
-    const returns = await evaluator.evaluate(replica, seed, { ...plan, samples, inOrder })
+    const returns = await evaluator.evaluate(replica, seed, { ...plan, samples, inOrder, traces: plan.baseline === undefined })
     const ms = clock.now() - beganAtMs - (inOrder ? 0 : (returns.startMs ?? 0))
     // If `stochastic` is set, the episodes were also played with sampled actions, and only the greedy half of the time counts.
     return { ...returns, seed, plan, ms: ms / (returns.stochastic === null ? 1 : 2) }

@@ -14,7 +14,7 @@ import { isGain } from './verdict.ts'
 export async function comparedWithRule(contest: PolicyContest, own: Player, name: string, mayGoOn: Patience): Promise<RuleComparison> {
   for (let rounds = 1; ; rounds++) {
     const [ofOwn, ofRule] = [await contest.played(own, rounds), await contest.played('rule', rounds)]
-    const comparison = { name, ...compared(ofOwn.outcomes, ofRule.outcomes) }
+    const comparison = { name, ...pairedDifference(ofOwn.outcomes, ofRule.outcomes) }
     const [isKnown, isDecided, episodes] = [contest.knows(own, rounds), comparison.verdict !== 'unclear', ofOwn.outcomes.length]
     const state = isDecided ? 'won' : 'leads'
     const isWanted = isKnown || (!isDecided && episodes < CONTEST.leads)
@@ -22,7 +22,8 @@ export async function comparedWithRule(contest: PolicyContest, own: Player, name
   }
 }
 
-function compared(own: Round['outcomes'], rule: Round['outcomes']): Omit<RuleComparison, 'name'> {
+/** Compares the returns `own` with those of `rule`, or of any other player, episode by episode. */
+export function pairedDifference(own: Round['outcomes'], rule: Round['outcomes']): Omit<RuleComparison, 'name'> {
   const pairs = own.flatMap((ours, episode) => (ours && rule[episode] ? [[ours.value, rule[episode].value] as const] : []))
   const gains = pairs.map(([ours, theirs]) => ours - theirs)
   const gain = sampleOf(gains)

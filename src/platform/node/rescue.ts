@@ -7,7 +7,7 @@ import { cp, mkdir, mkdtemp, readdir, readlink, rm, stat, symlink } from 'node:f
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import type { Storage } from '../../ports/storage.ts'
-import { bestName, CheckpointWriter, listCheckpoints, loadCheckpoint } from '../../store/checkpoints.ts'
+import { bestName, CheckpointWriter, listCheckpoints, loadCheckpoint, startName } from '../../store/checkpoints.ts'
 import { ledgerName } from '../../store/ledger.ts'
 import { digitsOf } from '../../store/numbered-files.ts'
 import { flag } from '../../util/advice.ts'
@@ -33,7 +33,7 @@ export async function rescue(folder: string, run: string, save: (storage: Storag
     try {
       await mkdir(place, { recursive: true, mode: 0o700 })
       made = await mkdtemp(join(place, 'grapevine-rescued-'))
-      await copy(folder, made, [...names.filter((name) => !BULKY.test(name)), bestName(digitsOf(run))])
+      await copy(folder, made, [...names.filter((name) => !BULKY.test(name)), bestName(digitsOf(run)), startName(digitsOf(run))])
       await save(folderStorage(made))
     } catch (error) {
       problems.push(`${place} (${(error instanceof GrapevineError && error.data.reason) || messageOf(error)})`)

@@ -2,10 +2,11 @@
 import type { Chosen } from '../../daemon/results/run-policy.ts'
 import { figureText } from '../../observe/figure.ts'
 import { count, percent } from '../../observe/format.ts'
+import { spoiledAdvice, startText } from '../../observe/start-text.ts'
 import type { RunSummary } from '../../ports/summary.ts'
 import type { CheckpointFacts } from '../../store/checkpoint-file.ts'
 
-type Choice = Pick<Chosen, 'isLast' | 'host' | 'score' | 'searchCandidate'>
+type Choice = Pick<Chosen, 'isLast' | 'host' | 'score' | 'searchCandidate' | 'start'>
 
 /** The summary of the policy with these `facts`. `run` is the daemon's summary. `chosen` is null for the daemon's own last policy. */
 export function summaryOfPolicy(
@@ -31,7 +32,7 @@ function ofRun({ steps, peerSteps, seconds, aloneStepsPerSecond, reason, improvi
  */
 export function summaryOfScore(
   facts: Pick<CheckpointFacts, 'steps' | 'needsSampling'>,
-  { score, searchCandidate }: Partial<Choice>,
+  { score, searchCandidate, start }: Partial<Choice>,
   run: RunSummary,
 ): RunSummary {
   const { count: episodes = 0, cut: cutEpisodes = 0 } = score ?? {}
@@ -52,6 +53,7 @@ export function summaryOfScore(
     ...success,
     ...ofRun(run),
     ...unknown,
-    lines: [line, ...run.lines.slice(1, 2)],
+    ...(start && { start }),
+    lines: [start ? `${line} ${startText(start)}` : line, ...run.lines.slice(1, 2), ...(start?.isKept ? [`Next: ${spoiledAdvice()}`] : [])],
   }
 }

@@ -92,6 +92,24 @@ class RuleComparison:
 
 
 @dataclass(frozen=True)
+class StartComparison:
+    """The policy against the one that training began with, on the same `episodes`."""
+
+    #: The steps at which training began with that policy: 0 unless the run was continued.
+    steps: int
+    #: The starting policy's mean return.
+    mean: float
+    #: The policy's return minus the starting policy's, and its standard error.
+    gain: float
+    error: float
+    episodes: int
+    #: What training has made of the starting policy: "better", "worse" or "unclear".
+    verdict: str
+    #: True if the starting policy itself was returned, because training made it worse. `gain` is then 0.
+    is_kept: bool
+
+
+@dataclass(frozen=True)
 class Summary:
     """The result of a run, available as `policy.summary`. It describes the policy that was returned."""
 
@@ -130,6 +148,8 @@ class Summary:
     success_rate: float | None = None
     #: The comparison with the rule of `baseline=`. None without one.
     baseline: RuleComparison | None = None
+    #: The comparison with the policy of `init_from=`, of `demonstrations=`, or of the run that was continued. None without one.
+    start: StartComparison | None = None
 
     def __str__(self) -> str:
         return self.text
@@ -142,6 +162,8 @@ def summary_of(said: Mapping[str, Any]) -> Summary:
     same["training_mean"] = None if said.get("trainingMean") is None else float(said["trainingMean"])
     same["success_rate"] = None if said.get("successRate") is None else float(said["successRate"])
     same["baseline"] = RuleComparison(**said["baseline"]) if "baseline" in said else None
+    if start := said.get("start"):
+        same["start"] = StartComparison(start["steps"], float(start["mean"]), float(start["gain"]), float(start["error"]), start["episodes"], start["verdict"], start["isKept"])
     same["peer_steps"] = tuple(said.get("peerSteps", ()))
     same.update(seconds=said.get("seconds"), alone_steps_per_second=said.get("aloneStepsPerSecond"))
     return Summary(mean, std, random, constant, text="\n".join(said["lines"]), sampled=said.get("sampled", False), cut_episodes=said.get("cutEpisodes", 0), **same)
