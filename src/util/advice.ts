@@ -29,7 +29,7 @@ type Value = string | number | boolean
 export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'observe', 'network', 'program']
 
 /** The flags that are also keyword arguments of `Policy.evaluate`. LOOP_KEYWORDS lists those of `Swarm`. */
-const POLICY_KEYWORDS = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent']
+const POLICY_KEYWORDS = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent', 'accept']
 const LOOP_KEYWORDS = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'env-vars', 'include']
 
 /** The `--set` names whose Python keyword is not simply the name in snake case. */

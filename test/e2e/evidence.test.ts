@@ -148,22 +148,25 @@ test("TypeScript's train and evaluate play a rule of the program in its class", 
   const policy = await train(Dial, { steps: 256, baseline: exact, seed: 1, verbose: false, dataDir: scratchFolder() })
   assert.match(policy.summary.text, /^The policy is worse than the rule exact: .*\nNext: train for longer/s)
   const { rows } = await evaluate({ policy, off: () => 0 }, { baseline: exact, vary: { fine: [0, 2] }, episodes: 4 })
-  const needs = [1, 2, 3, 4].map((seed) => seed / 8)
+  const needs = rows[0]!.seeds.map((seed) => (seed! % 8) / 8)
   assert.deepEqual(
     [0, 1, 2, 3, 5].map((row) => rows[row]!.returns),
-    [needs, needs, needs, needs, needs.map((need) => -need)],
+    [needs, needs, needs, needs, needs.map((need) => 0 - need)],
   )
 })
 
-test('episodes that a fault ends are left out, and none at all is an error', { skip: withoutGymnasium() }, () => {
+test('an episode that a fault ends is an error, or counts with what it had earned', { skip: withoutGymnasium() }, () => {
   const { cwd, grapevine } = folder()
   writeFileSync(join(cwd, 'flaky.py'), FLAKY)
   assert.equal(grapevine('start --env ./flaky.py --cores 1 --no-http --until steps=64 --eval-every 0 --data-dir run').status, 0)
-  const half = grapevine('eval run --env ./flaky.py --set env.fine=0.5 --episodes 20 --json')
-  const { mean, episodes } = JSON.parse(half.stdout)
-  assert.equal(mean, 7)
-  assert.match(half.stderr, new RegExp(`failed in ${20 - episodes} of 20 episodes`))
-  assert.match(grapevine('eval run --env ./flaky.py --set env.fine=1 --episodes 2').stderr, /failed in every episode/)
+  const half = 'eval run --env ./flaky.py --set env.fine=0.5 --episodes 20'
+  const accepted = grapevine(`${half} --json --accept broken_episodes`)
+  const { mean, episodes, broken, seeds } = JSON.parse(accepted.stdout)
+  assert.deepEqual([episodes, mean], [20, 7 - (3.5 * broken.length) / 20])
+  assert.match(accepted.stderr, new RegExp(`failed in ${broken.length} of 20 episodes`))
+  const refused = grapevine(half)
+  assert.equal(refused.status, 2)
+  assert.match(refused.stderr, new RegExp(`seed ${seeds[broken[0]]}.*AssertionError.*--accept broken_episodes`))
 })
 
 test('a loaded policy plays as a policy, and an option that its module never reads is refused', async () => {

@@ -90,7 +90,7 @@ class Trained(unittest.TestCase):
             self.assertNotIn("episodes", str(logs.output))
             self.assertEqual(self.policy.evaluate(40, env=lambda: make(0.0, 1)).mean, 19.5)
             self.assertEqual(self.policy.evaluate(40, env=lambda: make(0.0, 1), n_envs=8).mean, 2)
-        self.assertRegex(str(logs.output), r"seed=2 and seed=1 share episodes.*7 of 8 copies .*n_envs=1")
+        self.assertRegex(str(logs.output), r"7 of 8 copies .*n_envs=1")
 
     def test_a_long_episode_with_other_arguments_is_played_whole(self):
         with self.assertLogs("grapevine"):

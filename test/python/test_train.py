@@ -62,7 +62,7 @@ class Policies(InHome):
 
         result = policy.evaluate(episodes=3)
         self.assertEqual((result.mean, result.std, result.returns, result.lengths, result.success_rate), (20, 0, [20] * 3, [10] * 3, 1))
-        with self.assertRaisesRegex(grapevine.TrainingError, "(?s)failed in every episode.*in wear"):
+        with self.assertRaisesRegex(grapevine.TrainingError, "(?s)failed in episode 1 .seed [0-9]+.*in wear"):
             policy.evaluate(episodes=1, env_kwargs={"breaks": 4})
 
         policy.save(self.folder / "new/policy.safetensors")

@@ -72,6 +72,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'python/train-in-process',
     'python/algorithms',
     'python/records',
+    'python/episodes',
     'python/loops',
     'python/policy',
     'python/rules',
