@@ -74,6 +74,12 @@ export const MAX_REPORTED_RUNS = 18
 /** The most runs of `compare` at a time on this machine. A larger number is probably a typo. */
 export const MAX_JOBS = 1_024
 
+/** The most bytes of an environment's files that `compare` copies when it begins. The folder for temporary files may be in memory. */
+export const MAX_START_COPY_BYTES = 268_435_456
+
+/** The most files whose times `compare` reads every few seconds for each run. With more, it notices an edit only when a run ends. */
+export const MAX_POLLED_FILES = 2_000
+
 /** The time between two progress lines of `compare` while no run ends: `share` of its time so far, but at least `leastMs`. */
 export const PROGRESS = { leastMs: 20_000, share: 0.2 }
 

@@ -1,6 +1,8 @@
 """`grapevine.compare` with a class of this module."""
 
 import os
+import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
@@ -31,6 +33,34 @@ class Pay(gym.Env):
         return self.np_random.random(1, np.float32), float(self.pay), self.left == 0, False, {}
 
 
+#: The first episode of the second run's training edits the module that has the wage.
+EDITING = """
+import pathlib
+import grapevine, gymnasium as gym, numpy as np
+import wages
+
+class Paid(gym.Env):
+    observation_space = gym.spaces.Box(0, 1, (1,), np.float32)
+    action_space = gym.spaces.Discrete(2)
+
+    def __init__(self, folder="", role=""):
+        self.folder, self.role = pathlib.Path(folder), role
+
+    def reset(self, *, seed=None, options=None):
+        super().reset(seed=seed)
+        if self.role == "train" and (self.folder / "compare.jsonl").stat().st_size > 0:
+            (self.folder / "wages.py").write_text("WAGE = 100")
+        return np.zeros(1, np.float32), {}
+
+    def step(self, action):
+        return np.zeros(1, np.float32), wages.WAGE, True, False, {}
+
+arguments = {"folder": str(pathlib.Path.cwd()), "role": "{role}"}
+(ranking,) = grapevine.compare(Paid, steps=128, seeds=2, jobs=1, env_kwargs=arguments, verbose=False).rankings
+print([run.score.mean for run in ranking.settings[0].runs], ranking.best.fresh.mean)
+"""
+
+
 class Compare(unittest.TestCase):
     def setUp(self) -> None:
         self.results = Path(self.enterContext(tempfile.TemporaryDirectory()), "night.jsonl")
@@ -49,6 +79,13 @@ class Compare(unittest.TestCase):
         stored = self.results.read_bytes()
         self.assertEqual(call(), comparison)
         self.assertEqual(self.results.read_bytes(), stored)
+
+    def test_runs_use_the_modules_as_they_were_at_the_start(self) -> None:
+        folder = self.results.parent
+        (folder / "wages.py").write_text("WAGE = 1")
+        (folder / "study.py").write_text(EDITING)
+        done = subprocess.run([sys.executable, "study.py"], cwd=folder, capture_output=True, text=True, check=False)
+        self.assertEqual((done.stdout, (folder / "wages.py").read_text()), ("[1, 1] 1\n", "WAGE = 100"), done.stderr)
 
     def test_wrong_calls_are_refused_before_any_run(self) -> None:
         cases: list[tuple[dict[str, Any], type[Exception], str]] = [

@@ -33,7 +33,7 @@ const FLAGS: readonly [string, string][] = [
   ['--until <goal>', 'steps=N per peer (100k) or total=N; solved, success=R'],
   ['--threshold <return>', 'mean return that counts as solved'],
   ['--eval-every <steps>', 'evaluation interval, in total steps of all peers'],
-  ['--episodes <n>', 'episodes per evaluation (20; ordinary runs: by their steps)'],
+  ['--episodes <n>', 'episodes per evaluation (20; per ordinary run: 100)'],
   ['--deterministic', 'ordinary runs: as for `start`; swarms: evaluate greedily'],
   ['--loss <p>', 'probability that a message or exchange fails (0)'],
   ['--latency <t>', 'latency between peers: 20ms, or 10ms-50ms'],

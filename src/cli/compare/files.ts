@@ -1,4 +1,5 @@
 /** The files that a comparison writes. */
+import { resolve } from 'node:path'
 import type { Given } from '../../sim/compare/grid.ts'
 import { flag } from '../../util/advice.ts'
 import { OutputFlag } from '../output-flag.ts'
@@ -14,10 +15,14 @@ export async function filesOf(
     ...(given.svg !== undefined && { svg: new OutputFlag('the picture', flag('svg'), String(given.svg)) }),
   }
   for (const output of Object.values(outputs)) await output.check()
-  return { file: String(given.results ?? DEFAULT_FILE), outputs }
+  return { file: resultsFileOf(given), outputs }
 }
 
-/** Whether a line of the results file is the result of a run. Ordinary and simulated runs may share a file. */
-export function isResult(value: object): boolean {
-  return 'cell' in value && 'curve' in value
+export function resultsFileOf(given: Given): string {
+  return String(given.results ?? DEFAULT_FILE)
+}
+
+/** The absolute path of the folder beside the results file, which has the runs' data folders and the records of their tasks. */
+export function runsFolderOf(given: Given): string {
+  return resolve(`${resultsFileOf(given).replace(/\.jsonl$/, '')}-runs`)
 }

@@ -14,7 +14,6 @@ import type { Io } from '../../session/io.ts'
 import { withStartSettings } from '../../session/launch.ts'
 import { programOf } from '../../session/program-words.ts'
 import type { NewRun } from '../../settings/new-run.ts'
-import type { PeerSettings } from '../../settings/settings.ts'
 import type { Given } from '../../sim/compare/grid.ts'
 import type { RunCell } from '../../sim/compare/ordinary.ts'
 import type { Entry } from '../../sim/compare/rankings.ts'
@@ -22,8 +21,8 @@ import { applyFinding } from '../../util/findings/apply.ts'
 import { commandLine } from '../../util/shell/command.ts'
 import { sortedJson } from '../../util/sorted-json.ts'
 import { POLICY_FILE } from '../limits.ts'
-import { privacyOf, sealedCell } from './sealed-cell.ts'
-import type { Shipping } from './shipping.ts'
+import type { KnownTasks, Tasks } from './one-task/tasks.ts'
+import { hiddenIn, sealedCell, shownCell } from './sealed-cell.ts'
 import { flagsOfRun, type RunOrder } from './trained.ts'
 
 export interface PlannedRun extends Entry {
@@ -31,8 +30,8 @@ export interface PlannedRun extends Entry {
   readonly plain: RunCell
   /** The names of those arguments. */
   readonly hidden: readonly string[]
-  /** The settings with which `start` would run its setting on this machine. */
-  readonly settings: PeerSettings
+  /** The run as the results file has it. */
+  readonly stored: RunCell
 }
 
 export interface Planning {
@@ -40,15 +39,18 @@ export interface Planning {
   readonly local: RunOrder['local']
   /** The folder that gets the runs' data folders. */
   readonly folder: string
-  readonly shipping: Shipping
+  readonly tasks: Tasks
   readonly io: Io
 }
 
-/** The runs, and the comparison's command without private values. Throws the errors with which `start` would refuse a setting. */
+/**
+ * Throws the errors with which `start` would refuse a setting. Otherwise it resolves with a function that lists the runs, once their tasks
+ * are known.
+ */
 export async function planRuns(
   cells: readonly RunCell[],
-  { given, local, folder, shipping, io }: Planning,
-): Promise<{ readonly runs: PlannedRun[]; readonly command: string }> {
+  { given, local, folder, tasks, io }: Planning,
+): Promise<(known: KnownTasks) => PlannedRun[]> {
   const keyOf = ({ flags }: RunCell): string => JSON.stringify(flags)
   const distinct = [...new Map(cells.map((cell) => [keyOf(cell), cell])).values()]
   const all = distinct.map((cell) => flagsOfRun({ cell, local }))
@@ -57,41 +59,38 @@ export async function planRuns(
       const { newRun } = settings.run as { readonly newRun: NewRun }
       const { plan } = explainRun(newRun, systemRandom, '', settings)
       requireFits(plan, settings, defaultMemoryLimit())
-      const task = shortDigest(JSON.stringify([plan.environment?.version, plan.environment?.files]))
       // Each run gives the warnings itself, so only a refusal counts here.
       for (const { code, message } of unnamedInFiles(
         findEnvironment(newRun.environment, newRun.environmentOptions),
         newRun.environmentOptions,
       ))
         applyFinding(code, message, { accepted: settings.accept }, () => undefined)
-      await shipping.add(distinct[i]!, settings)
-      const [module] = settings.modules
-      const privacy = privacyOf(given, module ? { id: newRun.environment, module } : null)
-      return [keyOf(distinct[i]!), { settings, newRun, task, ...privacy }] as const
+      await tasks.add(distinct[i]!, settings)
+      return [keyOf(distinct[i]!), { newRun, version: plan.environment!.version }] as const
     }),
   )
-  const runs = cells.map((plain): PlannedRun => {
-    const { settings, newRun, task, hidden } = plans.get(keyOf(plain))!
-    const cell = storedCell(plain, { env: newRun.environment, task }, hidden)
-    const dataDir = join(folder, `${newRun.algorithm}-seed${cell.seed}-${shortDigest(identityOf(cell))}`)
-    const policyFile = join(dataDir, POLICY_FILE)
-    const exportCommand = commandLine(['export', policyFile], { out: 'policy.onnx' }).replace('grapevine', () => programOf(io))
-    return { plain, hidden, settings, cell, algorithm: newRun.algorithm, dataDir, policyFile, exportCommand }
-  })
-  return { runs, command: plans.get(keyOf(cells[0]!))!.command }
+  return (known) => {
+    const taskOf = (cell: RunCell): string => known.of(cell)?.record.id ?? shortDigest(plans.get(keyOf(cell))!.version)
+    return cells.map((plain): PlannedRun => {
+      const { algorithm, environment } = plans.get(keyOf(plain))!.newRun
+      const hidden = hiddenIn(plain, known.of(plain)?.named)
+      const named = { ...withoutLocalOptions(plain), env: environment, task: taskOf(plain) }
+      const [stored, cell] = [sealedCell(named, hidden), shownCell(named, hidden, given, taskOf(cells[0]!))]
+      const dataDir = join(folder, `${algorithm}-seed${cell.seed}-${shortDigest(identityOf(stored))}`)
+      const policyFile = join(dataDir, POLICY_FILE)
+      const exportCommand = commandLine(['export', policyFile], { out: 'policy.onnx' }).replace('grapevine', () => programOf(io))
+      return { plain, hidden, stored, cell, algorithm, dataDir, policyFile, exportCommand }
+    })
+  }
 }
 
-/** Two stored cells are the same run if they have the same identity. */
-export function identityOf(cell: RunCell): string {
+/** Two stored cells have the same training if they have the same identity. Their scores may have different numbers of episodes. */
+export function identityOf({ episodes: _, ...cell }: RunCell): string {
   return sortedJson(cell)!
 }
 
-/**
- * The cell as the results file has it. The environment is `named` by its id and by a digest of its files, data files included. Private arguments are sealed,
- * and those that only say how Python runs on this machine are left out.
- */
-function storedCell(cell: RunCell, named: Pick<RunCell, 'env' | 'task'>, hidden: readonly string[]): RunCell {
+/** `cell` without the arguments that only say how Python runs on this machine. */
+function withoutLocalOptions(cell: RunCell): RunCell {
   const isLocal = (name: string) => namedSource(cell.env)?.inPython && LOCAL_OPTIONS.some((option) => name === `set.env.${option}`)
-  const flags = Object.fromEntries(Object.entries(cell.flags).filter(([name]) => !isLocal(name)))
-  return sealedCell({ ...cell, ...named, flags }, hidden)
+  return { ...cell, flags: Object.fromEntries(Object.entries(cell.flags).filter(([name]) => !isLocal(name))) }
 }

@@ -8,14 +8,10 @@ import { type Given, peersOf } from '../../sim/compare/grid.ts'
 import { usageError } from '../../util/errors.ts'
 import { type Form, Voice } from './voice.ts'
 
-/** The flags of `start` that a simulation does not take. */
-const ORDINARY_FLAGS = ['cores', 'accept']
-
 /** Runs the comparison and returns the exit code. */
 export async function compare(given: Given, io: Io, form: Form = given.json === true ? 'json' : 'text'): Promise<number> {
   using voice = new Voice(io, form)
   if (peersOf(given).every((peers) => peers === 1)) return await (await import('./ordinary.ts')).compareOrdinary(given, voice)
-  const unused = ORDINARY_FLAGS.find((name) => given[name] !== undefined)
-  if (unused !== undefined) throw usageError(`--${unused} is for ordinary runs, and these are simulated; leave it out, or give --peers 1.`)
+  if (given.cores !== undefined) throw usageError('--cores is for ordinary runs, and these are simulated; leave it out, or give --peers 1.')
   return await (await import('./simulated.ts')).compareSimulated(given, voice)
 }

@@ -1,44 +1,73 @@
-/** Keeps private arguments (envs/privacy) out of a comparison's results, tables and pictures. */
-import { isSeal, sealWith } from '../../envs/privacy/arguments.ts'
+/** Keeps private arguments (envs/privacy) out of a comparison's results, tables and pictures, whether they are set or varied. */
+import { privateOptions, sealWith } from '../../envs/privacy/arguments.ts'
 import { namedValues, withoutPrivateText } from '../../envs/privacy/text.ts'
-import type { OwnModule } from '../../ports/learner-settings.ts'
-import { ENVIRONMENT_PREFIX, earlyOptions } from '../../settings/assignments.ts'
-import { privateNames, withPlaceholders } from '../../settings/machines/private-flags.ts'
-import { assignmentsOf, type Cell } from '../../sim/compare/cell.ts'
-import { type Given, variedIn } from '../../sim/compare/grid.ts'
+import { ENVIRONMENT_PREFIX } from '../../settings/assignments.ts'
+import { PLACEHOLDER, withPlaceholders } from '../../settings/machines/private-flags.ts'
+import { type Cell, environmentOptionsOf, type Placed } from '../../sim/compare/cell.ts'
+import { type Given, learningChoices, variedIn } from '../../sim/compare/grid.ts'
 import { commandAsTyped, type Flags } from '../../util/shell/command.ts'
+import type { Named } from './one-task/sample.ts'
 
-/** The names of the private arguments among `--set`, and the comparison's command without their values. `own` is its custom environment. */
-export function privacyOf(
-  given: Given,
-  own: { readonly id: string; readonly module: OwnModule } | null,
-): { readonly hidden: readonly string[]; readonly command: string } {
-  const hidden = own === null ? [] : privateNames({ ...own.module, id: own.id, options: {} }, earlyOptions([given.set], given.env))
-  const vary = variedIn(given).map((one) => (typeof one === 'string' ? one : one.join('=')))
-  const typed = { ...(given as Flags), ...(vary.length > 0 && { vary }) }
-  return { hidden, command: commandAsTyped(['compare'], withPlaceholders(typed, hidden)) }
+/** A run with its private arguments, and the `--set` names of those arguments. */
+export interface Private {
+  readonly plain: Placed
+  readonly hidden: readonly string[]
 }
 
-/** Returns `text` without the values of those arguments of the cell `plain` whose names are `hidden`. */
-export function withoutPrivate(
-  text: string,
-  { plain, hidden }: { readonly plain: Pick<Cell, 'env' | 'flags'>; readonly hidden: readonly string[] },
-): string {
-  const all = namedValues(ENVIRONMENT_PREFIX, earlyOptions([assignmentsOf(plain.flags)], plain.env))
+type Sealable = Pick<Cell, 'env' | 'task' | 'flags' | 'study'>
+
+/** The `--set` names of the private arguments of `cell`. `named` is its environment, or undefined if that is built in. */
+export function hiddenIn(cell: Placed, named: Named | undefined): string[] {
+  if (named?.module === undefined) return []
+  const options = privateOptions({ id: named.id, version: named.module.version, options: environmentOptionsOf(cell) })
+  return Object.keys(namedValues(ENVIRONMENT_PREFIX, options))
+}
+
+/** The comparison's command, without the values of the arguments that are `hidden` in any of its runs. */
+export function commandOf(given: Given, hidden: readonly string[]): string {
+  const choices = new Map(learningChoices(given))
+  const vary = variedIn(given).map((one) => {
+    const typed = typeof one === 'string' ? one : one.join('=')
+    const name = typed.split('=')[0]!
+    return hidden.includes(name) ? `${name}=${choices.get(`set.${name}`)!.map((_, i) => `${PLACEHOLDER}${i + 1}`)}` : typed
+  })
+  return commandAsTyped(['compare'], withPlaceholders({ ...(given as Flags), ...(vary.length > 0 && { vary }) }, hidden))
+}
+
+/** A sentence that explains the labels of `shownCell`, or null if no varied argument is `hidden`. */
+export function numberingNote(given: Given, hidden: readonly string[]): string | null {
+  const [name] = learningChoices(given).flatMap(([one, values]) => (values.length > 1 && hidden.includes(setName(one)) ? setName(one) : []))
+  return name === undefined ? null : `Text arguments are private, so ${name} #1 stands for the first value that was given, and so on.`
+}
+
+/** Returns `text` without the private values of a run. */
+export function withoutPrivate(text: string, { plain, hidden }: Private): string {
+  const all = namedValues(ENVIRONMENT_PREFIX, environmentOptionsOf(plain))
   return withoutPrivateText(text, Object.fromEntries(Object.entries(all).filter(([name]) => hidden.includes(name))))
 }
 
+/** `cell` for the results file, with a seal for each `hidden` value. The salt follows from the task, so that a repeated command finds it. */
+export function sealedCell<C extends Sealable>(cell: C, hidden: readonly string[]): C {
+  return withValues(cell, hidden, (name, value) => sealWith(name, value, cell.task ?? cell.env))
+}
+
 /**
- * Returns `cell` with a seal for each `--set` value that has one of these `names`. The salt follows from the environment, so that a repeated
- * command finds its earlier results. Values of `--vary` are not among the names, because they label the rows.
+ * `cell` for labels, tables and pictures. A `hidden` value that is varied gets its position among the given ones, such as #2. Any other gets
+ * a seal with the salt of `occasion`, which must be the same for all runs.
  */
-export function sealedCell<C extends Pick<Cell, 'env' | 'task' | 'flags' | 'study'>>(cell: C, names: readonly string[]): C {
-  const sealedFlags = (flags: Cell['flags']): Cell['flags'] => {
-    const isPrivate = ([name, value]: [string, string]) => names.includes(name.replace(/^set\./, '')) && !isSeal(value)
-    const seals = Object.entries(flags)
-      .filter(isPrivate)
-      .map(([name, value]) => [name, sealWith(name, value, cell.task ?? cell.env)])
-    return { ...flags, ...Object.fromEntries(seals) }
-  }
-  return { ...cell, flags: sealedFlags(cell.flags), ...(cell.study && { study: sealedFlags(cell.study) }) }
+export function shownCell<C extends Sealable>(cell: C, hidden: readonly string[], given: Given, occasion: string): C {
+  return withValues(cell, hidden, (name, value) => {
+    const values = new Map(learningChoices(given)).get(name)!
+    return values.length > 1 ? `#${values.indexOf(value) + 1}` : sealWith(name, value, occasion)
+  })
+}
+
+function withValues<C extends Sealable>(cell: C, hidden: readonly string[], replace: (name: string, value: string) => string): C {
+  const replaced = (flags: Cell['flags']): Cell['flags'] =>
+    Object.fromEntries(Object.entries(flags).map(([name, value]) => [name, hidden.includes(setName(name)) ? replace(name, value) : value]))
+  return { ...cell, flags: replaced(cell.flags), ...(cell.study && { study: replaced(cell.study) }) }
+}
+
+function setName(flagName: string): string {
+  return flagName.replace(/^set\./, '')
 }

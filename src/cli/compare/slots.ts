@@ -1,7 +1,7 @@
 /** Runs the jobs of a comparison on the slots of this machine and of `--hosts`, and shows their progress with the time left. */
 
 import { withHostsFiles } from '../../launch/hosts-file.ts'
-import { type Job, machinesOf, type Place } from '../../launch/slots/machines.ts'
+import { type Job, machinesOf } from '../../launch/slots/machines.ts'
 import { JobQueue, type Outcome, type QueueListener } from '../../launch/slots/queue.ts'
 import { timeLeft } from '../../launch/slots/time-left.ts'
 import type { Task } from '../../launch/task.ts'
@@ -16,16 +16,15 @@ import { coresOf } from '../../sim/compare/ordinary.ts'
 import { flag } from '../../util/advice.ts'
 import { usageError } from '../../util/errors.ts'
 import { MAX_JOBS, PROGRESS } from '../limits.ts'
-import type { JobRequest } from './job.ts'
+import type { Checked } from './one-task/checked-job.ts'
 import type { Voice } from './voice.ts'
 
-export interface CellJob<Answer> extends Omit<Job, 'request'> {
+export interface CellJob<Answer> extends Job {
   /** Names the run's settings. Runs with the same label take about equally long. */
   readonly label: string
   readonly seed: number
   /** The most steps of the run, if its record shows how many it has made. */
   readonly steps: number | undefined
-  request(place: Place): JobRequest
   /** Takes the result, and returns its text for the progress line. */
   answered(answer: Answer, host: string): string
   /** Takes the reason of a failure, and returns it as it may be shown. */
@@ -60,19 +59,22 @@ export async function slotsOf(given: Given): Promise<Pick<Slots, 'hosts'>> {
 export async function runJobs<Answer>(jobs: readonly CellJob<Answer>[], slots: Slots, voice: Voice): Promise<void> {
   const progress = new Progress(jobs, hasRemote(slots.hosts), voice)
   await queueJobs(jobs, slots, voice, progress, (job, steps) => progress.stepped(job, steps))
-  if (!progress.isComplete && !voice.leaving.aborted)
+  if (!progress.isComplete && hasRemote(slots.hosts) && !voice.leaving.aborted)
     voice.warn(`No host is left for the remaining runs; fix what was reported for each, or leave ${flag('jobs', 0)} out to run them here.`)
 }
 
-/** Runs one job on this machine. Resolves with null after Ctrl-C. */
-export async function runHere<Answer>(job: Job, slots: Slots, voice: Voice): Promise<Outcome<Answer> | null> {
-  let last: Outcome<Answer> | null = null
-  const ended = (_: unknown, __: string, outcome: Outcome<Answer>): void => {
-    last = 'lost' in outcome ? null : outcome
-  }
-  const hosts = [{ ...slots.hosts.find(isLocal), name: LOCALHOST, peers: 1 }]
-  await queueJobs([job], { ...slots, hosts }, voice, { slots: () => undefined, began: () => undefined, ended })
-  return last
+/** Runs `jobs` on this machine, without progress lines. A job that could not end, as after Ctrl-C, gets no call of `ended`. */
+export async function runHere<J extends Job, Answer>(
+  jobs: readonly J[],
+  slots: Slots,
+  voice: Voice,
+  ended: (job: J, outcome: Exclude<Outcome<Answer>, { readonly lost: string }>) => void,
+): Promise<void> {
+  await queueJobs<J, Answer>(jobs, { ...slots, hosts: [slots.hosts.find(isLocal) ?? { name: LOCALHOST, peers: 1 }] }, voice, {
+    slots: () => undefined,
+    began: () => undefined,
+    ended: (job, _, outcome) => 'lost' in outcome || ended(job, outcome),
+  })
 }
 
 async function queueJobs<J extends Job, Answer>(
@@ -84,8 +86,21 @@ async function queueJobs<J extends Job, Answer>(
 ): Promise<void> {
   const say = (text: string, isWarning: boolean) => (isWarning ? voice.warn(text) : voice.say(terminalSafe(text)))
   const { leaving, io } = voice
-  const machines = await machinesOf<J, Answer>(hosts, { words: ['compare', '--cell'], folder, task, ssh: sshOptions(io), say, onSteps })
-  await new JobQueue(jobs, listener, systemClock).run(machines, leaving)
+  const machines = await machinesOf<J, Checked<Answer>>(hosts, {
+    words: ['compare', '--cell'],
+    folder,
+    task,
+    ssh: sshOptions(io),
+    say,
+    onSteps,
+  })
+  const unwrapping: QueueListener<J, Checked<Answer>> = {
+    slots: (count) => listener.slots(count),
+    began: (job, host) => listener.began(job, host),
+    // A job that has an answer without a result has met an objection, and so is lost.
+    ended: (job, host, outcome) => listener.ended(job, host, 'answer' in outcome ? { answer: outcome.answer.result! } : outcome),
+  }
+  await new JobQueue(jobs, unwrapping, systemClock).run(machines, leaving)
 }
 
 interface Running {

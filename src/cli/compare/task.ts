@@ -1,6 +1,7 @@
 /** Plans or runs one simulation of a comparison in this process, after registering its environment if that is a custom one. */
 
 import { namedSource } from '../../envs/source.ts'
+import type { BrokenRule } from '../../learn/evaluate/broken.ts'
 import { awaitingIfNeeded, loadOwnModule } from '../../platform/node/modules/own-module.ts'
 import type { OwnModule } from '../../ports/learner-settings.ts'
 import { surveyedSimulation } from '../../session/simulation.ts'
@@ -18,9 +19,9 @@ export async function planHere(cell: Cell): Promise<CellPlan> {
   return { ...plan, settings: await surveyedSimulation(plan.settings, module) }
 }
 
-export async function runHere(cell: Cell, finalEpisodes = 0): Promise<CellResult> {
+export async function runHere(cell: Cell, finalEpisodes = 0, broken?: BrokenRule): Promise<CellResult> {
   const plan = await planHere(cell)
-  return awaitingIfNeeded(() => runCell(cell, plan, finalEpisodes))
+  return awaitingIfNeeded(() => runCell(cell, plan, finalEpisodes, broken))
 }
 
 /**

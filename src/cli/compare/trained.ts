@@ -6,14 +6,13 @@ import { earlyNumbered } from '../../daemon/peer-indices.ts'
 import { runPolicy, storeLastScore } from '../../daemon/results/run-policy.ts'
 import { usualPolicy } from '../../daemon/results/usual-policy.ts'
 import { recordIn } from '../../launch/host/recorded.ts'
-import { instancesWithin } from '../../learn/collect/instances.ts'
-import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
+import { BROKEN_EPISODES } from '../../learn/evaluate/broken.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import { RunRecord } from '../../observe/reports/run-record.ts'
 import { scoreOf } from '../../peer/evaluating/baselines.ts'
-import { CUT } from '../../peer/evaluating/limits.ts'
-import { interruptible } from '../../platform/node/interrupts.ts'
-import { engineFor, evaluatePolicy, type PolicyPlay } from '../../saved/evaluate-policy.ts'
+import { systemClock } from '../../platform/node/clock.ts'
+import { folderStorage } from '../../platform/node/storage.ts'
+import { engineFor } from '../../saved/evaluate-policy.ts'
 import { exportPolicy } from '../../saved/export-policy.ts'
 import type { EnvironmentChoice } from '../../saved/played-environment.ts'
 import { loadSavedPolicy, type SavedPolicy, withArgumentsIn } from '../../saved/saved-policy.ts'
@@ -26,19 +25,14 @@ import type { CreateDaemon } from '../../session/run-daemon.ts'
 import { earlyAssignments, earlyOptions, typedOptions } from '../../settings/assignments.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
 import { assignmentsOf, environmentAssignments } from '../../sim/compare/cell.ts'
-import { EVALUATION_SHARES } from '../../sim/compare/limits.ts'
-import {
-  type Allowed,
-  episodeSeed,
-  episodesWithin,
-  type RunCell,
-  type Score,
-  stepsPlayed,
-  type Trained,
-} from '../../sim/compare/ordinary.ts'
+import { SCORE_TIME } from '../../sim/compare/limits.ts'
+import type { RunCell, Scored, Trained } from '../../sim/compare/ordinary.ts'
+import { markSampling } from '../../store/mark-sampling.ts'
 import { GrapevineError } from '../../util/errors.ts'
+import { acceptedIn } from '../../util/findings/apply.ts'
 import { POLICY_FILE } from '../limits.ts'
 import { environmentChoice } from '../policies/saved.ts'
+import { type Player, planScore, scored } from './scoring.ts'
 import { startFlags } from './shipping.ts'
 
 export interface RunOrder {
@@ -49,7 +43,11 @@ export interface RunOrder {
 
 export interface JudgingOrder extends RunOrder {
   readonly dataDir: string
-  readonly allowed: Allowed
+  readonly use: 'score' | 'fresh'
+  /** Undefined for the number that a new run would get. */
+  readonly episodes: number | undefined
+  /** The expected steps of an episode. */
+  readonly length: number
 }
 
 /** The command `start` of a run. */
@@ -61,37 +59,46 @@ export function flagsOfRun({ cell: { env, seed, flags, shared }, local }: RunOrd
 /** Trains the run in `folder`. Resolves with null if it was stopped before its end. Throws if it fails. */
 export async function trained(order: RunOrder, folder: string, context: Context): Promise<Trained | null> {
   const { cell } = order
+  const beganMs = systemClock.now()
   const events = await train({ ...order, local: { ...order.local, 'data-dir': folder } }, context)
   const stopped = events.find((event) => event.event === 'stopped')
   if (stopped === undefined || !/^(solved|success|reached |plateau)/.test(stopped.reason)) return null
   const { steps } = stopped
+  const allowedMs = Math.max(SCORE_TIME.leastMs, SCORE_TIME.share * (systemClock.now() - beganMs))
   const record = RunRecord.decode(await recordIn(folder))
   const length = record.curves.points.at(-1)?.statistics['rollout/ep_len_mean'] ?? steps
   const choice = { options: typedOptions(earlyAssignments([assignmentsOf(cell.flags)])) }
-  const { warnings, ...scored } = await withIndices(order, context.io, async () => {
+  const { score, warnings } = await withIndices(order, context.io, async () => {
     const request = { path: folder, choice, fetchHosts: undefined, warn: warningsTo(context.io.err) }
     // Without evaluations, choosing an earlier policy would take further episodes, so the run's result is its last policy.
     const isLast = cell.shared['eval-every'] === '0' && !asksForSearch(cell.flags.search)
     const policy = await hinted(() => (isLast ? runPolicy('self', request) : usualPolicy(request)))
-    await hinted(() => exportPolicy(policy, 'safetensors', join(folder, POLICY_FILE), { engine: null, played: null }))
-    const allowed = { steps: EVALUATION_SHARES.each * steps, length }
-    const { outcomes, ...result } = await played(policy, choice, { cell, use: 'score', allowed }, context.io)
+    const player = await playerOf(policy, choice, { ...order, length }, context.io)
+    const { episodes, needsSampling } = await hinted(() => planScore(player, allowedMs, systemClock))
+    const { outcomes, ...result } = await hinted(async () =>
+      scored(player, 'score', { episodes: cell.episodes ?? episodes, needsSampling }),
+    )
+    const facts = { ...policy.facts, ...(needsSampling && { needsSampling }) }
+    await hinted(() => exportPolicy({ ...policy, facts }, 'safetensors', join(folder, POLICY_FILE), { engine: null, played: null }))
+    if (isLast && needsSampling) await markSampling(folderStorage(folder), folder)
     // The run itself has only a training return, which `runs` and `report` would show in place of this score.
     if (isLast) await storeLastScore(folder, scoreOf(outcomes))
     return result
   })
   const ofTraining = events.flatMap((event) => (event.event === 'warning' ? [[event.code, event.message] as const] : []))
-  return { steps, ...curveIn(record), ...scored, warnings: [...new Map(ofTraining).values(), ...warnings] }
+  return { steps, ...curveIn(record), score, length, warnings: [...new Map(ofTraining).values(), ...warnings] }
 }
 
-/** The score of a finished run's policy on fresh episodes. */
-export function judged(order: JudgingOrder, io: Io): Promise<Score> {
-  const { cell, dataDir, allowed } = order
+/** A further score of a finished run's policy, which acts as it did for its first score. */
+export function judged(order: JudgingOrder, io: Io): Promise<Scored> {
+  const { cell, dataDir, use } = order
   const { env, flags } = cell
   return withIndices(order, io, async () => {
     const choice = await environmentChoice(env, environmentAssignments(flags), io.err)
     const policy = await withArgumentsIn(dataDir, await hinted(() => loadSavedPolicy(join(dataDir, POLICY_FILE), choice)))
-    return (await played(policy, choice, { cell, use: 'fresh', allowed }, io)).score
+    const player = await playerOf(policy, choice, order, io)
+    const episodes = order.episodes ?? (await hinted(() => planScore(player, SCORE_TIME.leastMs, systemClock))).episodes
+    return (await hinted(async () => scored(player, use, { episodes, needsSampling: policy.facts.needsSampling === true }))).score
   })
 }
 
@@ -123,37 +130,15 @@ async function withIndices<T>({ cell, local }: RunOrder, io: Io, work: () => Pro
   return work().finally(() => claim.release())
 }
 
-/** Plays the policy with greedy actions unless it needs sampled ones. */
-async function played(
+async function playerOf(
   saved: SavedPolicy,
-  named: EnvironmentChoice,
-  { cell, use, allowed }: { readonly cell: RunCell; readonly use: 'score' | 'fresh'; readonly allowed: Allowed },
+  choice: EnvironmentChoice,
+  { cell, local, length }: RunOrder & Pick<Player, 'length'>,
   io: Io,
-): Promise<Pick<Trained, 'score' | 'scoreSteps' | 'warnings'> & { readonly outcomes: Parameters<typeof scoreOf>[0] }> {
-  const choice = { ...named, needsArguments: true as const }
-  const { played: policy } = await reportedPlay(saved, choice, io.err)
-  const engine = await engineFor(policy.facts)
-  const how: PolicyPlay = {
-    ...(cell.episodes === undefined
-      ? episodesWithin(allowed, instancesWithin(MAX_EVALUATION_ROWS, policy.facts))
-      : { episodes: cell.episodes }),
-    seed: episodeSeed(cell.seed, use),
-    deterministic: !policy.facts.needsSampling,
-    mostLength: Math.max(CUT.least, Math.ceil(CUT.times * allowed.length)),
-  }
-  const { mean, deviation, lengths, successRate, nEnvs, outcomes, warnings } = await hinted(() =>
-    interruptible(() => evaluatePolicy(policy, engine, how)),
-  )
-  if (!Number.isFinite(mean))
-    throw new GrapevineError('comparison', 'local', `The policy's mean return is ${mean}; check the environment's rewards.`)
-  const episodes = lengths.length
-  const score = {
-    ...{ mean, standardError: episodes > 1 ? deviation / Math.sqrt(episodes) : null },
-    ...{ episodes, steps: lengths.reduce((sum, length) => sum + length, 0) },
-    ...(successRate !== undefined && { successRate }),
-  }
-  const scoreSteps = stepsPlayed({ episodes, nEnvs }, score.steps / episodes)
-  return { score, scoreSteps, outcomes, warnings: warnings.map(({ message }) => message) }
+): Promise<Player> {
+  const { played: policy } = await reportedPlay(saved, { ...choice, needsArguments: true }, io.err)
+  const acceptsBroken = acceptedIn(local.accept).includes(BROKEN_EPISODES)
+  return { seed: cell.seed, length, acceptsBroken, policy, engine: await engineFor(policy.facts) }
 }
 
 function curveIn({ evaluations, returns, curves }: RunRecord): Pick<Trained, 'curve' | 'curveOf'> {

@@ -29,12 +29,17 @@ export interface Place {
   readonly isCopy: boolean
 }
 
+/** `again` is why the job must run again. `leave` has the sentences that say why its machine must also take no further job. */
+export type Objection = { readonly again: string } | { readonly leave: string }
+
 export interface Job {
   /** The absolute path on this machine of the job's folder. Whatever is there is replaced. */
   readonly folder: string
   request(place: Place): object
-  /** Called when the job's folder has come home from `host`. Resolves with why no result of that host can be used, or with null. */
-  objection?(host: string): Promise<string | null>
+  /** Asked now and then while the job runs. If it is true, the job is stopped. */
+  isSpoiled?(): boolean
+  /** Called when the job has ended on `host`, with its answer if it has one. Returns null if that outcome counts. */
+  objection?(host: string, answer: unknown): Objection | null
 }
 
 export interface MachinesOptions<J> {
@@ -118,20 +123,22 @@ class JobConnection<J extends Job, Answer> implements Connection<J, Answer> {
   async run(job: J): Promise<Outcome<Answer>> {
     const [id, link, { isCopy }] = [this.#next++, this.#link, this.#place]
     const report = (steps: number) => this.#running.has(id) && this.#options.onSteps(job, steps)
-    const poll = setInterval(() => link.call('jobSteps', id).then(report, () => undefined), JOB_POLL_MS)
+    const look = () => (job.isSpoiled?.() ? this.#drop(id) : link.call('jobSteps', id).then(report, () => undefined))
+    let poll: NodeJS.Timeout | undefined
     this.#running.add(id)
     try {
       await remove(job.folder, { recursive: true })
       await mkdir(job.folder, { recursive: true, mode: 0o700 })
       if (this.#closing !== null) return { lost: 'it was stopped' }
       const order = { id, words: this.#options.words, request: job.request(this.#place), folder: isCopy ? undefined : job.folder }
+      poll = setInterval(look, JOB_POLL_MS)
       const { failure, wasKilled, files } = await link.call('runJob', order)
       for (const file of files) await this.#fetch(id, file, job.folder)
+      const answer = failure === null ? parsedJson(await readFile(join(job.folder, ANSWER_FILE), 'utf8').catch(() => '')) : undefined
+      const objection = job.objection?.(this.#name, answer)
+      if (objection) return 'leave' in objection ? this.#leaveOut(objection.leave) : { lost: objection.again }
       if (failure !== null) return wasKilled ? { lost: failure } : { failure }
-      const answer = parsedJson(await readFile(join(job.folder, ANSWER_FILE), 'utf8').catch(() => ''))
-      if (answer === undefined) return { lost: 'it was stopped' }
-      const objection = isCopy ? await job.objection?.(this.#name) : null
-      return objection ? this.#leaveOut(objection) : { answer: answer as Answer }
+      return answer === undefined ? { lost: 'it was stopped' } : { answer: answer as Answer }
     } catch (error) {
       // This also waits until `isLost` is set, if the connection's end was the cause.
       await this.#drop(id)
@@ -148,12 +155,11 @@ class JobConnection<J extends Job, Answer> implements Connection<J, Answer> {
   }
 
   #leaveOut(objection: string): Outcome<Answer> {
-    if (this.#closing === null)
-      this.#options.say(`host ${this.#name} is left out, and its runs go to the next free slots: ${objection}`, true)
+    if (this.#closing === null) this.#options.say(objection, true)
     this.isLost = true
     this.isUnfit = true
     void this.close()
-    return { lost: 'its host is left out' }
+    return { lost: 'its environment differs' }
   }
 
   /** A host that does not answer ends the job itself once its connection closes. */

@@ -11,7 +11,7 @@ import { ENVIRONMENT_PREFIX, withRanges } from '../assignments.ts'
 import { EVAL_ENV_PREFIX, type EvalEnvSettings, hasCustomEvalEnv } from '../eval-env.ts'
 
 /** What a command has in place of a value that the user must fill in. */
-const PLACEHOLDER = 'VALUE'
+export const PLACEHOLDER = 'VALUE'
 
 /** Stands for the custom environment that `--env` or `--eval-env` names, before it is loaded. Its language decides what is private. */
 export function customEnvironment(named: string): Stated {

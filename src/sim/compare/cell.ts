@@ -4,8 +4,10 @@
  */
 
 import { createEngine } from '../../engines/create.ts'
+import type { Options } from '../../envs/options.ts'
 import { thresholdOf } from '../../envs/registry.ts'
 import { isIsolated } from '../../envs/rehearsal/instances.ts'
+import type { BrokenRule } from '../../learn/evaluate/broken.ts'
 import type { ActingReplica } from '../../learn/evaluate/episode-runner.ts'
 import { Evaluator } from '../../learn/evaluate/evaluate.ts'
 import type { Evaluation } from '../../learn/evaluate/evaluation.ts'
@@ -14,7 +16,7 @@ import { playedVector } from '../../learn/evaluate/match.ts'
 import { MAX_EVALUATION_ROWS } from '../../learn/limits.ts'
 import { planTask } from '../../learn/task-plan.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
-import { ENVIRONMENT_PREFIX } from '../../settings/assignments.ts'
+import { ENVIRONMENT_PREFIX, earlyOptions } from '../../settings/assignments.ts'
 import { asksForSearch } from '../../settings/search/read.ts'
 import { GrapevineError, usageError } from '../../util/errors.ts'
 import { meanOf } from '../../util/numbers.ts'
@@ -29,7 +31,7 @@ export interface Cell {
   readonly algo: string
   /** The environment's id, or the user's name for a custom environment. */
   readonly env: string
-  /** The digest of a custom environment, so that a changed environment makes a different cell. */
+  /** Identifies the state of a custom environment, so that a changed environment makes a different cell. */
   readonly task?: string
   readonly nodes: number
   readonly seed: number
@@ -54,6 +56,9 @@ export interface Cell {
   /** If set, the run continues to its last step even after it reaches the threshold, and no threshold is required. */
   readonly whole?: true
 }
+
+/** What decides the environment of a run. */
+export type Placed = Pick<Cell, 'env' | 'flags'>
 
 export interface CellResult {
   readonly cell: Cell
@@ -113,6 +118,11 @@ export function environmentAssignments(flags: Cell['flags']): string[] {
   return assignmentsOf(flags).filter((text) => text.startsWith(ENVIRONMENT_PREFIX))
 }
 
+/** The arguments of the cell's environment, as the user gave them. */
+export function environmentOptionsOf({ env, flags }: Placed): Options {
+  return earlyOptions([assignmentsOf(flags)], env)
+}
+
 export interface CellPlan {
   readonly environment: string
   readonly settings: SimulateSettings
@@ -149,13 +159,16 @@ export function planCell(cell: Cell, environment: string): CellPlan {
 
 /**
  * Creates the cell's evaluation function. Given a replica and the evaluation's index, it returns the mean unnormalised return of whole
- * episodes, or the success rate.
+ * episodes, or the success rate. By default a broken episode counts as the worst one seen, as among the evaluations of any run.
  */
-export async function evaluatorFor(plan: CellPlan, cell: Cell): Promise<(replica: ActingReplica, index: number) => number> {
+export async function evaluatorFor(
+  plan: CellPlan,
+  cell: Cell,
+): Promise<(replica: ActingReplica, index: number, broken?: BrokenRule) => number> {
   const { seed, episodes = SUSTAINED_EPISODES, greedy } = cell
   const { evaluator } = await openEvaluator(plan, cell)
-  return (replica, index) => {
-    const options = { episodes, deterministic: greedy === true, seed: EVALUATION_SEED * (seed + 1) + 1_000 * index }
+  return (replica, index, broken) => {
+    const options = { episodes, broken, deterministic: greedy === true, seed: EVALUATION_SEED * (seed + 1) + 1_000 * index }
     return measured(evaluator.evaluate(replica, options), cell)
   }
 }
@@ -187,9 +200,9 @@ export function measured({ mean, successRate, returns }: Evaluation, { ofSuccess
 
 /**
  * Runs a cell in this process. In a search, the candidate with the best score is evaluated. The final policy is evaluated on at least
- * `finalEpisodes` episodes.
+ * `finalEpisodes` episodes, of which a `broken` one by default fails the run.
  */
-export async function runCell(cell: Cell, planned: CellPlan, finalEpisodes = 0): Promise<CellResult> {
+export async function runCell(cell: Cell, planned: CellPlan, finalEpisodes = 0, broken: BrokenRule = 'fails'): Promise<CellResult> {
   const { nodes, steps, evalEvery } = cell
   const meanReturn = await evaluatorFor(planned, cell)
   const returns = new Sustained(planned.threshold)
@@ -216,7 +229,7 @@ export async function runCell(cell: Cell, planned: CellPlan, finalEpisodes = 0):
     const stepsToGo = (returns.evaluations.length + 1) * evalEvery - own
     updatesToGo = Math.ceil((stepsToGo * updates) / Math.max(1, own))
     if ((sustained === null || cell.whole === true) && own < steps) return
-    for (let i = 0; i * (cell.episodes ?? SUSTAINED_EPISODES) < finalEpisodes; i++) finalMeans.push(meanReturn(judged(peers, i), i))
+    for (let i = 0; i * (cell.episodes ?? SUSTAINED_EPISODES) < finalEpisodes; i++) finalMeans.push(meanReturn(judged(peers, i), i, broken))
     over.abort()
     updatesToGo = Number.POSITIVE_INFINITY
   }

@@ -37,10 +37,10 @@ type Flags = Readonly<Record<string, string>>
 export type Choice = readonly [string, readonly string[]]
 
 /**
- * Lists the runs ("cells") of a comparison. `task` is the value of `--env`, with the digest of a custom environment. Throws `usage` if one
+ * Lists the runs ("cells") of a comparison. `task` has the value of `--env`. Throws `usage` if one
  * of the comparison's own flags is invalid.
  */
-export function gridOf(given: Given, task: { readonly env: string; readonly digest?: string }): readonly Cell[] {
+export function gridOf(given: Given, task: { readonly env: string }): readonly Cell[] {
   const peers = peersOf(given)
   const seeds = seedsOf(given)
   const { steps, isTotal, solved, rate } = endOf(given.until)
@@ -52,7 +52,6 @@ export function gridOf(given: Given, task: { readonly env: string; readonly dige
     throw usageError('--threshold is a return, and --until success compares success rates; leave one out.')
   const choices = learningChoices(given)
   const common = {
-    ...(task.digest === undefined ? {} : { task: task.digest }),
     ...episodes,
     ...(given.deterministic === true && { greedy: true as const }),
     ...(solved ? {} : { whole: true as const, until: `${isTotal ? 'total' : 'steps'}=${steps}` }),

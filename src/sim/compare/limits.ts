@@ -29,13 +29,13 @@ export const MAX_SEEDS = 1_000
 export const MAX_CELLS = 10_000
 
 /**
- * The steps that evaluations may add to ordinary runs, as shares of their training steps. `each` is for a run's own score. `all` also covers
- * the fresh episodes of the best policy. It stays below a quarter, because a policy's episodes may be longer than those of its training.
+ * The time for the episodes that score an ordinary run, unless their number is given: `share` of its training time, but at least `leastMs`.
+ * Only a slow simulator plays fewer episodes because of it.
  */
-export const EVALUATION_SHARES = { each: 1 / 6, all: 1 / 5 }
+export const SCORE_TIME = { share: 1 / 6, leastMs: 30_000 }
 
-/** The most of an evaluation's steps that may go into checking whether its copies of the environment follow their seeds. */
-export const CHECK_SHARE = 0.2
+/** An outcome that a sample lacks comes at most this often in as many further episodes, at 95 % confidence (the rule of three). */
+export const UNSEEN_LOSSES = 3
 
 /** A gap that would need more seeds than this to become clear is reported as too small to find. */
 export const MOST_ADVISED_SEEDS = 100

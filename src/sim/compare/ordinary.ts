@@ -4,7 +4,6 @@
  */
 
 import { SEED_LIMIT } from '../../envs/seeds.ts'
-import { TRACED_STEPS } from '../../learn/evaluate/seeding.ts'
 import { MAX_CORES } from '../../settings/limits.ts'
 import { readUntil } from '../../settings/until.ts'
 import { wholeNumber } from '../../settings/values.ts'
@@ -13,7 +12,7 @@ import { usageError } from '../../util/errors.ts'
 import { seededRandom } from '../../util/random.ts'
 import type { Cell, CellResult } from './cell.ts'
 import { combinations, episodesOf, type Given, learningChoices, list, read, requireFewCells, SEVERAL_PEERS_FLAGS, seedsOf } from './grid.ts'
-import { CHECK_SHARE, DEFAULT_STEPS, EVALUATION_SHARES, FINAL_EPISODES } from './limits.ts'
+import { DEFAULT_STEPS, SCORE_TIME } from './limits.ts'
 
 export interface RunCell extends Pick<Cell, 'env' | 'task' | 'seed' | 'episodes'> {
   /** The settings that are compared, by the names of their flags. Names that begin with `set.` are `--set` assignments. */
@@ -32,6 +31,17 @@ export interface Score {
   readonly steps: number
   /** Absent if the environment reports no success. */
   readonly successRate?: number
+  /** True if the actions were sampled, because only sampled ones beat random and constant actions. Otherwise they were greedy. */
+  readonly sampled: boolean
+  /** The seed with which `eval` plays these episodes. */
+  readonly episodeSeed: number
+}
+
+export interface Scored extends Score {
+  /** The return of each episode, in the order of the episodes. */
+  readonly returns: readonly number[]
+  /** Set if some of them broke, which the user had accepted. */
+  readonly hasBroken?: true
 }
 
 /** What a run's process reports. */
@@ -40,9 +50,9 @@ export interface Trained {
   /** [steps, mean return] of the last 100 training episodes, or of the run's evaluations if it made any. */
   readonly curve: CellResult['curve']
   readonly curveOf: 'training' | 'evaluation'
-  readonly score: Score
-  /** The environment steps that the score has cost. */
-  readonly scoreSteps: number
+  readonly score: Scored
+  /** The mean steps of the last training episodes. */
+  readonly length: number
   readonly warnings: readonly string[]
 }
 
@@ -50,8 +60,8 @@ export interface RunResult extends Trained {
   readonly cell: RunCell
   /** The machine that trained the run. */
   readonly host: string
-  /** The score on fresh episodes, if this run's policy has been the best of its comparison. */
-  readonly fresh?: Score
+  /** The score on fresh episodes, if this run's policy has been the best of its comparison or a rival of that one. */
+  readonly fresh?: Scored
 }
 
 /** Lists the runs. Throws `usage` if one of the comparison's own flags is invalid. `start` validates the others. */
@@ -92,41 +102,13 @@ export function coresOf(given: Given): number {
 export function plannedSteps({ shared }: RunCell): number | undefined {
   const { steps, total } = read('until', readUntil(shared.until)) as { readonly steps?: number; readonly total?: number }
   const limit = steps ?? total
-  return limit && limit * (1 + EVALUATION_SHARES.each)
+  return limit && limit * (1 + SCORE_TIME.share)
 }
 
 /**
- * The seed of the episodes that score the runs of `seed`, or of the `fresh` ones that judge the best policy. Each seed has its own
+ * The seed of the episodes that score the runs of `seed`, or of the `fresh` ones that judge the best policy, or of a round of trials before the score. Each seed has its own
  * episodes, so the spread over seeds includes the noise of both training and evaluation.
  */
-export function episodeSeed(seed: number, use: 'score' | 'fresh'): number {
+export function episodeSeed(seed: number, use: 'score' | 'fresh' | `trial ${number}`): number {
   return seededRandom(`comparison ${use} ${seed}`).below(SEED_LIMIT / 2)
-}
-
-/** The steps that an evaluation may take, and the expected length of its episodes. */
-export interface Allowed {
-  readonly steps: number
-  readonly length: number
-}
-
-/** The steps for the fresh episodes of the `best` among `runs`: what the scores have left of the share, and at most the steps of one run. */
-export function allowedFresh(best: Trained, runs: readonly Trained[]): Allowed {
-  const left = runs.reduce((sum, { steps, scoreSteps }) => sum + EVALUATION_SHARES.all * steps - scoreSteps, 0)
-  return { steps: Math.min(left, best.steps), length: best.score.steps / best.score.episodes }
-}
-
-/**
- * The episodes that fit into the allowed steps, and the copies of the environment that play them. There is always one episode. Copies play
- * side by side, but each costs the steps of a check, so a small allowance gets few of them.
- */
-export function episodesWithin({ steps, length }: Allowed, mostCopies: number): { readonly episodes: number; readonly nEnvs: number } {
-  const stepsOfCopy = Math.max(TRACED_STEPS + length, TRACED_STEPS / CHECK_SHARE)
-  const nEnvs = Math.max(1, Math.min(mostCopies, Math.floor(steps / stepsOfCopy)))
-  const each = Math.floor((steps - stepsPlayed({ episodes: 0, nEnvs }, length)) / nEnvs / length)
-  return { episodes: Math.max(1, Math.min(FINAL_EPISODES, nEnvs * each)), nEnvs }
-}
-
-/** The steps of an evaluation. All copies step until the last has finished, and several also replay their first steps to check their seeds. */
-export function stepsPlayed({ episodes, nEnvs }: { readonly episodes: number; readonly nEnvs: number }, length: number): number {
-  return nEnvs * (Math.ceil(episodes / nEnvs) * length + (nEnvs > 1 ? TRACED_STEPS : 0))
 }

@@ -3,6 +3,7 @@
 import { count, mean, percent, plural, terminalSafe } from '../../observe/format.ts'
 import { flag } from '../../util/advice.ts'
 import { csvLine } from '../../util/csv.ts'
+import { listed } from '../../util/listed.ts'
 import { meanOf } from '../../util/numbers.ts'
 import { curveOf, type Panel } from './curves.ts'
 import { MOST_ADVISED_SEEDS } from './limits.ts'
@@ -16,7 +17,11 @@ export function rankingsText(rankings: readonly Ranking[]): string {
   const [fewest, most] = [Math.min(...episodes), Math.max(...episodes)]
   const played = `${fewest === most ? '' : `${fewest} to `}${plural(most, 'episode')}`
   const method = `Each run's policy played ${played}, which runs with the same seed share. Brackets hold 95 % intervals over the seeds.`
-  return [...rankings.map(rankingText), ...(episodes.length > 0 ? [method] : [])].join('\n\n')
+  const hasSampled = rankings.some(({ settings }) => settings.some(({ runs }) => runs.some((run) => run.sampled)))
+  const sampling = hasSampled
+    ? ' The column "sampled" counts the policies that beat random and constant actions only with sampled actions, and so played those.'
+    : ''
+  return [...rankings.map(rankingText), ...(episodes.length > 0 ? [method + sampling] : [])].join('\n\n')
 }
 
 function rankingText(ranking: Ranking): string {
@@ -44,6 +49,7 @@ function settingsTable(settings: readonly RankedSetting[]): string {
     settings.length > 1 && ['behind the first', ({ behind }) => withInterval(behind)],
     ['worst seed', ({ runs }) => (runs.length === 0 ? '-' : mean(Math.min(...runs.map((run) => run.mean))))],
     all.some((run) => run.successRate !== undefined) && ['success', (setting) => percent(overSeeds(setting, (run) => run.successRate))],
+    all.some((run) => run.sampled) && ['sampled', ({ runs }) => `${runs.filter((run) => run.sampled).length} of ${runs.length}`],
     ['steps', (setting) => count(overSeeds(setting, (run) => run.trainingSteps))],
     ['seeds', ({ runs, failures, seeds }) => `${runs.length} of ${seeds}${failures.length > 0 ? `, ${failures.length} failed` : ''}`],
   ]
@@ -74,8 +80,26 @@ function verdict({ settings, winner }: Ranking): string[] {
       `There is no winner, because the seeds are too few for an interval; give ${flag('seeds', MIN_INTERVAL_SEEDS)} or more.`,
       ...caveat,
     ]
-  const unclear = others.filter(({ behind }) => !behind?.isClear)
-  return [`There is no winner, because the seeds are too few to tell ${first.label} from:`, ...unclear.map(seedsAdvice), ...caveat]
+  return [...doubts(first, others), ...caveat]
+}
+
+/** Why the first setting, which has finished all its runs, is not the winner. */
+function doubts({ label }: RankedSetting, others: readonly RankedSetting[]): string[] {
+  const labelsOf = (settings: readonly RankedSetting[]) => listed(settings.map((setting) => setting.label))
+  const unclear = others.filter(({ behind }) => !behind?.isClear && !behind?.episodesNeeded)
+  if (unclear.length > 0) return [`There is no winner, because the seeds are too few to tell ${label} from:`, ...unclear.map(seedsAdvice)]
+  const unproven = others.filter(({ behind }) => behind!.episodesNeeded)
+  if (unproven.length > 0) {
+    const episodes = Math.max(...unproven.map(({ behind }) => behind!.episodesNeeded!))
+    return [
+      `There is no winner, because the episodes are too few to tell ${label} from ${labelsOf(unproven)}: a rare loss could reverse the order. With ${flag('episodes', episodes)}, the same policies play more.`,
+    ]
+  }
+  const leading = others.filter(({ behind }) => behind!.leadsOnFresh)
+  if (leading.length === 0) return [`There is no winner, because fresh episodes have not confirmed the lead of ${label}.`]
+  return [
+    `There is no winner, because ${labelsOf(leading)} did better than ${label} on fresh episodes. With a larger ${flag('episodes')}, the same policies play more.`,
+  ]
 }
 
 function seedsAdvice({ label, behind }: RankedSetting): string {
@@ -92,7 +116,7 @@ function bestLines({ settings, best }: Ranking): string[] {
   const error = fresh.standardError === null ? '' : ` ± ${mean(fresh.standardError)} (standard error)`
   const success = fresh.successRate === undefined ? '' : `, with a success rate of ${percent(fresh.successRate)}`
   return [
-    `${which} It returns ${mean(fresh.mean)}${error} over ${plural(fresh.episodes, 'fresh episode')}${success}.`,
+    `${which} It returns ${mean(fresh.mean)}${error} over ${plural(fresh.episodes, 'fresh episode')}${fresh.sampled ? ' with sampled actions' : ''}${success}.`,
     `To export it: ${exportCommand}`,
   ]
 }

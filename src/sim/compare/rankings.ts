@@ -3,9 +3,10 @@
  * not be comparable, so settings are ranked separately for each combination of the environment's arguments.
  */
 import { environmentKey } from './cell.ts'
+import { episodesWanted, isReversed, type Paired } from './episodes.ts'
 import { named } from './groups.ts'
-import type { RunCell, RunResult, Score } from './ordinary.ts'
-import { type Estimated, type Gap, rank } from './ranking.ts'
+import type { RunCell, RunResult, Score, Scored } from './ordinary.ts'
+import { type Estimated, type Gap, rank, type Standing } from './ranking.ts'
 
 export interface ComparedRun extends Score {
   readonly seed: number
@@ -18,6 +19,14 @@ export interface ComparedRun extends Score {
   readonly trainingSteps: number
 }
 
+/** A gap is clear only if both the seeds and the episodes show it. */
+export interface Behind extends Gap {
+  /** The episodes that each run should play, if the seeds show a gap and the episodes are too few for it. Otherwise null. */
+  readonly episodesNeeded: number | null
+  /** True if this setting's policy beat the best policy on the fresh episodes. */
+  readonly leadsOnFresh: boolean
+}
+
 export interface RankedSetting {
   /** The algorithm, and the values that distinguish the setting. */
   readonly label: string
@@ -26,7 +35,7 @@ export interface RankedSetting {
   /** The mean return over the finished seeds. Null if none has finished. */
   readonly score: Estimated | null
   /** The paired difference to the first setting. */
-  readonly behind: Gap | null
+  readonly behind: Behind | null
   readonly runs: readonly ComparedRun[]
   readonly failures: readonly { readonly seed: number; readonly reason: string }[]
   /** The number of seeds that were asked for. */
@@ -45,7 +54,7 @@ export interface Ranking {
   readonly situation: string
   /** The settings, best first. */
   readonly settings: readonly RankedSetting[]
-  /** The label of the first setting if it is clearly above all others, and otherwise null. */
+  /** The label of the first setting if it is clearly above all others and the fresh episodes agree, and otherwise null. */
   readonly winner: string | null
   readonly best: BestPolicy | null
 }
@@ -60,6 +69,8 @@ export interface Entry {
   readonly exportCommand: string
   result?: RunResult | undefined
   failure?: string
+  /** Set if the run's policy could not play its fresh episodes. */
+  failsOnFresh?: true
 }
 
 /** Returns a function that gives a run's algorithm, and the settings in which it differs from others of `entries`. */
@@ -94,35 +105,80 @@ export function rankingsOf(entries: readonly Entry[]): Ranking[] {
   const amongAll = valuesAmong(entries)
   return bySituation(entries).map((situation) => {
     const valuesOf = valuesAmong(situation)
-    const { standings, hasWinner } = rank(
-      bySetting(situation).map((runs) => ({
-        runs,
-        scores: new Map(runs.flatMap(({ cell, result }) => (result ? [[cell.seed, result.score.mean] as const] : []))),
-        lacksRuns: runs.some(({ result }) => result === undefined),
-      })),
-    )
+    const { standings, best, isAhead, rivals } = standingsOf(situation)
     const settings = standings.map(({ entrant: { runs }, score, behind }): RankedSetting => {
       const values = valuesOf(runs[0]!)
       const failures = runs.flatMap(({ cell, failure }) => (failure === undefined ? [] : { seed: cell.seed, reason: failure }))
       return { label: labelOf(values), values, score, behind, runs: runs.flatMap(comparedRun), failures, seeds: runs.length }
     })
     const common = Object.entries(amongAll(situation[0]!)).filter(([name]) => !Object.hasOwn(settings[0]!.values, name))
+    const havePlayed = best?.result?.fresh !== undefined && rivals.every(({ result, failsOnFresh }) => result?.fresh ?? failsOnFresh)
+    const hasWinner = isAhead && havePlayed && !settings.some(({ behind }) => behind?.leadsOnFresh)
     return {
       situation: labelOf(Object.fromEntries(common)),
       settings,
       winner: hasWinner ? settings[0]!.label : null,
-      best: bestOf(standings[0]!.entrant.runs),
+      best: best === undefined ? null : bestPolicy(best),
     }
   })
 }
 
-function comparedRun({ cell, dataDir, policyFile, result }: Entry): ComparedRun[] {
-  return result ? [{ seed: cell.seed, ...result.score, dataDir, policyFile, host: result.host, trainingSteps: result.steps }] : []
+/**
+ * For each ranking that has a result, the runs that play fresh episodes. The best run comes first. If its setting is about to win, the other
+ * settings' runs with the same seed follow, so that the fresh episodes can contradict the scores.
+ */
+export function freshPlayers<E extends Entry>(entries: readonly E[]): E[][] {
+  return bySituation(entries)
+    .map(standingsOf)
+    .flatMap(({ best, isAhead, rivals }) => (best === undefined ? [] : [[best, ...(isAhead ? rivals : [])]]))
 }
 
-function bestOf(runs: readonly Entry[]): BestPolicy | null {
-  const [best] = runs.filter(({ result }) => result).sort((a, b) => b.result!.score.mean - a.result!.score.mean)
-  if (best === undefined) return null
-  const { cell, dataDir, policyFile, result, exportCommand } = best
-  return { seed: cell.seed, dataDir, policyFile, fresh: result!.fresh ?? null, exportCommand }
+interface Standings<E> {
+  readonly standings: readonly (Standing<{ readonly runs: readonly E[] }> & { readonly behind: Behind | null })[]
+  /** The run with the highest score in the first setting. */
+  readonly best: E | undefined
+  /** Whether the scores put the first setting clearly above all others. */
+  readonly isAhead: boolean
+  /** The finished runs of the other settings that have the seed of `best`. */
+  readonly rivals: readonly E[]
+}
+
+function standingsOf<E extends Entry>(situation: readonly E[]): Standings<E> {
+  const ranked = rank(
+    bySetting(situation).map((runs) => ({
+      runs,
+      scores: new Map(runs.flatMap(({ cell, result }) => (result ? [[cell.seed, result.score.mean] as const] : []))),
+      lacksRuns: runs.some(({ result }) => result === undefined),
+    })),
+  )
+  const [first, ...others] = ranked.standings.map(({ entrant }) => entrant.runs.filter(({ result }) => result))
+  const [best] = first!.toSorted((a, b) => b.result!.score.mean - a.result!.score.mean)
+  const standings = ranked.standings.map(({ behind, ...standing }, i) => {
+    if (behind === null) return { ...standing, behind }
+    const episodesNeeded = behind.isClear ? episodesWanted(pairsOf(first!, others[i - 1]!, 'score')) : null
+    const leadsOnFresh = pairsOf([best!], others[i - 1]!, 'fresh').some(isReversed)
+    return { ...standing, behind: { ...behind, isClear: behind.isClear && episodesNeeded === null, episodesNeeded, leadsOnFresh } }
+  })
+  const isAhead = ranked.hasWinner && standings.every(({ behind }) => behind?.isClear !== false)
+  return { standings, best, isAhead, rivals: others.flat().filter(({ cell }) => cell.seed === best?.cell.seed) }
+}
+
+/** The returns of the runs of two settings, for each seed on which both have played those episodes. */
+function pairsOf(first: readonly Entry[], other: readonly Entry[], use: 'score' | 'fresh'): Paired[] {
+  return first.flatMap(({ cell, result }) => {
+    const [ours, theirs] = [result?.[use], other.find((run) => run.cell.seed === cell.seed)?.result?.[use]]
+    return ours && theirs ? [[ours.returns, theirs.returns] as const] : []
+  })
+}
+
+function comparedRun({ cell, dataDir, policyFile, result }: Entry): ComparedRun[] {
+  return result ? [{ seed: cell.seed, ...summed(result.score), dataDir, policyFile, host: result.host, trainingSteps: result.steps }] : []
+}
+
+function bestPolicy({ cell, dataDir, policyFile, result, exportCommand }: Entry): BestPolicy {
+  return { seed: cell.seed, dataDir, policyFile, fresh: result!.fresh ? summed(result!.fresh) : null, exportCommand }
+}
+
+function summed({ returns: _, hasBroken: __, ...score }: Scored): Score {
+  return score
 }

@@ -89,7 +89,7 @@ test('a host whose environment differs is left out, with its results', { skip },
   project.hosts.add('a', withVariable('ROOM_COST=1'))
   const { code, said } = await project.start(`compare ${ROOM} --seeds 2 --until steps=300 --hosts a --jobs 0`).ended
   assert.equal(code, 1, said)
-  assert.match(said, /host a is left out.*reward.* here and -1[\d.]* there\..*--accept environment_differs/)
+  assert.match(said, /host a is left out.*reward.* is -1[\d.]* there and -0[\d.]* here\..*--accept environment_differs/)
   assert.match(said, /No host is left.*\n2 runs to go/)
 })
 

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { run } from '../../../src/cli/main.ts'
+import { instanceSeed, seedsFrom } from '../../../src/envs/seeds.ts'
 import { fakeIo } from '../../cli/fake.ts'
 import { scratchFolder } from '../../support/scratch.ts'
 
@@ -52,7 +53,7 @@ test('a run that fails is told of, and the others go on', async () => {
   actionSpace: { kind: 'discrete', n: 2 },
   reset({ seed } = {}) {
     // The first evaluation of the run with seed 1.
-    if (seed === 2000000) process.exit(3)
+    if (seed === ${instanceSeed(seedsFrom(2_000_000))}) process.exit(3)
     return { observation: new Float32Array(1), info: {} }
   },
   step: () => ({ observation: new Float32Array(1), reward: 1, terminated: true, truncated: false, info: {} }),

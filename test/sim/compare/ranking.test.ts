@@ -3,32 +3,37 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { planCell } from '../../../src/sim/compare/cell.ts'
 import { gridOf } from '../../../src/sim/compare/grid.ts'
-import { allowedFresh, episodeSeed, episodesWithin, type RunResult, runCellsOf, stepsPlayed } from '../../../src/sim/compare/ordinary.ts'
+import { episodeSeed, type RunResult, runCellsOf, type Scored } from '../../../src/sim/compare/ordinary.ts'
 import { drawPicture } from '../../../src/sim/compare/picture.ts'
 import { rank } from '../../../src/sim/compare/ranking.ts'
 import { rankingsText, runPanels, runsCsv } from '../../../src/sim/compare/ranking-views.ts'
 import { type Entry, rankingsOf } from '../../../src/sim/compare/rankings.ts'
+import { meanOf } from '../../../src/util/numbers.ts'
 import { seededRandom } from '../../../src/util/random.ts'
 
 const entrant = (scores: readonly number[], lacksRuns = false) => ({ scores: new Map(scores.entries()), lacksRuns })
 const rounded = (values: readonly number[] | null | undefined) => values?.map((value) => Number(value.toFixed(2)))
 
-/** The runs of the grid `given`. `outcome` gives each its score, or the reason of its failure. */
-function entriesOf(given: Record<string, unknown>, outcome: (values: string, seed: number) => number | string): Entry[] {
+/** A run's returns, where one number stands for 100 equal ones. */
+type Returns = number | readonly number[]
+type Outcomes<T> = (values: string, seed: number) => T
+
+function scoreOf(given: Returns): Scored {
+  const returns = typeof given === 'number' ? Array<number>(100).fill(given) : given
+  return { mean: meanOf(returns), standardError: 0.5, episodes: returns.length, steps: 100, sampled: false, episodeSeed: 0, returns }
+}
+
+/** The runs of the grid `given`. `outcome` gives each its returns, or the reason of its failure. By default the `fresh` ones are the same. */
+function entriesOf(given: Record<string, unknown>, outcome: Outcomes<Returns | string>, fresh?: Outcomes<Returns | null>): Entry[] {
   return runCellsOf(given, 'room-v0').map((cell, i) => {
-    const ended = outcome(Object.values(cell.flags).join(' '), cell.seed)
+    const values = Object.values(cell.flags).join(' ')
+    const ended = outcome(values, cell.seed)
     const run = { cell, algorithm: cell.flags.algo ?? 'ppo', dataDir: `run${i}`, policyFile: `policy${i}`, exportCommand: `export ${i}` }
     if (typeof ended === 'string') return { ...run, failure: ended }
-    const score = { mean: ended, standardError: 0.5, episodes: 10, steps: 100 }
+    const [score, later] = [scoreOf(ended), fresh === undefined ? ended : fresh(values, cell.seed)]
     const result: RunResult = {
-      cell,
-      host: 'a',
-      steps: 600,
-      curve: [[300, ended - 1]],
-      curveOf: 'training',
-      score,
-      scoreSteps: 100,
-      warnings: [],
+      ...{ cell, host: 'a', steps: 600, curve: [[300, score.mean - 1]], curveOf: 'training', score, length: 1, warnings: [] },
+      ...(later !== null && { fresh: scoreOf(later) }),
     }
     return { ...run, result }
   })
@@ -130,20 +135,34 @@ test('the grid keeps brackets whole, and every run has a limit', () => {
   assert.throws(() => runCellsOf({ set: ['gamma=1'], vary: ['gamma=0.5,0.9'] }, 'CartPole-v1'), { code: 'usage' })
 })
 
-test('scores and fresh episodes together take at most a fifth of the steps, and are different episodes', () => {
-  // Four copies check their seeds in 128 steps, which leaves 22.4 episodes.
-  assert.deepEqual(episodesWithin({ steps: 666, length: 24 }, 8), { episodes: 20, nEnvs: 4 })
-  assert.deepEqual(episodesWithin({ steps: 1e6, length: 24 }, 8), { episodes: 100, nEnvs: 8 })
-  assert.deepEqual(episodesWithin({ steps: 100, length: 500 }, 8), { episodes: 1, nEnvs: 1 })
-  for (const length of [1, 24, 500])
-    for (let steps = length; steps < 20_000; steps += 97) assert.ok(stepsPlayed(episodesWithin({ steps, length }, 8), length) <= steps)
-  const score = { mean: 0, standardError: 0, episodes: 20, steps: 480 }
-  const run = { steps: 4_000, curve: [], curveOf: 'training', score, scoreSteps: 608, warnings: [] } as const
-  // Each run leaves 800 - 608 steps.
-  assert.deepEqual(
-    [1, 12, 100].map((runs) => allowedFresh(run, Array(runs).fill(run)).steps),
-    [192, 2_304, 4_000],
-  )
+test('equal returns in few episodes name no winner, and in many they do', () => {
+  const rankingWith = (episodes: number) =>
+    rankingsOf(entriesOf({ algo: 'ppo,sac' }, (algo) => Array(episodes).fill(algo === 'ppo' ? 0 : -1)))
+  const [few] = rankingWith(33)
+  assert.deepEqual([few!.winner, few!.settings[1]!.behind!.isClear], [null, false])
+  assert.match(rankingsText([few!]), /no winner, because the episodes are too few to tell ppo from sac.* With --episodes 34, /)
+  assert.equal(rankingWith(34)[0]!.winner, 'ppo')
+})
+
+test('seeds that agree only because each has met one rare loss name no winner, unless the lead is far larger', () => {
+  const winnerAgainst = (fee: number) =>
+    rankingsOf(entriesOf({ algo: 'ppo,sac' }, (algo) => (algo === 'ppo' ? [-100, ...Array(99).fill(0)] : -fee)))[0]!.winner
+  // The 300 episodes alone put a lead of 1.5 at [0.37, 2.63], but not with three more losses.
+  assert.deepEqual([1.5, 2.5, 10].map(winnerAgainst), [null, null, 'ppo'])
+})
+
+test('no winner is named against the fresh episodes, or before they have been played', () => {
+  const rankingsWith = (fresh: Outcomes<Returns | null>) =>
+    rankingsOf(entriesOf({ algo: 'ppo,sac' }, (algo) => (algo === 'ppo' ? 0 : -1), fresh))
+  const contradicted = rankingsWith((algo) => (algo === 'ppo' ? -12.5 : -1))
+  assert.equal(contradicted[0]!.winner, null)
+  assert.match(rankingsText(contradicted), /no winner, because sac did better than ppo on fresh episodes/)
+  for (const missing of ['ppo', 'sac']) assert.equal(rankingsWith((algo) => (algo === missing ? null : 0))[0]!.winner, null)
+  // Fresh episodes that are harder for both settings contradict nothing.
+  assert.equal(rankingsWith((algo) => (algo === 'ppo' ? -12.5 : -13.5))[0]!.winner, 'ppo')
+})
+
+test('scores and fresh episodes are different episodes for each seed', () => {
   assert.equal(new Set([1, 2].flatMap((seed) => [episodeSeed(seed, 'score'), episodeSeed(seed, 'fresh')])).size, 4)
 })
 

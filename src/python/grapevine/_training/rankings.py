@@ -18,6 +18,10 @@ class Score:
     standard_error: float | None
     episodes: int
     success_rate: float | None
+    #: True if the actions were sampled, because only sampled ones beat random and constant actions.
+    sampled: bool
+    #: The seed with which `evaluate` plays these episodes.
+    episode_seed: int
 
 
 @dataclass(frozen=True)
@@ -41,12 +45,16 @@ class Gap:
     is_clear: bool
     #: The seeds with which a gap of this size would be clear. None if it is clear, or too small to find.
     seeds_needed: int | None
+    #: The episodes that each run should play, if the seeds show a gap and the episodes are too few for it.
+    episodes_needed: int | None
+    #: True if this setting's policy beat the best policy on the fresh episodes.
+    leads_on_fresh: bool
 
 
 @dataclass(frozen=True)
 class RankedSetting:
     label: str
-    #: The algorithm and the varied values, as text.
+    #: The algorithm and the varied values, as text. A text argument of the environment is private, and has its position instead, such as "#2".
     values: Mapping[str, str]
     #: The mean return over the finished seeds, or None if none has finished.
     mean: float | None
@@ -76,7 +84,7 @@ class Ranking:
     situation: str
     #: The settings, best first.
     settings: list[RankedSetting]
-    #: The label of the first setting if it is clearly above all others, and otherwise None.
+    #: The label of the first setting if it is clearly above all others and the fresh episodes agree, and otherwise None.
     winner: str | None
     best: BestPolicy | None
 
@@ -112,14 +120,14 @@ def _setting(setting: Json) -> RankedSetting:
         values=setting["values"],
         mean=score.get("mean"),
         interval=_interval(score),
-        behind=gap and Gap(gap["mean"], _interval(gap), gap["isClear"], gap["seedsNeeded"]),
+        behind=gap and Gap(gap["mean"], _interval(gap), gap["isClear"], gap["seedsNeeded"], gap["episodesNeeded"], gap["leadsOnFresh"]),
         runs=[ComparedRun(run["seed"], _score(run), run["dataDir"], run["policyFile"], run["host"], run["trainingSteps"]) for run in setting["runs"]],
         failures={failure["seed"]: failure["reason"] for failure in setting["failures"]},
     )
 
 
 def _score(score: Json) -> Score:
-    return Score(score["mean"], score["standardError"], score["episodes"], score.get("successRate"))
+    return Score(score["mean"], score["standardError"], score["episodes"], score.get("successRate"), score["sampled"], score["episodeSeed"])
 
 
 def _interval(estimate: Json) -> tuple[float, float] | None:
