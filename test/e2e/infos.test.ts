@@ -71,7 +71,7 @@ test('an environment in Python trains until a success rate, which CSV and eval t
   const { out } = await grapevine(['eval', folder, '--env', env, '--of', 'swarm'], home)
   assert.match(
     out,
-    /RETURN +SUCCESS +POLICY\n.* [\d.]+% .*\n.*; success rate [\d.]+%\n {2}info\/profit [\d.]+ \(in the last step\), [\d.]+ \(summed over the episode\)\n$/,
+    /RETURN +SUCCESS +POLICY\n.* [\d.]+% .*\n.*; success rate [\d.]+%\n {2}info\/profit [\d.]+ \(in the last step\), [\d.]+ \(summed over the episode\)\n(The episodes are too few.*\n)?$/,
   )
 })
 
