@@ -238,7 +238,7 @@ class _Call:
         else:
             # The daemon was ended before it chose a policy. Its summary has `last` if an earlier policy has beaten the last one.
             keep = keep or ("best" if self._summary and "last" in self._summary else "last")
-            said, data, _ = self._exported(folder, keep, self._ready["run"])
+            said, data = self._exported(folder, keep, self._ready["run"])
             summary = said.get("summary")
         policy = policy_of(data)
         policy.data_dir, policy._env = str(folder), self._environment
