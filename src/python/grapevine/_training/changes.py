@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import dis
 import functools
 import inspect
 import types
@@ -115,6 +116,7 @@ class Changes:
         except (OSError, SyntaxError):
             nodes = []
             self._add(owner, [] if constructs else names_in([code], "STORE_ATTR"), WHOLLY)
+            self._add(GLOBAL, _mutated_globals(function), WHOLLY)
         self._add(GLOBAL, names_in([code], "STORE_GLOBAL"), WHOLLY)
         self.ordered.update(ast.unparse(one).rpartition(".")[2] for node in nodes for one in _iterated(node))
         for place, way in _places(nodes):
@@ -139,6 +141,21 @@ def functions_of(member: Any) -> Iterator[types.FunctionType]:
         for name in ("__wrapped__", "fget", "func"):
             if (inner := getattr(member, name, None)) is not None:
                 yield from functions_of(inner)
+
+
+def _mutated_globals(function: types.FunctionType) -> Iterator[str]:
+    """`LOG` of `LOG.append(...)` and `module.LOG.append(...)`, read from the bytecode of a function whose source is not known."""
+    names: list[str] = []
+    for instruction in dis.get_instructions(function):
+        if instruction.opname == "LOAD_GLOBAL":
+            names = [instruction.argval]
+        elif names and instruction.opname in ("LOAD_ATTR", "LOAD_METHOD"):
+            in_holder = isinstance(function.__globals__.get(names[0]), (type, types.ModuleType))
+            if instruction.argval in MUTATING and len(names) == (2 if in_holder else 1):
+                yield names[-1]
+            names.append(instruction.argval)
+        elif instruction.opname != "EXTENDED_ARG":
+            names = []
 
 
 def _usual_nodes(node: ast.AST) -> Iterator[ast.AST]:
