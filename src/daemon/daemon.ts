@@ -27,6 +27,7 @@ import type { Running } from './running.ts'
 import { type SampleWatch, watchSample } from './sample/watch.ts'
 import { announce, type Interfaces, kernelsOf, openInterfaces } from './start/announce.ts'
 import { assemblePeer, isWorthSaving, prepareSaving, summariserOf } from './start/assemble.ts'
+import { saveEdit } from './start/edited.ts'
 import { enterRun, prepareLearner } from './start/enter.ts'
 import { openPlace } from './start/place.ts'
 import { plan } from './start/plan.ts'
@@ -206,6 +207,7 @@ class Daemon implements PeerDaemon {
     announce(running, place, entered, this.#interfaces)
     if (cloned !== null) this.#emit(cloned)
 
+    await saveEdit(running, entered.passed)
     const isPretrained = entered.isNew === true && (starting.settings.initFrom !== null || cloned !== null)
     const deadline = await saveFirst(running, isPretrained, signal)
     const rehearsed = entered.isNew && planned.rehearsed

@@ -72,7 +72,7 @@ export function publicLog(log: Log, values: () => PrivateValues): Log {
 
 /** This peer's own settings, without secrets and private options. */
 export function shownSettings(settings: PeerSettings, environment: Stated | undefined): Options {
-  const { run: _, program: __, typed: ___, privateArguments: ____, publicArguments: _____, ...local } = settings
+  const { run: _, program: __, typed: ___, privateArguments: ____, publicArguments: _____, runFlags: ______, ...local } = settings
   return withoutPrivateOptions(Object.fromEntries(Object.entries(local).filter(([name]) => !SECRET.test(name))), environment)
 }
 

@@ -4,13 +4,13 @@
  */
 
 import { layout } from '../engines/layout/layout.ts'
-import { withSealsOpened } from '../envs/privacy/opening.ts'
 import { inheritedWeights } from '../learn/defaults/inherited.ts'
 import { requireFits } from '../learn/footprint.ts'
 import { cannotListen } from '../network/node.ts'
-import { checkCompatible } from '../peer/joining/compatible.ts'
+import { checkCompatible, checkResumable } from '../peer/joining/compatible.ts'
 import { planRun, takenWeights } from '../peer/joining/create.ts'
 import { checkGoal } from '../peer/joining/join.ts'
+import { currentManifest, forStoredRun } from '../peer/joining/stored-run.ts'
 import { askDaemon } from '../platform/node/control.ts'
 import { defaultMemoryLimit } from '../platform/node/memory-watchdog.ts'
 import { systemRandom } from '../platform/node/random.ts'
@@ -18,7 +18,6 @@ import { folderStorage } from '../platform/node/storage.ts'
 import { readInitialWeights } from '../saved/initial-weights.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
-import { decodeManifest } from '../wire/manifest.ts'
 import { swarmKeyOf } from './control/access-files.ts'
 import { withRememberedAccess } from './control/closed-run.ts'
 import { withInitialPolicy } from './initial-policy.ts'
@@ -32,14 +31,20 @@ export async function requireStartable(settings: PeerSettings, folder: string): 
   const { run, continues, initFrom } = await withInitialPolicy(settings)
   await swarmKeyOf((await withRememberedAccess(settings, folder)).swarmKey)
   await requirePorts(settings, folder)
-  const { manifestBytes, privateArguments, facts } = await loadCheckpoint(
-    folderStorage(folder),
-    folder,
-    'resume' in run ? run.runDigits : undefined,
-  )
-  const manifest = withSealsOpened(decodeManifest(manifestBytes), privateArguments, settings.environmentOptions)
-  if (continues || 'resume' in run)
-    return checkGoal(settings, checkCompatible(manifest, { ...settings, dataDir: settings.dataDir ?? folder }, true))
+  const storage = folderStorage(folder)
+  const checkpoint = await loadCheckpoint(storage, folder, 'resume' in run ? run.runDigits : undefined)
+  const { facts } = checkpoint
+  if (continues || 'resume' in run) {
+    const [manifest, own] = [
+      currentManifest(checkpoint, settings.environmentOptions),
+      await forStoredRun(settings, checkpoint, storage, folder),
+    ]
+    // Changed files are left to `requireSameBehaviour`, which refuses them together with what else differs.
+    return checkGoal(
+      settings,
+      manifest.program ? checkCompatible(manifest, own, true) : checkResumable(manifest, own, facts.edit).environment,
+    )
+  }
   if (initFrom === null || !('newRun' in run)) return
   const weights = await readInitialWeights(initFrom)
   const plan = planRun(run.newRun, systemRandom, facts.peer, settings)

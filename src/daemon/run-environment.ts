@@ -9,7 +9,6 @@ import { sameButOffsets } from '../envs/indexed.ts'
 import type { Single } from '../envs/life/single.ts'
 import type { Options } from '../envs/options.ts'
 import { isDigest, isSeal, sealedNames } from '../envs/privacy/arguments.ts'
-import { withSealsOpened } from '../envs/privacy/opening.ts'
 import { comparableOptions, optionsHere, untypedOptions } from '../envs/python/tasks/arguments.ts'
 import { isKnownTask } from '../envs/python/tasks/choose.ts'
 import { wordsOfVersion } from '../envs/python/tasks/names.ts'
@@ -18,6 +17,7 @@ import { namedSource, sourceOf } from '../envs/source.ts'
 import { withoutTrials } from '../envs/trials/option.ts'
 import { singleOf } from '../learn/instance-limits.ts'
 import { expectedRun } from '../peer/joining/obtain.ts'
+import { currentManifest } from '../peer/joining/stored-run.ts'
 import { ownEnvironment } from '../platform/node/modules/own-environment.ts'
 import { untriedModule } from '../platform/node/modules/own-module.ts'
 import { folderStorage } from '../platform/node/storage.ts'
@@ -27,7 +27,7 @@ import { type Assigned, earlyAssignments, environmentOptions } from '../settings
 import { environmentSet } from '../settings/printed.ts'
 import type { PeerSettings } from '../settings/settings.ts'
 import { loadCheckpoint } from '../store/checkpoints.ts'
-import { decodeManifest } from '../wire/manifest.ts'
+import { digestsIn, withDigests } from '../wire/edit.ts'
 
 /**
  * Returns the settings with their module loaded and tried, for a run whose manifest states the environment `run`. `stored` is true if the
@@ -49,7 +49,9 @@ function optionsToTry(module: OwnModule, run: StatedEnvironment, typed: Options,
   if (sealedNames(run.options).length > 0) return null
   if (!inPython) return optionsHere(run, typed)
   const given = comparableOptions(run.options, run.id, stored ? withStoredPaths(run, typed) : typed)
-  const differs = (name: string) => name in run.options && !(name in rangesOf(typed)) && !sameButOffsets(given[name], run.options[name])
+  // The user of a stored run may accept that the file of an argument has changed, so the environment is loaded with that file.
+  const ofRun = (name: string) => (stored ? withDigests(run.options[name], digestsIn(given[name])) : run.options[name])
+  const differs = (name: string) => name in run.options && !(name in rangesOf(typed)) && !sameButOffsets(given[name], ofRun(name))
   if (untypedOptions(run, typed, stored).length > 0 || Object.keys(given).some(differs)) return null
   // The arguments in another peer's manifest never reach custom Python code.
   return stored || isKnownTask(module) ? optionsHere(run, typed) : typed
@@ -71,7 +73,7 @@ export async function resumedRun(settings: PeerSettings, folder: string): Promis
 export async function storedEnvironment(folder: string, digits?: string): Promise<StoredRun | null> {
   // A missing or damaged checkpoint is reported when the run is resumed.
   const stored = await loadCheckpoint(folderStorage(folder), folder, digits).catch(() => null)
-  const manifest = stored && withSealsOpened(decodeManifest(stored.manifestBytes), stored.privateArguments)
+  const manifest = stored && currentManifest(stored)
   return stored === null || manifest === null || manifest.program
     ? null
     : { id: stored.facts.run, environment: manifest.environment, single: singleOf(manifest) }

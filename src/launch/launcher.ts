@@ -44,7 +44,7 @@ import { loadLedger } from '../store/ledger.ts'
 import { loadRunSecret } from '../store/run-secret.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError } from '../util/errors.ts'
-import { applyFinding } from '../util/findings/apply.ts'
+import { applyFinding, lasting } from '../util/findings/apply.ts'
 import { ledgerText } from '../wire/ledger/encoding.ts'
 import { RunHosts } from './asking/run-hosts.ts'
 import { HostsWatch } from './asking/watch.ts'
@@ -56,7 +56,7 @@ import { saveRestartAdvice, withKeptHosts } from './restart-advice.ts'
 import { Restarts } from './restarts.ts'
 import { scriptTask } from './script/task.ts'
 import { Ssh, type SshOptions } from './ssh.ts'
-import { taskOf, withPython } from './task.ts'
+import { taskOf, withAccepted, withPython } from './task.ts'
 import { type SourceFile, sourceFiles } from './tree.ts'
 import { apartWarning, reasonOfAll, untilEnded, untilTraining } from './waiting.ts'
 
@@ -191,13 +191,17 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     // Hosts inherit the codes that the run remembers.
     if (resumed !== null)
       this.#settings = { ...this.#settings, accept: await acceptedInRun(this.#settings.accept, folderStorage(folder), resumed) }
+    let isEdited = false
     const task = await whileChecking({ ...this.#settings, dataDir: folder }, async () => {
       if (stored !== null) this.#settings = await withRunEnvironment(this.#settings, stored.environment, true)
       const made = await (program?.script ? scriptTask(this.#settings, program.script) : taskOf(this.#settings, folder))
       if (program !== null) await this.#follow(program)
       if (held === null) await requireStartable(this.#settings, folder)
-      if (resumed !== null && (await requireSameBehaviour(resumed, this.#settings, folder, signal))) this.#comparedRun = resumed
-      return made
+      const found = resumed === null ? 'unknown' : await requireSameBehaviour(resumed, this.#settings, folder, signal)
+      if (found === 'same') this.#comparedRun = resumed!
+      isEdited = found === 'edited'
+      // The user has accepted this machine's edit, which the hosts learn from the run. A difference of their own has not been shown yet.
+      return isEdited ? withAccepted(made, lasting(this.#settings.accept)) : made
     })
     const warn = (code: string, message: string) => this.#emit({ event: 'warning', code, message })
     for (const path of task.tooLarge) applyFinding('folder_not_copied', tooLargeText(path), { accepted: this.#settings.accept }, warn)
@@ -228,6 +232,8 @@ export class Launcher extends DaemonProxy implements PeerDaemon {
     this.#ownsPeers = true
     for (const warning of warnings) this.#emit(warning)
     if (held === null && (await lockHolder(folder)) !== null) await stopDaemon(folder)
+    // Peers that still run on the files from before the edit would otherwise be adopted, and train the earlier task.
+    if (isEdited) await Promise.all(before.hosts.map((host) => new LaunchedHost(host, context).stop()))
     const joining = await this.#startDaemon(folder)
     await this.#watch.open(
       this.#settings.dataDir ?? folder,

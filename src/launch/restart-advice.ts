@@ -5,7 +5,7 @@
  */
 import * as z from 'zod/mini'
 import type { Storage } from '../ports/storage.ts'
-import { type CommandSettings, forOwnFolder } from '../settings/machines/commands.ts'
+import { type CommandSettings, forOwnFolder, withLastingAccept } from '../settings/machines/commands.ts'
 import { type Host, hasRemote, hostsList } from '../settings/machines/hosts.ts'
 import { loadAdvice, saveAdvice } from '../store/hosts.ts'
 import { byCaller, caller, flag, keyword } from '../util/advice.ts'
@@ -34,7 +34,7 @@ export async function saveRestartAdvice(
   cwd: string,
 ): Promise<void> {
   const { typed = {}, dataDir, swarmKey, hosts = [] } = settings
-  const { resume, 'init-from': _, demonstrations: __, ...kept } = forOwnFolder(typed, settings, environment)
+  const { resume, 'init-from': _, demonstrations: __, ...kept } = forOwnFolder(withLastingAccept(typed), settings, environment)
   const flags = { ...kept, 'data-dir': dataDir ?? folder, ...(resume === undefined ? { continue: true } : { resume }) }
   const keyFile = swarmKey !== null && 'file' in swarmKey ? swarmKey.file : undefined
   const parts: Parts = { folder, keyFile, cwd, flags: caller() === 'shell' ? flags : null, hosts }

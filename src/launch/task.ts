@@ -27,6 +27,7 @@ import { loadCheckpoint } from '../store/checkpoints.ts'
 import { isLoopback } from '../util/addresses/address.ts'
 import { flag, namedCaller } from '../util/advice.ts'
 import { GrapevineError, usageError } from '../util/errors.ts'
+import { withEdit } from '../wire/edit.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import type { Layout } from './host/host.ts'
 import { ownPython } from './setup/own-python.ts'
@@ -174,6 +175,11 @@ export function inheritedFlags({ listen }: PeerSettings, local: Options): Option
   }
 }
 
+/** Returns `task` for peers that accept these findings, instead of the launcher's. */
+export function withAccepted(task: Task, accept: readonly string[]): Task {
+  return { ...task, flags: (python, isCopy) => ({ ...task.flags(python, isCopy), accept: accept.length > 0 ? accept : undefined }) }
+}
+
 /** The environment of the run that the launcher will create or resume. */
 async function environmentOf({ run, continues, environmentOptions }: PeerSettings, folder: string) {
   const digits = 'resume' in run ? run.runDigits : undefined
@@ -184,7 +190,7 @@ async function environmentOf({ run, continues, environmentOptions }: PeerSetting
   })
   if (stored === null) return { id: 'newRun' in run ? run.newRun.environment : '', options: environmentOptions, excluded: [], isOwn: false }
   const { environment } = requireOwn(withSealsOpened(decodeManifest(stored.manifestBytes), stored.privateArguments, environmentOptions))
-  const { id, version, files } = environment
+  const { id, version, files } = withEdit({ environment }, stored.facts.edit).environment
   return {
     id,
     options: optionsHere(environment, environmentOptions),

@@ -132,6 +132,18 @@ export function withNewEpisodes(state: LearnerState, life: number): LearnerState
   )
 }
 
+/**
+ * Changes a saved learner for an environment that has been edited. Its environments begin new episodes, and it forgets its last returns and
+ * that it reached the threshold. Unless it `keepsReplay`, it also forgets its transitions. The field names are those of Episodes and
+ * OffPolicy.
+ */
+export function afterEdit(state: LearnerState, keepsReplay: boolean): LearnerState {
+  const isOutdated = (name: string) => name === 'episodes/infos' || (!keepsReplay && /^algorithm\/(replay|open)\//.test(name))
+  const { steps, episodes } = savedCounters(state)
+  const kept = Object.entries(withNewEpisodes(state, 0)).filter(([name]) => !isOutdated(name))
+  return { ...Object.fromEntries(kept), 'episodes/counters': Float64Array.of(steps, episodes, 0, -1, 0) }
+}
+
 /** An odd, large multiplier, so that different values of `life` give unrelated random states. */
 const LIFE_STRIDE = 0x9e3779b1
 

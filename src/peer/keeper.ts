@@ -424,6 +424,7 @@ export class Keeper implements BestStore {
       evaluation,
       ...(this.#needsSampling && { needsSampling: true }),
       ...(run.joined ? { joined: true } : {}),
+      ...(run.edit && { edit: run.edit }),
     }
   }
 

@@ -64,7 +64,8 @@ export function evaluationsOf(context: PeerContext, choice: EvaluationChoice): E
   const { actorSeed: seed, inEvalEnv } = settings
   const evaluator = context.workers.evaluator(settings)
   const budget = allowance && new EvaluationBudget(context.clock, context.learner, allowance, evaluationWorkers(settings), inEvalEnv)
-  const playedIn = JSON.stringify([settings.environment, settings.wrappers, settings.modules.map(({ version }) => version)])
+  const versions = [...settings.modules.map(({ version }) => version), ...(context.run.edit ? [context.run.edit.id] : [])]
+  const playedIn = JSON.stringify([settings.environment, settings.wrappers, versions])
   return new Evaluations({
     ...context,
     ...choice,

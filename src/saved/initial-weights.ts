@@ -21,6 +21,7 @@ import { decodeSafetensors } from '../store/formats/safetensors.ts'
 import { CRITICS_PREFIX, isPolicy } from '../store/policy-file.ts'
 import { flag } from '../util/advice.ts'
 import { GrapevineError, messageOf } from '../util/errors.ts'
+import { withEdit } from '../wire/edit.ts'
 import { decodeManifest, requireOwn } from '../wire/manifest.ts'
 import { meantRun } from './meant-run.ts'
 import { type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
@@ -59,8 +60,8 @@ export async function readInitialWeights(path: string, choose = lastIn, warn = (
   }
 }
 
-function ofCheckpoint({ manifestBytes, state }: Checkpoint): InitialWeights {
-  const { network, wrappers, environment } = requireOwn(decodeManifest(manifestBytes))
+function ofCheckpoint({ manifestBytes, state, facts }: Checkpoint): InitialWeights {
+  const { network, wrappers, environment } = withEdit(requireOwn(decodeManifest(manifestBytes)), facts.edit)
   const parameters = state.parameters as Float32Array
   const { slices } = layout(network)
   const tensors = slices.map(({ name, shape, offset, length }) => [name, { shape, data: parameters.slice(offset, offset + length) }])

@@ -5,7 +5,7 @@
 import type { Storage } from '../ports/storage.ts'
 import type { RunSummary } from '../ports/summary.ts'
 import type { CandidatePolicy } from '../store/candidate-policies.ts'
-import type { Checkpoint } from '../store/checkpoint-file.ts'
+import { asOfEdit, type Checkpoint } from '../store/checkpoint-file.ts'
 import { isSettled, type LoadedCheckpoint, loadBest, loadCheckpoint, readCheckpoint, startName } from '../store/checkpoints.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
 import { digitsOf } from '../store/numbered-files.ts'
@@ -55,12 +55,13 @@ export interface RunCheckpoints {
  */
 export async function runCheckpoints(storage: Storage, path: string, digits = ''): Promise<RunCheckpoints> {
   const own = await loadCheckpoint(storage, path, digits)
-  const { run, steps, version } = own.facts
+  const { run, steps, version, edit } = own.facts
   const hosts: PeerCheckpoints[] = []
   for (const { id, name, summary = null } of await launchedPeers(storage, run)) {
     const read = async (file: string): Promise<RunCheckpoint | null> => {
       const { checkpoint } = await readCheckpoint(storage, file, run)
-      return checkpoint && { checkpoint, from: `peer ${name}`, file, host: { summary } }
+      const host = { summary: checkpoint?.facts.edit?.id === edit?.id ? summary : null }
+      return checkpoint && { checkpoint: asOfEdit(checkpoint, edit), from: `peer ${name}`, file, host }
     }
     const best = await read(fetchedName(run, id, 'policy'))
     const last = (await read(fetchedName(run, id, 'newest'))) ?? best
@@ -80,7 +81,7 @@ export async function contendersOf(storage: Storage, found: RunCheckpoints): Pro
   const stored = await loadBest(storage, own.facts.run)
   const [best, ofHosts] = [stored && ofOwn(stored), hosts.flatMap(unbeaten)]
   const trained = isLeftBehind ? [...ofHosts, ...(best ? [best] : [])] : [...unbeaten({ last: ofOwn(own), best }), ...ofHosts]
-  const start = stored && isSettled(stored.facts, own.facts) ? null : await startOf(storage, own.facts.run)
+  const start = stored && isSettled(stored.facts, own.facts) ? null : await startOf(storage, own)
   if (start === null || haveSameWeights(start, found.last)) return favouriteFirst(trained, found)
   // The best checkpoint may hold the starting policy too, and then also says whether the last one has fallen.
   const twin = trained.find((one) => haveSameWeights(one, start))
@@ -88,10 +89,10 @@ export async function contendersOf(storage: Storage, found: RunCheckpoints): Pro
 }
 
 /** The run's starting policy, unless it has none that awaits a comparison. */
-async function startOf(storage: Storage, run: string): Promise<RunCheckpoint | null> {
+async function startOf(storage: Storage, { facts: { run, edit } }: Checkpoint): Promise<RunCheckpoint | null> {
   const name = startName(digitsOf(run))
   const { checkpoint } = await readCheckpoint(storage, name, run)
-  return checkpoint && ofOwn({ ...checkpoint, name })
+  return checkpoint && ofOwn({ ...asOfEdit(checkpoint, edit), name })
 }
 
 /**

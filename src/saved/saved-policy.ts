@@ -29,6 +29,7 @@ import { loadPrivateArguments } from '../store/private-arguments.ts'
 import { actingState } from '../store/swarm-policies.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { sha256Hex } from '../util/sha256.ts'
+import { withEdit } from '../wire/edit.ts'
 import { decodeManifest, isOrigin, type Manifest, requireOwn } from '../wire/manifest.ts'
 import { type EnvironmentChoice, playedEnvironment, playedWrappers } from './played-environment.ts'
 import { type RunCheckpoint, runCheckpoints } from './run-checkpoints.ts'
@@ -128,9 +129,9 @@ export async function meanOf(storage: Storage, newest: Checkpoint): Promise<Chec
   return { ...newest, facts: { ...newest.facts, returnMean: null, evaluation: null }, state }
 }
 
-/** The manifest of a checkpoint's run, with the private arguments that its data folder keeps. Throws `program_learns`. */
-export function manifestOf({ manifestBytes, privateArguments }: Checkpoint): Manifest {
-  return withSealsOpened(requireOwn(decodeManifest(manifestBytes)), privateArguments)
+/** The manifest of a checkpoint's run, with the private arguments that its data folder keeps, and the checkpoint's edit. Throws `program_learns`. */
+export function manifestOf({ manifestBytes, privateArguments, facts }: Checkpoint): Manifest {
+  return withEdit(withSealsOpened(requireOwn(decodeManifest(manifestBytes)), privateArguments), facts.edit)
 }
 
 export function fromCheckpoint(checkpoint: Checkpoint, from: string, choice: EnvironmentChoice): SavedPolicy {

@@ -8,7 +8,7 @@ import { withinSpace } from '../learn/search/space.ts'
 import { replicaState } from '../learn/state.ts'
 import type { Storage } from '../ports/storage.ts'
 import { type CandidatePolicy, candidatesIn } from '../store/candidate-policies.ts'
-import type { Checkpoint } from '../store/checkpoint-file.ts'
+import { asOfEdit, type Checkpoint } from '../store/checkpoint-file.ts'
 import { fetchedName, launchedPeers } from '../store/hosts.ts'
 import { checkedPolicy, type KnownPeer, loadRoster, policyName, rivalName, shapeOf } from '../store/swarm-policies.ts'
 import { GrapevineError } from '../util/errors.ts'
@@ -49,7 +49,7 @@ export async function swarmContenders(storage: Storage, found: RunCheckpoints): 
 async function ofPeer(storage: Storage, { own, hosts }: RunCheckpoints, id: string, file: string): Promise<RunCheckpoint[]> {
   const read = async (name: string): Promise<RunCheckpoint | null> => {
     const bytes = await storage.read(name)
-    const checkpoint = bytes && { ...checkedPolicy(bytes, shapeOf(own)), privateArguments: own.privateArguments }
+    const checkpoint = bytes && { ...asOfEdit(checkedPolicy(bytes, shapeOf(own)), own.facts.edit), privateArguments: own.privateArguments }
     return checkpoint && { checkpoint, from: name, file: name, host: { summary: null } }
   }
   const [last, { search: space }] = [await read(file), manifestOf(own)]

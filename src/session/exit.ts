@@ -59,6 +59,6 @@ export function exitCodeOf(error: unknown): number {
   if (!(error instanceof GrapevineError)) return FAILURE
   if (error.code === 'out_of_memory') return STOPPED_BY_WATCHDOG
   // An environment that cannot have several instances is also a usage error, because asking for fewer fixes it.
-  if (USAGE_CODES.includes(error.code) || error.data.besideOthers === true) return BAD_USAGE
+  if (USAGE_CODES.includes(error.code) || error.data.besideOthers === true || error.data.isRefusal === true) return BAD_USAGE
   return error.fault !== 'local' || JOIN_CODES.includes(error.code) ? CANNOT_JOIN : FAILURE
 }

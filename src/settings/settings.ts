@@ -57,6 +57,10 @@ export interface PeerSettings extends CopiedSettings, EvalEnvSettings {
   readonly privateArguments?: { readonly names?: readonly string[]; readonly file?: string }
   /** For the join command, once the run is known: its arguments that are no texts, which a resumed peer need not have given. */
   readonly publicArguments?: Readonly<Record<string, unknown>>
+  /** For printed commands, if this command did not create the run: the flags that give a new run the same settings. */
+  readonly runFlags?: Flags
+  /** For printed commands: the path of a checkpoint of the run, if the data folder stands for a later run. */
+  readonly runCheckpoint?: string
   /** The module that builds a custom model. */
   readonly networkModule: OwnModule | null
   /** The user's training loop, or null if a built-in learner trains. */

@@ -11,6 +11,7 @@ import type { LearnerState } from '../ports/replica.ts'
 import type { TensorFile } from '../ports/tensors.ts'
 import { GrapevineError } from '../util/errors.ts'
 import { parsedJson } from '../util/json.ts'
+import { type Edit, editSchema } from '../wire/edit.ts'
 import { decodeSafetensors } from './formats/safetensors.ts'
 import { openSealed, vectors } from './formats/sealed-tensors.ts'
 import { laterFormatText, versionIn } from './formats/version.ts'
@@ -84,6 +85,8 @@ const schema = z.object({
    * when the two were last in sync.
    */
   learned: z.optional(z.object({ steps: count, lostSteps: count, together: z.record(z.string(), z.readonly(z.tuple([mark, mark]))) })),
+  /** Set if the user has accepted an edit of the run's environment. The checkpoint's returns are those of the edited environment. */
+  edit: z.optional(editSchema),
   manifest: z.base64(),
 })
 
@@ -100,6 +103,15 @@ export interface LearnedCounts {
 export function checkpointFile({ facts, manifestBytes, state }: Checkpoint): TensorFile {
   const header = JSON.stringify({ ...facts, manifest: encodeText(manifestBytes, 'base64pad') })
   return { tensors: vectors(state), metadata: { format: FORMAT, header } }
+}
+
+/**
+ * Returns `checkpoint` as a policy of the environment that `edit` describes. If it was saved in another state of that environment, it loses
+ * its returns, so it has to play again before it is compared or described.
+ */
+export function asOfEdit<Saved extends CheckpointHeader>(checkpoint: Saved, edit: Edit | undefined): Saved {
+  if (checkpoint.facts.edit?.id === edit?.id) return checkpoint
+  return { ...checkpoint, facts: { ...checkpoint.facts, edit, returnMean: null, evaluation: null } }
 }
 
 /** Whether these bytes declare themselves a checkpoint, of any format version. */

@@ -154,9 +154,11 @@ export class CheckpointWriter {
 
   async #storedBest(): Promise<{ readonly score: number; readonly isEvaluated: boolean }> {
     const { checkpoint } = await readCheckpoint(this.#storage, bestName(this.#run), this.#run)
+    const score = checkpoint && scoreOf(checkpoint.facts)
     return {
-      score: (checkpoint && scoreOf(checkpoint.facts)) ?? Number.NEGATIVE_INFINITY,
-      isEvaluated: checkpoint?.facts.evaluation != null,
+      score: score ?? Number.NEGATIVE_INFINITY,
+      // A best checkpoint whose score an edit has outdated stays until an evaluation has compared it again.
+      isEvaluated: checkpoint !== null && (checkpoint.facts.evaluation !== null || score === null),
     }
   }
 }

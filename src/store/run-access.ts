@@ -13,7 +13,7 @@ const schema = z.object({
   source: z.nullable(z.string()),
   /** The last `--peer-name` that was given. */
   name: z.optional(z.string()),
-  /** The codes that `--accept` has ever been given in this run. */
+  /** The codes that `--accept` has ever been given in this run, as far as they last (util/findings/apply.ts). */
   accepted: z.optional(z.array(z.string())),
 })
 

@@ -32,6 +32,9 @@ export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'ob
 const POLICY_KEYWORDS = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent', 'accept']
 const LOOP_KEYWORDS = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'env-vars', 'include']
 
+/** The flags whose values a call gives as numbers. */
+const NUMERIC_FLAGS = ['seed', 'expect', 'period', 'share-experience', 'threshold', 'eval-every']
+
 /** The `--set` names whose Python keyword is not simply the name in snake case. */
 const KEYWORDS: ReadonlyMap<string, string> = new Map([
   ['environments', 'n_envs'],
@@ -110,7 +113,8 @@ export function flagsText(flags: Flags): string {
   const keywords = Object.entries(flags).flatMap(([name, value]) => {
     if (value === undefined || value === false) return []
     if (name === 'set') return assignmentKeywords([value].flat().map((text) => assignmentIn(String(text))))
-    if (typeof value !== 'object') return [flag(name, value)]
+    if (typeof value !== 'object')
+      return [flag(name, NUMERIC_FLAGS.includes(name) && Number.isFinite(Number(value)) ? Number(value) : value)]
     return value.length === 0 ? [] : [hasKeyword(caller(), name) ? keyword(name, value) : `${flag(name)}${literal(value)}`]
   })
   return keywords.join(', ')

@@ -7,6 +7,9 @@
 /** The largest manifest, in bytes. A manifest holds only settings: a preset encodes to about 1 KiB. */
 export const MAX_MANIFEST_BYTES = 65_536
 
+/** The most bytes of an edit. It lists the same files as a manifest, in JSON instead of CBOR. */
+export const MAX_EDIT_BYTES = 2 * MAX_MANIFEST_BYTES
+
 /** The largest manifest of a custom training loop, in bytes. It lists every tensor in about 100 bytes, so there is room for 5,000. */
 export const MAX_PROGRAM_MANIFEST_BYTES = 524_288
 

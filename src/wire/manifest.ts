@@ -292,6 +292,15 @@ export function isOrigin(value: unknown): boolean {
   return originSchema.safeParse(value).success
 }
 
+/** The fields of an environment that follow from its files, and that an edit (edit.ts) replaces. */
+export const codeFields = {
+  version: id,
+  coversData: z.exactOptional(z.enum(['same', 'more'])),
+  files: z.exactOptional(files),
+  sharing: z.exactOptional(z.enum(['independent', 'unproven', 'shared', 'exclusive'])),
+  origin: z.exactOptional(originSchema),
+}
+
 const searchRange = z.strictObject({
   low: z.number(),
   high: z.number(),
@@ -303,14 +312,10 @@ const ownSchema: z.ZodMiniType<Manifest> = z.strictObject({
   ...commonFields,
   environment: z.strictObject({
     ...configured,
-    version: id,
+    ...codeFields,
     players: z.exactOptional(z.literal(2)),
-    coversData: z.exactOptional(z.enum(['same', 'more'])),
     opponent: z.exactOptional(id),
-    files: z.exactOptional(files),
     spaces: z.exactOptional(spacesSchema),
-    sharing: z.exactOptional(z.enum(['independent', 'unproven', 'shared', 'exclusive'])),
-    origin: z.exactOptional(originSchema),
   }),
   wrappers: z.array(z.strictObject(configured)),
   algorithm: z.strictObject({

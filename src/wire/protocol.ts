@@ -60,6 +60,11 @@ export function sampleProtocol(run: string): string {
   return `/grapevine/sample/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
 }
 
+/** The request for the accepted edit of a run's environment (edit.ts). */
+export function editProtocol(run: string): string {
+  return `/grapevine/edit/${PROTOCOL_VERSION[0]}/${run.slice(0, 16)}`
+}
+
 /** Gossip topic of what peers found when they played the run's sample: see sample-report.ts. */
 export function sampleTopic(run: string): string {
   return `/grapevine/${PROTOCOL_VERSION[0]}/${run}/sample`

@@ -79,7 +79,7 @@ test('the data folder speaks for hosts that train on and finish after the launch
     writeFileSync(walk, WALK)
     assert.deepEqual(
       errors.map(({ code }) => code),
-      ['cannot_join', 'init_from'],
+      ['environment_differs', 'init_from'],
     )
     const other = createServer().listen(0, '127.0.0.1')
     await once(other, 'listening')

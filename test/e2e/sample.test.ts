@@ -104,7 +104,7 @@ test('a friend whose module differs leaves and is named, and a resume that diffe
   if (process.platform !== 'win32') assert.equal(statSync(join(cwd, 'run/samples', sample!)).mode & 0o777, 0o600)
 })
 
-test('a launcher goes on without a host that differs, and keeps it once the run has accepted that', async (context) => {
+test('a launcher goes on without a host that differs, and keeps it once that difference was accepted', async (context) => {
   const hosts = new FakeHosts(context)
   const home = hosts.add('a', `unset MARKET_FEE MARKET_KEY; PATH='${dirname(process.execPath)}':$PATH`)
   const cwd = market()
@@ -132,12 +132,13 @@ test('a launcher goes on without a host that differs, and keeps it once the run 
   assert.match(launcher.all('summary')[0]!.lines.join(' '), /Peer a was left out, because its environment differs/)
   assert.deepEqual([launcher.all('served'), filesIn(home).filter((path) => /-1.checkpoints/.test(path))], [[], []])
 
-  await ended(context, [...alone, '--accept', 'environment_differs', '--until', 'steps=1'], options)
-  const keeping = TestDaemon.spawn(context, start, options)
-  await keeping.event('warning', DEADLINE_MS, (event) => event.code === 'peer_differs' && event.message.includes('takes part'))
-  await keeping.status(DEADLINE_MS, ({ peers }) => peers.some(({ state }) => state === 'alive'))
-  keeping.signal('SIGINT')
-  await keeping.ended
+  for (const accepting of [['--accept', 'environment_differs'], []]) {
+    const keeping = TestDaemon.spawn(context, [...start, ...accepting], options)
+    await keeping.event('warning', DEADLINE_MS, (event) => event.code === 'peer_differs' && event.message.includes('takes part'))
+    await keeping.status(DEADLINE_MS, ({ peers }) => peers.some(({ state }) => state === 'alive'))
+    keeping.signal('SIGINT')
+    await keeping.ended
+  }
 })
 
 test('with one environment, no peer has two instances open at a time', async (context) => {

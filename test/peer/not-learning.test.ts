@@ -5,7 +5,7 @@ import { boxSpace } from '../../src/envs/spaces.ts'
 import { Signs } from '../../src/learn/collect/signs.ts'
 import { planRun } from '../../src/peer/joining/create.ts'
 import type { Progress } from '../../src/ports/learner.ts'
-import { startOverWith } from '../../src/settings/machines/commands.ts'
+import { startOverWith } from '../../src/settings/machines/successor.ts'
 import { resolveSettings } from '../../src/settings/settings.ts'
 import { seededRandom } from '../../src/util/random.ts'
 

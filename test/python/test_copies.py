@@ -254,7 +254,7 @@ class Same(InHome):
         run = self.folder / "run"
         policy = grapevine.train(shop.Shop(np.array([1, 0])), data_dir=run, **SHORT)
         self.assertEqual(pickle.loads(pickle.dumps(policy)).facts, policy.facts)
-        with self.assertRaisesRegex(grapevine.TrainingError, "changed since this run"):
+        with self.assertRaisesRegex(ValueError, "changed since this run"):
             grapevine.train(shop.Shop(np.array([-50, 50])), data_dir=run, **SHORT)
 
     def test_a_run_of_the_release_keeps_its_digest(self):

@@ -91,7 +91,7 @@ class SameTask(unittest.TestCase):
         (stored,) = (self.folder / "b" / "environments").glob("*/Toll-env.py")
         self.assertIn(str(Path("a", *stored.parts[-3:])), self.refused_resume("a"))
         self.file.write_text(TOLL + "# An edit.\n")
-        with self.assertRaisesRegex(grapevine.TrainingError, "toll.py differs from the run's copy"):
+        with self.assertRaisesRegex(ValueError, "toll.py differs from the run's copy"):
             self.continued(self.file, "a", fee=3)
 
     def test_an_argument_that_was_pickled_is_asked_for(self) -> None:

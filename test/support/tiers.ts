@@ -64,6 +64,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'e2e/hosts',
     'e2e/compare-hosts',
     'e2e/sample',
+    'e2e/edits',
     'e2e/private',
     // Both libraries, and training loops
     'e2e/library/train',
@@ -77,6 +78,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'python/policy',
     'python/rules',
     'python/deployed',
+    'python/edits',
     // The dashboard, and a browser tab
     'e2e/browser/page',
     'e2e/browser/two-tabs',

@@ -9,11 +9,11 @@ import { basename, resolve } from 'node:path'
 import { loadHostRecords, type PeerRecord, secondsOn } from '../../daemon/host-records.ts'
 import { decodeRecord } from '../../daemon/upgrade-record.ts'
 import { withSeals } from '../../envs/privacy/arguments.ts'
-import { withSealsOpened } from '../../envs/privacy/opening.ts'
 import { withoutSampleValues } from '../../envs/privacy/text.ts'
 import { STATISTICS } from '../../learn/statistics.ts'
 import type { RunRecord } from '../../observe/reports/run-record.ts'
 import type { PeerHistory, ReplicaFacts, ReportedCheckpoint, RunReport } from '../../observe/reports/run-report.ts'
+import { currentManifest } from '../../peer/joining/stored-run.ts'
 import { readTensorFile } from '../../platform/node/bounded-file.ts'
 import { systemClock } from '../../platform/node/clock.ts'
 import { withTilde } from '../../platform/node/data-folder.ts'
@@ -72,7 +72,7 @@ async function ofFolder(folder: string, chosen: string): Promise<Gathered> {
   const there = read.filter(({ missing }) => !missing)
   const checkpoints = there.map((one) => reportedCheckpoint(one.name, one))
   const newest = there.find(({ checkpoint }) => checkpoint !== null)?.checkpoint ?? null
-  const manifest = newest === null ? record?.run?.manifest : withSealsOpened(decodeManifest(newest.manifestBytes), newest.privateArguments)
+  const manifest = newest === null ? record?.run?.manifest : currentManifest(newest)
   if (manifest === undefined) {
     throw new GrapevineError(
       'no_run',

@@ -47,7 +47,8 @@ export function storeChoice(path: string, field: Field, { winner, scores, isComp
 
 function identify({ contenders, episodes }: Field): { run: string; comparison: string; byDigest: Map<string, RunCheckpoint> } {
   const byDigest = new Map(contenders.map((one) => [digestOf(one), one]))
-  return { run: contenders[0]!.checkpoint.facts.run, comparison: digestOfJson([[...byDigest.keys()].sort(), episodes]), byDigest }
+  const { run, edit } = contenders[0]!.checkpoint.facts
+  return { run, comparison: digestOfJson([[...byDigest.keys()].sort(), episodes, ...(edit ? [edit.id] : [])]), byDigest }
 }
 
 function digestOf({ checkpoint: { state, facts } }: RunCheckpoint): string {

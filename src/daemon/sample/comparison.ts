@@ -16,6 +16,8 @@ import { reportOf } from './reports.ts'
 /** A finding, whose consequence is in util/findings/table.ts. */
 interface SampleWarning {
   readonly code: 'environment_differs' | 'environment_dated' | 'folder_not_copied'
+  /** The first sentence of `message`, which says what differs. */
+  readonly evidence: string
   readonly message: string
 }
 
@@ -29,13 +31,17 @@ export interface Comparing {
   /** False if this peer created the run. */
   readonly joined: boolean
   readonly signal: AbortSignal
+  /** True if the sample was recorded after an edit, and not when the run was created. */
+  readonly isEdited?: boolean
+  /** As for `remedyText`. */
+  readonly otherwise?: string
 }
 
 /** Resolves with null if the sample's actions do not fit the environment. Rejects if `signal` aborts. */
 export async function compareWith(
   sample: RunSample,
   play: PlayApart,
-  { environment, joined, signal }: Comparing,
+  { environment, joined, signal, isEdited, otherwise }: Comparing,
 ): Promise<Comparison | null> {
   const tick = () => systemClock.sleep(CLOCK_TICK_MS, signal).catch(() => undefined)
   const found = await checkSample(play, sample, tick).catch((error: unknown) =>
@@ -49,7 +55,8 @@ export async function compareWith(
   const files = listedDifference(sample.listed, listed)
   const count = files.changed.length + files.missing.length + files.extra.length
   const report = reportOf(sample, found, count)
-  const ofPlay = typeof found === 'string' ? [] : [foundText(found, sample, 'here', `${joined ? 'where' : 'when'} the run was created`)]
+  const before = isEdited && !joined ? 'when the last edit was accepted' : `${joined ? 'where' : 'when'} the run was created`
+  const ofPlay = typeof found === 'string' ? [] : [foundText(found, sample, 'here', before)]
   const clauses = [...ofPlay, ...fileClauses(files).map((clause) => `in a folder that it lists, ${clause}`)]
   if (clauses.length === 0) return { report }
 
@@ -57,15 +64,16 @@ export async function compareWith(
   const forwarded = process.env[FORWARDED_VARIABLE]?.split(',').filter(Boolean)
   const variables = count > 0 ? [] : environment.variables(forwarded ?? [])
   if (count === 0 && variables.length === 0 && environment.readsDate)
-    return { report: { played: true, files: 0 }, finding: { code: 'environment_dated', message: datedText(evidence) } }
-  const remedy = remedyText({ hasFiles: count > 0, variables, forwarded, joined })
+    return { report: { played: true, files: 0 }, finding: { code: 'environment_dated', evidence, message: datedText(evidence) } }
+  const remedy = remedyText({ hasFiles: count > 0, variables, forwarded, joined, otherwise })
   const message = [evidence, ...(count > 0 ? [] : [causesText(variables)]), remedy].join(' ')
-  return { report, finding: { code: 'environment_differs', message } }
+  return { report, finding: { code: 'environment_differs', evidence, message } }
 }
 
 /** The finding of a host whose environment lists a folder that was too large to be copied. Null on any other peer. */
 export function uncopiedFolder(environment: SampledEnvironment): Comparison | null {
   const [folder] = environment.lacked()
   if (folder === undefined) return null
-  return { report: { played: false, files: 0, uncopied: true }, finding: { code: 'folder_not_copied', message: tooLargeText(folder) } }
+  const message = tooLargeText(folder)
+  return { report: { played: false, files: 0, uncopied: true }, finding: { code: 'folder_not_copied', evidence: message, message } }
 }

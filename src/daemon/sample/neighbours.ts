@@ -32,7 +32,11 @@ export class Neighbours {
   readonly chosen = new Set<PeerId>()
   readonly #own: Own
 
-  static async of({ id: run, manifest, source }: EnteredRun, settings: PeerSettings, ports: PeerPorts): Promise<Neighbours> {
+  static async of(
+    { id: run, manifest, source }: Omit<EnteredRun, 'environment'>,
+    settings: PeerSettings,
+    ports: PeerPorts,
+  ): Promise<Neighbours> {
     const sender = ports.network.id
     const [secret, access] = await Promise.all([knownSecret(settings.run, run, ports.storage), loadRunAccess(ports.storage, run)])
     const scope = trustScope(manifest, trustsAll(settings), secret !== null)

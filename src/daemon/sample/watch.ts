@@ -29,7 +29,9 @@ import { isRefused } from '../../util/findings/apply.ts'
 import { listed } from '../../util/listed.ts'
 import type { SampleReport } from '../../wire/sample-report.ts'
 import type { Running } from '../running.ts'
+import { currentSample, isAsAccepted } from './accepted.ts'
 import { compareWith } from './comparison.ts'
+import { serveEdit } from './edit-exchange.ts'
 import { isSampled, SampledEnvironment } from './environment.ts'
 import { fetchSample, serveSample } from './exchange.ts'
 import type { Passed } from './gate.ts'
@@ -93,6 +95,7 @@ export class SampleWatch {
     const records = !mayBeReal && !joined
     const isSparing = granted.when === 'at the end' || settings.evalEvery === 0
     this.#sample = stored.then((sample) => sample ?? (records ? this.#record(isSparing) : null))
+    serveEdit(this.#running)
     serveSample(this.#running, () => {
       this.#isAlone = false
       this.#wanted.resolve()
@@ -103,7 +106,7 @@ export class SampleWatch {
       if (!joined) void this.#warnOfPeer(publisher, report)
     })
     if (passed?.compared?.finding?.code === 'environment_differs') peer.ledger.own.warn('environment_differs')
-    const work = (joined && passed !== null ? this.#report(passed) : this.#sample)
+    const work = (joined && passed !== null && !mayBeReal && !settings.observe ? this.#report(passed) : this.#sample)
       .catch(
         (error: unknown) => this.#stopping.signal.aborted || ports.log.warn('the sample was not played', { message: messageOf(error) }),
       )
@@ -208,7 +211,8 @@ export class SampleWatch {
       const fetched = await fetchSample(neighbours, refused, signal)
       if (fetched === null) continue
       const { sample, from } = fetched
-      const comparison = await compareWith(sample, this.#besideTraining(), { environment: this.#environment, joined: true, signal })
+      const [play, comparing] = [this.#besideTraining(), { environment: this.#environment, joined: true, signal }]
+      const comparison = await compareWith(sample, play, comparing)
       if (comparison === null) {
         refused.add(from)
         continue
@@ -216,12 +220,15 @@ export class SampleWatch {
       const { report, finding } = comparison
       this.#sample = Promise.resolve(sample)
       await keepSample(ports.storage, neighbours.run, sample)
+      const differs = finding?.code === 'environment_differs'
+      if (differs && (await isAsAccepted(ports.storage, neighbours.run, play, comparing))) return report
       if (finding && isRefused(finding.code, { accepted: settings.accept })) {
         await this.#running.peer.training.pause()
         await tellDifference(neighbours, { ...report, leaves: true }, signal)
       }
       try {
         if (finding) warn(finding.code, finding.message)
+        if (differs) await keepSample(ports.storage, neighbours.run, await currentSample(this.#environment, play), 'accepted')
         return report
       } catch (error) {
         this.#beginning.fail(error)

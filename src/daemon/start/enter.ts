@@ -3,6 +3,7 @@ import { optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { singleOf } from '../../learn/instance-limits.ts'
 import type { PeerEvent } from '../../observe/events.ts'
 import { obtainRun } from '../../peer/joining/obtain.ts'
+import { keepRunFlags, runFlagsOf } from '../../peer/joining/stored-run.ts'
 import type { PeerPorts } from '../../peer/run/run.ts'
 import { timeTask } from '../../platform/node/threads/task-times.ts'
 import { savePort } from '../../store/port.ts'
@@ -11,7 +12,10 @@ import { Demonstrations } from '../demonstrations.ts'
 import { bestInitialWeights } from '../initial-policy.ts'
 import { withArgumentsFile } from '../private-values.ts'
 import { withRunEnvironment } from '../run-environment.ts'
+import { latestEdit } from '../sample/edit-exchange.ts'
+import { isSampled } from '../sample/environment.ts'
 import { type Passed, passGate } from '../sample/gate.ts'
+import { Neighbours } from '../sample/neighbours.ts'
 import { withSharing } from '../surveyed.ts'
 import { warnOfIdleSettings } from '../warnings/idle-settings.ts'
 import { tellKeptSettings } from '../warnings/kept-settings.ts'
@@ -49,10 +53,15 @@ export async function enterRun(starting: Starting, { files, evalEnv }: Plan, { p
       starting.settings = { ...starting.settings, modules: loaded.modules }
       return loaded
     },
+    latestEdit: async (entered, own) =>
+      isSampled(entered.manifest.environment.id)
+        ? latestEdit(await Neighbours.of(entered, own, ports), entered.edit, signal)
+        : entered.edit,
     async compare(entered, own) {
       passed = await passGate(entered, own, { ...overrides, ports, dataDir: folder, findings, signal })
       const { environment } = entered.manifest
       files.find(environment.id, optionsHere(environment, own.environmentOptions), own.modules)
+      return passed?.edited?.edit
     },
   }
   const obtained = await obtainRun({
@@ -68,7 +77,9 @@ export async function enterRun(starting: Starting, { files, evalEnv }: Plan, { p
   await findings.enter(run, storage)
   if (settings.announce.length === 0) await savePort(storage, network.addresses())
   const closed = await keepClosed({ ...starting.settings, accept: findings.accepted }, storage, folder, run.id)
-  starting.settings = withArgumentsFile(closed, run, folder)
+  if (obtained.isNew) await keepRunFlags(run, settings, storage)
+  const runFlags = obtained.isNew ? undefined : await runFlagsOf(run.id, run.manifest, storage)
+  starting.settings = withArgumentsFile({ ...closed, ...(runFlags && { runFlags }) }, run, folder)
   return { ...obtained, workers, demonstrations, passed }
 }
 

@@ -5,7 +5,8 @@
 
 import { MOST_BROADCAST_PEERS, MOST_PEERS_WITHOUT_GROUPS } from '../../average/limits.ts'
 import { HEARTBEAT_PERIOD_PER_PEER_MS, SILENT_AFTER_PERIODS } from '../../peer/membership/limits.ts'
-import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
+import type { CommandSettings } from '../../settings/machines/commands.ts'
+import { successorCommand } from '../../settings/machines/successor.ts'
 import { flag } from '../../util/advice.ts'
 import type { RunManifest } from '../../wire/manifest.ts'
 import type { Running } from '../running.ts'
@@ -56,12 +57,13 @@ function broadcastProblem(peers: number, roundsGrowAbovePeers: number | undefine
 
 function adviceOnLargerRun({ manifest, dataDir, settings }: SizeOptions, expectedPeers: number): string {
   // With `--cooperation gossip`, `--expect` alone would keep the strategy `broadcast`, so the advice names a strategy too.
-  const needsStrategy = settings.typed?.cooperation === 'gossip'
+  const needsStrategy = (settings.typed?.cooperation ?? settings.runFlags?.cooperation) === 'gossip'
   // `program` marks the run of a custom training loop, which no command line can continue.
   if (manifest.program) {
     const flags = `${flag('expect', expectedPeers)}${needsStrategy ? ` and ${flag('strategy', 'pairwise')}` : ''}`
     return `To make room for more peers, have your training loop create a new run with ${flags}.`
   }
-  const changed = { expect: `${expectedPeers}`, ...(needsStrategy && { strategy: 'pairwise' }) }
+  // The run's strategy and partner rule are what it has outgrown.
+  const changed = { expect: `${expectedPeers}`, strategy: needsStrategy ? 'pairwise' : undefined, partner: undefined }
   return `To continue from these weights in a run for more peers: ${successorCommand(settings, manifest, dataDir, changed)}`
 }

@@ -45,17 +45,29 @@ interface Differing {
   readonly forwarded: readonly string[] | undefined
   /** False if the peer created the run, and now resumes it. */
   readonly joined: boolean
+  /** For the creator: the other ways out, as a text that begins with a comma and lacks its last full stop. */
+  readonly otherwise?: string | undefined
 }
 
 /** The smallest change that may remove a difference. */
-export function remedyText({ hasFiles, variables, forwarded, joined }: Differing): string {
+export function remedyText({ hasFiles, variables, forwarded, joined, otherwise = '' }: Differing): string {
   if (!joined) {
     const what = hasFiles ? 'Put the earlier files back' : variables.length > 0 ? 'Set the variables as they were then' : 'Undo that change'
-    return `${what}, or begin a new run with this one's weights with ${flag('init-from')}.`
+    return `${what}${otherwise}.`
   }
   if (hasFiles) return "Get the folder's files from the run's creator, and join again."
   if (forwarded === undefined || variables.length === 0) return 'Remove the cause, and start that peer again.'
   return `To give hosts the launcher's variables, add ${flag('env-vars', [...forwarded, ...variables].join(','))}.`
+}
+
+/** Makes a sentence of a clause. A first word that is not a plain word, such as a file's name, keeps its case. */
+export function sentence(clause: string): string {
+  return `${clause.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase())}.`
+}
+
+/** The warning for an edit that the user has just accepted, after its `evidence`. */
+export function acceptedText(evidence: string): string {
+  return `${evidence} As was accepted, the run continues in this environment. Earlier returns no longer count, and its baselines and best policy are evaluated again.`
 }
 
 /** The line for an environment that peers cannot compare. `why` is a clause. */

@@ -55,6 +55,15 @@ export function rosterFields(fields: StateFields, roster: Roster, like: Candidat
   return result
 }
 
+/** Returns a saved learner whose candidates have no scores, for an environment that has been edited. */
+export function withoutScores(saved: LearnerState): LearnerState {
+  const bytes = saved[`search/${ROSTER}`]
+  if (bytes === undefined) return saved
+  const roster = parsed(bytes as Uint8Array)
+  const members = roster.members.map((member) => ({ ...member, scores: [], isDue: false }))
+  return { ...saved, [`search/${ROSTER}`]: new TextEncoder().encode(JSON.stringify({ ...roster, members })) }
+}
+
 function parsed(bytes: Uint8Array): Roster {
   return JSON.parse(new TextDecoder().decode(bytes))
 }

@@ -34,11 +34,13 @@ import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
 import { listed } from '../../util/listed.ts'
 import { CODEC_FORMS, readCodecName } from '../../wire/codec-names.ts'
+import { type Edit, withEdit } from '../../wire/edit.ts'
 import type { Manifest, RunManifest } from '../../wire/manifest.ts'
 import { partnerFault, strategyNamed } from '../gossip/snapshots/strategies/registry.ts'
+import type { ChangedFiles } from '../run/run.ts'
 import { memoryFault } from './memory-need.ts'
 import { cannotJoin, checkProgram } from './program-run.ts'
-import { environmentFault, sealedFault } from './same-environment.ts'
+import { changedFiles, environmentFault, sealedFault } from './same-environment.ts'
 
 /** How many hex digits of a digest are shown, enough for a user to tell two files apart. */
 const SHOWN_DIGEST_DIGITS = 12
@@ -82,6 +84,20 @@ export function checkCompatible(manifest: RunManifest, settings: Own, stored = f
   return environment
 }
 
+/**
+ * Like `checkCompatible` for a stored run, but returns a change of the environment's files instead of throwing, because the user may accept
+ * it. `manifest` includes the run's last `edit`. Other arguments or spaces still throw, since the policy and its returns would not fit them.
+ */
+export function checkResumable(
+  manifest: Manifest,
+  settings: Own,
+  edit: Edit | undefined,
+): { readonly environment: EnvironmentSpec; readonly changed: ChangedFiles | undefined } {
+  const here = settings.program === null ? namedEnvironment(manifest, settings, true) : null
+  const changed = here === null ? undefined : ofEnvironment(() => changedFiles(manifest, here, settings, edit !== undefined))
+  return { environment: checkCompatible(withEdit(manifest, changed?.files), settings, true), changed }
+}
+
 function checkGame({ algorithm, wrappers, network }: Manifest): void {
   const [fault] = gameFaults({ algorithm: algorithm.id, wrappers: wrappers.map(({ id }) => id), recurrent: network.memory !== undefined })
   if (fault !== undefined) throw cannotJoin('algorithm', `it is a game whose settings are not valid here: ${fault.replace(/\.$/, '')}`)
@@ -99,6 +115,20 @@ function checkAveraging({ averaging }: Pick<RunManifest, 'averaging'>): void {
 }
 
 function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): EnvironmentSpec {
+  const environment = namedEnvironment(manifest, settings, stored)
+  const fault = ofEnvironment(() => environmentFault(manifest, environment, settings, stored))
+  if (fault !== null) throw otherTask(fault.reason, stored, fault.isInFiles ? 'environment_files' : undefined)
+  return environment
+}
+
+/** A resume on another task is a refusal of the user's command, which `data.isRefusal` says for the exit code. */
+function otherTask(reason: string, stored: boolean, obstacle?: string): GrapevineError {
+  const { code, fault, message, data } = cannotJoin('environment', reason, obstacle)
+  return new GrapevineError(code, fault, message, { ...data, ...(stored && { isRefusal: true }) })
+}
+
+/** The run's environment on this machine, once the user has named and allowed all that it needs. */
+function namedEnvironment(manifest: Manifest, settings: Own, stored: boolean): EnvironmentSpec {
   const { id } = manifest.environment
   const named = 'newRun' in settings.run && settings.run.newRun.asked.given.env !== undefined ? settings.run.newRun.environment : id
   if (named !== id) {
@@ -107,7 +137,7 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     throw cannotJoin('environment', `it trains ${id}, not ${named}; ${again}for a new run, give another ${flag('data-dir')}`)
   }
   const misgiven = sealedFault(manifest, settings, stored)
-  if (misgiven !== null) throw cannotJoin('environment', misgiven)
+  if (misgiven !== null) throw otherTask(misgiven, stored)
   // A JavaScript module is loaded with all its options, so it is not registered while one of them is sealed.
   if (!sourceOf(id).inPython && sealedNames(manifest.environment.options).length > 0) checkNamed(manifest, settings, stored)
   let environment: EnvironmentSpec
@@ -123,8 +153,6 @@ function checkEnvironment(manifest: Manifest, settings: Own, stored: boolean): E
     throw cannotJoin('environment', why + command, 'environment_missing')
   }
   if (sourceOf(id).inPython) checkBridged(manifest, settings, stored)
-  const fault = ofEnvironment(() => environmentFault(manifest, environment, settings, stored))
-  if (fault !== null) throw cannotJoin('environment', fault.reason, fault.isInFiles ? 'environment_files' : undefined)
   return environment
 }
 

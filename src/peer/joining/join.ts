@@ -29,13 +29,14 @@ import { flag } from '../../util/advice.ts'
 import { withDeadline } from '../../util/deadline.ts'
 import { GrapevineError, messageOf, usageError } from '../../util/errors.ts'
 import { encodeCredential } from '../../wire/credential.ts'
+import { type Edit, withEdit } from '../../wire/edit.ts'
 import { decodeManifest, type Manifest, type ProgramManifest, type RunManifest, runId } from '../../wire/manifest.ts'
 import { standingBeside } from '../membership/learned.ts'
 import { relayedPeers } from '../membership/relayed.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import { learnerSettings, type PeerPorts, type Run, runOf } from '../run/run.ts'
 import { type Adopted, adopt, adoptFrom, download, maxBodyBytes, notTrusted, requireSameRun, type Warn } from './adopt.ts'
-import { checkCompatible } from './compatible.ts'
+import { checkCompatible, checkResumable } from './compatible.ts'
 import { downloadManifest, freezeMs, privateRunOf, requestOffer } from './download.ts'
 import {
   ANSWER_TIMEOUT_MS,
@@ -78,32 +79,47 @@ export async function joinRun(
 
 /**
  * Builds a run with a new learner from a manifest. `stored` is true if the manifest comes from this machine's data folder, and `joined` is
- * false if this peer created the run. `steps` are those of the checkpoint that is resumed. Throws `cannot_join`,
+ * false if this peer created the run. `steps` and `edit` are those of the checkpoint that is resumed. Throws `cannot_join`,
  * naming the field that this machine cannot satisfy.
  */
 export async function buildRun(
   manifestBytes: Uint8Array,
   given: PeerSettings,
   ports: PeerPorts,
-  { stored, joined, steps, source }: { readonly stored: boolean; readonly steps?: number } & Pick<Run, 'joined' | 'source'>,
+  {
+    stored,
+    joined,
+    steps,
+    source,
+    edit: saved,
+  }: { readonly stored: boolean; readonly steps?: number } & Pick<Run, 'joined' | 'source' | 'edit'>,
 ): Promise<Run> {
-  const manifest = await openManifest(manifestBytes, given, ports)
-  const settings = manifest.program ? given : ((await ports.withEnvironment?.(given, manifest, runId(manifestBytes), stored)) ?? given)
-  const environment = checkCompatible(manifest, settings, stored)
+  const [id, created] = [runId(manifestBytes), await openManifest(manifestBytes, given, ports)]
+  const heard =
+    joined && !created.program ? await ports.latestEdit?.({ id, manifest: created, joined, source, edit: saved }, given) : undefined
+  const known = heard ?? saved
+  const manifest = withEdit(created, known)
+  const settings = manifest.program ? given : ((await ports.withEnvironment?.(given, manifest, id, stored)) ?? given)
+  const { environment, changed } =
+    stored && ports.compare && !manifest.program
+      ? checkResumable(manifest, settings, known)
+      : { environment: checkCompatible(manifest, settings, stored), changed: undefined }
   checkGoal(settings, environment)
   if (manifest.program || environment === null) return programRun(manifestBytes, manifest as ProgramManifest, ports, joined)
   if (!stored) checkFits(manifest, settings, ports)
   // Finding the files takes an instance, which must be closed before training opens its own. `uncomparedFiles` gets the cached result.
   if (joined) environment.files?.used(optionsHere(manifest.environment, settings.environmentOptions))
-  await ports.compare?.({ id: runId(manifestBytes), manifest, environment, joined, source }, settings)
-  const rehearsed = (await ports.withSharing?.(settings, manifest)) ?? manifest
+  const entered = { id, manifest, environment, joined, source, edit: known, hasNewEdit: known !== saved, changed }
+  const accepted = await ports.compare?.(entered, settings)
+  const edited = withEdit(manifest, accepted)
+  const rehearsed = (await ports.withSharing?.(settings, edited)) ?? edited
+  const { sharing } = rehearsed.environment
+  const edit: Edit | undefined = accepted ? { ...accepted, ...(sharing && { sharing }) } : known
   const own = learnerSettings(rehearsed, settings, ports.network.id, joined, steps)
-  const learner = await ports.workers.learner(
-    ports.withDemonstrations && !joined ? await ports.withDemonstrations(own, runId(manifestBytes)) : own,
-  )
+  const learner = await ports.workers.learner(ports.withDemonstrations && !joined ? await ports.withDemonstrations(own, id) : own)
   const initial = await learner.snapshot()
   await checkInitial(manifest, initial.parameters, ports)
-  return runOf(manifestBytes, rehearsed, environment, learner, joined, initial)
+  return { ...runOf(manifestBytes, rehearsed, environment, learner, joined, initial), ...(edit && { edit }) }
 }
 
 /** Decodes a manifest, with the private arguments that the data folder keeps or the user gave in the place of their seals. */

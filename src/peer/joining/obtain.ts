@@ -5,7 +5,6 @@
  * `standing` says whether the other peer's weights are ahead of the stored ones or behind them.
  */
 
-import { withSealsOpened } from '../../envs/privacy/opening.ts'
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
 import { inIntegersOf } from '../../learn/defaults/inherited-integers.ts'
 import { inUnitsOf, withoutConstantInputs } from '../../learn/defaults/inherited-units.ts'
@@ -22,13 +21,15 @@ import { listClosedRuns } from '../../store/closure.ts'
 import { isLoopback, readAddress } from '../../util/addresses/address.ts'
 import { flag } from '../../util/advice.ts'
 import { GrapevineError, messageOf } from '../../util/errors.ts'
-import { decodeManifest, requireOwn, runId } from '../../wire/manifest.ts'
+import { isRefused } from '../../util/findings/apply.ts'
+import { withEdit } from '../../wire/edit.ts'
+import { requireOwn, runId } from '../../wire/manifest.ts'
 import { standingBeside } from '../membership/learned.ts'
 import { standingOf } from '../membership/standings.ts'
 import { keepReplaced } from '../run/replaced.ts'
 import type { PeerPorts, Run } from '../run/run.ts'
 import type { Adopted } from './adopt.ts'
-import { checkCompatible } from './compatible.ts'
+import { checkCompatible, checkResumable } from './compatible.ts'
 import { createRun, initialiseFrom } from './create.ts'
 import { awaitManifest, joinRun, type ObtainedRun, openManifest } from './join.ts'
 import { leftBehind } from './left-behind.ts'
@@ -39,6 +40,7 @@ import { createProgramRun } from './program-run.ts'
 import { requireProposed } from './proposed.ts'
 import { resumeRun } from './resume.ts'
 import { createSecret, knownSecret, storeInvitedSecret } from './secret.ts'
+import { currentManifest, stateFor } from './stored-run.ts'
 import { type TimeTask, withTimes } from './timed.ts'
 import { storedLearned } from './upgrade-learned.ts'
 
@@ -135,7 +137,7 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     await keepReplaced(savedSnapshot(stored.state, {}), run, ports)
     return { run, joined }
   }
-  await run.learner.restoreState(stored.state)
+  await run.learner.restoreState(stateFor(run, stored))
   warn('kept_weights', `The data folder has newer weights of this run than peer ${joined.from}, so this peer continues from its own.`)
   const { needsSampling } = stored.facts
   return { run: { ...run, resumedAtMs: savedRunMs(stored.state), learned: storedLearned(stored), needsSampling }, joined: null }
@@ -158,13 +160,15 @@ type Context = Pick<Obtaining, 'settings' | 'ports' | 'folder' | 'signal' | 'war
  * Whether to resume the stored run. At a rendezvous (the address where the processes of a cluster job meet), the creator resumes the run if
  * it matches the command's settings. A joiner decides later, from the run that it finds at that address.
  */
-function isContinued({ manifestBytes, privateArguments }: Checkpoint, settings: PeerSettings): boolean {
+function isContinued(stored: Checkpoint, settings: PeerSettings): boolean {
   const { run, rendezvous, continues } = settings
   if ('proposed' in run) return false
   // `continues` is true if the settings ask to continue a stored run where there is one.
   if (continues || rendezvous === undefined || !('newRun' in run || 'program' in run)) return continues
-  const manifest = withSealsOpened(decodeManifest(manifestBytes), privateArguments, settings.environmentOptions)
+  const saved = currentManifest(stored, settings.environmentOptions)
   try {
+    const acceptsEdit = !saved.program && !isRefused('environment_differs', { accepted: settings.accept })
+    const manifest = acceptsEdit ? withEdit(saved, checkResumable(saved, settings, stored.facts.edit).changed?.files) : saved
     requireProposed(manifest, run, settings)
     checkCompatible(manifest, settings, true)
     return true

@@ -14,12 +14,12 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { loadAddresses } from '../../store/addresses.ts'
 import { loadCheckpoint } from '../../store/checkpoints.ts'
 import { leadingFetched } from '../../store/hosts.ts'
-import { argumentsName } from '../../store/private-arguments.ts'
 import { loadRunAccess } from '../../store/run-access.ts'
 import type { PeerPorts } from '../run/run.ts'
 import { adoptNewer, buildRun, type ObtainedRun } from './join.ts'
 import { replicaRule } from './own-trust.ts'
 import { knownSecret, localSecret } from './secret.ts'
+import { forStoredRun, stateFor } from './stored-run.ts'
 import { storedLearned } from './upgrade-learned.ts'
 
 /**
@@ -35,20 +35,22 @@ export async function resumeRun(
   link: readonly string[] = [],
 ): Promise<ObtainedRun> {
   const runDigits = 'resume' in settings.run ? settings.run.runDigits : settings.program?.run
-  const { name, damaged, state, facts, manifestBytes } = await loadCheckpoint(ports.storage, folder, runDigits)
+  const checkpoint = await loadCheckpoint(ports.storage, folder, runDigits)
+  const { name, damaged, state, facts, manifestBytes } = checkpoint
   for (const { name: bad, problem } of damaged) {
     warn('bad_checkpoint', `The checkpoint ${bad} cannot be used (${problem}); resuming from ${name}, which is older.`)
   }
   signal.throwIfAborted()
-  const own = { ...settings, dataDir: settings.dataDir ?? folder, privateArguments: { file: `${folder}/${argumentsName(facts.run)}` } }
+  const own = await forStoredRun(settings, checkpoint, ports.storage, folder)
   const run = await buildRun(manifestBytes, own, ports, {
     stored: true,
     joined: facts.joined === true,
     steps: facts.steps,
+    edit: facts.edit,
   })
   signal.throwIfAborted()
   // A best checkpoint that an evaluation chose has no training state, so the optimiser and this peer's counters begin again.
-  if ('counters' in state || run.manifest.program) await run.learner.restoreState(state)
+  if ('counters' in state || run.manifest.program) await run.learner.restoreState(stateFor(run, checkpoint))
   else await run.learner.adopt({ ...savedSnapshot(state, {}), version: facts.version, steps: facts.steps })
   // In a hyperparameter search, a peer keeps its own candidates, however far ahead other peers are.
   if ('search' in run.manifest) return { run, joined: null }

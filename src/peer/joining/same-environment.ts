@@ -3,10 +3,11 @@
 import { type FileDifference, fileClauses, fileDifference, shownNames } from '../../envs/files/difference.ts'
 import { listFiles } from '../../envs/files/listing.ts'
 import { asBeforeMove } from '../../envs/files/moved.ts'
-import { hasVersion, withCurrentDigest } from '../../envs/files/upgrade-versions.ts'
+import { dataCovered, hasVersion, withCurrentDigest } from '../../envs/files/upgrade-versions.ts'
 import { clausesOf, type Difference, differencesOf } from '../../envs/fit/fit.ts'
 import { probeSpaces } from '../../envs/fit/spaces.ts'
 import { asTrained } from '../../envs/module/upgrade-players.ts'
+import type { Options } from '../../envs/options.ts'
 import { isDigest, sealedNames } from '../../envs/privacy/arguments.ts'
 import { comparableOptions, optionsHere } from '../../envs/python/tasks/arguments.ts'
 import { withoutKinds } from '../../envs/python/tasks/kinds.ts'
@@ -15,16 +16,22 @@ import { rangesOf } from '../../envs/singles/varying.ts'
 import { lentName, sourceOf } from '../../envs/source.ts'
 import type { EnvironmentSpec } from '../../envs/types.ts'
 import type { ListedFiles, Origin, StatedEnvironment } from '../../ports/files.ts'
-import { type CommandSettings, successorCommand } from '../../settings/machines/commands.ts'
+import type { CommandSettings } from '../../settings/machines/commands.ts'
+import { orSuccessor } from '../../settings/machines/successor.ts'
 import { byCaller, flagsText } from '../../util/advice.ts'
 import { changedBetweenForms, isOtherForm, unlistedByForm } from '../../util/class-and-file.ts'
 import { listed } from '../../util/listed.ts'
+import { sortedJson } from '../../util/sorted-json.ts'
+import { digestsIn, filesOf, withDigests } from '../../wire/edit.ts'
 import type { Manifest } from '../../wire/manifest.ts'
+import type { ChangedFiles } from '../run/run.ts'
 
 /**
  * The kinds of difference that keep a peer out of a run. Observation bounds may differ, because they vary between versions of Gymnasium.
  */
 const REFUSED: readonly Difference['kind'][] = ['argument', 'padding', 'misfit', 'form', 'more masks', 'time limit']
+
+const SINCE_CREATION = 'since this run was created'
 
 interface EnvironmentFault {
   readonly reason: string
@@ -49,7 +56,22 @@ export function environmentFault(
       ? null
       : `${[...clauses, ...fileClauses({ changed: files, missing: [], extra: [] })].join('; ')}; give the environment as the run has it${orNewRun(manifest, settings, stored)}`
   }
-  // The environment's arguments as this machine's user gave them.
+  const { typed, given } = givenArguments(run, here, settings, stored)
+  const files = Object.keys(given).flatMap((name) => (isDigest(given[name]) && given[name] !== run.options[name] ? `${typed[name]}` : []))
+  const found = (reason: string | null, isInFiles: boolean) => (reason === null ? null : { reason, isInFiles })
+  const ofCode = (): string | null => {
+    const { evidence = null, remedy } = codeFault(manifest, here, settings, stored ? SINCE_CREATION : null) ?? {}
+    return remedy === undefined ? evidence : `${evidence}; ${remedy}${orNewRun(manifest, settings, stored)}`
+  }
+  return (
+    found(fault({ options: { ...run.options, ...given } }, files), files.length > 0) ??
+    found(ofCode(), true) ??
+    (run.spaces === undefined ? null : found(fault(probeSpaces(run.id, asTrained(run, optionsHere(run, typed)))), false))
+  )
+}
+
+/** The environment's arguments as this machine's user `typed` them, and those of them that are compared, as the run would state them. */
+function givenArguments(run: StatedEnvironment, here: EnvironmentSpec, settings: CommandSettings, stored: boolean) {
   const typed = sourceOf(run.id).inPython ? settings.environmentOptions : withoutKinds(settings.environmentOptions)
   // Two kinds of argument are not compared: ranges to sample from, which each peer may choose, and defaults that the run does not list.
   const isDefault = (name: string) =>
@@ -57,13 +79,60 @@ export function environmentFault(
   const compared = Object.entries(typed).filter(([name]) => !(name in rangesOf(typed)) && (name in run.options || !isDefault(name)))
   const own = asStoredRead(run.options, Object.fromEntries(compared))
   const given = comparableOptions(run.options, run.id, stored ? asBeforeMove(run, own, here, optionsHere(run, typed)) : own)
-  const files = Object.keys(given).flatMap((name) => (isDigest(given[name]) && given[name] !== run.options[name] ? `${typed[name]}` : []))
-  const found = (reason: string | null, isInFiles: boolean) => (reason === null ? null : { reason, isInFiles })
-  return (
-    found(fault({ options: { ...run.options, ...given } }, files), files.length > 0) ??
-    found(codeFault(manifest, here, settings, stored), true) ??
-    (run.spaces === undefined ? null : found(fault(probeSpaces(run.id, asTrained(run, optionsHere(run, typed)))), false))
-  )
+  return { typed, given }
+}
+
+/**
+ * How the files of a stored run's environment have changed, those that its arguments name included. Undefined if they have not, or if the
+ * change is no edit: a built-in environment has another version, or a class was given other numbers. `isEdited` is true if `manifest`
+ * includes an earlier edit.
+ */
+export function changedFiles(
+  manifest: Manifest,
+  here: EnvironmentSpec,
+  settings: CommandSettings,
+  isEdited: boolean,
+): ChangedFiles | undefined {
+  const run = manifest.environment
+  const origin = statedOrigin(here)
+  if (['builtin', 'program'].includes(sourceOf(run.id).kind)) return undefined
+  const { typed, given } = givenArguments(run, here, settings, true)
+  const edited = Object.keys(given).filter((name) => hasOtherFiles(run.options[name], given[name]))
+  const options = { ...run.options, ...Object.fromEntries(edited.map((name) => [name, given[name]])) }
+  const since = isEdited ? 'since the last edit was accepted' : SINCE_CREATION
+  const ofCode = codeFault(manifest, here, settings, since, options)
+  if (ofCode === null && edited.length === 0) return undefined
+  if (clausesOf(differencesOf(run, { ...run, origin }), ['argument']).length > 0) return undefined
+
+  const local = optionsHere(run, settings.environmentOptions)
+  const spaces = run.spaces && probeSpaces(run.id, asTrained(run, optionsHere(run, typed))).spaces
+  const ofArguments = edited.map((name) => `the file of ${byCaller({ shell: `option env.${name}`, python: name })} has changed ${since}`)
+  const ofLimit = clausesOf(differencesOf(run, { ...run, spaces }), ['time limit'])
+  const stated = { id: run.id, options, origin, spaces, ...dataCovered(here), ...statedFiles(here, local, settings, run.files?.excluded) }
+  return {
+    evidence: [ofCode?.evidence ?? [], ofArguments, ofLimit].flat().join('; '),
+    remedy: ofCode?.remedy ?? 'undo that change',
+    files: filesOf(stated),
+  }
+}
+
+/** Whether two values of an argument differ, but only in the contents of the files that they name. */
+function hasOtherFiles(before: unknown, now: unknown): boolean {
+  const digests = digestsIn(now)
+  return String(digestsIn(before)) !== String(digests) && sortedJson(withDigests(before, digests)) === sortedJson(now)
+}
+
+/** The version and the files of `here`, as a new run would state them. What the run has `excluded` stays excluded. */
+function statedFiles(
+  here: EnvironmentSpec,
+  options: Options,
+  settings: CommandSettings,
+  excluded: readonly string[] = [],
+): Pick<StatedEnvironment, 'version' | 'files'> {
+  const listing = listFiles(here, options, settings, excluded)
+  if (listing === null || (listing.isSingle && excluded.length === 0)) return { version: listing?.version ?? here.version }
+  const all = [...new Set([...excluded, ...(listing.files.excluded ?? [])])]
+  return { version: listing.version, files: { ...listing.files, ...(all.length > 0 && { excluded: all }) } }
 }
 
 /** Returns null unless the user gave a private argument that is not the run's. `manifest` has a seal for each argument that nothing matched. */
@@ -81,52 +150,66 @@ export function statedOrigin({ origin, files }: EnvironmentSpec): Origin | undef
 }
 
 function orNewRun(manifest: Manifest, settings: CommandSettings, stored: boolean): string {
-  if (!stored || settings.dataDir === null) return ''
-  return `, or begin a new run with what this one learned: \`${successorCommand(settings, manifest, settings.dataDir)}\``
+  return stored ? orSuccessor(settings, manifest) : ''
 }
 
-function codeFault(manifest: Manifest, here: EnvironmentSpec, settings: CommandSettings, stored: boolean): string | null {
+/** Two clauses of a message. There is no `remedy` if the environment has no file that the user could put back. */
+interface CodeFault {
+  readonly evidence: string
+  readonly remedy?: string
+}
+
+/** `since` is null for a run that is joined. `given` has the run's arguments with the digests that their files have here. */
+function codeFault(
+  manifest: Manifest,
+  here: EnvironmentSpec,
+  settings: CommandSettings,
+  since: string | null,
+  given = manifest.environment.options,
+): CodeFault | null {
   const { id, version, files } = withCurrentDigest(manifest.environment, here)
   const module = settings.modules.find((own) => own.version === here.version)
-  const restart = module === undefined ? '' : orNewRun(manifest, settings, stored)
   const options = optionsHere(manifest.environment, settings.environmentOptions)
   const listing = files === undefined ? null : listFiles(here, options, settings, files.excluded)
-  const what = `the files of environment ${id} ${stored ? 'have changed since this run was created' : 'are not the same here'}`
-  const filesFault = (difference: FileDifference): string | null => {
+  const what = `the files of environment ${id} ${since === null ? 'are not the same here' : `have changed ${since}`}`
+  const filesFault = (difference: FileDifference): CodeFault | null => {
     const clauses = fileClauses(difference)
     return clauses.length === 0
       ? null
-      : `${what}: ${clauses.join(', and ')}; ${advice(difference, files, listing?.files, stored)}${restart}`
+      : { evidence: `${what}: ${clauses.join(', and ')}`, remedy: advice(difference, files, listing?.files, since !== null) }
   }
-  const run = { ...manifest.environment, files: { digests: withoutArguments(files, manifest) } }
+  const run = { ...manifest.environment, files: { digests: withoutArguments(files, manifest.environment.options) } }
   const local = { id, version: here.version, origin: statedOrigin(here), files: listing?.files }
   if (isOtherForm(run, local))
     return filesFault({ changed: changedBetweenForms(run, local)!, missing: [], extra: [] }) ?? formFault(run, local)
   // An environment registered through the library has no file list, so only its version is compared, unless the run used `--include`.
   if (files !== undefined && (listing !== null || files.included !== undefined)) {
-    const fault = filesFault(fileDifference(run.files.digests, withoutArguments(listing?.files, manifest)))
+    const fault = filesFault(fileDifference(run.files.digests, withoutArguments(listing?.files, given)))
     // `named` is the file given to `--env`. If it was among the compared files, the version need not be compared too.
     if (fault !== null || listing?.named != null) return fault
   }
   if (hasVersion(here, version)) return null
   const versions = `environment ${id} is version ${version} there and ${here.version} here`
-  if (module === undefined) return versions
+  if (module === undefined) return { evidence: versions }
   // The wording depends on whether the user came from the command line, TypeScript or Python.
   const code = byCaller({
     shell: `${module.file}, or a file that it imports,`,
     typescript: lentName(module.file) === null ? `${module.file}, or a file that it imports,` : `the code of ${module.file}`,
     python: `${module.file} (its code, or a value or file that it uses)`,
   })
-  if (!stored) return `${byCaller({ shell: `${versions}: `, python: '' })}${code} is not the one of this run; get theirs`
-  return `${code} has changed since this run was created; put it back${restart}`
+  if (since !== null) return { evidence: `${code} has changed ${since}`, remedy: 'put it back' }
+  return { evidence: `${byCaller({ shell: `${versions}: `, python: '' })}${code} is not the one of this run`, remedy: 'get theirs' }
 }
 
 /** Null unless the other form of the run's environment leaves some of the run's files uncompared. */
-function formFault(run: StatedEnvironment, local: Omit<StatedEnvironment, 'options'>): string | null {
+function formFault(run: StatedEnvironment, local: Omit<StatedEnvironment, 'options'>): CodeFault | null {
   const unlisted = unlistedByForm(run, local)
   if (unlisted.length === 0) return null
   const [given, first] = run.origin === undefined ? ['a class', `its file ${local.origin?.file}`] : ['this file', 'its class']
-  return `its environment uses ${shownNames(unlisted)}, which cannot be compared for ${given}; give ${first}, as when the run was created`
+  return {
+    evidence: `its environment uses ${shownNames(unlisted)}, which cannot be compared for ${given}`,
+    remedy: `give ${first}, as when the run was created`,
+  }
 }
 
 /** A warning where the manifest lists no files and the environment here has more than one; null otherwise. */
@@ -134,7 +217,7 @@ export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, setti
   const { environment } = manifest
   if (environment.files !== undefined) return null
   const listing = listFiles(here, optionsHere(environment, settings.environmentOptions), settings)
-  const names = withoutArguments(listing?.files, manifest)
+  const names = withoutArguments(listing?.files, environment.options)
     .map(([name]) => name)
     .filter((name) => name !== listing?.named && name.split('/').at(-1) !== statedOrigin(here)?.file)
   if (names.length === 0) return null
@@ -145,8 +228,8 @@ export function uncomparedFiles(manifest: Manifest, here: EnvironmentSpec, setti
  * Leaves out the files named by a Python environment's arguments. Those are compared as arguments, so each peer can keep them wherever it
  * likes.
  */
-function withoutArguments(files: ListedFiles | undefined, { environment }: Manifest): ListedFiles['digests'] {
-  const options = JSON.stringify(environment.options)
+function withoutArguments(files: ListedFiles | undefined, given: Options): ListedFiles['digests'] {
+  const options = JSON.stringify(given)
   return files?.digests.filter(([, digest]) => !options.includes(`"sha256:${digest}"`)) ?? []
 }
 

@@ -30,6 +30,7 @@ import type { PeerSettings } from '../../settings/settings.ts'
 import { hasGoal } from '../../settings/until.ts'
 import type { LearnedCounts } from '../../store/checkpoint-file.ts'
 import { seededRandom } from '../../util/random.ts'
+import type { Edit, EditedFiles } from '../../wire/edit.ts'
 import { RUN_PREFIX_BYTES } from '../../wire/frame.ts'
 import { type Manifest, type ProgramManifest, type RunManifest, requireOwn, runId } from '../../wire/manifest.ts'
 import { budgetOf } from './continued-horizon.ts'
@@ -56,14 +57,29 @@ export interface PeerPorts {
   readonly withEnvironment?: (settings: PeerSettings, manifest: Manifest, run: string, stored: boolean) => Promise<PeerSettings>
   /** Rehearses the environment of a run whose manifest has no `sharing`, and returns the manifest with it. Absent where nothing can be isolated. */
   readonly withSharing?: (settings: PeerSettings, manifest: Manifest) => Promise<Manifest>
-  /** Compares the environment with the run's before a learner exists, and throws if it differs. Absent where no sample is played. */
-  readonly compare?: (run: EnteredRun, settings: PeerSettings) => Promise<void>
+  /** For a peer that has joined: the latest edit of the run's environment that it or its neighbours know. Absent where nothing is edited. */
+  readonly latestEdit?: (run: Omit<EnteredRun, 'environment'>, settings: PeerSettings) => Promise<Edit | undefined>
+  /**
+   * Compares the environment with the run's before a learner exists, and throws if it differs. Resolves with a new edit if the user accepts
+   * the difference. Absent where no sample is played.
+   */
+  readonly compare?: (run: EnteredRun, settings: PeerSettings) => Promise<Edit | undefined>
+}
+
+/** How the files of a stored run's environment have changed. `evidence` and `remedy` are clauses of a message. */
+export interface ChangedFiles {
+  readonly evidence: string
+  readonly remedy: string
+  readonly files: EditedFiles
 }
 
 /** A run that this peer is about to join or resume. */
-export interface EnteredRun extends Pick<Run, 'id' | 'joined' | 'source'> {
+export interface EnteredRun extends Pick<Run, 'id' | 'joined' | 'source' | 'edit'> {
   readonly manifest: Manifest
   readonly environment: EnvironmentSpec
+  /** True if `edit` has just come from a neighbour, so that a stored sample is outdated. */
+  readonly hasNewEdit?: boolean
+  readonly changed?: ChangedFiles | undefined
 }
 
 export interface Run {
@@ -73,6 +89,8 @@ export interface Run {
   readonly prefix: Uint8Array
   readonly manifest: RunManifest
   readonly manifestBytes: Uint8Array
+  /** The accepted edit of the environment. `manifest` includes it, and `manifestBytes` do not. */
+  readonly edit?: Edit | undefined
   /**
    * How the run's peers cooperate. The manifest does not record every reason for that choice, so only the process that created the run
    * knows them all.

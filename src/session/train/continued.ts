@@ -6,11 +6,13 @@ import { schedulePosition } from '../../learn/maths/schedules.ts'
 import { GIVEN_HORIZON_FIELD, savedRunMs, savedScheduleSteps } from '../../learn/state.ts'
 import { count } from '../../observe/format.ts'
 import { planRun } from '../../peer/joining/create.ts'
+import { runFlagsOf } from '../../peer/joining/stored-run.ts'
 import { type Compared, learningSettings } from '../../peer/joining/unused-settings.ts'
 import { folderStorage } from '../../platform/node/storage.ts'
 import { fewestDifferences } from '../../settings/alternatives.ts'
 import { underOurNames } from '../../settings/hyperparameters.ts'
 import { readJoinWords } from '../../settings/join-words.ts'
+import { successorCommand } from '../../settings/machines/successor.ts'
 import type { NewRun } from '../../settings/new-run.ts'
 import { TASK_ASSIGNMENTS } from '../../settings/readers.ts'
 import type { PeerSettings } from '../../settings/settings.ts'
@@ -35,7 +37,15 @@ export async function continuedRun({ dataDir, join, keywords }: TrainRequest): P
   const heard = steps + othersSteps((await loadLedger(folderStorage(dataDir), run)).ledger, peer)
   const { horizonCounts, horizonSeconds } = manifest.algorithm
   const followsBudget = join === null && (horizonCounts ?? horizonSeconds) !== undefined && !(GIVEN_HORIZON_FIELD in stored.state)
-  return { manifest, steps, totalSteps: Math.max(heard, savedScheduleSteps(stored.state)), runMs: savedRunMs(stored.state), followsBudget }
+  const runFlags = await runFlagsOf(run, manifest, folderStorage(dataDir))
+  return {
+    manifest,
+    runFlags,
+    steps,
+    totalSteps: Math.max(heard, savedScheduleSteps(stored.state)),
+    runMs: savedRunMs(stored.state),
+    followsBudget,
+  }
 }
 
 /** A warning if the learning rate has reached its final value, and this call's budget does not extend the schedule. Otherwise null. */
@@ -54,10 +64,15 @@ export function endedSchedule({ manifest: { algorithm }, steps, totalSteps, runM
  * Throws `usage` if the call's settings for learning differ from those of the stored run. The call resumes the run with `--continue`,
  * which only warns of such settings.
  */
-export function requireSameRun({ manifest }: Continued, newRun: NewRun, settings: PeerSettings): void {
+export function requireSameRun({ manifest, runFlags = {} }: Continued, newRun: NewRun, settings: PeerSettings): void {
   const differences = fewestDifferences(newRun, manifest.algorithm.id, (described) => differencesOf(manifest, described, settings))
   if (differences.length === 0) return
-  const message = `The run in ${settings.dataDir} cannot be continued with other settings: ${differences.join(', and ')}. Give another ${keywordName('data_dir')}; with ${keyword('init_from', settings.dataDir)} the new run begins with what this one learned.`
+  // The run's settings may not suit another environment or algorithm.
+  const isSimilar = manifest.environment.id === newRun.environment && manifest.algorithm.id === newRun.algorithm
+  const keywords = isSimilar
+    ? `\`${successorCommand({ ...settings, runFlags }, manifest, settings.dataDir!)}\``
+    : keyword('init_from', settings.dataDir)
+  const message = `The run in ${settings.dataDir} cannot be continued with other settings: ${differences.join(', and ')}. Give another ${keywordName('data_dir')}; with ${keywords} the new run begins with what this one learned.`
   throw new GrapevineError('usage', 'local', message)
 }
 

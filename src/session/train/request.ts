@@ -20,6 +20,7 @@ import { conditionsIn, readUntil } from '../../settings/until.ts'
 import { asNumber } from '../../settings/values.ts'
 import { inTypeScript, keyword, keywordName, NOT_IN_TRAIN, snakeCase } from '../../util/advice.ts'
 import { nearest } from '../../util/nearest.ts'
+import type { Flags } from '../../util/shell/command.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import type { PeerFlags } from '../flags.ts'
 import { configFaults, type TrainConfig } from './config.ts'
@@ -56,6 +57,8 @@ export interface TrainRequest {
 /** The run that a call continues. */
 export interface Continued {
   readonly manifest: Manifest
+  /** The flags that give a new run the same settings. */
+  readonly runFlags?: Flags
   readonly steps: number
   /** The steps of all trusted peers so far. */
   readonly totalSteps: number

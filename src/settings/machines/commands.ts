@@ -1,29 +1,25 @@
 /**
- * The commands that a peer suggests to its user: to join the run, to resume it, and to create a new run from its weights. Each command has
- * every flag that matters. A caller in Python is told which keywords to change instead. No command contains
+ * The commands that a peer suggests to its user: to join the run, to resume it, and to export its policy. Each command has every flag
+ * that matters. A caller in Python is told which keywords to change instead. No command contains
  * a secret or a private argument, because the messages that quote them are also recorded as events. A launcher is a peer that starts other peers with `--hosts`.
  */
 
-import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
-import { isSameArgument, type Stated, textsIn } from '../../envs/privacy/arguments.ts'
-import { manifestOptions, readArguments, setsOfOptions } from '../../envs/python/tasks/arguments.ts'
+import { type Stated, textsIn } from '../../envs/privacy/arguments.ts'
+import { readArguments, setsOfOptions } from '../../envs/python/tasks/arguments.ts'
 import { GYMNASIUM_VERSION } from '../../envs/python/tasks/names.ts'
 import { namedSource, sourceOf } from '../../envs/source.ts'
-import { algorithmNamed } from '../../learn/algorithms/registry.ts'
-import { limitsOf } from '../../learn/instance-limits.ts'
-import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { isLoopback } from '../../util/addresses/address.ts'
 import { caller, flag, flagsText, keyword } from '../../util/advice.ts'
+import { acceptedIn, lasting } from '../../util/findings/apply.ts'
 import { commandLine, type Flags, flagWords, withAbsolutePaths } from '../../util/shell/command.ts'
-import type { Manifest, RunManifest } from '../../wire/manifest.ts'
+import type { RunManifest } from '../../wire/manifest.ts'
 import { EVAL_ENV_PREFIX, type EvalEnvSettings, hasCustomEvalEnv, withEvalEnvFlags } from '../eval-env.ts'
 import type { PeerSettings } from '../settings.ts'
 import { privateEvalNames, privateNames, withoutSets, withPlaceholders, withPrivateArguments } from './private-flags.ts'
+import { overlaid, setsIn } from './run-flags.ts'
 
 /** The number of digits of the run id in a file name: the fewest that `--resume` accepts. */
 const NAMING_DIGITS = 8
-
-type Task = Pick<Manifest, 'environment' | 'algorithm'>
 
 export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmentOptions' | 'include' | 'exclude' | 'networkModule'> &
   Pick<
@@ -39,6 +35,8 @@ export type CommandSettings = Pick<PeerSettings, 'run' | 'modules' | 'environmen
     | 'hosts'
     | 'privateArguments'
     | 'publicArguments'
+    | 'runFlags'
+    | 'runCheckpoint'
   > &
   EvalEnvSettings
 
@@ -121,83 +119,9 @@ export function takingAdvice(settings: CommandSettings, folder: string, environm
   return `export the best policy: ${commandLine(['export', folder], { run, env, set, network, out: 'policy.safetensors' })}`
 }
 
-/**
- * The command that creates a run like this one, starting from the weights in `folder`. With `--hosts`, the command keeps the same data
- * folder, so that the new run replaces the old one on those hosts.
- */
-export function successorCommand(settings: CommandSettings, manifest: Manifest, folder: string, more: Flags = {}): string {
-  const folders = { 'init-from': folder, demonstrations: undefined, 'data-dir': nextFolder(settings, folder) }
-  if (caller() !== 'train') return similarRun(settings, manifest, { ...more, ...folders })
-  return flagsText(withFewInstances({ ...more, ...folders }, settings, manifest))
-}
-
-/** Advice to continue from the weights in `folder` with room for `maxRows` rows in each Sequence. */
-export function continueWithRows(settings: CommandSettings, manifest: Manifest, folder: string, maxRows: number): string {
-  const set = [`${MAX_ROWS}=${maxRows}`]
-  if (caller() === 'train') return `call train with \`${successorCommand(settings, manifest, folder, { set })}\``
-  if ('join' in settings.run) return `create a new run with \`${flagWords({ set, 'init-from': folder }).join(' ')}\``
-  const all = withSets(
-    settings,
-    setsOfOptions(manifest.environment.options, !('newRun' in settings.run), sourceOf(manifest.environment.id).inPython),
-  )
-  const kept = all.filter((given) => ![MAX_ROWS, `env.${MAX_ROWS_OPTION}`].includes(given.split('=')[0]!))
-  return `run \`${successorCommand(settings, manifest, folder, { set: [...kept, ...set] })}\``
-}
-
-/**
- * Advice to create a run like the run in `folder`, without its weights, and with the `--set` values in `values` replacing those that the
- * user gave.
- */
-export function startOverWith(settings: CommandSettings, manifest: Task, folder: string, values: Readonly<Record<string, number>>): string {
-  const rules = algorithmNamed(manifest.algorithm.id).hyperparameters
-  const written = (name: string) => (caller() === 'train' ? (rules[name]?.sb3 ?? name) : name)
-  const set = Object.entries(values).map(([name, value]) => `${written(name)}=${value}`)
-  if (caller() === 'train') return `call train with \`${flagsText({ set })}\`, and a new ${flag('data-dir')} if you gave one.`
-  // The settings of a peer that joined, such as one launched on a host, are not those of the command that created the run.
-  if ('join' in settings.run) return `create the run again with \`${flagWords({ set }).join(' ')}\`.`
-  const kept = withSets(settings, []).filter((given) => !set.some((own) => hyperparameterIn(own) === hyperparameterIn(given)))
-  const typed = { ...settings.typed, set: [...kept, ...set] }
-  return `\`${similarRun({ ...settings, typed }, manifest, { 'data-dir': nextFolder(settings, folder) })}\``
-}
-
-function nextFolder({ hosts }: CommandSettings, folder: string): string {
-  return hosts === undefined ? `${folder.replace(/(?<=.)[/\\]+$/, '')}-2` : folder
-}
-
-/** A real system or a licence may allow only the few instances that the run was given, and a command that resumes it need not repeat them. */
-function withFewInstances(flags: Flags, settings: CommandSettings, task: Task): Flags {
-  const { instances, isScarce } = limitsOf(task)
-  const isTyped = withSets(settings, flags.set).some((set) => hyperparameterIn(set) === 'environments')
-  return (isScarce || instances === 1) && !isTyped
-    ? { ...flags, set: [...[flags.set ?? []].flat().map(String), `n_envs=${instances}`] }
-    : flags
-}
-
-function hyperparameterIn(set: string): string {
-  const name = set.split('=')[0]!
-  return hyperparameterMeant(name) ?? name
-}
-
-function similarRun(settings: CommandSettings, task: Task, more: Flags): string {
-  const { environment, algorithm } = task
-  const { resume: _, continue: __, ...typed } = settings.typed ?? {}
-  const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
-  const given = manifestOptions(environment.id, settings.environmentOptions)
-  const names = privateNames(environment, settings.environmentOptions)
-  const isOfRun = (name: string) => !names.includes(`env.${name}`) || isSameArgument(name, given[name], environment.options[name])
-  const flags = {
-    env,
-    algo: algorithm.id,
-    ...files,
-    ...ownAccessFlags(settings),
-    ...typed,
-    // A peer that joined or resumed was not given the environment's options on its command line, so take them from the manifest.
-    set: withSets(settings, setsOfOptions(environment.options, !('newRun' in settings.run), sourceOf(environment.id).inPython)),
-    ...more,
-  }
-  const file = Object.keys(given).every(isOfRun) ? settings.privateArguments?.file : undefined
-  const shown = withPrivateArguments(withFewInstances(flags, settings, task), names, file)
-  return commandLine(['start'], withPlaceholders(shown, privateEvalNames(settings, environment)))
+/** Returns `flags` for a command that is run later, which must not accept a difference that nobody has seen yet. */
+export function withLastingAccept(flags: Flags): Flags {
+  return flags.accept === undefined ? flags : { ...flags, accept: lasting(acceptedIn(flags.accept)) }
 }
 
 /** Advice to repeat this peer's command with `flags`. An invite token or a text argument is not repeated. */
@@ -215,9 +139,8 @@ export function againWith(settings: CommandSettings, flags: Flags): string {
 }
 
 /** The typed `--set` values, plus those of `more` whose names were not typed. */
-function withSets({ typed }: CommandSettings, more: Flags[string]): string[] {
-  const [given, added] = [typed?.set, more].map((sets) => [sets ?? []].flat().map(String)) as [string[], string[]]
-  return [...given, ...added.filter((set) => !given.some((own) => own.split('=')[0] === set.split('=')[0]))]
+export function withSets({ typed }: CommandSettings, more: Flags[string]): string[] {
+  return overlaid(typed?.set, setsIn(more), 'first')
 }
 
 /** The environment `id` as this machine's user named it, without options. */
@@ -234,7 +157,7 @@ export function forOwnFolder(flags: Flags, settings: CommandSettings, id: string
 }
 
 /** The flags that name the user's own code, which a run never sends to other peers. Private arguments are left out. */
-function environmentFlags(settings: CommandSettings, id: string): Flags {
+export function environmentFlags(settings: CommandSettings, id: string): Flags {
   const { modules, networkModule, environmentOptions, include, exclude, typed } = settings
   const network = networkModule === null ? undefined : (typed?.network ?? networkModule.file)
   if (modules.length === 0) return { network, include, exclude }
@@ -269,7 +192,7 @@ function accessFlags({ listen, mdns, swarmKey, allow, trust, trustGiven }: Comma
 }
 
 /** Like `accessFlags`, for a command on this same machine, where the typed addresses are still valid. */
-function ownAccessFlags(settings: CommandSettings): Flags {
+export function ownAccessFlags(settings: CommandSettings): Flags {
   const { listen, announce, lan, 'no-mdns': noMdns } = settings.typed ?? {}
   return { ...accessFlags(settings), ...(listen === undefined ? {} : { listen, lan, 'no-mdns': noMdns }), announce }
 }

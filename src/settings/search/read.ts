@@ -46,7 +46,12 @@ export function spaceText(space: SearchSpace): string {
 export function withSearchText(flags: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const read = typeof flags.search === 'object' ? readSearch(flags.search) : null
   if (read === null || 'fault' in read || typeof read.value === 'boolean') return flags
-  return { ...flags, search: read.value.map(({ name, ends }) => (ends === undefined ? name : `${name}=${ends.join('..')}`)).join() }
+  return { ...flags, search: rangesText(read.value) }
+}
+
+/** Formats the ranges that `readSearch` has read as their command-line text. */
+export function rangesText(ranges: readonly { readonly name: string; readonly ends?: readonly number[] | undefined }[]): string {
+  return ranges.map(({ name, ends }) => (ends === undefined ? name : `${name}=${ends.join('..')}`)).join()
 }
 
 function entriesOf(value: unknown): (readonly [string, unknown])[] | null {

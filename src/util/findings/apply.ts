@@ -16,6 +16,14 @@ export function acceptedIn(value: unknown): string[] {
   return codes.map((code) => code.trim().toLowerCase().replaceAll('-', '_'))
 }
 
+/**
+ * The accepted `codes` that hold for the rest of a run. `environment_differs` does not, because it covers only the difference that was found
+ * when it was given (daemon/sample/accepted.ts).
+ */
+export function lasting(codes: readonly string[]): string[] {
+  return codes.filter((code) => code !== 'environment_differs')
+}
+
 /** Whether the finding `code` ends this peer. */
 export function isRefused(code: string, { accepted, hasJoined = false }: Standing): boolean {
   return !accepted.includes(code) && (codesOf('leave').includes(code) || (!hasJoined && codesOf('refuse').includes(code)))

@@ -27,7 +27,7 @@ export const FINDINGS: Readonly<Record<Consequence, readonly Row[]>> = {
     [['broken_episodes'], 'the environment [failed in an episode](policies.md#broken-and-stuck-episodes) of `eval` or `evaluate`; in training this is a warning'],
   ],
   leave: [
-    [['environment_differs'], "a peer's [environment](environments.md#one-environment-on-every-machine) behaves differently from the run's"],
+    [['environment_differs'], "a peer's [environment](environments.md#one-environment-on-every-machine) behaves differently from the run's, or was [edited](policies.md#resume-after-an-edit) before a resume"],
     [['folder_not_copied'], 'a host lacks [a large folder](machines.md#what-the-hosts-get)'],
   ],
   mend: [

@@ -47,7 +47,7 @@ test('a class is trained, evaluated, saved and continued', async (context) => {
   assert.match(stderr(), /leave out checkpointReplay.*so expect is not applied again/s)
   assert.equal(more.facts.run, policy.facts.run)
   assert.ok(more.facts.steps >= policy.facts.steps + 500 && more.facts.steps < policy.facts.steps + 1_000, `${more.facts.steps} steps`)
-  const message = /learningRate is 0\.003 there and 0\.1 here\. Give another dataDir; with initFrom: "/
+  const message = /learningRate is 0\.003 there and 0\.1 here\. Give another dataDir; with `.*learningRate: 0\.1,.* initFrom: "/
   await assert.rejects(train(Coin, { ...options, steps: 500, learningRate: 0.1 }), { code: 'usage', message })
 })
 
