@@ -11,7 +11,6 @@
 import type { Random } from '../ports/random.ts'
 import { seededRandom } from '../util/random.ts'
 import { VECTOR_ROWS_MAX } from './limits.ts'
-import { sourceOf } from './source.ts'
 
 /** The exclusive upper bound of what `reset` gets. */
 export const SEED_LIMIT = 2_147_483_648
@@ -42,11 +41,6 @@ export function drawSeed(random: Pick<Random, 'uint32'>): number {
 /** The position from which the seeds for `key` are counted. Different keys give unrelated episodes. */
 export function seedsFrom(...key: readonly (number | string)[]): number {
   return drawSeed(seededRandom('seeds', ...key))
-}
-
-/** The number from which the environment `id` counts its seeds. A built-in environment hashes its seed itself, as NumPy does. */
-export function seedFor(id: string, seed: number): number {
-  return sourceOf(id).kind === 'builtin' ? seed : seedsFrom(seed)
 }
 
 /** The number that replaces `seed` after this number of `faults`. */

@@ -4,7 +4,9 @@
  * prefix or an extension. The files of a custom environment depend on its arguments, so its registry entry lists them
  * (`EnvironmentSpec.files`).
  */
+
 import { BUILTIN } from './builtin/catalogue.ts'
+import { seedsFrom } from './seeds.ts'
 
 export interface EnvSource {
   /**
@@ -110,4 +112,9 @@ export function programId(name: string): string {
  */
 export function gymnasiumId(id: string): string | null {
   return /^gym:([A-Za-z0-9/_-]+-v\d+)$/.exec(id)?.[1] ?? null
+}
+
+/** The number from which the environment `id` counts its seeds. A built-in environment hashes its seed itself, as NumPy does. */
+export function seedFor(id: string, seed: number): number {
+  return sourceOf(id).kind === 'builtin' ? seed : seedsFrom(seed)
 }
