@@ -6,9 +6,10 @@ import { createEngine } from '../../src/engines/create.ts'
 import { makeEnv, registerEnv } from '../../src/envs/registry.ts'
 import { instanceSeed, seedsFrom } from '../../src/envs/seeds.ts'
 import type { BoxSpace, Environment, Space } from '../../src/envs/types.ts'
-import { type EvaluationOptions, Evaluator } from '../../src/learn/evaluate/evaluate.ts'
+import { Evaluator } from '../../src/learn/evaluate/evaluate.ts'
 import { evaluatedInstances } from '../../src/learn/evaluate/instances.ts'
 import { type Played, playedVector } from '../../src/learn/evaluate/match.ts'
+import type { EvaluationOptions } from '../../src/learn/evaluate/options.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 
 const LINE: BoxSpace = { kind: 'box', shape: [1], low: Float32Array.of(-1), high: Float32Array.of(1) }

@@ -13,8 +13,8 @@ import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 import { brokenError } from './broken.ts'
 import type { Copies } from './copies.ts'
 import type { ActingReplica } from './episode-runner.ts'
-import type { EvaluationOptions } from './evaluate.ts'
 import { LEAST_LOOP_STEPS, type Loops, WATCHED_FROM_STEP } from './loops.ts'
+import type { EvaluationOptions } from './options.ts'
 import { TRACED_STEPS } from './seeding.ts'
 
 /** Later rounds of an evaluation record no traces (traces.ts), which keeps those of one evaluation near 2 MB. */

@@ -2,7 +2,7 @@
  * Shows the progress of a long evaluation on stderr. On a terminal it is one line that updates and is erased at the end; elsewhere a line
  * is printed now and then.
  */
-import type { EvaluationProgress } from '../../learn/evaluate/evaluate.ts'
+import type { EvaluationProgress } from '../../learn/evaluate/options.ts'
 import { count, duration, plural, terminalSafe } from '../../observe/format.ts'
 import type { Output } from '../io.ts'
 import { LIVE_PERIOD_MS } from '../limits.ts'
