@@ -425,14 +425,16 @@ export class Evaluations {
       const verdict = await verdictOn(greedy)
       this.earlierBest = await this.#withRule(verdict, verdict.needsSampling ? { ...greedy, samples: true } : greedy, contest, mostMs)
     }
-    await this.#best.keepAsJudged(winner, last, this.earlierBest ?? this.latest)
-    if (start === null) return
     const withStart = async (verdict: Judged, policy: Policy): Promise<Judged> => {
+      if (start === null) return verdict
       const againstStart = await comparedWithStart(contest, policy, start, policy === winner, this.#task, patience())
-      return againstStart.episodes > 0 ? { ...verdict, againstStart } : verdict
+      // The policy may have played further episodes, and its return must fit the gain that is shown beside it.
+      const score = { [policy.samples ? 'sampled' : 'greedy']: scoreOf(contest.outcomesOf(policy)) }
+      return againstStart.episodes > 0 ? { ...verdict, ...score, againstStart } : verdict
     }
     this.latest = await withStart(this.latest, atItsBest)
     this.earlierBest &&= await withStart(this.earlierBest, winner)
+    await this.#best.keepAsJudged(winner, last, this.earlierBest ?? this.latest)
   }
 
   /** The starting policy, with sampled actions if only those beat the baselines. Null if there is none, or training has not changed it. */
