@@ -101,7 +101,7 @@ export function changedFiles(
   const options = { ...run.options, ...Object.fromEntries(edited.map((name) => [name, given[name]])) }
   const since = isEdited ? 'since the last edit was accepted' : SINCE_CREATION
   const ofCode = codeFault(manifest, here, settings, since, options)
-  if (ofCode === null && edited.length === 0) return undefined
+  if (ofCode?.isUncompared || (ofCode === null && edited.length === 0)) return undefined
   if (clausesOf(differencesOf(run, { ...run, origin }), ['argument']).length > 0) return undefined
 
   const local = optionsHere(run, settings.environmentOptions)
@@ -157,6 +157,8 @@ function orNewRun(manifest: Manifest, settings: CommandSettings, stored: boolean
 interface CodeFault {
   readonly evidence: string
   readonly remedy?: string
+  /** Set if some files cannot be compared, which is no edit. */
+  readonly isUncompared?: true
 }
 
 /** `since` is null for a run that is joined. `given` has the run's arguments with the digests that their files have here. */
@@ -209,6 +211,7 @@ function formFault(run: StatedEnvironment, local: Omit<StatedEnvironment, 'optio
   return {
     evidence: `its environment uses ${shownNames(unlisted)}, which cannot be compared for ${given}`,
     remedy: `give ${first}, as when the run was created`,
+    isUncompared: true,
   }
 }
 
