@@ -6,6 +6,7 @@ import { FIT_OPTIONS } from '../envs/fit/options.ts'
 import { inOrderOf, probeSpaces } from '../envs/fit/spaces.ts'
 import { takesTurns } from '../envs/registry.ts'
 import { algorithmNamed } from '../learn/algorithms/registry.ts'
+import { withPartsOf } from '../learn/defaults/inherited-inputs.ts'
 import type { StatedSpaces } from '../ports/files.ts'
 import type { InitialWeights } from '../ports/tensors.ts'
 import { forGoalPolicy, forPolicy } from '../settings/alternatives.ts'
@@ -38,12 +39,14 @@ export async function withInitialPolicy(settings: PeerSettings): Promise<PeerSet
   if (initFrom === null || !('newRun' in run) || run.newRun.source !== undefined) return settings
   const { readInitialWeights } = await import('../saved/initial-weights.ts')
   // An unreadable file is reported later, when the run is created. A run that is continued does not need the file.
-  const { architecture: source, environment } = (await readInitialWeights(initFrom).catch(() => null)) ?? {}
-  if (source === undefined) return settings
+  const weights = await readInitialWeights(initFrom).catch(() => null)
+  if (weights?.architecture === undefined) return settings
+  const { architecture: trained, environment } = weights
   const newRun = withinBudget(
-    await inOrder(forGoalPolicy(forPolicy(run.newRun, source.network), source), environment?.spaces, settings),
+    await inOrder(forGoalPolicy(forPolicy(run.newRun, trained.network), trained), environment?.spaces, settings),
     settings.plannedPeers,
   )
+  const source = withPartsOf(weights, newRun)?.weights.architecture ?? trained
   const { memory = source.network.memory, cooperation } = newRun
   const canRecur =
     newRun.network === undefined &&

@@ -5,6 +5,7 @@
 
 import { layout } from '../engines/layout/layout.ts'
 import { inheritedWeights } from '../learn/defaults/inherited.ts'
+import { withPartsOf } from '../learn/defaults/inherited-inputs.ts'
 import { requireFits } from '../learn/footprint.ts'
 import { cannotListen } from '../network/node.ts'
 import { checkCompatible, checkResumable } from '../peer/joining/compatible.ts'
@@ -52,7 +53,12 @@ export async function requireStartable(settings: PeerSettings, folder: string): 
   // If Grapevine is used as a library, a custom model is built only when the daemon starts, so its shapes cannot be checked yet.
   if (settings.networkModule !== null && plan.network.own === undefined) return
   const { slices, parameterCount } = layout(plan.network)
-  takenWeights(slices, new Float32Array(parameterCount), inheritedWeights(weights, plan, run.newRun.logStdInit).tensors, initFrom)
+  takenWeights(
+    slices,
+    new Float32Array(parameterCount),
+    inheritedWeights(withPartsOf(weights, run.newRun)?.weights ?? weights, plan, run.newRun.logStdInit).tensors,
+    initFrom,
+  )
 }
 
 /**

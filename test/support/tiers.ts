@@ -73,6 +73,7 @@ const ENTRIES: Readonly<Record<Tier, readonly string[]>> = {
     'python/train-in-process',
     'python/algorithms',
     'python/records',
+    'python/sensors',
     'python/episodes',
     'python/loops',
     'python/policy',

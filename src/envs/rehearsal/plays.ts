@@ -36,6 +36,8 @@ export interface Findings {
   readonly contents?: readonly (Contents | null)[]
   /** The observation parts with a signal that a network would hardly notice without a normaliser. Absent if there are none. */
   readonly narrow?: readonly NarrowPart[]
+  /** The lowest and the highest value that each input of the vector parts had, by its index in the flat observation. */
+  readonly ranges?: readonly (readonly [element: number, low: number, high: number])[]
   /** The offsets with which the other findings were made. Set only if float32 would round a signal away, and the options gave none. */
   readonly offsets?: Offsets
   /** An input whose signal float32 rounds away although offsets were tried. */
@@ -206,8 +208,9 @@ export function aloneOf(
 ): Alone {
   const { outside, contents, stepMs, endsSoon, actions, digests, rows, usualSteps } = recording
   const narrow = narrowParts(recording.levels)
+  const ranges = recording.levels.inputs.map(({ input, low, high }) => [input, low, high] as const)
   return {
-    findings: { outside, contents, stepMs, ...(narrow.length > 0 && { narrow }), ...(endsSoon && { endsSoon }) },
+    findings: { outside, contents, stepMs, ranges, ...(narrow.length > 0 && { narrow }), ...(endsSoon && { endsSoon }) },
     recording: { actions, digests, rows, usualSteps },
     tookMs: play.tookMs,
     hadFaults: play.hadFaults,

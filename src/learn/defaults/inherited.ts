@@ -13,7 +13,7 @@ import { leastLogStd } from '../networks/heads/movable.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
 
-const OF_OBSERVATIONS = ['openBounds', 'table', 'copyPart', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
+export const OF_OBSERVATIONS = ['openBounds', 'table', 'copyPart', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
 const OF_ACTIONS = ['boundAction', 'rescaleAction', 'clipAction']
 
 /**
@@ -40,7 +40,7 @@ export function inheritedWrappers(
   }
   const seen = wrappedIn(OF_OBSERVATIONS)?.observationSpace
   const rows = seen?.parts?.flatMap(({ isSequence, axes }) => (isSequence ? axes![0]! : [])) ?? []
-  if (seen === undefined || String(seen.shape) !== String(withRowsOf(network, rows).input)) return usual
+  if (seen === undefined || String(seen.shape) !== String(withRowsOf(network, rows).input)) return withStackOf({ network, wrappers }, usual)
   const both = [...OF_OBSERVATIONS, ...OF_ACTIONS]
   const acting = wrappedIn(both)
   const taken = acting !== null && spacesFault(withRowsOf(network, rows), acting) === null ? both : OF_OBSERVATIONS
@@ -49,6 +49,12 @@ export function inheritedWrappers(
     ...wrappers.flatMap((wrapper) => (taken.includes(wrapper.id) ? [wrapper] : others.filter(({ id }) => id === wrapper.id))),
     ...others.filter(({ id }) => !wrappers.some((wrapper) => wrapper.id === id)),
   ]
+}
+
+/** A policy that needed earlier frames of its readings still needs them when their number has changed. */
+function withStackOf({ network, wrappers }: Architecture, usual: readonly WrapperUse[]): readonly WrapperUse[] {
+  const isStack = ({ id }: WrapperUse) => id === 'frameStack'
+  return isConvolutional(network) || usual.some(isStack) ? usual : [...usual, ...wrappers.filter(isStack)]
 }
 
 interface ChosenLayers {

@@ -106,7 +106,7 @@ function withRewardWrappers(wrappers: readonly WrapperUse[], task: Task, preset:
  * The default wrappers, innermost first, which make an environment learnable whatever its units are. The epsilons are so small that even
  * tiny rewards and observations exceed them.
  */
-const WRAPPERS: readonly WrapperUse[] = [
+export const WRAPPERS: readonly WrapperUse[] = [
   { id: 'scalePictures', options: {} },
   { id: 'normaliseObservations', options: { epsilon: 1e-14 } },
   { id: 'frameStack', options: { frames: 4 } },

@@ -6,6 +6,7 @@
  */
 
 import { inheritedWeights } from '../../learn/defaults/inherited.ts'
+import { withPartsOf } from '../../learn/defaults/inherited-inputs.ts'
 import { inIntegersOf } from '../../learn/defaults/inherited-integers.ts'
 import { inUnitsOf, withoutConstantInputs } from '../../learn/defaults/inherited-units.ts'
 import { savedRunMs, savedSnapshot } from '../../learn/state.ts'
@@ -120,8 +121,11 @@ async function obtain({ settings, ports, folder, readWeights, timeTask, signal, 
     if (weights !== null) {
       const manifest = requireOwn(run.manifest)
       const { spaces } = manifest.environment
-      // Clears the weights of inputs that never varied, and adapts the last layer to this run's integer actions and action ranges.
-      const converted = inUnitsOf(inIntegersOf(withoutConstantInputs(weights), spaces?.integers), manifest, spaces)
+      // Clears the weights of inputs that never varied, and adapts the first layers to this run's observation, and the last to its actions.
+      const varied = withoutConstantInputs(weights)
+      const fitted = withPartsOf(varied, newRun)
+      if (fitted !== null) warn('init_from', fitted.note)
+      const converted = inUnitsOf(inIntegersOf(fitted?.weights ?? varied, spaces?.integers), manifest, spaces)
       await initialiseFrom(run, inheritedWeights(converted, manifest, newRun.logStdInit), settings.initFrom ?? '', warn)
     }
     return created(run)

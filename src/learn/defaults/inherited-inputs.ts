@@ -1,0 +1,208 @@
+/**
+ * Fits a trained policy to an observation that has gained, lost or renamed parts, such as a robot's sensors. Every input keeps its weights,
+ * its statistics and its stacked frames, and a new one begins with weights of zero, so the policy acts as before. The result looks as if it
+ * had been trained on the new observation, and inherited.ts takes it from there.
+ */
+
+import { describedVector } from '../../envs/fit/described.ts'
+import { probeSpaces } from '../../envs/fit/spaces.ts'
+import { sourceOf } from '../../envs/source.ts'
+import { hasTrials } from '../../envs/trials/option.ts'
+import type { BoxSpace, VectorEnvironment } from '../../envs/types.ts'
+import { UNBOUNDED } from '../../envs/wrappers/actions.ts'
+import { type Moments, noMoments } from '../../envs/wrappers/moments.ts'
+import { brightnesses } from '../../envs/wrappers/pictures.ts'
+import { normalisedSpans, openVectors, spansOf } from '../../envs/wrappers/spans.ts'
+import { normalisersByWrapper, type WrapperUse, wrapVector } from '../../envs/wrappers/wrap.ts'
+import type { Offsets, StatedSpaces } from '../../ports/files.ts'
+import type { InitialWeights } from '../../ports/tensors.ts'
+import { GrapevineError } from '../../util/errors.ts'
+import { hasTables } from '../networks/tables.ts'
+import type { Task } from '../task.ts'
+import { OF_OBSERVATIONS } from './inherited.ts'
+import { type Labelled, rewired } from './inherited-layers.ts'
+import { type MatchedParts, matchedParts } from './matched-parts.ts'
+import { needsFrames } from './shapes.ts'
+import { WRAPPERS } from './wrappers.ts'
+
+const NORMALISER = 'normaliseObservations'
+
+/** The environment of the new run. */
+interface Here {
+  readonly inner: VectorEnvironment
+  readonly spaces: StatedSpaces
+  readonly survey: Task['survey']
+}
+
+/** An observation as one run reads it. `ids` has a name for each part, which is the same in both runs for a part that both have. */
+interface Reading {
+  readonly inner: VectorEnvironment
+  readonly wrappers: readonly WrapperUse[]
+  readonly ids: readonly string[]
+  readonly offsets: Offsets
+}
+
+interface Fitted {
+  readonly weights: InitialWeights
+  /** Tells the user what was matched. */
+  readonly note: string
+}
+
+/**
+ * Returns null if the parts are those of training, or
+ * cannot be matched, as with tables and custom models.
+ */
+export function withPartsOf(weights: InitialWeights, run: Pick<Task, 'environment' | 'environmentOptions' | 'survey'>): Fitted | null {
+  const { architecture: source, environment } = weights
+  if (!source || !environment?.spaces || source.network.own !== undefined || hasTables(source.network)) return null
+  const { environment: id, environmentOptions: options, survey } = run
+  if (sourceOf(id).kind === 'program' || hasTrials(options)) return null
+  const here = { inner: describedVector(id, options), spaces: probeSpaces(id, options).spaces, survey }
+  const matched = matchedParts(environment.spaces.observation, here.spaces.observation, here.inner.observationSpace)
+  if (matched === null) return null
+  const byWrapper = normalisersByWrapper(source.wrappers, weights.normalisers)
+  const [known] = byWrapper[source.wrappers.findIndex(isNormaliser)] ?? []
+  const before = matched.trainedSpaces
+    .map((observationSpace): Reading => {
+      const inner = { ...here.inner, observationSpace }
+      return { inner, wrappers: source.wrappers, ids: matched.trainedNames, offsets: environment.spaces!.offsets ?? [] }
+    })
+    .find((reading) => fits(reading, source.network.input, known))
+  if (before === undefined) return null
+  const after = readingHere(before, matched, here)
+  const layers = rewired(source.network, weights.tensors, labelled(before), labelled(after))
+  const [old, all] = [normalisedInputs(before), normalisedInputs(after)]
+  const wasScaled = (id: string) => old.some(({ part }) => part === id)
+  const scalesAlike = after.ids.every((id) => !before.ids.includes(id) || wasScaled(id) === all.some(({ part }) => part === id))
+  if (layers === null || !scalesAlike) return null
+  const moments = known?.count ? movedMoments(known, old, all, here) : noMoments(0)
+  const normalisers = after.wrappers.flatMap((wrapper) =>
+    isNormaliser(wrapper) ? moments : (byWrapper[source.wrappers.indexOf(wrapper)] ?? []),
+  )
+  const architecture = { ...source, network: layers.network, wrappers: after.wrappers }
+  return {
+    weights: { ...weights, architecture, tensors: layers.tensors, normalisers: weights.normalisers.length > 0 ? normalisers : [] },
+    note: noteOf(matched, layers.shortened),
+  }
+}
+
+function isNormaliser({ id }: WrapperUse): boolean {
+  return id === NORMALISER
+}
+
+/** The observation space after the first `count` wrappers. */
+function spaceAfter({ inner, wrappers }: Pick<Reading, 'inner' | 'wrappers'>, count = wrappers.length): BoxSpace {
+  return wrapVector(
+    inner,
+    wrappers.slice(0, count).filter(({ id }) => OF_OBSERVATIONS.includes(id)),
+  ).observationSpace
+}
+
+/** Whether a rebuilt reading gives the network's `input`, and statistics of the size of those that are `known`. */
+function fits(reading: Reading, input: readonly number[], known: Moments | undefined): boolean {
+  try {
+    return String(spaceAfter(reading).shape) === String(input) && (!known?.count || normalisedInputs(reading).length === known.mean.length)
+  } catch (error) {
+    if (error instanceof GrapevineError) return false
+    throw error
+  }
+}
+
+/** The wrappers of training, moved to the places that their parts have here, with those that the new parts need. */
+function readingHere(before: Reading, { sources, names }: MatchedParts, { inner, spaces, survey }: Here): Reading {
+  const ids = sources.map((source, at) => before.ids[source] ?? `new ${names[at]}`)
+  const moved = before.wrappers.flatMap((wrapper) => {
+    if (wrapper.id !== 'grid' && wrapper.id !== 'openBounds') return wrapper
+    const part = sources.indexOf(Number(wrapper.options.part ?? 0))
+    return part < 0 ? [] : { ...wrapper, options: { ...wrapper.options, part } }
+  })
+  const space = inner.observationSpace
+  const [open, scaled] = [openVectors(space).map(({ from }) => from), new Set(normalisedInputs(before).map(({ part }) => part))]
+  // A normaliser that a part of training went without would change that part.
+  const mayNormalise = scaled.size > 0 || openVectors(before.inner.observationSpace).length === 0
+  const isNormalised = (from: number, part: number) =>
+    sources[part]! >= 0 ? scaled.has(ids[part]!) : mayNormalise && (open.includes(from) || survey?.narrow?.some((one) => one.part === part))
+  const normalised = spansOf(space).flatMap(({ kind, from }, part) => (kind === 'vector' && isNormalised(from, part) ? { from, part } : []))
+  const opened = normalised.filter(({ from }) => !open.includes(from)).map(({ part }) => ({ id: 'openBounds', options: { part } }))
+  const hadImages = spansOf(before.inner.observationSpace).some(({ kind }) => kind === 'picture')
+  const has = (id: string) => moved.some((wrapper) => wrapper.id === id)
+  const needs: Readonly<Record<string, boolean>> = {
+    scalePictures: brightnesses(space).length > 0 && (has('scalePictures') || !hadImages),
+    [NORMALISER]: normalised.length > 0 || (has(NORMALISER) && has('grid')),
+    frameStack: has('frameStack') || (!hadImages && needsFrames(space, survey?.contents ?? [])),
+  }
+  const addedAs = (id: string) => (needs[id] && !has(id) ? WRAPPERS.filter((wrapper) => wrapper.id === id) : [])
+  const kept = moved.filter(({ id }) => needs[id] ?? true)
+  const wrappers = [...opened, ...addedAs('scalePictures'), ...addedAs(NORMALISER), ...kept, ...addedAs('frameStack')]
+  return { inner, wrappers, ids, offsets: spaces.offsets ?? [] }
+}
+
+interface Input {
+  readonly part: string
+  /** Names the part, the element and the age of its frame. */
+  readonly label: string
+  /** The element's index in the environment's own flat observation. */
+  readonly element: number
+}
+
+/** The values of `space`, which is that of `reading` after some of its wrappers. */
+function inputsOf({ inner, ids }: Reading, space: BoxSpace): Input[] {
+  const raw = spansOf(inner.observationSpace)
+  return spansOf(space).flatMap(({ size, shape }, i) => {
+    const [frames, stacked] = [size / raw[i]!.size, shape.at(-1)!]
+    const depth = stacked / frames
+    return Array.from({ length: size }, (_, at) => {
+      const [index, age] = [Math.floor(at / stacked) * depth + (at % depth), frames - 1 - Math.floor((at % stacked) / depth)]
+      return { part: ids[i]!, label: `${ids[i]} ${index} ${age}`, element: raw[i]!.from + index }
+    })
+  })
+}
+
+function labelled(reading: Reading): Labelled {
+  const space = spaceAfter(reading)
+  return { space, ids: reading.ids, labels: inputsOf(reading, space).map(({ label }) => label) }
+}
+
+/** The inputs of which the observation normaliser keeps statistics, in its order, with what is subtracted from each beforehand. */
+function normalisedInputs(reading: Reading): (Input & { readonly offset: number })[] {
+  const at = reading.wrappers.findIndex(isNormaliser)
+  if (at < 0) return []
+  const space = spaceAfter(reading, at)
+  const [inputs, offsets] = [inputsOf(reading, space), new Map(reading.offsets)]
+  const covered = normalisedSpans(space).flatMap(({ from, size }) => inputs.slice(from, from + size))
+  return covered.map((input) => ({ ...input, offset: offsets.get(input.element) ?? 0 }))
+}
+
+/**
+ * Moves the statistics to the places of their inputs. All inputs share one count, so a new one would take as many steps as the policy has
+ * had to settle. It therefore begins as if it had been uniform in the range that the rehearsal has seen, or else in its declared bounds.
+ */
+function movedMoments(known: Moments, old: ReturnType<typeof normalisedInputs>, all: typeof old, { inner, survey }: Here): Moments {
+  const places = new Map(old.map(({ label }, at) => [label, at]))
+  const seen = new Map(survey?.ranges?.map(([element, ...range]) => [element, range]))
+  const { mean, m2 } = noMoments(all.length)
+  for (const [i, { label, element, offset }] of all.entries()) {
+    const at = places.get(label)
+    const declared = [inner.observationSpace.low[element]!, inner.observationSpace.high[element]!] as const
+    const [low, high] = seen.get(element) ?? (declared[1] - declared[0] < UNBOUNDED ? declared : [-1, 1])
+    mean[i] = at === undefined ? (low + high) / 2 : known.mean[at]! + old[at]!.offset - offset
+    m2[i] = at === undefined ? (known.count * (high - low) * (high - low)) / 12 : known.m2[at]!
+  }
+  return { count: known.count, mean, m2 }
+}
+
+function noteOf({ names, trainedNames, sources }: MatchedParts, shortened: readonly string[]): string {
+  const clauses = [
+    ...names.flatMap((name, at) => {
+      const before = trainedNames[sources[at]!]
+      return before === undefined
+        ? `${name} is new, and begins with weights of zero`
+        : before === name
+          ? []
+          : `${name} takes the weights of ${before}`
+    }),
+    ...trainedNames.flatMap((name, at) => (sources.includes(at) ? [] : `${name} is gone, so the policy may act differently`)),
+    ...shortened.map((name) => `${name} loses its earlier frames, because beside an image only images are stacked`),
+  ]
+  return `The parts of the observation are matched by name: ${clauses.join('; ') || 'only their order has changed'}.`
+}

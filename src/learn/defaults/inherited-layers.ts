@@ -1,0 +1,115 @@
+/**
+ * Connects a trained network to an observation with other parts (inherited-inputs.ts). An image keeps its convolutions. The layers that
+ * read the joined parts keep their weights for every value that they read before, and get weights of zero for the others.
+ */
+import type { Layer } from '../../engines/layout/layers.ts'
+import { layout, type NetworkLayout } from '../../engines/layout/layout.ts'
+import type { BoxSpace } from '../../envs/types.ts'
+import { spansOf } from '../../envs/wrappers/spans.ts'
+import type { LayerSpec, NetworkSpec, PartSpec, Slice } from '../../ports/model.ts'
+import type { InitialWeights } from '../../ports/tensors.ts'
+import { product } from '../../util/shapes.ts'
+import { networkInput } from '../networks/pictures.ts'
+
+/** A network's input. `ids` names its parts and `labels` its values, alike in two inputs for what both have. */
+export interface Labelled {
+  readonly space: BoxSpace
+  readonly ids: readonly string[]
+  readonly labels: readonly string[]
+}
+
+type Tensors = InitialWeights['tensors']
+
+export interface Rewired {
+  readonly network: NetworkSpec
+  readonly tensors: Tensors
+  /** The parts that are still there, and have fewer frames. */
+  readonly shortened: readonly string[]
+}
+
+/** Null if the network cannot read `after`, as when only an image is left of several parts. */
+export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled, after: Labelled): Rewired | null {
+  const network = withInput(source, before, after)
+  if (network === null) return null
+  const [was, is] = [layout(source), layout(network)]
+  const moved = { ...tensors }
+  for (const [from, to] of [[was, is], ...(was.critics ? [[was.critics, is.critics!] as const] : [])] as const) {
+    const [old, now] = [inputStage(from, before), inputStage(to, after)]
+    if ([...old.readers, ...now.readers].some(({ kind }) => kind !== 'dense')) return null
+    for (const [id, layers] of now.images) {
+      const trained = slicesOf(old.images.get(id) ?? [])
+      for (const [i, { name }] of slicesOf(layers).entries()) {
+        if (trained[i] === undefined) delete moved[name]
+        else moved[name] = tensors[trained[i].name]!
+      }
+    }
+    const rows = new Map(old.features.map((label, row) => [label, row]))
+    for (const { name, shape } of now.readers.map((layer) => slicesOf([layer])[0]!)) {
+      const [kernel, units] = [tensors[name]?.data as Float32Array, shape[1]!]
+      const data = new Float32Array(product(shape))
+      for (const [row, label] of now.features.entries())
+        if (rows.has(label)) data.set(kernel.subarray(rows.get(label)! * units, (rows.get(label)! + 1) * units), row * units)
+      moved[name] = { shape, data }
+    }
+  }
+  const sizeOf = ({ space, ids }: Labelled, id: string) => spansOf(space)[ids.indexOf(id)]?.size ?? 0
+  return { network, tensors: moved, shortened: after.ids.filter((id) => sizeOf(after, id) < sizeOf(before, id)) }
+}
+
+/** The part of the observation that begins at `offset`. */
+function idAt({ space, ids }: Labelled, offset: number): string | undefined {
+  return ids[spansOf(space).findIndex(({ from }) => from === offset)]
+}
+
+/** The number of layers up to the last convolution. A network for a single image has those in its torso. */
+function convolutionsIn(torso: readonly Pick<LayerSpec, 'kind'>[]): number {
+  return torso.findLastIndex(({ kind }) => kind === 'conv') + 1
+}
+
+function withInput(source: NetworkSpec, before: Labelled, after: Labelled): NetworkSpec | null {
+  const { parts: sourceParts, critics, ...rest } = source
+  const seeing = convolutionsIn(source.torso)
+  const torso = source.torso.slice(seeing)
+  const { input, parts: planned } = networkInput(after.space, torso)
+  if (input.length !== 1 || source.torso.slice(0, seeing).some(({ kind }) => kind !== 'conv')) return null
+  const trained = new Map(withIds(sourceParts ?? [{ name: '', shape: source.input, layers: source.torso.slice(0, seeing) }], before))
+  const parts =
+    planned &&
+    withIds(planned, after).map(([id, part]): PartSpec => {
+      if (part.layers.length === 0 || !before.ids.includes(id!)) return part
+      const layers = trained.get(id)?.layers ?? []
+      return { ...part, layers, shape: layers.length > 0 ? part.shape : [product(part.shape)] }
+    })
+  const network = { ...rest, input, torso, ...(parts && { parts }) }
+  if (critics === undefined) return network
+  const action = critics.parts.at(-1)!
+  const observed = parts ?? [{ name: 'observation', shape: input, layers: [] }]
+  return { ...network, critics: { ...critics, input: [input[0]! + product(action.shape)], parts: [...observed, action] } }
+}
+
+function withIds(parts: readonly PartSpec[], input: Labelled): [id: string | undefined, part: PartSpec][] {
+  let end = 0
+  return parts.map((part) => {
+    end += product(part.shape)
+    return [idAt(input, end - product(part.shape)), part]
+  })
+}
+
+/** Each image's own layers, a label for each value that the parts give together, and the layers that read those values. */
+function inputStage({ parts, torso, memory, heads, inputSize }: NetworkLayout, input: Labelled) {
+  const seeing = convolutionsIn(torso)
+  const readers = torso.length > seeing ? [torso[seeing]!] : memory ? [memory.input] : heads.map(({ layers }) => layers[0]!)
+  const whole = { offset: 0, size: inputSize, layers: torso.slice(0, seeing), outputSize: slicesOf(readers)[0]!.shape[0]! }
+  const images = new Map<string, readonly Layer[]>()
+  const features = (parts.length > 0 ? parts : [whole]).flatMap(({ offset, size, layers, outputSize }) => {
+    // A critic's last part is the action.
+    if (layers.length === 0) return Array.from({ length: size }, (_, i) => input.labels[offset + i] ?? `#action ${i}`)
+    images.set(idAt(input, offset)!, layers)
+    return Array.from({ length: outputSize }, (_, i) => `#feature ${i} of ${idAt(input, offset)}`)
+  })
+  return { images, features, readers }
+}
+
+function slicesOf(layers: readonly Layer[]): Slice[] {
+  return layers.flatMap((layer) => (layer.kind === 'layerNorm' ? [layer.gain, layer.bias] : [layer.kernel, layer.bias]))
+}
