@@ -138,7 +138,7 @@ test('a creator, a host and a guest train, and no command shows a secret', async
   const holders = [cwd, home].flatMap(filesIn).filter((path) => !path.endsWith('incomes.txt') && MARKS.test(readFileSync(path, 'latin1')))
   assert.ok(holders.some((path) => path.startsWith(home)))
   for (const path of holders) {
-    assert.match(path, /(secrets\/\w+\.arguments|samples\/\w+|\/settings)\.json$|notes\/[\w.-]+$/)
+    assert.match(path, /(secrets\/\w+\.arguments|samples\/\w+|compare-runs\/tasks\/[\w-]+|\/settings)\.json$|notes\/[\w.-]+$/)
     assert.equal(statSync(path).mode & 0o077, 0, path)
   }
 })

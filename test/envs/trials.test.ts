@@ -162,15 +162,15 @@ test('an exported policy plays trial after trial as evaluation does, and asks fo
   const [policy, single] = [policyOf(file), makeEnv(environment.id, environment.options)]
   let reward: number | undefined
   for (const seed of [3, 4]) {
+    const { mean, lengths, episodes } = evaluatePolicy(file, engine, { episodes: 1, deterministic: true, seed })
     let sum = 0
     for (let episode = 0; episode < 3; episode++) {
-      let { observation } = single.reset(episode === 0 ? { seed } : {})
+      let { observation } = single.reset(episode === 0 ? { seed: episodes[0]!.seed! } : {})
       for (let step = 0; step < 4; step++) {
         ;({ observation, reward } = single.step(policy.act(observation, { deterministic: true, episodeStart: step === 0, reward })))
         sum += reward
       }
     }
-    const { mean, lengths } = evaluatePolicy(file, engine, { episodes: 1, deterministic: true, seed })
     assert.equal(lengths[0], 12)
     assert.ok(Math.abs(mean - sum) < 1e-3, `${mean} and ${sum}`)
   }

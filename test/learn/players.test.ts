@@ -1,9 +1,11 @@
 /** Several policies and rules on the same episodes: the table of `eval`, and the comparison in a summary. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { layout } from '../../src/engines/layout/layout.ts'
 import { makeEnv, registerEnv } from '../../src/envs/registry.ts'
 import { controllerOf, registerRule } from '../../src/envs/rules/ruled.ts'
+import { instanceSeed, seedsFrom } from '../../src/envs/seeds.ts'
 import { actorCriticNetwork } from '../../src/learn/networks/networks.ts'
 import { withText } from '../../src/observe/evaluation-text.ts'
 import { resultLine } from '../../src/observe/summary-text.ts'
@@ -17,14 +19,17 @@ import { assertClose } from './helpers.ts'
 
 const LINE = { kind: 'box', shape: [1], low: -10, high: 10 } as const
 
-/** Two steps, each of which pays the action times the day, which is the episode's seed, plus `base`. */
+/** The seeds of the first episodes of an evaluation with the seed 1. */
+const SEEDS = [0, 1, 2, 3].map((episode) => instanceSeed(seedsFrom(1) + episode))
+
+/** Two steps, each of which pays the action times the day, plus `base`. The days of SEEDS are 1 to 4. */
 registerEnv('Toy/Day', ({ base = 0 }) => {
   let [day, steps] = [0, 0]
   return {
     observationSpace: { kind: 'dict', spaces: { day: LINE } },
     actionSpace: LINE,
     reset({ seed } = {}) {
-      ;[day, steps] = [seed ?? -1, 0]
+      ;[day, steps] = [SEEDS.indexOf(seed!) + 1 || -1, 0]
       return { observation: { day: [day] } }
     },
     step: ([action]: Float32Array) => ({
@@ -95,9 +100,9 @@ test("a rule sees the environment's own observation, and is reset before each ep
 test('a rule plays a built-in environment, and gets its action mask', async () => {
   const lean = (observation: Float32Array) => Number(observation[2]! + observation[3]! > 0)
   const { rows } = await tableOf([idle('a', {}, 8, 'CartPole-v1'), rule('lean', lean)])
-  const returns = [1, 2, 3, 4].map((seed) => {
+  const returns = rows[1]!.seeds.map((seed) => {
     const pole = makeEnv('CartPole-v1')
-    let { observation } = pole.reset({ seed })
+    let { observation } = pole.reset({ seed: seed! })
     for (let steps = 1; ; steps++) {
       const result = pole.step(lean(observation))
       if (result.terminated || result.truncated) return steps

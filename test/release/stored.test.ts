@@ -10,7 +10,7 @@ import { loadLedger } from '../../src/store/ledger.ts'
 import { withoutGymnasium } from '../envs/bridge/support.ts'
 import { withBuiltDaemon } from '../python/support.ts'
 import { SOURCE_NODE } from '../support/source-node.ts'
-import { evaluate, grapevine, STORED_RUNS, TOLERANCE, unpacked } from './released.ts'
+import { assertNear, evaluate, grapevine, STORED_RUNS, unpacked } from './released.ts'
 
 const LAST_RELEASE = '4ce20d5a'
 
@@ -18,10 +18,6 @@ const LAST_RELEASE = '4ce20d5a'
 const RESUMED_STEPS = { usually: 50, offPolicy: 1_100 }
 
 const SMALL = ['--eval-every', '0', '--cores', '1', '--no-http', '--json']
-
-function assertNear(mean: number, expected: number): void {
-  assert.ok(Math.abs(mean - expected) <= TOLERANCE * Math.abs(expected), `a return of ${mean}, at the release ${expected}`)
-}
 
 const newest = (folder: string) => loadCheckpoint(folderStorage(folder), folder)
 
@@ -32,7 +28,7 @@ for (const run of STORED_RUNS) {
     process.chdir(unpacked(release))
     for (const saved of [[name, '--of', 'self'], ...(policy === undefined ? [] : [[policy]])]) {
       const played = await evaluate(run, ...saved)
-      assertNear(played.mean, mean)
+      assertNear(played, mean)
       if (saved[0] === name) assert.equal(played.version, version)
       if (isOneAgent) assert.equal(played.opponent, undefined)
     }
