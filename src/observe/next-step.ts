@@ -28,6 +28,7 @@ export const ADVICE = {
   truncation: 'if episodes are truncated because they fail or succeed, report those ends as terminated',
   quitting: 'if these early ends are failures, quitting pays: make ending an episode cost more than continuing it, or reward each step',
   invalid: 'check that ending an episode costs more than continuing it, and mask the actions that are invalid',
+  looping: 'if the policy repeats a move that changes nothing, forbid that move with an action mask',
   misleading: 'check the sign of the reward, and that success pays more than anything that the policy can collect without it',
   exploring: 'help the policy to its first success, with demonstrations, a curriculum, or a reward that pays for progress',
   rare: 'if a higher success rate is possible, help the policy with demonstrations, a curriculum, or a reward that pays for progress',
@@ -46,6 +47,7 @@ export function findingsText({ findings = {} }: Figures): string {
   const { hiddenState, stuck, quits, endsEarly, randomSuccessRate } = findings
   const sentences = [
     findings.staysEnded && ` ${STAYS_ENDED}`,
+    findings.loops && ' With greedy actions, observations and rewards stand still or repeat in a cycle.',
     stuck && !endsEarly && ` The policy keeps action ${stuck.action} at its ${stuck.bound} bound.`,
     endsEarly ? ` ${earlyEndText(endsEarly)}` : quits && ' The policy ends its episodes at once.',
     randomSuccessRate !== undefined && ` Random actions succeed more often (${percent(randomSuccessRate)}), but earn no more.`,
@@ -70,6 +72,7 @@ export function nextStep(figures: Figures, taking: string, wasSolved = false): s
   // More steps of the same training would do more harm. Only a summary with `last` describes a policy that has escaped that harm.
   if (isSpoiled(figures)) return figures.last && learned !== false ? `${spoiledAdvice()} Otherwise ${taking}` : spoiledAdvice()
   if (successRate !== 0 && ((wasSolved && learned === null) || (mean !== null && hasReachedGoal && learned !== false))) return taking
+  if (figures.findings?.loops) return `${ADVICE.looping}. Otherwise give the episodes a time limit, and ${ADVICE.longer}.`
   if (mean === null) return 'train for longer. If the episodes never end, give them a time limit.'
   if (opponent !== undefined && !learned) return gameAdvice(figures)
   const suggested = figures.findings?.suggestedAlgorithm

@@ -15,6 +15,8 @@ export interface EvaluationWarning {
 export interface Outcome {
   readonly value: number
   readonly isCut: boolean
+  /** Set if the episode was cut while it was stuck in a loop. */
+  readonly isStuck?: true
   /** Set if a fault of the environment ended the episode. */
   readonly isBroken?: true
   /** The episode's steps. */

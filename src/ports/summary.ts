@@ -100,6 +100,8 @@ export interface Findings {
   readonly stuck?: { readonly action: number; readonly bound: 'lower' | 'upper' } | undefined
   /** True if the policy ends its episodes at once, although they can last longer. */
   readonly quits?: boolean | undefined
+  /** True if the greedy policy is stuck in a loop in at least half of its episodes, and is not known to have learned. */
+  readonly loops?: boolean | undefined
   /** True if only the first episodes of each instance lasted longer than one step, as when `reset` forgets a step counter. */
   readonly staysEnded?: boolean | undefined
   /** The mean episode lengths of the policy and of random actions, if steps cost reward and the policy seems to avoid them by failing. */

@@ -38,6 +38,7 @@ const findings = z.object({
   ...{
     narrowWin: z.boolean(),
     likeConstant: z.boolean(),
+    loops: z.boolean(),
     actionsMatter: z.boolean(),
     suggestedAlgorithm: z.string().check(z.regex(/^[a-z0-9]{1,16}$/)),
   },

@@ -1,7 +1,11 @@
 /** The figures of an evaluation are true: its episodes are independent, and none is left out. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { episodeFindings } from '../../src/daemon/summary/episode-findings.ts'
 import { certainGain } from '../../src/learn/evaluate/gain.ts'
+import { nextStep } from '../../src/observe/next-step.ts'
+import { scoreOf, unjudged } from '../../src/peer/evaluating/baselines.ts'
 import { brokenRuleOf } from '../../src/saved/broken-rule.ts'
 import { type SeededRandom, seededRandom } from '../../src/util/random.ts'
 import { counts, entropy, evaluated, inRun, oneDay, paying, policyIn, seeded, type Task, weak } from '../support/known-tasks.ts'
@@ -134,4 +138,18 @@ test('under a limit of steps, a loop that pays is played to that limit', () => {
     2,
   )
   assert.deepEqual([...play({ episodes: 2, mostLength: 5_000 }).returns], [5_000, 5_000])
+})
+
+test("a run's summary advises action masks where its short evaluations end in a loop that earns nothing", () => {
+  const adviceFor = (reward: number) => {
+    const { outcomes } = inRun(
+      policyIn(() => () => () => ({ reward, goesOn: true })),
+      2,
+    )({ episodes: 2, mostLength: 1_000 })
+    return nextStep({ mean: null, learned: null, findings: episodeFindings(unjudged(scoreOf(outcomes))) } as never, 'save it.')
+  }
+  assert.deepEqual(
+    [0, -1, 1].map((reward) => /action mask/.test(adviceFor(reward))),
+    [true, true, false],
+  )
 })

@@ -35,9 +35,11 @@ export function staysEnded({ signs, episodes }: Progress, environments: number):
   return signs.lasting <= Math.min(BEFORE_LIMIT.episodes * environments, BEFORE_LIMIT.share * episodes)
 }
 
-/** Empty if no baselines were played. */
+/** All findings but `loops` need the baselines. */
 export function episodeFindings({ greedy, sampled, needsSampling, baselines, learned }: Verdict): Findings {
   const own = needsSampling ? sampled! : greedy
+  // A policy that has beaten the baselines may rightly stand still at its goal.
+  if (own.loops && learned !== true) return { loops: true }
   if (baselines === null || own.count === 0) return {}
   const { random, constant } = baselines
   const [worse, better] = [Math.min(random.mean, constant.mean), Math.max(random.mean, constant.mean)]

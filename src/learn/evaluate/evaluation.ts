@@ -85,6 +85,7 @@ function outcomeOf({ value, length, end, info, trace }: Episode): Outcome {
     value,
     length,
     isCut: end === 'cut' || end === 'stuck',
+    ...(end === 'stuck' && { isStuck: true }),
     ...(end === 'broken' && { isBroken: true }),
     ...(trace && { trace }),
     ...(success !== undefined && { success }),

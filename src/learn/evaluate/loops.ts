@@ -8,10 +8,10 @@
 export const WATCHED_FROM_STEP = 100
 
 /** The longest cycle that is found, in steps. */
-const LONGEST_CYCLE = 16
+export const LONGEST_CYCLE = 16
 
 /** The steps in a loop after which an episode counts as stuck, unless the environment is known to wait. */
-export const LEAST_LOOP_STEPS = 2_000
+const LEAST_LOOP_STEPS = 2_000
 
 /** The steps for which the first loops are followed: more than a day of one-second steps. */
 const FOLLOWED_LOOP_STEPS = 90_000
@@ -56,8 +56,8 @@ export class Loops {
     return this.#shortestCut < WAITS.doubt * this.#waits.longest
   }
 
-  /** Records a step of `episode`. `hash` stands for its observation and its reward. */
-  add(episode: number, hash: number): LoopState {
+  /** Records a step of `episode`. `hash` stands for its observation and its reward. Unless it `mayEnd` early, it is only watched. */
+  add(episode: number, hash: number, mayEnd: boolean): LoopState {
     const own = this.#watch(episode)
     let looped = 0
     for (let cycle = 1; cycle <= Math.min(LONGEST_CYCLE, own.steps); cycle++) {
@@ -68,7 +68,7 @@ export class Loops {
     if (looped <= own.looped) this.#waited(own)
     own.looped = looped
     const patience = Math.max(own.isFollowed ? FOLLOWED_LOOP_STEPS : LEAST_LOOP_STEPS, WAITS.patience * this.#waits.longest)
-    if (looped < patience) return 'moves'
+    if (looped < patience || !mayEnd) return 'moves'
     const loop = Math.min(...own.recent)
     if (!own.isFollowed && this.#followed.size < FOLLOWED_LOOPS && !this.#followed.has(loop)) {
       this.#followed.add(loop)
@@ -78,6 +78,11 @@ export class Loops {
     this.#shortestCut = Math.min(this.#shortestCut, looped)
     this.#watched.delete(episode)
     return 'stuck'
+  }
+
+  /** The steps for which `episode` has been in its present loop. */
+  stepsOf(episode: number): number {
+    return this.#watched.get(episode)?.looped ?? 0
   }
 
   /** Records that `episode` has ended by itself. */

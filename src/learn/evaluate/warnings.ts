@@ -14,7 +14,7 @@ export function cutWarning(cut: number, played: number, wanted: number, mostLeng
 }
 
 export function stuckWarning(stuck: number, played: number): EvaluationWarning {
-  const message = `In ${stuck} of ${played} episodes the policy was stuck: observations and rewards stood still, or repeated in a cycle, for thousands of steps. Those episodes were cut, and count with their return so far. If the policy repeats a move that changes nothing, forbid that move with an action mask. If the environment really waits that long, set a time limit with ${assignment('env.maxEpisodeSteps', 'N')}.`
+  const message = `In ${stuck} of ${played} episodes the policy was stuck: observations and rewards stood still, or repeated in a cycle, for most of the episode. Those episodes were cut, and count with their return so far. If the policy repeats a move that changes nothing, forbid that move with an action mask. If the environment really waits that long, set a time limit with ${assignment('env.maxEpisodeSteps', 'N')}.`
   return { code: 'evaluation_cut', message }
 }
 

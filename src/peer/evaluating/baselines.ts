@@ -34,6 +34,8 @@ export interface Conduct {
 /** Statistics of a policy's returns. `cut` counts the episodes that were stopped at the step limit, which enter with their return so far. */
 export interface Score extends Sample, Conduct {
   readonly cut: number
+  /** Set if at least half of the episodes were stuck in a loop. */
+  readonly loops?: true
   /** Set if all those episodes were gaining, which makes the mean a lower bound, or all were losing. */
   readonly bound?: Bound
 }
@@ -67,6 +69,7 @@ export function scoreOf(outcomes: readonly (Outcome | null)[]): Score {
   return {
     ...sampleOf(isUnknown ? [] : played.map(({ value }) => value)),
     cut: soFar.length,
+    ...(played.length > 0 && 2 * played.filter(({ isStuck }) => isStuck).length >= played.length && { loops: true }),
     ...(bound && { bound }),
     ...conductOf(played),
   }
