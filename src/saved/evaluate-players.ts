@@ -74,7 +74,8 @@ export async function evaluatePlayers(
       const rule = 'rule' in entrant ? entrant.rule : undefined
       const play = { episodes, seed, nEnvs, broken, rule, deterministic: how.isGreedy(policy.facts), progress }
       const evaluation = interruptible(() => evaluatePolicy(policy, engine, play))
-      for (const { message } of evaluation.warnings) warnOnce(message)
+      // Repeats are the environment's, while episodes are cut or broken for one player in one situation.
+      for (const { code, message } of evaluation.warnings) warnOnce(code === 'evaluation_repeats' ? message : `${what}: ${message}`)
       played.set(entrant, evaluation)
     }
     const baseline = played.get(entrants[0]!)!

@@ -64,7 +64,7 @@ const storms = (earned: number): Task =>
 
 test('a broken episode ends the evaluation with its seed and cause, or counts with what it had earned', () => {
   const policy = policyIn(storms(-10))
-  const { returns, broken, seeds, said } = evaluated(policy, { broken: brokenRuleOf('broken_episodes') })
+  const { returns, broken, seeds, said, successRate } = evaluated(policy, { broken: brokenRuleOf('broken_episodes') })
   assert.deepEqual(
     returns,
     seeds.map((seed) => (seededRandom(seed!).uniform() < 0.5 ? -10 : 1)),
@@ -73,6 +73,7 @@ test('a broken episode ends the evaluation with its seed and cause, or counts wi
     broken,
     returns.flatMap((value, at) => (value < 0 ? at : [])),
   )
+  assert.equal(successRate, (100 - broken.length) / 100)
   assert.match(said, new RegExp(`failed in ${broken.length} of 100 episodes`))
   const message = new RegExp(`${broken[0]! + 1} \\(seed ${seeds[broken[0]!]}\\).*NaN.*--accept broken_episodes\\.$`)
   assert.throws(() => evaluated(policy), { code: 'broken_episodes', message })

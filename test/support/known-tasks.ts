@@ -45,7 +45,7 @@ export function policyIn(instance: Task, instances = 20): PolicyFile {
       step(action: number) {
         counts.stepped++
         const { reward, seen = 0, goesOn = false } = step!(++steps, action)
-        return { observation: [seen], reward, terminated: !goesOn, truncated: false }
+        return { observation: [seen], reward, terminated: !goesOn, truncated: false, info: { is_success: !goesOn } }
       },
     }
   })
@@ -58,7 +58,12 @@ export function policyIn(instance: Task, instances = 20): PolicyFile {
 
 export function evaluated(policy: PolicyFile, how: Partial<PolicyPlay> = {}) {
   const evaluation = evaluatePolicy(policy, engine, { episodes: 100, deterministic: true, seed: 1, ...how })
-  return { ...playedEpisodes(evaluation), mean: evaluation.mean, said: evaluation.warnings.map(({ message }) => message).join() }
+  return {
+    ...playedEpisodes(evaluation),
+    mean: evaluation.mean,
+    successRate: evaluation.successRate,
+    said: evaluation.warnings.map(({ message }) => message).join(),
+  }
 }
 
 /** An evaluator as a run has it, with a function that plays one evaluation. */

@@ -21,6 +21,9 @@ import { episodeSeed, type Scored } from '../../sim/compare/ordinary.ts'
 import { GrapevineError } from '../../util/errors.ts'
 import { LEAST_EPISODES } from '../../util/statistics.ts'
 
+/** Cut episodes are played again if they are at most this `share`. More suggest a task that never ends, where each retry costs in full. */
+const LONG_EPISODES = { share: 0.25, retries: 2 }
+
 /** A run's policy, set up for its environment. */
 export interface Player {
   readonly policy: PlayedPolicy
@@ -101,9 +104,11 @@ export function scored(
   use: 'score' | 'fresh',
   { episodes, needsSampling }: ScorePlan,
 ): { readonly score: Scored; readonly outcomes: Evaluation['outcomes']; readonly warnings: readonly string[] } {
-  const how = { episodes, seed: episodeSeed(player.seed, use), deterministic: !needsSampling, mostLength: mostLengthOf(player) }
-  const evaluation = interruptible(() =>
-    evaluatePolicy(player.policy, player.engine, { ...how, broken: player.acceptsBroken ? 'worst' : 'fails' }),
+  const how = { episodes, seed: episodeSeed(player.seed, use), deterministic: !needsSampling }
+  const evaluation = withLongEpisodes(mostLengthOf(player), (mostLength) =>
+    interruptible(() =>
+      evaluatePolicy(player.policy, player.engine, { ...how, mostLength, broken: player.acceptsBroken ? 'worst' : 'fails' }),
+    ),
   )
   const { mean, deviation, returns, lengths, successRate, outcomes, warnings } = evaluation
   if (!Number.isFinite(mean))
@@ -116,6 +121,22 @@ export function scored(
     ...{ sampled: needsSampling, episodeSeed: how.seed, returns: [...returns] },
   }
   return { score, outcomes, warnings: warnings.map(({ message }) => message) }
+}
+
+/**
+ * Plays again with higher limits if a few episodes were cut, which may only be long ones. If they still do not end, the first limit
+ * stands, because returns up to different limits could not be compared.
+ */
+function withLongEpisodes(mostLength: number, play: (mostLength: number) => Evaluation): Evaluation {
+  const cutIn = ({ outcomes }: Evaluation): number => outcomes.filter((outcome) => outcome?.isCut).length
+  const first = play(mostLength)
+  if (cutIn(first) === 0 || cutIn(first) > LONG_EPISODES.share * first.returns.length) return first
+  for (let retry = 0, limit = mostLength; retry < LONG_EPISODES.retries; retry++) {
+    limit *= CUT.times
+    const again = play(limit)
+    if (cutIn(again) === 0) return again
+  }
+  return first
 }
 
 function mostLengthOf({ length }: Player): number {

@@ -41,7 +41,8 @@ export interface Circumstances extends Pick<Evaluation, 'inOrder' | 'areDependen
   readonly opponent?: string | undefined
 }
 
-export function evaluationOf(asked: readonly (Episode | null)[], how: Circumstances): Evaluation {
+export function evaluationOf(played: readonly (Episode | null)[], how: Circumstances): Evaluation {
+  const asked = withFailures(played)
   const { copies, repeats, opponent, inOrder } = how
   const episodes = asked.filter((episode) => episode !== null)
   const { mean, std } = sampleOf(episodes.map(({ value }) => value))
@@ -67,6 +68,12 @@ export function evaluationOf(asked: readonly (Episode | null)[], how: Circumstan
       ...(repeats > 0 || how.areDependent ? [countedOnceWarning(repeats, episodes.length + repeats)] : []),
     ],
   }
+}
+
+/** Where episodes report success, one that was cut or broken has had none. It has no last `info`, and would otherwise be left out. */
+function withFailures(episodes: readonly (Episode | null)[]): readonly (Episode | null)[] {
+  if (!episodes.some((episode) => episode?.info?.[SUCCESS] !== undefined)) return episodes
+  return episodes.map((episode) => (episode && episode.end !== 'whole' ? { ...episode, info: { [SUCCESS]: 0 } } : episode))
 }
 
 export function playedEpisodes({ episodes, returns, lengths, mean, deviation: std, areDependent }: Evaluation): PlayedEpisodes {

@@ -5,16 +5,18 @@ import { assignment, byCaller } from '../../util/advice.ts'
 import { BROKEN_EPISODES } from './broken.ts'
 import type { Episode } from './rounds.ts'
 
+const NO_INFO = 'Such an episode is no success, and the other metrics from info describe only the episodes that ended.'
+
 /** The warning that `cut` of the `played` episodes were stopped after `mostLength` steps. `wanted` episodes were asked for. */
 export function cutWarning(cut: number, played: number, wanted: number, mostLength: number): EvaluationWarning {
   const others = played < wanted ? `, and ${wanted - played} more were not played` : ''
   const steps = mostLength.toLocaleString('en-US')
-  const message = `The evaluation cut ${cut} of ${played} episodes after ${steps} steps, because the environment has no time limit. They count with their return so far and without info${others}; set a longer or shorter limit with ${assignment('env.maxEpisodeSteps', 'N')}.`
+  const message = `The evaluation cut ${cut} of ${played} episodes after ${steps} steps, because the environment has no time limit. They count with their return so far${others}; set a longer or shorter limit with ${assignment('env.maxEpisodeSteps', 'N')}. ${NO_INFO}`
   return { code: 'evaluation_cut', message }
 }
 
 export function stuckWarning(stuck: number, played: number): EvaluationWarning {
-  const message = `In ${stuck} of ${played} episodes the policy was stuck: observations and rewards stood still, or repeated in a cycle, for most of the episode. Those episodes were cut, and count with their return so far. If the policy repeats a move that changes nothing, forbid that move with an action mask. If the environment really waits that long, set a time limit with ${assignment('env.maxEpisodeSteps', 'N')}.`
+  const message = `In ${stuck} of ${played} episodes the policy was stuck: observations and rewards stood still, or repeated in a cycle, for most of the episode. Those episodes were cut, and count with their return so far. ${NO_INFO} If the policy repeats a move that changes nothing, forbid that move with an action mask. If the environment really waits that long, set a time limit with ${assignment('env.maxEpisodeSteps', 'N')}.`
   return { code: 'evaluation_cut', message }
 }
 
@@ -25,7 +27,7 @@ export function brokenWarning(broken: readonly Pick<Episode, 'seed'>[], played: 
   const seeds = broken.flatMap(({ seed }) => seed ?? []).slice(0, LISTED_SEEDS)
   const which = seeds.length === 0 ? '' : `, as with the seed${seeds.length === 1 ? '' : 's'} ${seeds.join(', ')}`
   const counted = isFloored ? 'as no better than the worst episode seen' : 'with what they had earned, which may be too good'
-  const message = `The environment failed in ${broken.length} of ${played} episodes of an evaluation${which}. Those episodes count ${counted}.`
+  const message = `The environment failed in ${broken.length} of ${played} episodes of an evaluation${which}. Those episodes count ${counted}. ${NO_INFO}`
   return { code: BROKEN_EPISODES, message }
 }
 

@@ -138,3 +138,25 @@ test('a policy whose episodes break gets no score, unless they are accepted', as
   // A broken episode has earned 0, and every other one -5.
   assert.equal(scored({ ...player, acceptsBroken: true }, 'score', plan).score.mean, -5)
 })
+
+test('a few long episodes are played to their end, and a task that never ends keeps its limit', async () => {
+  const kiln = await registered(
+    'kiln',
+    `export function make({ share = 0.1, wait = 4500 } = {}) {
+      let left = 0
+      return {
+        observationSpace: { kind: 'box', shape: [1], low: 0, high: 1 }, actionSpace: { kind: 'discrete', n: 2 },
+        reset({ seed }) {
+          left = seed % 100 < 100 * share ? wait : 1
+          return { observation: [0] }
+        },
+        step: () => ({ observation: [0], reward: --left === 0 ? 10 : 0, terminated: left === 0, truncated: false }),
+      }
+    }`,
+  )
+  const scoreOf = (options: Record<string, number>) => scored(playerIn(kiln, options), 'score', { episodes: 20, needsSampling: false })
+  const { score, warnings } = scoreOf({})
+  assert.deepEqual([score.mean, warnings], [10, []])
+  assert.ok(score.steps > 4_500, 'there was a long episode')
+  assert.equal(scoreOf({ share: 1, wait: 1e9 }).score.steps, 20_000)
+})
