@@ -91,7 +91,7 @@ function withFewInstances(flags: Flags, settings: CommandSettings, task: Task): 
 
 function similarRun(settings: CommandSettings, task: Task, more: Flags): string {
   const { environment, algorithm } = task
-  const { resume: _, continue: __, ...typed } = settings.typed ?? {}
+  const { resume: _, continue: __, 'index-group': ___, ...typed } = settings.typed ?? {}
   const { env = environment.id, ...files } = environmentFlags(settings, environment.id)
   const given = manifestOptions(environment.id, settings.environmentOptions)
   const names = privateNames(environment, settings.environmentOptions)
