@@ -133,12 +133,14 @@ test('a process that really waits is not cut, for a fixed time or a random one',
   }
 })
 
-test('under a limit of steps, a loop that pays is played to that limit', () => {
+test('a loop that earns is never cut early, and under a limit of steps neither is one that costs', () => {
+  const lasting: Task = () => () => (step) => ({ reward: 1, goesOn: step < 100_000 })
+  assert.deepEqual(evaluated(policyIn(lasting), { episodes: 1 }).returns, [100_000])
   const play = inRun(
-    policyIn(() => () => () => ({ reward: 1, goesOn: true })),
+    policyIn(() => () => () => ({ reward: -1, goesOn: true })),
     2,
   )
-  assert.deepEqual([...play({ episodes: 2, mostLength: 5_000 }).returns], [5_000, 5_000])
+  assert.deepEqual([...play({ episodes: 2, mostLength: 5_000 }).returns], [-5_000, -5_000])
 })
 
 test("a run's summary advises action masks where its short evaluations end in a loop that earns nothing", () => {

@@ -191,7 +191,7 @@ export class Evaluator {
   *#playPatiently(replica: ActingReplica, options: EvaluationOptions, order: Order, trace: number[] | null): Playing<Episodes> {
     for (;;) {
       trace?.splice(0)
-      const loops = this.#isSampled(options) ? null : new Loops(this.#waits)
+      const loops = this.#isSampled(options) ? null : new Loops(this.#waits, options.mostLength !== undefined)
       const played = yield* this.#rounds(replica, options, order, { trace, loops })
       if (!loops?.wasHasty) return played
     }

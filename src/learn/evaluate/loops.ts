@@ -1,14 +1,18 @@
 /**
  * Finds episodes in which a greedy policy is stuck: observations and rewards stand still, or repeat in a short cycle. From outside, a
  * process that really waits looks the same until its wait ends. So the first loops of an evaluation are followed far longer than the
- * others, and every wait that has ended lengthens the patience.
+ * others, and every wait that has ended lengthens the patience. A loop that earns is never stuck, because it may be the best behaviour.
  */
+import { hashed } from '../../envs/module/repeats.ts'
 
 /** Episodes are watched from this step on, so that short ones cost nothing. */
 export const WATCHED_FROM_STEP = 100
 
 /** The longest cycle that is found, in steps. */
-export const LONGEST_CYCLE = 16
+const LONGEST_CYCLE = 16
+
+/** The rewards of a cycle cancel if their sum is below this share of their sizes, which float32 cannot resolve. */
+const ROUNDING = 1e-6
 
 /** The steps in a loop after which an episode counts as stuck, unless the environment is known to wait. */
 const LEAST_LOOP_STEPS = 2_000
@@ -32,23 +36,29 @@ export interface Waits {
 export type LoopState = 'moves' | 'doubtful' | 'stuck'
 
 interface Watched {
-  /** The hashes of the last steps, as a ring. */
+  /** The hashes and the rewards of the last steps, as rings. */
   readonly recent: Int32Array
+  readonly rewards: Float64Array
   /** For each length of a cycle, the steps in a row that have equalled the step one cycle earlier. */
   readonly runs: Int32Array
   steps: number
+  /** The steps of the present loop, and the sum of the rewards in one of its cycles. */
   looped: number
+  net: number
   isFollowed: boolean
 }
 
 export class Loops {
   readonly #waits: Waits
+  readonly #hasLimit: boolean
   readonly #watched = new Map<number, Watched>()
   readonly #followed = new Set<number>()
   #shortestCut = Number.POSITIVE_INFINITY
 
-  constructor(waits: Waits) {
+  /** A caller that `hasLimit` on the steps compares returns up to that limit, so a loop that costs must not end before it either. */
+  constructor(waits: Waits, hasLimit: boolean) {
     this.#waits = waits
+    this.#hasLimit = hasLimit
   }
 
   /** Whether a wait has been seen since, beside which an episode was cut too early. */
@@ -56,19 +66,25 @@ export class Loops {
     return this.#shortestCut < WAITS.doubt * this.#waits.longest
   }
 
-  /** Records a step of `episode`. `hash` stands for its observation and its reward. Unless it `mayEnd` early, it is only watched. */
-  add(episode: number, hash: number, mayEnd: boolean): LoopState {
+  /** Records a step of `episode`. `seen` is a hash of its observation. */
+  add(episode: number, seen: number, reward: number): LoopState {
     const own = this.#watch(episode)
-    let looped = 0
+    const hash = hashed(seen, new Int32Array(Float32Array.of(reward).buffer), 0, 1)
+    let [looped, net, sum, size] = [0, 0, 0, 0]
     for (let cycle = 1; cycle <= Math.min(LONGEST_CYCLE, own.steps); cycle++) {
-      own.runs[cycle] = own.recent[(own.steps - cycle) % LONGEST_CYCLE] === hash ? own.runs[cycle]! + 1 : 0
-      looped = Math.max(looped, own.runs[cycle]!)
+      const at = (own.steps - cycle) % LONGEST_CYCLE
+      own.runs[cycle] = own.recent[at] === hash ? own.runs[cycle]! + 1 : 0
+      sum += own.rewards[at]!
+      size += Math.abs(own.rewards[at]!)
+      if (own.runs[cycle]! > looped) [looped, net] = [own.runs[cycle]!, Math.abs(sum) > ROUNDING * size ? sum : 0]
     }
+    own.rewards[own.steps % LONGEST_CYCLE] = reward
     own.recent[own.steps++ % LONGEST_CYCLE] = hash
     if (looped <= own.looped) this.#waited(own)
-    own.looped = looped
+    Object.assign(own, { looped, net })
+    if (net > 0 || (net < 0 && this.#hasLimit)) return 'moves'
     const patience = Math.max(own.isFollowed ? FOLLOWED_LOOP_STEPS : LEAST_LOOP_STEPS, WAITS.patience * this.#waits.longest)
-    if (looped < patience || !mayEnd) return 'moves'
+    if (looped < patience) return 'moves'
     const loop = Math.min(...own.recent)
     if (!own.isFollowed && this.#followed.size < FOLLOWED_LOOPS && !this.#followed.has(loop)) {
       this.#followed.add(loop)
@@ -80,9 +96,10 @@ export class Loops {
     return 'stuck'
   }
 
-  /** The steps for which `episode` has been in its present loop. */
-  stepsOf(episode: number): number {
-    return this.#watched.get(episode)?.looped ?? 0
+  /** Whether `episode` has spent most of its `length` steps in its present loop, and gains nothing there. */
+  isStuck(episode: number, length: number): boolean {
+    const own = this.#watched.get(episode)
+    return own !== undefined && 2 * own.looped > length && own.net <= 0
   }
 
   /** Records that `episode` has ended by itself. */
@@ -100,7 +117,7 @@ export class Loops {
   #watch(episode: number): Watched {
     if (!this.#watched.has(episode)) {
       const [recent, runs] = [new Int32Array(LONGEST_CYCLE), new Int32Array(LONGEST_CYCLE + 1)]
-      this.#watched.set(episode, { recent, runs, steps: 0, looped: 0, isFollowed: false })
+      this.#watched.set(episode, { recent, runs, rewards: new Float64Array(LONGEST_CYCLE), steps: 0, looped: 0, net: 0, isFollowed: false })
     }
     return this.#watched.get(episode)!
   }

@@ -13,7 +13,7 @@ import { EVALUATION_EPISODE_STEPS } from '../limits.ts'
 import { brokenError } from './broken.ts'
 import type { Copies } from './copies.ts'
 import type { ActingReplica } from './episode-runner.ts'
-import { LONGEST_CYCLE, type Loops, WATCHED_FROM_STEP } from './loops.ts'
+import { type Loops, WATCHED_FROM_STEP } from './loops.ts'
 import type { EvaluationOptions } from './options.ts'
 import { TRACED_STEPS } from './seeding.ts'
 
@@ -68,10 +68,8 @@ interface Turn {
   readonly end: number
   start: number
   path: number
-  /** The return so far at the last watched step, and the last such steps that had any reward, and a positive one. */
+  /** The return so far at the last watched step. */
   earned: number
-  paidAtStep: number
-  gainedAtStep: number
   /** The episode as it was when it would have counted as stuck, if its loop is followed further. */
   doubtful: Pick<Episode, 'value' | 'length'> | null
 }
@@ -145,7 +143,7 @@ export class Rounds {
     this.#turns = Array.from({ length: copies.count }, (_, copy) => {
       const episode = Math.min(dealt + copy, episodes)
       const end = copy < players ? Math.min(episode + each, episodes) : episode
-      return { episode, end, start: 0, path: 0, earned: 0, paidAtStep: 0, gainedAtStep: 0, doubtful: null }
+      return { episode, end, start: 0, path: 0, earned: 0, doubtful: null }
     })
     while (this.#streams.length < copies.idle.length) this.#streams.push(seededRandom(this.#options.seed, 'idle'))
     copies.idle.fill(0)
@@ -179,7 +177,7 @@ export class Rounds {
       return
     }
     const start = copies.seen(copy)
-    Object.assign(turn, { start, path: start, earned: 0, paidAtStep: 0, gainedAtStep: 0, doubtful: null })
+    Object.assign(turn, { start, path: start, earned: 0, doubtful: null })
     const drawn = this.#way.repeatsDraws ? 0 : turn.episode
     for (let agent = 0; agent < copies.agents; agent++)
       this.#streams[copy * copies.agents + agent] = seededRandom(this.#options.seed, 'episode', drawn, agent)
@@ -217,21 +215,13 @@ export class Rounds {
     const { loops, hashesPaths } = this.#way
     const length = copies.runner.running.lengths[copy * copies.agents]!
     if (hashesPaths && length > 0) turn.path = hashed(turn.path, Int32Array.of(copies.seen(copy)), 0, 1)
-    const { mostLength } = this.#options
-    const isTooLong = length === (mostLength ?? EVALUATION_EPISODE_STEPS)
+    const isTooLong = length === (this.#options.mostLength ?? EVALUATION_EPISODE_STEPS)
     if ((length < WATCHED_FROM_STEP && !isTooLong) || copies.runner.environment.hasTimeLimit?.()) return
     const soFar = copies.soFar(copy)
-    const isLooping = 2 * (loops?.stepsOf(turn.episode) ?? 0) > length
-    // A loop that earns may be the best behaviour in a task that never ends.
-    if (isTooLong) this.#cut(copy, { ...soFar, end: isLooping && length - turn.gainedAtStep > LONGEST_CYCLE ? 'stuck' : 'cut' })
+    if (isTooLong) this.#cut(copy, { ...soFar, end: loops?.isStuck(turn.episode, length) ? 'stuck' : 'cut' })
     if (isTooLong || loops === null) return
-    const reward = Float32Array.of(soFar.value - turn.earned)
-    if (reward[0] !== 0) turn.paidAtStep = length
-    if (reward[0]! > 0) turn.gainedAtStep = length
+    const state = loops.add(turn.episode, copies.seen(copy), soFar.value - turn.earned)
     turn.earned = soFar.value
-    // A caller that sets a limit compares returns up to that limit, so only a loop that pays nothing may end before it.
-    const mayEnd = mostLength === undefined || length - turn.paidAtStep > LONGEST_CYCLE
-    const state = loops.add(turn.episode, hashed(copies.seen(copy), new Int32Array(reward.buffer), 0, 1), mayEnd)
     if (state === 'doubtful') turn.doubtful = soFar
     // All stuck episodes count with equally many steps in their loop, also those that were followed further.
     if (state === 'stuck') this.#cut(copy, { ...(turn.doubtful ?? soFar), end: 'stuck' })

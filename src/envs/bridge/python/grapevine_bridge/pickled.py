@@ -16,7 +16,6 @@ import sys
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from .held import paths as held
 from .life import chance, script
 from .life.instances import instances
 from .refusal import Refusal
@@ -53,9 +52,12 @@ def load(file: str, *, digest: str, python: str | None, folder: str, paths: Sequ
         importlib.import_module("gymnasium").registry.update({spec.id: spec for spec in specs})
     data = base64.b64decode(payload)
     create = loaded(data, generators)
+    # This module is imported before the bridge has checked that NumPy is installed, and `held` needs NumPy.
+    from .held.paths import playing
+
     # A rule's generators come beside those of its environment, under numbers of their own.
     beside_env = {**chance.copied.get(None, {}), **{-1 - number: one for number, one in generators.items()}}
-    chance.copied[None] = beside_env if held.playing else generators
+    chance.copied[None] = beside_env if playing else generators
     chance.seed_copied()
     first, first_at = None, 0
 
@@ -89,7 +91,9 @@ class _Unpickler(pickle.Unpickler):
         if isinstance(pid, int):
             return self._generators[pid]
         if isinstance(pid, list):
-            return held.followed(pid)
+            from .held.paths import followed
+
+            return followed(pid)
         if isinstance(pid, str):
             importlib.import_module(pid)
             return chance.global_generators()[pid]
