@@ -18,8 +18,8 @@ test('eight gossip peers keep advertising', async () => {
     const run = { algo: 'ppo', env: 'Advertising', peers: 8, times: 8, steps: 120_000, episodes: 8, flags: {}, seed }
     scores.push((await measureWorth(run)).figures.score!)
   }
-  // One peer with all the steps scores about 0.85.
-  assert.ok(mean(scores) > 0.65, String(scores))
+  // Eight peers score 0.65 on average, from which a mean of three seeds strays by 0.05. Without the critic's replay they score 0.33.
+  assert.ok(mean(scores) > 0.5, String(scores))
 })
 
 test('eight gossip peers do not seek a fall that is reported as a truncation', async () => {
