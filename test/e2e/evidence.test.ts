@@ -66,10 +66,11 @@ test('policies with different numbers of copies get the same episodes, and so do
     ['single', { fine: 0 }],
     ['Once', { fine: 10 }],
   ])
-  // NumPy's default_rng(1).random() is 0.5118216, and with the seed 2 it is 0.2616121.
+  // With these seeds, NumPy's default_rng(seed).random() is 0.0374288 and 0.5856958.
+  assert.deepEqual(rows[0].seeds.slice(0, 2), [1_965_470_893, 469_392_535])
   assert.deepEqual(
     rows[0].returns.slice(0, 2).map((value: number) => value.toFixed(3)),
-    ['51.182', '26.161'],
+    ['3.743', '58.570'],
   )
   for (const { returns } of rows.slice(1, 4))
     assert.deepEqual(
