@@ -1,14 +1,16 @@
 /** Which observations are tables, where the actions line up with their rows, their statistics, and that every algorithm learns from them. */
+
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { allocateBuffers } from '../../src/envs/buffers.ts'
-import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
+import { makeEnv, makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
 import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
 import type { Task } from '../../src/learn/task.ts'
+import { meanOf } from '../../src/util/numbers.ts'
 import { seededRandom } from '../../src/util/random.ts'
 import { findingsOf } from '../support/rehearsal.ts'
-import { defaultSettings, greedyReturn, trained } from '../support/tank.ts'
+import { defaultSettings, GREEDY_SEEDS, greedyReturn, trained } from '../support/tank.ts'
 import { planOverPreset } from '../support/task-plan.ts'
 import { assertClose } from './helpers.ts'
 
@@ -186,6 +188,12 @@ registerEnv('Toy/Rows', ({ continuous = 0, asSequence = 0 }) => {
   } as unknown as Environment
 })
 
+/** What the best choices earn in the episodes that `greedyReturn` plays, which are too few to be typical. */
+function bestReturn(): number {
+  const environment = makeEnv('Toy/Rows')
+  return meanOf(GREEDY_SEEDS.map((seed) => Math.max(...environment.reset({ seed }).observation.filter((_, i) => i % 2 === 0))))
+}
+
 for (const [algorithm, steps, options, given, choices] of [
   ['ppo', 2_000, {}, {}, {}],
   ['ppo', 2_000, { asSequence: 1, continuous: 1 }, {}, {}],
@@ -201,6 +209,6 @@ for (const [algorithm, steps, options, given, choices] of [
     assert.ok(settings.network.heads.some(({ rows }) => rows !== undefined))
     const learner = await trained(settings)
     const mean = await greedyReturn(learner, settings)
-    assert.ok(mean > ('continuous' in options ? 0.3 : 0.55), String(mean))
+    assert.ok(mean > ('continuous' in options ? 0.3 : 0.8 * bestReturn()), `${mean} of ${bestReturn()}`)
     learner.dispose()
   })

@@ -2,8 +2,10 @@
  * A leaking tank, with the changes of an environment that must not change what is learned. Pumping costs at once, and the level pays up to 0.5 a
  * step for about 20 steps. Importing this file registers the environments.
  */
+
 import { createEngine } from '../../src/engines/create.ts'
 import { makeVectorEnv, registerEnv } from '../../src/envs/registry.ts'
+import { instanceSeed, seedsFrom } from '../../src/envs/seeds.ts'
 import { boxSpace } from '../../src/envs/spaces.ts'
 import type { Environment } from '../../src/envs/types.ts'
 import { wrapVector } from '../../src/envs/wrappers/wrap.ts'
@@ -111,6 +113,11 @@ export async function trained(settings: LearnerSettings): Promise<LearnerCore> {
   return learner
 }
 
+const GREEDY = { episodes: 8, deterministic: true, seed: 9 }
+
+/** The seeds of the episodes that `greedyReturn` plays. */
+export const GREEDY_SEEDS = Array.from({ length: GREEDY.episodes }, (_, episode) => instanceSeed(seedsFrom(GREEDY.seed) + episode))
+
 /** The mean return of greedy actions in an environment with these options. */
 export async function greedyReturn(
   learner: LearnerCore,
@@ -121,7 +128,7 @@ export async function greedyReturn(
   learner.snapshot({ parameters, target: null })
   const vector = wrapVector(makeVectorEnv(settings.environment.id, 4, options), settings.wrappers)
   const evaluator = new Evaluator(vector, settings.network, await createEngine('wasm', { deterministic: true }))
-  const { mean } = evaluator.evaluate({ parameters, normalisers: learner.normalisers().all }, { episodes: 8, deterministic: true, seed: 9 })
+  const { mean } = evaluator.evaluate({ parameters, normalisers: learner.normalisers().all }, GREEDY)
   evaluator.dispose()
   return mean
 }
