@@ -221,8 +221,8 @@ export class Evaluator {
   #resultOf(played: Episodes, options: EvaluationOptions, counted = played, dependsOnCopy = false): Evaluation {
     for (const episode of played) if (episode !== null && episode.end !== 'broken') this.#worst = Math.min(this.#worst, episode.value)
     const isFloored = (options.broken ?? 'worst') === 'worst'
+    const fault = this.#copies.runner.environment.faults?.last?.message
     if (isFloored && this.#worst === Number.POSITIVE_INFINITY) {
-      const fault = this.#copies.runner.environment.faults?.last?.message
       throw new GrapevineError('environment_failed', 'local', `The environment failed in every episode. ${fault ?? ''}`.trim())
     }
     const scored = counted.map((episode) =>
@@ -235,6 +235,7 @@ export class Evaluator {
       copies,
       repeats,
       isFloored,
+      fault,
       inOrder,
       areDependent: dependsOnCopy,
       opponent: runner.environment.match?.opponent.name,

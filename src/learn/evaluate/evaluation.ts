@@ -37,6 +37,8 @@ export interface Circumstances extends Pick<Evaluation, 'inOrder' | 'areDependen
   readonly repeats: number
   /** Whether broken episodes count as the worst one seen. */
   readonly isFloored: boolean
+  /** The message of the environment's last fault. */
+  readonly fault?: string | undefined
   /** The opponent's name, in a game. */
   readonly opponent?: string | undefined
 }
@@ -63,7 +65,7 @@ export function evaluationOf(played: readonly (Episode | null)[], how: Circumsta
     warnings: [
       ...(cut.length > 0 ? [cutWarning(cut.length, episodes.length, asked.length - repeats, cut[0]!.length)] : []),
       ...(stuck.length > 0 ? [stuckWarning(stuck.length, episodes.length)] : []),
-      ...(broken.length > 0 ? [brokenWarning(broken, episodes.length, how.isFloored)] : []),
+      ...(broken.length > 0 ? [brokenWarning(broken, episodes.length, how.isFloored, how.fault)] : []),
       ...(repeating > 0 ? [repeatsWarning(repeating, copies)] : []),
       ...(repeats > 0 || how.areDependent ? [countedOnceWarning(repeats, episodes.length + repeats)] : []),
     ],

@@ -23,11 +23,12 @@ export function stuckWarning(stuck: number, played: number): EvaluationWarning {
 /** The seeds that a warning lists. The result has all of them. */
 const LISTED_SEEDS = 3
 
-export function brokenWarning(broken: readonly Pick<Episode, 'seed'>[], played: number, isFloored: boolean): EvaluationWarning {
+export function brokenWarning(broken: readonly Pick<Episode, 'seed'>[], played: number, isFloored: boolean, fault = ''): EvaluationWarning {
   const seeds = broken.flatMap(({ seed }) => seed ?? []).slice(0, LISTED_SEEDS)
   const which = seeds.length === 0 ? '' : `, as with the seed${seeds.length === 1 ? '' : 's'} ${seeds.join(', ')}`
   const counted = isFloored ? 'as no better than the worst episode seen' : 'with what they had earned, which may be too good'
-  const message = `The environment failed in ${broken.length} of ${played} episodes of an evaluation${which}. Those episodes count ${counted}. ${NO_INFO}`
+  const message =
+    `The environment failed in ${broken.length} of ${played} episodes of an evaluation${which}. Those episodes count ${counted}. ${NO_INFO} ${fault}`.trimEnd()
   return { code: BROKEN_EPISODES, message }
 }
 

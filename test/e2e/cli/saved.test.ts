@@ -54,7 +54,7 @@ test('an evaluation says whether actions were sampled', async () => {
     [['--deterministic'], 'greedy actions', 'greedy'],
   ] as const) {
     const text = await grapevine('eval', data, '--episodes', '2', ...flags)
-    assert.ok(text.out.endsWith(`over 2 episodes with ${words}\n`), text.out)
+    assert.ok(text.out.includes(`over 2 episodes with ${words}\nThe episodes are too few`), text.out)
     const json = await grapevine('eval', data, '--episodes', '2', '--json', ...flags)
     assert.equal(JSON.parse(json.out).actions, name)
   }
@@ -92,7 +92,10 @@ test('other formats are written, the mean is evaluated first, and an episode is 
   assert.deepEqual([existsSync(at('layers/model.json')), existsSync(at('layers/weights.bin'))], [true, true])
   const { code, out } = await grapevine('eval', data, '--episodes', '1', '--gif', at('play.gif'))
   assert.equal(code, 0)
-  assert.match(out, /^CartPole-v1, version \d+, from checkpoints\/best-.*: mean return \d+\.\d+ over 1 episode with sampled actions\n$/)
+  assert.match(
+    out,
+    /^CartPole-v1, version \d+, from checkpoints\/best-.*: mean return \d+\.\d+ over 1 episode with sampled actions\nThe episodes are too few.*\n$/,
+  )
   assert.equal(readFileSync(at('play.gif')).subarray(0, 6).toString('latin1'), 'GIF89a')
 })
 

@@ -40,17 +40,20 @@ test('a thread plays what the same seed plays inline, and stopping it leaves non
   await assert.rejects(evaluator.evaluate(replica, 9), { code: 'evaluation_failed' })
 })
 
-test('an environment that crashes or hangs costs one evaluation, and the next starts anew', async () => {
-  for (const [options, message] of [
-    [{ faults: faults(1), at: FAULTY_STEP }, /the door is stuck/],
-    [{ faults: faults(1), at: FAULTY_STEP, hangs: true }, /its environments did not move for 4 s/],
-  ] as const) {
-    const evaluator = new ThreadEvaluator(faultySettings('a2c', options), 4_000)
-    await evaluator.evaluate(replica, 6)
-    await assert.rejects(evaluator.evaluate(replica, 7), { message })
-    assert.equal((await evaluator.evaluate(replica, 7)).episodes, 20)
-    await evaluator.stop()
-  }
+test('an environment that crashes costs one episode, which is marked and named with its cause', async () => {
+  const evaluator = new ThreadEvaluator(faultySettings('a2c', { faults: faults(1), at: 3 }))
+  const { outcomes, warnings } = await evaluator.evaluate(replica, 6)
+  await evaluator.stop()
+  assert.equal(outcomes.filter((outcome) => outcome?.isBroken).length, 1)
+  assert.match(warnings![0]!.message, /failed in 1 of 20 episodes.*the door is stuck/)
+})
+
+test('an environment that hangs costs one evaluation, and the next starts anew', async () => {
+  const evaluator = new ThreadEvaluator(faultySettings('a2c', { faults: faults(1), at: FAULTY_STEP, hangs: true }), 4_000)
+  await evaluator.evaluate(replica, 6)
+  await assert.rejects(evaluator.evaluate(replica, 7), { message: /its environments did not move for 4 s/ })
+  assert.equal((await evaluator.evaluate(replica, 7)).episodes, 20)
+  await evaluator.stop()
 })
 
 test('stopping ends an evaluation that would never end', async () => {
