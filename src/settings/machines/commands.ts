@@ -16,7 +16,7 @@ import type { RunManifest } from '../../wire/manifest.ts'
 import { EVAL_ENV_PREFIX, type EvalEnvSettings, hasCustomEvalEnv, withEvalEnvFlags } from '../eval-env.ts'
 import type { PeerSettings } from '../settings.ts'
 import { privateEvalNames, privateNames, withoutSets, withPlaceholders, withPrivateArguments } from './private-flags.ts'
-import { overlaid, setsIn } from './run-flags.ts'
+import { overlaid, setsIn } from './sets.ts'
 
 /** The number of digits of the run id in a file name: the fewest that `--resume` accepts. */
 const NAMING_DIGITS = 8

@@ -2,9 +2,9 @@
  * The flags that give a new run the settings of an existing one, for the commands that are printed to replace a run (successor.ts). They
  * never hold an argument of an environment, because those may be private, and successor.ts takes them from the manifest.
  */
-import { MAX_ROWS, MAX_ROWS_OPTION } from '../../envs/max-rows.ts'
+
+import { MAX_ROWS } from '../../envs/max-rows.ts'
 import { TRIAL_EPISODES } from '../../envs/trials/option.ts'
-import { hyperparameterMeant } from '../../learn/other-names.ts'
 import { type Flags, typedFlags, withAbsolutePaths } from '../../util/shell/command.ts'
 import type { Manifest } from '../../wire/manifest.ts'
 import { ENVIRONMENT_PREFIX, OWN_ASSIGNMENTS } from '../assignments.ts'
@@ -14,29 +14,12 @@ import type { NewRun } from '../new-run.ts'
 import { localOf, settingsIn } from '../printed.ts'
 import { rangesText } from '../search/read.ts'
 import type { PeerSettings } from '../settings.ts'
+import { settingIn } from './sets.ts'
 
 /** The flags of a peer that decide what its run learns, or how the result is judged. */
 const JUDGING = ['until', 'threshold', 'deterministic', 'engine', 'eval-every', 'baseline']
 
 type Values = Readonly<Record<string, unknown>>
-
-/** The setting that a `--set` value such as `ent_coef=0` is for, whichever of its names it uses. */
-export function settingIn(set: string): string {
-  const name = set.split('=')[0]!
-  return hyperparameterMeant(name) ?? name
-}
-
-/** The `--set` values `over`, with those of `under` for the other settings. `place` says where `over` stands among them. */
-export function overlaid(over: Flags[string], under: readonly string[], place: 'first' | 'last'): string[] {
-  const own = setsIn(over)
-  const meant = (set: string) => settingIn(set).replace(`env.${MAX_ROWS_OPTION}`, MAX_ROWS)
-  const others = under.filter((set) => !own.some((one) => meant(one) === meant(set)))
-  return place === 'first' ? [...own, ...others] : [...others, ...own]
-}
-
-export function setsIn(set: Flags[string]): string[] {
-  return [set ?? []].flat().map(String)
-}
 
 /** What the user gave for a new run, on the command line or in a settings file. */
 export function givenFlags({ asked: { given, sets } }: NewRun, settings: PeerSettings): Flags {

@@ -20,7 +20,7 @@ import { EVAL_ENV_PREFIX, hasCustomEvalEnv } from '../eval-env.ts'
 import { secondsOf } from '../horizon.ts'
 import { type CommandSettings, environmentFlags, ownAccessFlags, withSets } from './commands.ts'
 import { privateEvalNames, privateNames, withoutSets, withPlaceholders, withPrivateArguments } from './private-flags.ts'
-import { overlaid, setsIn, settingIn } from './run-flags.ts'
+import { overlaid, setsIn, settingIn } from './sets.ts'
 
 type Task = Pick<Manifest, 'environment' | 'algorithm'>
 
