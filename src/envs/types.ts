@@ -58,6 +58,19 @@ export interface ObservationPart {
   readonly table?: 'byColumn' | 'byElement'
   /** Set for the flat copy of a table that the wrapper `copyPart` has added. */
   readonly isCopy?: true
+  /** Set by the wrapper that has scaled an image, so that a buffer can store the values that the environment gave. */
+  readonly scaling?: ImageScaling
+  /** Set by the wrapper `frameStack`: the last axis holds this many frames, oldest first. An episode begins with its first frame repeated. */
+  readonly frames?: number
+}
+
+/**
+ * A scaled value is `Math.fround((raw - offset) * factor)`. Both lists have one number for each channel of a frame, or a single number for
+ * all channels.
+ */
+export interface ImageScaling {
+  readonly offsets: readonly number[]
+  readonly factors: readonly number[]
 }
 
 /**

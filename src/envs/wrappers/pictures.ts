@@ -46,7 +46,12 @@ export function scalePictures(inner: VectorEnvironment, options: Readonly<Record
     bounds.low.fill(0, from, from + size)
     bounds.high.fill(1, from, from + size)
   }
+  const spans = spansOf(observationSpace)
+  const parts = observationSpace.parts!.map((part, i) => {
+    const picture = pictures.find(({ from }) => from === spans[i]!.from)
+    return picture ? { ...part, scaling: { offsets: [picture.low], factors: [1 / (picture.high - picture.low)] } } : part
+  })
   return {
-    environment: overlay(inner, { observationSpace: { ...observationSpace, ...bounds }, ...changingObservations(inner, apply) }),
+    environment: overlay(inner, { observationSpace: { ...observationSpace, ...bounds, parts }, ...changingObservations(inner, apply) }),
   }
 }

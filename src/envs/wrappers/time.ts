@@ -5,7 +5,7 @@ import { wasIdle } from '../agents/team-rows.ts'
 import { OBSERVATION_NUMBERS_MAX } from '../limits.ts'
 import { type Options, readOptions, requireCount } from '../options.ts'
 import { sizeOf } from '../spaces.ts'
-import type { BoxSpace, VectorBuffers, VectorEnvironment } from '../types.ts'
+import type { BoxSpace, ObservationPart, VectorBuffers, VectorEnvironment } from '../types.ts'
 import { forEnded, type Layer, overlay } from './layer.ts'
 import { spansOf } from './spans.ts'
 
@@ -190,10 +190,9 @@ function stackedSpace({ shape, low, high, parts }: BoxSpace, runs: readonly Stac
   const deeper = (of: readonly number[], { depth, frames }: StackedRun) => [...of.slice(0, -1), depth * frames]
   const spread = (bound: Float32Array) => new Float32Array(stackedConstants(bound, runs))
   const bounds = { low: spread(low), high: spread(high) }
-  if (runs.length === 1) {
-    const stacked = deeper(shape, runs[0]!)
-    return { kind: 'box', shape: stacked, ...bounds, ...(parts === undefined ? {} : { parts: [{ ...parts[0]!, shape: stacked }] }) }
-  }
-  const stacked = parts!.map((part, i) => ({ ...part, shape: deeper(part.shape, runs[i]!) }))
-  return { kind: 'box', shape: [bounds.low.length], ...bounds, parts: stacked }
+  const deepened = (part: ObservationPart, of: readonly number[], run: StackedRun): ObservationPart =>
+    run.frames === 1 ? { ...part, shape: of } : { ...part, shape: deeper(of, run), frames: run.frames }
+  if (runs.length === 1)
+    return { kind: 'box', shape: deeper(shape, runs[0]!), ...bounds, ...(parts && { parts: [deepened(parts[0]!, shape, runs[0]!)] }) }
+  return { kind: 'box', shape: [bounds.low.length], ...bounds, parts: parts!.map((part, i) => deepened(part, part.shape, runs[i]!)) }
 }
