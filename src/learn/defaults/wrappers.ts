@@ -18,6 +18,7 @@ import { hasPicture, isConvolutional } from '../networks/pictures.ts'
 import { CLASSIC_PRESET } from '../presets.ts'
 import type { Task } from '../task.ts'
 import { entryWrappers } from './entry.ts'
+import { withHistory } from './history.ts'
 import { inheritedWrappers } from './inherited.ts'
 import { withActionRanges } from './inherited-units.ts'
 import { hasNarrowBounds, normalisationOf, SCREEN_OUTLIERS, withNormalisers, withValueNormaliser } from './normalisers.ts'
@@ -58,7 +59,7 @@ export function planWrappers(task: Task, { preset, isTuned, source }: Basis, inn
 
   const inherited = source && withActionRanges(inheritedWrappers(source, usual, inner), usual, source, inner.actionSpace)
   const outer = (task.wrappers ?? inherited ?? usual).filter(({ id }) => !innerWrappers.some((wrapper) => wrapper.id === id))
-  const framed = withFrames(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task.frameStack)
+  const framed = withHistory(withNormalisers([...innerWrappers, ...outer], task.normalisers, algorithm, normalisation), task)
   requireJoinable(framed, tabled.observationSpace)
   return normalisation === 'deferred' ? scaledLate(framed) : framed
 }
@@ -144,7 +145,7 @@ function layoutWrappers(task: Task, inner: VectorEnvironment, misscaled: boolean
   const reaching = needed.map((wrapper) => (reach && wrapper.id === 'rescaleAction' ? { ...wrapper, options: { reach } } : wrapper))
   const wrappers = [...grids.scaled, ...reaching, ...grids.normalised]
   if (network === undefined) return wrappers
-  const { shape } = wrapVector(inner, withFrames(wrappers, task.frameStack)).observationSpace
+  const { shape } = wrapVector(inner, withHistory(wrappers, task)).observationSpace
   return isConvolutional(network) && String(shape) === String(network.input) ? wrappers : null
 }
 
@@ -198,15 +199,6 @@ function requireJoinable(wrappers: readonly WrapperUse[], space: BoxSpace): void
   const limit = NORMALISER_VALUES_MAX.toLocaleString('en-US')
   const message = `The wrapper normaliseObservations keeps statistics of ${values.toLocaleString('en-US')} values here, and peers can exchange those of ${limit}, so nobody could join; use scalePictures for image observations, or leave it out (${assignment('wrappers', '...')}).`
   throw new GrapevineError('usage', 'local', message, { values })
-}
-
-function withFrames(wrappers: readonly WrapperUse[], frames: number | undefined): readonly WrapperUse[] {
-  if (frames === undefined) return wrappers
-  const stack = { id: 'frameStack', options: { frames } }
-  if (frames === 1) return wrappers.filter(({ id }) => id !== 'frameStack')
-  return wrappers.some(({ id }) => id === 'frameStack')
-    ? wrappers.map((wrapper) => (wrapper.id === 'frameStack' ? stack : wrapper))
-    : [...wrappers, stack]
 }
 
 /**
