@@ -58,6 +58,8 @@ export interface ObservationPart {
   readonly table?: 'byColumn' | 'byElement'
   /** Set for the flat copy of a table that the wrapper `copyPart` has added. */
   readonly isCopy?: true
+  /** Set by the wrapper `criticOnly` for a part that only the critics read. A wrapper that reshapes or copies the part keeps this mark. */
+  readonly isCriticOnly?: true
   /** Set by the wrapper that has scaled an image, so that a buffer can store the values that the environment gave. */
   readonly scaling?: ImageScaling
   /** Set by the wrapper `frameStack`: the last axis holds this many frames, oldest first. An episode begins with its first frame repeated. */

@@ -35,7 +35,8 @@ export function copyPart(inner: VectorEnvironment, options: Options): Layer {
   }
   const parts: readonly ObservationPart[] = space.parts ?? [{ name: 'observation', kind: 'vector', shape: [size], axes }]
   const name = `${parts[part]!.name}.${flat ? 'flat' : 'transposed'}`
-  const copy: ObservationPart = { name, kind: 'vector', shape: [size], ...(flat ? { isCopy: true } : { axes }) }
+  const mark = parts[part]!.isCriticOnly && { isCriticOnly: true as const }
+  const copy: ObservationPart = { name, kind: 'vector', shape: [size], ...(flat ? { isCopy: true } : { axes }), ...mark }
   const bounds = (own: Float32Array) => widen(own, new Float32Array(width + size), 0)
   const [observations, finalObservations] = [new Float32Array(count * width), new Float32Array(count * width)]
   const environment = overlay(inner, {

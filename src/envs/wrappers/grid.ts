@@ -36,7 +36,8 @@ export function gridOf(inner: BoxSpace, options: Options): { readonly space: Box
     const moved = interleaved(planes, own)
     return scale > 0 ? moved.fill(scaled, from, from + size) : moved
   }
-  const grid = { name: inner.parts?.[part]?.name ?? 'observation', kind: 'picture', shape, isGrid: true } as const
+  const { name = 'observation', isCriticOnly } = inner.parts?.[part] ?? {}
+  const grid = { name, kind: 'picture', shape, isGrid: true, ...(isCriticOnly && { isCriticOnly }) } as const
   const parts = inner.parts?.with(part, grid) ?? [grid]
   return {
     planes,

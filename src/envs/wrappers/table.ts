@@ -27,7 +27,7 @@ export function tableOf(
   if (spans[part].kind !== 'vector' || axes.length !== 2)
     throw refuse(`a part of rows and columns, and part ${part} has the shape [${axes}]`)
   if ([byElement, turned].some((flag) => flag !== 0 && flag !== 1)) throw refuse('0 or 1 for byElement and turned')
-  const { name = 'observation', isSequence } = space.parts?.[part] ?? {}
+  const { name = 'observation', isSequence, isCriticOnly } = space.parts?.[part] ?? {}
   if (isSequence) return { space, planes: null }
   const { from, size } = spans[part]
   const planes = turned ? { from, size, channels: axes[0]! } : null
@@ -37,6 +37,7 @@ export function tableOf(
     shape: [size],
     axes: turned ? axes.toReversed() : axes,
     table: byElement ? 'byElement' : 'byColumn',
+    ...(isCriticOnly && { isCriticOnly }),
   } as const
   const parts = space.parts?.with(part, table) ?? [table]
   const [low, high] = [interleaved(planes, space.low), interleaved(planes, space.high)]

@@ -13,7 +13,16 @@ import { leastLogStd } from '../networks/heads/movable.ts'
 import { isConvolutional } from '../networks/pictures.ts'
 import { hasTables, sequencesOf, withRowsOf } from '../networks/tables.ts'
 
-export const OF_OBSERVATIONS = ['openBounds', 'table', 'copyPart', 'grid', 'scalePictures', 'normaliseObservations', 'frameStack']
+export const OF_OBSERVATIONS = [
+  'criticOnly',
+  'openBounds',
+  'table',
+  'copyPart',
+  'grid',
+  'scalePictures',
+  'normaliseObservations',
+  'frameStack',
+]
 const OF_ACTIONS = ['boundAction', 'rescaleAction', 'clipAction']
 
 /**
