@@ -1,17 +1,9 @@
 import type { RunningMoments } from '../envs/wrappers/moments.ts'
 import type { LearnerState } from '../ports/replica.ts'
 import type { Algorithm } from './algorithms/algorithm.ts'
+import { withNewEpisodes } from './new-episodes.ts'
 import type { RunPosition } from './position.ts'
-import {
-  arenaField,
-  normaliserFields,
-  optimiserFields,
-  type Room,
-  restoreFields,
-  type StateFields,
-  saveFields,
-  withNewEpisodes,
-} from './state.ts'
+import { arenaField, normaliserFields, optimiserFields, type Room, restoreFields, type StateFields, saveFields } from './state.ts'
 
 import type { UpdateCounts } from './update-counts.ts'
 

@@ -19,8 +19,12 @@ export interface StateFields {
   readonly restoring: boolean
   /** Whether the saved state that is being restored has this field, with `length` elements where that is given; false while saving. */
   has(name: string, length?: number): boolean
+  /** The number of elements of a field in the saved state that is being restored; 0 if it has no such field, and while saving. */
+  lengthOf(name: string): number
   /** Saves or restores the elements of `array`, whose length must not change. */
   array(name: string, array: StateArray): void
+  /** Like `array`, for bytes that lie in several pieces. They are saved as one field. */
+  pieces(name: string, pieces: readonly Uint8Array[]): void
   /** Saves or restores `length` floats that are stored in another layout, through `read` and `write`. */
   floats(name: string, length: number, read: (into: Float32Array) => void, write: (values: Float32Array) => void): void
   /** Saves or restores a few numbers that are not in an array of their own. */
@@ -70,6 +74,21 @@ class Fields implements StateFields {
     return this.restoring && saved !== undefined && saved.length === (length ?? saved.length)
   }
 
+  lengthOf(name: string): number {
+    return this.restoring ? (this.#saved[this.#prefix + name]?.length ?? 0) : 0
+  }
+
+  pieces(name: string, pieces: readonly Uint8Array[]): void {
+    const length = pieces.reduce((sum, piece) => sum + piece.length, 0)
+    const field = this.#field(name, BYTES, length)
+    let at = 0
+    for (const piece of pieces) {
+      if (this.restoring) piece.set(field.subarray(at, at + piece.length))
+      else field.set(piece, at)
+      at += piece.length
+    }
+  }
+
   array(name: string, array: StateArray): void {
     const field = this.#field(name, array, array.length)
     if (this.restoring) array.set(field)
@@ -89,7 +108,7 @@ class Fields implements StateFields {
   }
 
   bytes(name: string, read: () => Uint8Array, write: (bytes: Uint8Array) => void): void {
-    if (this.restoring) write(this.#field(name, BYTES, this.#saved[this.#prefix + name]?.length ?? 0))
+    if (this.restoring) write(this.#field(name, BYTES, this.lengthOf(name)))
     else this.array(name, read())
   }
 
@@ -115,37 +134,6 @@ class Fields implements StateFields {
 const FLOATS = new Float32Array(0)
 const NUMBERS = new Float64Array(0)
 const BYTES = new Uint8Array(0)
-
-/**
- * Changes a saved learner so that its environments begin new episodes and its random streams differ. Whatever led to a crash or a hang is
- * then not replayed. `life` counts the learner's restarts, and each value gives different streams. This relies on the field names
- * "environments" and "random" (see `environmentFields` and `randomField`).
- */
-export function withNewEpisodes(state: LearnerState, life: number): LearnerState {
-  const entries = Object.entries(state).filter(([name]) => !name.endsWith('/environments'))
-  return Object.fromEntries(
-    entries.map(([name, array]) => {
-      if (!name.endsWith('/random')) return [name, array]
-      const words = Array.from({ length: array.length }, (_, i) => (array[i]! ^ (LIFE_STRIDE * life)) | 0)
-      return [name, Float64Array.from(words)]
-    }),
-  )
-}
-
-/**
- * Changes a saved learner for an environment that has been edited. Its environments begin new episodes, and it forgets its last returns and
- * that it reached the threshold. Unless it `keepsReplay`, it also forgets its transitions. The field names are those of Episodes and
- * OffPolicy.
- */
-export function afterEdit(state: LearnerState, keepsReplay: boolean): LearnerState {
-  const isOutdated = (name: string) => name === 'episodes/infos' || (!keepsReplay && /^algorithm\/(replay|open)\//.test(name))
-  const { steps, episodes } = savedCounters(state)
-  const kept = Object.entries(withNewEpisodes(state, 0)).filter(([name]) => !isOutdated(name))
-  return { ...Object.fromEntries(kept), 'episodes/counters': Float64Array.of(steps, episodes, 0, -1, 0) }
-}
-
-/** An odd, large multiplier, so that different values of `life` give unrelated random states. */
-const LIFE_STRIDE = 0x9e3779b1
 
 /**
  * A saved learner's counters: the updates behind its weights, including any that came with copied weights (`version`), and this peer's own
@@ -317,6 +305,7 @@ export function environmentFields(
   return false
 }
 
-function misfit(name: string, problem: string): GrapevineError {
+/** The error for a saved field that cannot be restored. */
+export function misfit(name: string, problem: string): GrapevineError {
   return new GrapevineError('state', 'local', `A saved learner does not fit this one: its field "${name}" ${problem}.`, { name })
 }

@@ -6,7 +6,7 @@ import { type Moments, noMoments, type RunningMoments } from '../envs/wrappers/m
 import { RETURN, STEP } from '../envs/wrappers/values/units.ts'
 import { STORED_HORIZON_SIZE } from '../envs/wrappers/values/upgrade-horizon.ts'
 import type { LearnerState, StateArray } from '../ports/replica.ts'
-import { withNewEpisodes } from './state.ts'
+import { withNewEpisodes } from './new-episodes.ts'
 
 /** The index of that statistic among a learner's normalisers (`own`), or -1 unless the `stored` sizes show its earlier form. */
 function indexIn(own: readonly RunningMoments[], stored: (index: number) => number | undefined): number {

@@ -2,8 +2,8 @@
 
 import type { Options } from '../../envs/options.ts'
 import { withSealsOpened } from '../../envs/privacy/opening.ts'
+import { afterEdit } from '../../learn/new-episodes.ts'
 import { withoutScores } from '../../learn/search/saved.ts'
-import { afterEdit } from '../../learn/state.ts'
 import type { LearnerState } from '../../ports/replica.ts'
 import type { Storage } from '../../ports/storage.ts'
 import { withEvalEnvFlags } from '../../settings/eval-env.ts'
