@@ -81,11 +81,29 @@ interface Passes {
   backward(parameters: Arena, observations: Float32Array, batch: number, gradient: Arena): void
 }
 
+/** Passes that read the features of a shared encoder in place of the images in their observations. */
+export interface FeatureReader extends Passes {
+  /** The buffer [maxBatch, features] into which the caller writes the features before a forward pass. Empty without a shared encoder. */
+  readonly features: Float32Array
+  /** dL/d(features) [maxBatch, features] of the last `backward`. The caller may modify it. */
+  readonly featureGradient: Float32Array
+}
+
+/** The encoder that an actor shares with its critics (layout/encoder.ts). The network's own passes run it together with `actor`. */
+export interface Encoder {
+  /** The actor's layers after the encoder. */
+  readonly actor: FeatureReader
+  /** Returns the features [batch, features] of all shared images, as a view that the next forward pass overwrites. */
+  forward(parameters: Arena, observations: Float32Array, batch: number): Float32Array
+  /** Overwrites the encoder's part of `gradient`, for the last forward pass and the first `batch` rows of `featureGradient`. */
+  backward(parameters: Arena, observations: Float32Array, batch: number, featureGradient: Float32Array, gradient: Arena): void
+}
+
 /**
  * The Q-networks of the spec's `critics`. Their input is an observation followed by an action from `actions`. Their parameters share arenas
  * with the actor's, and the actor's and the critics' backward passes each overwrite only their own part of a gradient.
  */
-export interface Critics extends Passes {
+export interface Critics extends FeatureReader {
   /** The buffer [maxBatch, action size] into which the caller writes the actions before a forward pass. */
   readonly actions: Float32Array
   /** Whether any layer uses batch normalisation, so that a row's output depends on the other rows. */
@@ -117,6 +135,8 @@ export interface EngineNetwork extends Passes {
   readonly initial?: Float32Array
   /** Null if the spec has no critics. */
   readonly critics: Critics | null
+  /** Absent unless the critics share an encoder with the actor. */
+  readonly encoder?: Encoder | undefined
   /**
    * One factor per slice, which the caller may set and by which `step` multiplies that slice's learning rate. An engine whose `step` has
    * only one rate has `scaleChange` instead.
@@ -141,7 +161,7 @@ export interface EngineNetwork extends Passes {
   /**
    * Clips `gradient` to the global L2 norm `maxNorm` (null: no clipping), takes one optimiser step, and returns the norm before clipping.
    * If the norm is not finite, nothing is changed. With critics, `actorPeriod` delays the actor: it is updated only if the optimiser's
-   * count before the step is a multiple of `actorPeriod`.
+   * count before the step is a multiple of `actorPeriod`. A shared encoder is updated with the critics.
    */
   step(
     optimiser: OptimiserState,

@@ -1,15 +1,18 @@
 /** Converts the critics of a SAC replica to a network of plain layers, which both policy loaders can run on one observation. */
 
+import { slicesOf } from '../engines/layout/layers.ts'
 import { CRITIC_SLICES, layout } from '../engines/layout/layout.ts'
-import type { LayerSpec, NetworkSpec, Slice } from '../ports/model.ts'
+import type { LayerSpec, NetworkSpec, PartSpec, Slice } from '../ports/model.ts'
 import type { PolicyFile } from '../ports/policy.ts'
 
 /**
  * `parameters` covers the whole replica, and `statistics` comes from `savedCriticStatistics`. Batch normalisation is folded into the kernel
- * and bias of its layer. The result is empty if there are no critics, or if their batch normalisation has no statistics.
+ * and bias of its layer, and a shared encoder is copied. The result is empty if there are no critics, or if their batch normalisation has
+ * no statistics.
  */
 export function criticsOf(spec: NetworkSpec, parameters: Float32Array, statistics: Float32Array | null): Pick<PolicyFile, 'critics'> {
-  const trained = layout(spec).critics
+  const whole = layout(spec)
+  const trained = whole.critics
   if (spec.critics === undefined || trained === null) return {}
   const layers = [...trained.parts, { layers: trained.torso }, ...trained.heads].flatMap((chain) => chain.layers)
   const normalised = layers.flatMap((layer) => (layer.kind === 'dense' && layer.gain !== undefined ? { ...layer, gain: layer.gain } : []))
@@ -26,9 +29,16 @@ export function criticsOf(spec: NetworkSpec, parameters: Float32Array, statistic
   }
 
   const heads = spec.critics.heads.map((head) => ({ ...head, layers: head.layers.map(withoutBatchNorm) }))
-  const network = { ...spec.critics, heads, vectors: [] }
-  const { slices, parameterCount } = layout(network)
+  const parts = spec.critics.parts.map(({ isShared: _, ...part }, i): PartSpec => {
+    const { encoder, offset } = trained.parts[i]!
+    const ofActor = spec.parts?.[whole.parts.findIndex((own) => own.offset === offset)]?.layers ?? spec.torso
+    return encoder ? { ...part, layers: ofActor.slice(0, encoder.length) } : part
+  })
+  const network = { ...spec.critics, parts, heads, vectors: [] }
+  const { slices, parameterCount, parts: copies } = layout(network)
   const byName = new Map(trained.slices.map((slice) => [slice.name, slice]))
+  for (const [i, { encoder = [] }] of trained.parts.entries())
+    for (const [k, slice] of slicesOf(encoder).entries()) byName.set(CRITIC_SLICES + slicesOf(copies[i]!.layers)[k]!.name, slice)
   const plain = new Float32Array(parameterCount)
   for (const { name, offset } of slices) plain.set(view(byName.get(CRITIC_SLICES + name)!), offset)
   return { critics: { network, slices, parameters: plain } }

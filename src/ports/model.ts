@@ -82,6 +82,11 @@ export interface PartSpec {
   readonly shape: readonly number[]
   readonly layers: readonly LayerSpec[]
   readonly table?: TableSpec | undefined
+  /**
+   * For critics only: they read this image through the actor's first layers for it, the shared encoder (engines/layout/encoder.ts), and
+   * have no `layers` of their own.
+   */
+  readonly isShared?: true | undefined
 }
 
 export interface NetworkSpec {

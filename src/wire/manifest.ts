@@ -194,7 +194,10 @@ const table = z.strictObject({
   isSequence: z.exactOptional(z.literal(true)),
   actions: z.exactOptional(z.strictObject(rowRange)),
 })
-const parts = z.array(z.strictObject({ name: id, shape, layers: z.array(layer), table: z.exactOptional(table) })).check(z.minLength(1))
+const part = { name: id, shape, layers: z.array(layer), table: z.exactOptional(table) }
+const partsOf = <Part extends z.core.SomeType>(each: Part) => z.array(each).check(z.minLength(1))
+const parts = partsOf(z.strictObject(part))
+const criticParts = partsOf(z.strictObject({ ...part, isShared: z.exactOptional(z.literal(true)) }))
 const rows = z.exactOptional(z.array(z.strictObject({ table: id, ...rowRange })))
 const headsOf = (each: typeof layer | typeof criticLayer) =>
   z.array(z.strictObject({ name: id, layers: z.array(each), size: count, gain: z.number(), rows })).check(z.minLength(1))
@@ -213,7 +216,7 @@ export const networkSchema = z.strictObject({
   parts: z.exactOptional(parts),
   ...layers,
   memory: z.exactOptional(count),
-  critics: z.exactOptional(z.strictObject({ input, parts, ...layers, heads: headsOf(criticLayer) })),
+  critics: z.exactOptional(z.strictObject({ input, parts: criticParts, ...layers, heads: headsOf(criticLayer) })),
   own: z.exactOptional(
     z.strictObject({
       id,

@@ -107,6 +107,8 @@ const SAME: readonly (readonly [before: string, after: string, settings: Partial
   ['joints', 'barometer joints', { environmentOptions: { [OFFSETS]: [[1, 0.5]] } }],
   ['camera', 'back barometer camera', {}],
   ['camera', 'barometer camera', { algorithm: 'sac' }],
+  ['camera joints', 'back barometer camera joints', { algorithm: 'sac' }],
+  ['joints', 'camera joints', { algorithm: 'sac' }],
   ['camera joints', 'barometer camera joints', {}],
   ['joints', 'camera joints', {}],
 ]

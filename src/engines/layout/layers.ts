@@ -70,6 +70,11 @@ export function outputSize(layer: Layer): number {
   return layer.kind === 'conv' ? product(layer.output) : layer.groups * layer.width
 }
 
+/** The slices of layers without batch normalisation, in canonical order. */
+export function slicesOf(layers: readonly Layer[]): Slice[] {
+  return layers.flatMap((layer) => (layer.kind === 'layerNorm' ? [layer.gain, layer.bias] : [layer.kernel, layer.bias]))
+}
+
 /** Turns layer specs into layers and adds their slices. Also returns the shape of the last layer's output. */
 export function resolve(specs: readonly LayerSpec[], input: readonly number[], prefix: string, slices: SliceList) {
   const layers: Layer[] = []

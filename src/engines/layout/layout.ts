@@ -19,7 +19,8 @@
 import type { NetworkSpec, OwnModelSpec, Slice } from '../../ports/model.ts'
 import { product } from '../../util/shapes.ts'
 import type { NetworkOutput } from '../engine.ts'
-import { dense, type Layer, type MemoryCell, memoryCell, resolve } from './layers.ts'
+import { encoderAt } from './encoder.ts'
+import { dense, type Layer, type MemoryCell, memoryCell, outputSize, resolve } from './layers.ts'
 import { MAX_NETWORK_PARTS } from './limits.ts'
 import { bad, bearable, finite, named, positive, SliceList } from './slices.ts'
 import { type RowHead, rowHeadsOf, type Table, tableOf } from './tables.ts'
@@ -36,6 +37,8 @@ export interface Part {
   readonly layers: readonly Layer[]
   /** Null unless the part is a table, whose pooled rows are its output. */
   readonly table: Table | null
+  /** The layers of the shared encoder (encoder.ts), whose features are this part's output. The part then has no `layers`. */
+  readonly encoder?: readonly Layer[]
   readonly outputSize: number
 }
 
@@ -89,7 +92,7 @@ export function layout(spec: NetworkSpec): NetworkLayout {
   const acting = layersOf(spec, slices)
   if (spec.critics === undefined) return acting
   slices.prefix = CRITIC_SLICES
-  const critics = layersOf(spec.critics, slices)
+  const critics = layersOf(spec.critics, slices, acting)
   return { ...acting, critics, parameterCount: slices.count }
 }
 
@@ -101,8 +104,9 @@ export function actingPart({ critics: _, ...acting }: NetworkSpec): NetworkSpec 
   return acting
 }
 
-function layersOf(spec: NetworkSpec, slices: SliceList): NetworkLayout {
-  const parts = partsOf(spec, slices)
+/** `actor` is given if `spec` describes its critics. */
+function layersOf(spec: NetworkSpec, slices: SliceList, actor?: NetworkLayout): NetworkLayout {
+  const parts = partsOf(spec, slices, actor)
   const joined = parts.reduce((total, { outputSize: size }) => total + size, 0)
   if (parts.length > 0) bearable(joined, 'what the parts make together')
   const torso = resolve(spec.torso, parts.length === 0 ? spec.input : [joined], '', slices)
@@ -144,7 +148,7 @@ function completed(
   }
 }
 
-function partsOf({ parts = [], input }: NetworkSpec, slices: SliceList): readonly Part[] {
+function partsOf({ parts = [], input }: NetworkSpec, slices: SliceList, actor?: NetworkLayout): readonly Part[] {
   if (parts.length > MAX_NETWORK_PARTS)
     throw bad(`the network reads an observation in ${parts.length} parts, more than ${MAX_NETWORK_PARTS}`)
   let offset = 0
@@ -157,10 +161,11 @@ function partsOf({ parts = [], input }: NetworkSpec, slices: SliceList): readonl
     for (const size of shape) positive(size, `the part ${name}`)
     const made = resolve(layers, shape, `part/${name}/`, slices)
     const table = tableOf(spec, product(parts.at(-1)!.shape), slices)
-    const outputSize = table?.pooledSize ?? product(made.shape)
-    const part = { name, offset, size: product(shape), shape, layers: made.layers, table, outputSize }
-    offset += part.size
-    return part
+    const size = product(shape)
+    const part = { name, offset, size, shape, layers: made.layers, table, outputSize: table?.pooledSize ?? product(made.shape) }
+    const encoder = actor && spec.isShared && layers.length === 0 ? encoderAt(actor, offset, size) : []
+    offset += size
+    return encoder.length === 0 ? part : { ...part, encoder, outputSize: outputSize(encoder.at(-1)!) }
   })
   if (parts.length > 0 && (input.length !== 1 || offset !== input[0]))
     throw bad(`the parts of an observation have ${offset} values together, and the network's input is [${input}]`)

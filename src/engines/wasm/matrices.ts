@@ -108,6 +108,11 @@ export class Matrices {
     return { address, offset: 0, stride, runs, run, paddedRun, activation, before, gradient, listed: 0, readers: 0, written: false }
   }
 
+  /** Describes the matrix of `buffers`, whose rows have no padding, and allocates its gradient for one chunk. */
+  unpadded({ output, size }: HeadBuffers): Value {
+    return { ...this.observations(size, 0, size, size), address: output, gradient: this.#ownedByThread(this.#chunk * size * 4) }
+  }
+
   /** Allocates the list of a table's rows in one chunk. */
   rowList(): number {
     return this.#ownedByThread((this.#chunk + 2) * 4)

@@ -5,10 +5,11 @@
 
 import type { NetworkSpec, Slice } from '../../ports/model.ts'
 import { requireLength, shapeError } from '../../util/shapes.ts'
-import type { Arena, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
+import type { Arena, Encoder, EngineNetwork, Memory, NetworkOutput, OptimiserSpec, OptimiserState } from '../engine.ts'
 import { layout, type NetworkLayout } from '../layout/layout.ts'
 import { momentKinds } from '../optimisers.ts'
 import { type Direction, repack } from './canonical.ts'
+import { EncodedPasses } from './encoded.ts'
 import type { Helpers } from './kernels/helper.ts'
 import type { Kernels } from './kernels/load.ts'
 import type { Heap } from './kernels/memory.ts'
@@ -38,8 +39,9 @@ class WasmArena implements Arena {
 interface Planned {
   readonly maxBatch: number
   readonly packing: Packing
-  readonly acting: KernelPasses | RecurrentPasses
+  readonly acting: KernelPasses | RecurrentPasses | EncodedPasses
   readonly critics: KernelPasses | null
+  readonly encoded: EncodedPasses | null
   readonly buffers: number[]
 }
 
@@ -84,6 +86,10 @@ export class KernelNetwork implements WasmNetwork {
 
   get critics(): KernelPasses | null {
     return this.#planned.critics
+  }
+
+  get encoder(): Encoder | undefined {
+    return this.#planned.encoded?.encoder
   }
 
   reserve(rows: number): void {
@@ -166,7 +172,7 @@ export class KernelNetwork implements WasmNetwork {
     const g = this.address(gradient)
     const size = this.#packing.size
     // The actor's parameters come first in the arena. With delayed actor updates, they skip steps and have their own step count.
-    const delayedActorSize = actorPeriod > 1 ? (this.critics?.from ?? 0) : 0
+    const delayedActorSize = actorPeriod > 1 ? (this.#planned.encoded?.encoderFrom ?? this.critics?.from ?? 0) : 0
     const from = optimiser.count % actorPeriod === 0 ? 0 : delayedActorSize
     const norm = Math.sqrt(this.#kernels.dot(g + from * 4, g + from * 4, size - from))
     if (!Number.isFinite(norm)) return norm
@@ -193,9 +199,12 @@ export class KernelNetwork implements WasmNetwork {
       helpers: partsOf(maxBatch) > 1 && this.#helpers !== null ? this.#helpers() : null,
       address: (arena: Arena) => this.address(arena),
     }
-    const acting = made.memory === null ? new KernelPasses(made, options, null) : new RecurrentPasses(made, made.memory, options)
+    const shared = made.critics?.parts.filter(({ encoder }) => encoder !== undefined) ?? []
+    const encoded = shared.length === 0 ? null : new EncodedPasses(made, shared, options)
+    const acting =
+      made.memory === null ? (encoded ?? new KernelPasses(made, options, null)) : new RecurrentPasses(made, made.memory, options)
     const critics = made.critics === null ? null : new KernelPasses(made.critics, options, 'actions')
-    return { maxBatch, packing, acting, critics, buffers }
+    return { maxBatch, packing, acting, critics, encoded, buffers }
   }
 
   /** Applies optimiser step number `count` to the floats in [from, to). */

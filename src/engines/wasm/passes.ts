@@ -62,6 +62,8 @@ export interface PassOptions {
 export class KernelPasses implements Critics {
   readonly inputs: Float32Array
   readonly actions: Float32Array
+  readonly features: Float32Array
+  readonly featureGradient: Float32Array
   /** Where the parameters of these passes begin in an arena, in floats. */
   readonly from: number
   readonly normalisesBatches: boolean
@@ -90,9 +92,10 @@ export class KernelPasses implements Critics {
   /**
    * `by` selects the input with respect to which `actionGradient` differentiates. With 'actions', that is a critic's action input, which
    * the caller writes to `actions`. With 'states', it is the whole input (a GRU's hidden states); `actionGradient` may then be repeated
-   * without a new forward pass, which is correct only without hidden layers.
+   * without a new forward pass, which is correct only without hidden layers. `inputs` is the input buffer of other passes, if these
+   * passes share it.
    */
-  constructor(layout: NetworkLayout, options: PassOptions, by: 'actions' | 'states' | null) {
+  constructor(layout: NetworkLayout, options: PassOptions, by: 'actions' | 'states' | null, inputs?: Float32Array) {
     const { maxBatch, heap, allocate, helpers, packing } = options
     this.#options = options
     const width = by === 'actions' ? (layout.parts.at(-1)?.size ?? 0) : 0
@@ -125,7 +128,10 @@ export class KernelPasses implements Critics {
     made.outputs.forEach((buffers, index) => {
       this.#outputs.set(buffers.name, { buffers, kind: layout.outputs[index]!.kind, views: [], gradientViews: [] })
     })
-    this.inputs = heap.floats(allocate(maxBatch * this.#inputSize * 4), maxBatch * this.#inputSize)
+    const { output = 0, gradient = 0, size = 0 } = made.features ?? {}
+    this.features = heap.floats(output, maxBatch * size)
+    this.featureGradient = heap.floats(gradient, maxBatch * size)
+    this.inputs = inputs ?? heap.floats(allocate(maxBatch * this.#inputSize * 4), maxBatch * this.#inputSize)
   }
 
   forward(parameters: Arena, observations: Float32Array, batch: number, _memory: Memory | null = null): void {

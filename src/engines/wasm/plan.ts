@@ -18,6 +18,9 @@ import { throughTables, toActions, type WayToActions } from './to-actions.ts'
  */
 const CHUNK = 128
 
+/** The only output of a layout without heads, which is an encoder: the outputs of its parts, side by side. */
+export const FEATURES = 'features'
+
 export interface Plan {
   /** Rows that pass through the steps together. */
   readonly chunk: number
@@ -35,6 +38,8 @@ export interface Plan {
   readonly outputs: readonly HeadBuffers[]
   /** The backward pass to the input for `actionGradient`, or null if none was requested. */
   readonly toActions: WayToActions | null
+  /** The buffers of the features that the passes read from a shared encoder, or null if no part has one. */
+  readonly features: HeadBuffers | null
 }
 
 /** Creates one layer's backward steps. These functions are called in reverse order once all layers are known. */
@@ -66,6 +71,7 @@ export class Planner {
    * `actionGradient` needs its gradient.
    */
   #rawConcatenation: Value | null = null
+  #features: HeadBuffers | null = null
 
   constructor(layout: NetworkLayout, { maxBatch, allocate, memory, packing }: PlanOptions) {
     this.#layout = layout
@@ -89,6 +95,7 @@ export class Planner {
     const input =
       parts.length === 0 ? this.#observations(torso[0] ?? heads[0]!.layers[0], inputSize, 0, inputSize) : this.#joined(parts, actions)
     const top = torso.reduce((value, layer) => this.#layer(layer, value), input)
+    if (heads.length === 0) this.#reverse.push(this.#split([{ name: FEATURES, units: top.run }], top))
     this.#allHeads(heads, top)
     for (const { name, slice } of vectors) {
       const { output, gradient } = this.#output(name, slice.length, 1)
@@ -115,6 +122,7 @@ export class Planner {
       forHelper: () => this.#matrices.forHelper(),
       outputs: this.#layout.outputs.map(({ name }) => this.#outputs.get(name)!),
       toActions: by === null ? null : wayToActions(parts.at(-1)!.outputSize),
+      features: this.#features,
     }
   }
 
@@ -137,14 +145,37 @@ export class Planner {
       offset === observed
         ? { ...this.#observations(layers[0], floats, 0, floats), address: actions }
         : this.#observations(layers[0], observed, offset, floats)
+    const encoded = this.#encoded(parts.filter(({ encoder }) => encoder !== undefined))
     for (const part of parts) {
-      if (part.table === null) this.#join(part.layers, raw(part), joint, column)
+      if (encoded.has(part)) this.#join([], encoded.get(part)!, joint, column)
+      else if (part.table === null) this.#join(part.layers, raw(part), joint, column)
       else this.#tables.pool(part.table, raw(part), raw(parts.at(-1)!), joint, column)
       column += part.outputSize
     }
     this.#inputPartEntries = this.#reverse.length
-    if (parts.every(({ layers, table }) => layers.length === 0 && table === null)) this.#rawConcatenation = joint
+    if (encoded.size === 0 && parts.every(({ layers, table }) => layers.length === 0 && table === null)) this.#rawConcatenation = joint
     return joint
+  }
+
+  /** Describes the features that each of `parts` gets from the shared encoder, and plans the last step, which hands out their gradient. */
+  #encoded(parts: readonly Part[]): ReadonlyMap<Part, Value> {
+    const values = new Map<Part, Value>()
+    const width = parts.reduce((total, { outputSize }) => total + outputSize, 0)
+    if (width === 0) return values
+    this.#features = this.#matrices.output(FEATURES, width)
+    const all = this.#matrices.unpadded(this.#features)
+    const offsets = this.#matrices.rowList()
+    const to = { target: this.#features.gradient, targetStride: width * 4 }
+    this.#reverse.push(() => [
+      { kind: 'pickRows', offsets },
+      { kind: 'emit', inner: all.gradient, innerStride: width * 4, ...to, width, offsets },
+    ])
+    let at = 0
+    for (const part of parts) {
+      values.set(part, { ...all, address: all.address + at, gradient: all.gradient + at, run: part.outputSize, paddedRun: part.outputSize })
+      at += part.outputSize * 4
+    }
+    return values
   }
 
   /** Plans the layers of one part, and copies their output into `joint` from `column` on. */
@@ -213,13 +244,20 @@ export class Planner {
     const size = layers.reduce((total, { units }) => total + units, 0)
     const joint = this.#matrices.value(1, size, 'linear')
     joint.readers = 1
+    const kernels = layers.map(({ kernel }) => kernel)
+    const biases = layers.map(({ bias }) => bias)
+    this.#product(kernels, biases, size, input, joint)
+    this.#reverse.push(this.#split(layers, joint))
+  }
+
+  /** Copies the columns of `joint` to the buffers of `outputs`, in order. Returns the steps that copy their gradients back. */
+  #split(outputs: readonly Pick<DenseLayer, 'name' | 'units'>[], joint: Value): Reverse {
     const joins: Step[] = []
-    const splits: Step[] = []
     let column = 0
-    for (const { name, units } of layers) {
+    for (const { name, units } of outputs) {
       const { output, gradient } = this.#output(name, units)
       const stride = joint.stride * 4
-      splits.push({
+      this.#forward.push({
         ...{ kind: 'split', source: joint.address + column * 4, sourceStride: stride },
         ...{ target: output, targetStride: units * 4, width: units },
       })
@@ -229,11 +267,7 @@ export class Planner {
       })
       column += units
     }
-    const kernels = layers.map(({ kernel }) => kernel)
-    const biases = layers.map(({ bias }) => bias)
-    this.#product(kernels, biases, size, input, joint)
-    this.#forward.push(...splits)
-    this.#reverse.push(() => joins)
+    return () => joins
   }
 
   #output(name: string, size: number, rows?: number): HeadBuffers {

@@ -103,13 +103,14 @@ export class DemonstratedRows {
 
   /**
    * Draws the rows of demonstrations without rewards. Call this after the critics have learned from the batch. `scaling` normalises these
-   * rows, as it has already normalised the others.
+   * rows, as it has already normalised the others. Returns whether any rows were replaced.
    */
-  sampleForActor(random: Random, scaling: Scaling | null, position: Position): void {
-    if (!this.#lacksRewards || this.#weight(position) === 0) return
+  sampleForActor(random: Random, scaling: Scaling | null, position: Position): boolean {
+    if (!this.#lacksRewards || this.#weight(position) === 0) return false
     // Draw into a copy of `slots`, because the learner reports sample ages from the slots of its own replay buffer.
     this.#replay.sample(random, 0, { ...this.#rows, slots: this.#rows.slots.slice() })
     scaling?.apply(this.#rows.observations)
+    return true
   }
 
   /**

@@ -2,14 +2,15 @@
  * Connects a trained network to an observation with other parts (inherited-inputs.ts). An image keeps its convolutions. The layers that
  * read the joined parts keep their weights for every value that they read before, and get weights of zero for the others.
  */
-import type { Layer } from '../../engines/layout/layers.ts'
+import { encoderLength } from '../../engines/layout/encoder.ts'
+import { type Layer, slicesOf } from '../../engines/layout/layers.ts'
 import { layout, type NetworkLayout } from '../../engines/layout/layout.ts'
 import type { BoxSpace } from '../../envs/types.ts'
 import { spansOf } from '../../envs/wrappers/spans.ts'
-import type { LayerSpec, NetworkSpec, PartSpec, Slice } from '../../ports/model.ts'
+import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
 import type { InitialWeights } from '../../ports/tensors.ts'
 import { product } from '../../util/shapes.ts'
-import { networkInput } from '../networks/pictures.ts'
+import { networkInput, sharingCameras } from '../networks/pictures.ts'
 
 /** A network's input. `ids` names its parts and `labels` its values, alike in two inputs for what both have. */
 export interface Labelled {
@@ -34,10 +35,12 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
   const [was, is] = [layout(source), layout(network)]
   const moved = { ...tensors }
   for (const [from, to] of [[was, is], ...(was.critics ? [[was.critics, is.critics!] as const] : [])] as const) {
-    const [old, now] = [inputStage(from, before), inputStage(to, after)]
+    const [old, now] = [inputStage(from, before, source), inputStage(to, after, source)]
     if ([...old.readers, ...now.readers].some(({ kind }) => kind !== 'dense')) return null
-    for (const [id, layers] of now.images) {
-      const trained = slicesOf(old.images.get(id) ?? [])
+    // Layers are numbered, so those that stay in the torso get other names when an image's layers leave it.
+    const chains = [...now.images].map(([id, layers]) => [old.images.get(id) ?? [], layers] as const)
+    for (const [earlier, layers] of [...chains, [old.rest, now.rest] as const]) {
+      const trained = slicesOf(earlier)
       for (const [i, { name }] of slicesOf(layers).entries()) {
         if (trained[i] === undefined) delete moved[name]
         else moved[name] = tensors[trained[i].name]!
@@ -45,7 +48,7 @@ export function rewired(source: NetworkSpec, tensors: Tensors, before: Labelled,
     }
     const rows = new Map(old.features.map((label, row) => [label, row]))
     for (const { name, shape } of now.readers.map((layer) => slicesOf([layer])[0]!)) {
-      const [kernel, units] = [tensors[name]?.data as Float32Array, shape[1]!]
+      const [kernel, units] = [moved[name]?.data as Float32Array, shape[1]!]
       const data = new Float32Array(product(shape))
       for (const [row, label] of now.features.entries())
         if (rows.has(label)) data.set(kernel.subarray(rows.get(label)! * units, (rows.get(label)! + 1) * units), row * units)
@@ -66,12 +69,26 @@ function convolutionsIn(torso: readonly Pick<LayerSpec, 'kind'>[]): number {
   return torso.findLastIndex(({ kind }) => kind === 'conv') + 1
 }
 
+/** Whether `network` is SAC's, and its critics, if it has any, do not read images with an encoder of their own. */
+function sharesEncoder({ heads, critics }: NetworkSpec): boolean {
+  const parts = critics?.parts ?? []
+  return (
+    heads.some(({ name }) => name === 'logStd') &&
+    (parts.some(({ isShared }) => isShared) || parts.every(({ layers }) => layers.length === 0))
+  )
+}
+
+/** The number of layers of `torso` that become the image's own when other parts are added to the `source` network. */
+function imageLayersIn(torso: readonly Pick<LayerSpec, 'kind'>[], source: NetworkSpec): number {
+  return sharesEncoder(source) ? encoderLength(torso) : convolutionsIn(torso)
+}
+
 function withInput(source: NetworkSpec, before: Labelled, after: Labelled): NetworkSpec | null {
   const { parts: sourceParts, critics, ...rest } = source
-  const seeing = convolutionsIn(source.torso)
+  const seeing = imageLayersIn(source.torso, source)
   const torso = source.torso.slice(seeing)
   const { input, parts: planned } = networkInput(after.space, torso)
-  if (input.length !== 1 || source.torso.slice(0, seeing).some(({ kind }) => kind !== 'conv')) return null
+  if (input.length !== 1 || source.torso.slice(0, convolutionsIn(source.torso)).some(({ kind }) => kind !== 'conv')) return null
   const trained = new Map(withIds(sourceParts ?? [{ name: '', shape: source.input, layers: source.torso.slice(0, seeing) }], before))
   const parts =
     planned &&
@@ -83,7 +100,8 @@ function withInput(source: NetworkSpec, before: Labelled, after: Labelled): Netw
   const network = { ...rest, input, torso, ...(parts && { parts }) }
   if (critics === undefined) return network
   const action = critics.parts.at(-1)!
-  const observed = parts ?? [{ name: 'observation', shape: input, layers: [] }]
+  const ofActor = parts ?? [{ name: 'observation', shape: input, layers: [] }]
+  const observed = sharesEncoder(source) ? sharingCameras(ofActor, after.space) : ofActor
   return { ...network, critics: { ...critics, input: [input[0]! + product(action.shape)], parts: [...observed, action] } }
 }
 
@@ -95,21 +113,19 @@ function withIds(parts: readonly PartSpec[], input: Labelled): [id: string | und
   })
 }
 
-/** Each image's own layers, a label for each value that the parts give together, and the layers that read those values. */
-function inputStage({ parts, torso, memory, heads, inputSize }: NetworkLayout, input: Labelled) {
-  const seeing = convolutionsIn(torso)
+/** Each image's own layers, a label for each value that the parts give together, the layers that read those values, and the rest of the torso. */
+function inputStage({ parts, torso, memory, heads, inputSize }: NetworkLayout, input: Labelled, source: NetworkSpec) {
+  const seeing = imageLayersIn(torso, source)
   const readers = torso.length > seeing ? [torso[seeing]!] : memory ? [memory.input] : heads.map(({ layers }) => layers[0]!)
   const whole = { offset: 0, size: inputSize, layers: torso.slice(0, seeing), outputSize: slicesOf(readers)[0]!.shape[0]! }
   const images = new Map<string, readonly Layer[]>()
-  const features = (parts.length > 0 ? parts : [whole]).flatMap(({ offset, size, layers, outputSize }) => {
+  const features = (parts.length > 0 ? parts : [whole]).flatMap((part) => {
+    const { offset, size, layers, outputSize } = part
     // A critic's last part is the action.
-    if (layers.length === 0) return Array.from({ length: size }, (_, i) => input.labels[offset + i] ?? `#action ${i}`)
+    if (layers.length === 0 && !('encoder' in part))
+      return Array.from({ length: size }, (_, i) => input.labels[offset + i] ?? `#action ${i}`)
     images.set(idAt(input, offset)!, layers)
     return Array.from({ length: outputSize }, (_, i) => `#feature ${i} of ${idAt(input, offset)}`)
   })
-  return { images, features, readers }
-}
-
-function slicesOf(layers: readonly Layer[]): Slice[] {
-  return layers.flatMap((layer) => (layer.kind === 'layerNorm' ? [layer.gain, layer.bias] : [layer.kernel, layer.bias]))
+  return { images, features, readers, rest: torso.slice(seeing) }
 }

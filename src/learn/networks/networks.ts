@@ -10,7 +10,7 @@ import { actionBounds } from '../../envs/wrappers/actions.ts'
 import type { LayerSpec, NetworkSpec } from '../../ports/model.ts'
 import { assignedName } from '../../util/advice.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { networkInput } from './pictures.ts'
+import { networkInput, sharingCameras } from './pictures.ts'
 import { POLICY_GAIN, policyOutputs, requireOutput } from './policy-head.ts'
 import { withActions, withRows } from './tables.ts'
 
@@ -65,20 +65,22 @@ export function duelingNetwork(plan: NetworkPlan, observationSpace: BoxSpace, ac
 
 /**
  * SAC's network. The actor's outputs `mean` and `logStd` both depend on the observation. The twin critics `q1` and `q2` each have their own
- * layers of the same form as the actor's, but share with each other the layers up to the last convolution. `logTemperature` is stored with
- * the critics. Throws `action_space` unless the actions are continuous and bounded.
+ * layers of the same form as the actor's. They read camera images through the actor's encoder, and share a grid's convolutions with each
+ * other. `logTemperature` is stored with the critics. Throws `action_space` unless the actions are continuous and bounded.
  */
 export function softActorCriticNetwork(plan: NetworkPlan, observationSpace: BoxSpace, actionSpace: Space): NetworkSpec {
   const size = requireBounds(actionSpace).low.length
   const acting = networkInput(observationSpace, plan.torso, plan.pictures)
   const { input, torso } = acting
   const seeing = torso.findLastIndex(({ kind }) => kind === 'conv') + 1
-  const parts = acting.parts ?? [{ name: 'observation', shape: input, layers: torso.slice(0, seeing) }]
+  const parts = sharingCameras(acting.parts ?? [{ name: 'observation', shape: input, layers: torso.slice(0, seeing) }], observationSpace)
+  // The actor's torso holds the encoder of a single image, whose dense layer the critics do not repeat.
+  const hidden = parts[0]!.isShared ? plan.torso.filter(({ kind }) => kind !== 'conv') : torso.slice(seeing)
   const name = parts.some((part) => part.name === 'action') ? 'actionTaken' : 'action'
   const gain = POLICY_GAIN
   const { batchNorm = false, logTemperature = 0 } = plan.critics ?? {}
   const replaced = plan.critic && plan.head.length === 0 ? plan.torso.length : 0
-  const layers = [...torso.slice(seeing, torso.length - replaced), ...(plan.critic ?? plan.head)].map((layer) =>
+  const layers = [...hidden.slice(0, Math.max(0, hidden.length - replaced)), ...(plan.critic ?? plan.head)].map((layer) =>
     batchNorm && layer.kind === 'dense' ? { ...layer, batchNorm } : layer,
   )
   return {

@@ -4,7 +4,9 @@
  */
 import { GRID_SIDE_MAX } from '../../envs/limits.ts'
 import type { BoxSpace, ObservationPart } from '../../envs/types.ts'
+import { spansOf } from '../../envs/wrappers/spans.ts'
 import type { LayerSpec, NetworkSpec, PartSpec } from '../../ports/model.ts'
+import { product } from '../../util/shapes.ts'
 import { FLAT_LAYER, isTable, ROW_UNITS } from './tables.ts'
 
 /** The most output positions that the convolutions leave for the dense layer: 9 x 9 for Atari's 84 x 84, and 10 x 10 for 96 x 96. */
@@ -68,6 +70,10 @@ export function hasPicture({ shape, parts }: BoxSpace): boolean {
   return parts?.some(({ kind }) => kind === 'picture') ?? shape.length === 3
 }
 
+export function isCamera({ kind, isGrid }: ObservationPart): boolean {
+  return kind === 'picture' && !isGrid
+}
+
 /** Relabels image parts as vectors, for a network without convolutions. */
 export function withoutPictures(space: BoxSpace): BoxSpace {
   return space.parts
@@ -77,6 +83,18 @@ export function withoutPictures(space: BoxSpace): BoxSpace {
 
 export function isConvolutional({ parts = [], torso }: NetworkSpec): boolean {
   return [...parts.flatMap(({ layers }) => layers), ...torso].some(({ kind }) => kind === 'conv')
+}
+
+/** The actor's `parts` as SAC's critics read them: a camera's image through the actor's encoder, and the rest through their own layers. */
+export function sharingCameras(parts: readonly PartSpec[], space: BoxSpace): readonly PartSpec[] {
+  const cameras = spansOf(space).filter((_, i) => space.parts !== undefined && isCamera(space.parts[i]!))
+  let end = 0
+  return parts.map((part) => {
+    const start = end
+    end += product(part.shape)
+    const isShared = part.layers.length > 0 && cameras.some(({ from }) => from === start)
+    return isShared ? { ...part, layers: [], isShared } : part
+  })
 }
 
 /**

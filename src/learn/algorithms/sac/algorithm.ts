@@ -8,7 +8,7 @@
  * reported. A transition whose reward is not finite is dropped, and reported as "reward".
  */
 
-import type { Critics } from '../../../engines/engine.ts'
+import type { Critics, EngineNetwork } from '../../../engines/engine.ts'
 import type { Scaling } from '../../../envs/wrappers/layer.ts'
 import { exp } from '../../../util/maths.ts'
 import { seededRandom } from '../../../util/random.ts'
@@ -29,6 +29,7 @@ import { warmedGamma } from '../gamma-warmup.ts'
 import { OffPolicy } from '../off-policy.ts'
 import { withDefaults } from '../rules.ts'
 import type { Iteration } from '../update.ts'
+import { BatchFeatures } from './features.ts'
 import { HYPERPARAMETERS, type Hyperparameters } from './hyperparameters.ts'
 
 const CRITICS = ['q1', 'q2'] as const
@@ -42,6 +43,10 @@ export class SAC extends OffPolicy<Hyperparameters> {
   readonly #units: RewardUnits
   readonly #horizonSteps: number
   readonly #critics: Critics
+  /** The actor's layers after the shared encoder, or the whole actor if there is no such encoder. */
+  readonly #actor: Pick<EngineNetwork, 'forward' | 'output' | 'outputGradient' | 'backward'>
+  /** Null without a shared encoder. */
+  readonly #features: BatchFeatures | null
   readonly #criticStatistics: CriticStatistics
   readonly #nextQ1: Float32Array
   readonly #nextQ2: Float32Array
@@ -88,6 +93,8 @@ export class SAC extends OffPolicy<Hyperparameters> {
     this.#units = new RewardUnits(environment, gamma, 1)
     this.#horizonSteps = settings.algorithm.horizonSteps
     this.#critics = critics
+    this.#actor = network.encoder?.actor ?? network
+    this.#features = network.encoder ? new BatchFeatures(network.encoder, batch) : null
     this.#criticStatistics = new CriticStatistics(critics)
     this.#bothObservations = both
     this.#batch = batch
@@ -144,7 +151,7 @@ export class SAC extends OffPolicy<Hyperparameters> {
     return warmedGamma(gamma, FIRST_HORIZON, Math.max(steps / gammaWarmupSteps, this.update.scheduleSteps / this.#horizonSteps))
   }
 
-  /** Makes one update. With `criticsOnly`, the actor and the temperature get no gradient. */
+  /** Makes one update. With `criticsOnly`, the temperature and the actor, with the encoder that it acts by, get no gradient. */
   #descend(criticsOnly: boolean): void {
     const { network, parameters, target, update } = this
     const { actorPeriod, targetShare } = this.settings
@@ -152,7 +159,9 @@ export class SAC extends OffPolicy<Hyperparameters> {
     this.sample(0)
     this.#scaling?.apply(this.#bothObservations)
     this.#units.apply(this.#batch.rewards, this.#batch.discounts)
+    this.#features?.encode(parameters)
     this.#criticsGradient(criticsOnly)
+    if (!criticsOnly) this.#features?.backward(parameters, this.#critics, this.gradient)
     const withActor = !criticsOnly && update.optimiser.count % actorPeriod === 0
     if (withActor) this.#actorGradient()
     if (!update.accepts(last.criticLoss + (withActor ? last.actorLoss : 0)) || !update.apply(this.gradient)) return
@@ -178,11 +187,13 @@ export class SAC extends OffPolicy<Hyperparameters> {
     this.#act(nextObservations)
     if (joint) critics.actions.set(actions)
     critics.actions.set(this.#acted, joint ? actions.length : 0)
+    this.#features?.give(critics, joint ? inputs : nextObservations)
     critics.forward(this.target, joint ? inputs : nextObservations, batch)
     this.#nextQ1.set(critics.output('q1').subarray(next))
     this.#nextQ2.set(critics.output('q2').subarray(next))
 
     if (!joint) critics.actions.set(actions)
+    if (!joint) this.#features?.give(critics, observations)
     critics.forward(this.parameters, inputs, batch)
     last.temperature = exp(critics.output('logTemperature')[0]!)
     last.criticLoss = 0
@@ -200,30 +211,33 @@ export class SAC extends OffPolicy<Hyperparameters> {
 
   /** Computes the actor's gradient. It must run after `#criticsGradient`, whose batch statistics it reuses. */
   #actorGradient(): void {
-    const { network, parameters } = this
+    const { parameters } = this
+    const actor = this.#actor
     const { observations } = this.#batch
     const critics = this.#critics
     const rows = this.#logProbs.length
     const { temperature } = this.#last
     const position = { scheduleSteps: this.update.scheduleSteps, updates: this.updates }
-    this.demonstrated?.sampleForActor(this.draws, this.#scaling, position)
+    if (this.demonstrated?.sampleForActor(this.draws, this.#scaling, position)) this.#features?.encodeObservations(parameters)
     this.#act(observations)
     critics.actions.set(this.#acted)
+    this.#features?.give(critics, observations)
     critics.forwardHeld(parameters, observations, rows)
     const [dQ1, dQ2] = [critics.outputGradient('q1'), critics.outputGradient('q2')]
     this.#last.actorLoss = actorLoss(critics.output('q1'), critics.output('q2'), this.#logProbs, temperature, dQ1, dQ2)
     const dActions = critics.actionGradient(parameters, rows)
-    const [dMean, dLogStd] = [network.outputGradient('mean'), network.outputGradient('logStd')]
-    squashedGradient(network.output('mean'), network.output('logStd'), this.#noise, dActions, temperature / rows, dMean, dLogStd)
-    this.demonstrated?.imitateActions(network.output('mean'), dActions, dMean, position)
-    network.backward(parameters, observations, rows, this.gradient)
+    const [dMean, dLogStd] = [actor.outputGradient('mean'), actor.outputGradient('logStd')]
+    squashedGradient(actor.output('mean'), actor.output('logStd'), this.#noise, dActions, temperature / rows, dMean, dLogStd)
+    this.demonstrated?.imitateActions(actor.output('mean'), dActions, dMean, position)
+    actor.backward(parameters, observations, rows, this.gradient)
   }
 
   /** Samples one action per observation into `#acted`, with its log-density in `#logProbs`. */
   #act(observations: Float32Array): void {
-    const { network } = this
-    network.forward(this.parameters, observations, this.#logProbs.length)
+    const actor = this.#actor
+    this.#features?.give(this.network.encoder!.actor, observations)
+    actor.forward(this.parameters, observations, this.#logProbs.length)
     drawNoise(this.draws, this.#noise)
-    squashedSample(network.output('mean'), network.output('logStd'), this.#noise, this.#acted, this.#logProbs)
+    squashedSample(actor.output('mean'), actor.output('logStd'), this.#noise, this.#acted, this.#logProbs)
   }
 }

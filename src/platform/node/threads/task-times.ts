@@ -103,6 +103,8 @@ async function timeUpdate(spec: NetworkSpec, batch: number): Promise<number> {
   let least = Number.POSITIVE_INFINITY
   for (let i = 0; i < TIMED_UPDATES; i++) {
     const startedAtMs = performance.now()
+    // A shared encoder also reads the next observations.
+    network.encoder?.forward(parameters, observations, batch)
     network.forward(parameters, observations, batch)
     network.backward(parameters, observations, batch, gradient)
     // The critics run twice: once as the target network, and once as the trained network.
