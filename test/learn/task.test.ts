@@ -203,10 +203,10 @@ test('only discrete actions on an image get an entropy bonus, unless somebody ch
 })
 
 test('rollouts of large pictures are as short as memory asks, unless somebody chose their length', () => {
-  const { environments, rolloutLength } = preset('ppo', 'None-v9').hyperparameters
-  const huge = camera(200, 200, 3)
-  const length = planOverPreset(task(huge, two)).hyperparameters.rolloutLength as number
-  assert.ok(length < (rolloutLength as number) && length * (environments as number) * 200 * 200 * 12 * 4 <= 256 * 1_048_576)
+  const huge = camera(400, 400, 3)
+  const { environments, rolloutLength, batchSize } = planOverPreset(task(huge, two, { horizonSteps: 1e9 })).hyperparameters
+  // 256 MiB hold 559 frames as bytes, and 128 MiB hold 17.5 stacks of four frames as floats.
+  assert.deepEqual([rolloutLength, batchSize], [Math.floor(559 / (environments as number)), 18])
   assert.equal(planOverPreset(task(huge, two, { hyperparameters: { rolloutLength: 100 } })).hyperparameters.rolloutLength, 100)
 })
 

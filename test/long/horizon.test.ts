@@ -8,6 +8,7 @@ import { ValueNormaliser } from '../../src/envs/wrappers/values/normaliser.ts'
 import type { Samples } from '../../src/learn/algorithms/minibatches.ts'
 import { Novelty, rarityOfRewards } from '../../src/learn/algorithms/ppo/novelty.ts'
 import { PopArt } from '../../src/learn/algorithms/ppo/pop-art.ts'
+import { FloatRows } from '../../src/learn/collect/observation-rows.ts'
 import { createLearner } from '../../src/learn/learner.ts'
 import { initialParameters } from '../../src/learn/networks/initialise.ts'
 import { valueIn } from '../../src/policies/inside.ts'
@@ -151,7 +152,7 @@ test('an action gets credit for the first visits that follow it in its episode',
   // Three of the five observations are first visits: the second episode begins at the fourth.
   const trajectory = trajectoryOf({ rewards: [[0, 0, 0, 0, 0]], discounts: [[1, 1, 0, 1, 1]], bootstrap: [0] })
   const advantages = new Float32Array(5).fill(1)
-  new Novelty(1).add(trajectory, Float32Array.of(1, 1, 2, 2, 2), 10, advantages)
+  new Novelty(1).add(trajectory, new FloatRows(Float32Array.of(1, 1, 2, 2, 2), 1), 10, advantages)
   assertClose(advantages, [1 + 10 * (-0.6 + 0.8 * 0.4), 1 + 10 * 0.4, 1, 1 + 10 * -0.6, 1])
 })
 

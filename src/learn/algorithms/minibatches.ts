@@ -4,10 +4,12 @@
  * steps.
  *
  * `shuffle` copies the samples into the epoch's order, one column at a time for cache locality, and minibatches are views of that copy.
- * Long observations are instead gathered by `take` directly into the network's input, so any other forward pass overwrites them.
+ * A shuffled copy of long observations is not worth its memory. They are instead gathered by `take` directly into the network's
+ * input, so any other forward pass overwrites them.
  */
 import { workspace } from '../../engines/wasm/kernels/workspace.ts'
 import type { SeededRandom } from '../../util/random.ts'
+import { FloatRows, LONG_ROW, type ObservationRows } from '../collect/observation-rows.ts'
 import type { RolloutMemory } from '../collect/rollout.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import { randomField, type StateFields } from '../state.ts'
@@ -15,6 +17,8 @@ import { randomField, type StateFields } from '../state.ts'
 /** n samples: observations [n, d], actions [n, a], masks [n, m], everything else [n]. */
 export interface Samples {
   readonly observations: Float32Array
+  /** For all samples of a rollout: the observations by row. `observations` may then be empty. */
+  readonly seen?: ObservationRows
   readonly actions: Actions
   /** The action masks, or null if all actions are always allowed. */
   readonly masks: Uint8Array | null
@@ -38,12 +42,6 @@ export interface Samples {
   readonly memory: RolloutMemory | null
 }
 
-/**
- * Observations with at least this many floats count as long: a bulk copy beats a loop, and a shuffled copy of all of them is not worth its
- * memory.
- */
-const LONG_ROW = 64
-
 const COLUMNS = ['observations', 'actions', 'masks', 'absent', 'logProbs', 'values', 'advantages', 'returns', 'tails', 'weights'] as const
 
 /**
@@ -59,6 +57,7 @@ export class Minibatches {
   /** The number of minibatches per epoch. */
   readonly count: number
   readonly #source: Samples
+  readonly #seen: ObservationRows
   readonly #random: SeededRandom
   /** The positions in `#order` at which each minibatch begins, followed by the end of the last one. */
   readonly #bounds: readonly number[]
@@ -81,7 +80,8 @@ export class Minibatches {
     const rows = source.logProbs.length
     const steps = source.memory?.steps ?? 1
     const sequences = rows / steps
-    const width = source.observations.length / rows
+    this.#seen = source.seen ?? new FloatRows(source.observations, source.observations.length / rows)
+    const { width } = this.#seen
     const isLong = width >= LONG_ROW
     this.#source = source
     this.#random = random
@@ -131,12 +131,8 @@ export class Minibatches {
     const batch = this.all[index]!
     if (this.#shuffled.observations.length > 0) return batch
     const rows = batch.logProbs.length
-    const width = batch.observations.length / rows
     const first = this.#bounds[index]! * this.#steps
-    for (let row = 0; row < rows; row++) {
-      const at = this.#from[first + row]! * width
-      batch.observations.set(this.#source.observations.subarray(at, at + width), row * width)
-    }
+    for (let row = 0; row < rows; row++) this.#seen.read(this.#from[first + row]!, batch.observations, row)
     return batch
   }
 

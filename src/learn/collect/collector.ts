@@ -318,6 +318,7 @@ export class Collector {
       step.observations.set(part.current)
       if (remembered !== null) part.into.memory.set(remembered.states, first * shape.memory!)
     }
+    part.into.stored?.write((at % shape.steps) * shape.environments + first, step.observations)
     step.masks?.set(environment.actionMasks!.observations)
     step.absent?.fill(0)
     // Temporarily store the player to move. `noteHandovers` converts the flags after the step.

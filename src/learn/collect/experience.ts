@@ -7,11 +7,12 @@
 import type { Arena } from '../../engines/engine.ts'
 import type { FinalInfo } from '../../envs/agents/running-episodes.ts'
 import { MAX_GOAL_INFO_BYTES } from '../../envs/goals/infos.ts'
-import type { TeamStep, VectorBuffers } from '../../envs/types.ts'
+import type { BoxSpace, TeamStep, VectorBuffers } from '../../envs/types.ts'
 import type { EpisodeInfo } from '../../ports/info.ts'
 import type { Progress } from '../../ports/learner.ts'
 import type { Actions } from '../networks/heads/head.ts'
 import type { StateFields } from '../state.ts'
+import { FloatRows, type ObservationRows, StoredRows } from './observation-rows.ts'
 
 export interface ExperienceShape {
   /** T, the steps per environment. */
@@ -42,6 +43,11 @@ export interface ExperienceShape {
    * For hindsight replay: the final observations of terminated episodes are kept like those of truncated ones, and so is each step's info.
    */
   readonly keepsTerminal?: true
+  /**
+   * The observation space, if the observations are kept in a store of frames. The rollout's buffer then has floats for only two steps, which
+   * take turns, and the rollout can be neither copied nor shared between threads.
+   */
+  readonly stored?: BoxSpace | undefined
 }
 
 /** The buffers of one step of a rollout: what the policy saw and did, and the result. The next step overwrites the final observations. */
@@ -73,8 +79,12 @@ export class Experience {
   readonly shape: ExperienceShape
   /** The index of this rollout's first environment among all of the learner's environments. */
   readonly firstRow: number
-  /** [T * B, d] */
+  /** [T * B, d]. Empty if the shape is `stored`. */
   readonly observations: Float32Array
+  /** The same observations, however they are kept. */
+  readonly seen: ObservationRows
+  /** The same object as `seen` if the shape is `stored`, and otherwise null. */
+  readonly stored: StoredRows | null
   /** Observations that follow the last step [B, d]. */
   readonly lastObservations: Float32Array
   /** Actions as sampled [T * B, a]. */
@@ -127,7 +137,7 @@ export class Experience {
   /** With several agents: 1 in all rows of an environment whose episode ended in that step [T * B]. */
   readonly #over: Uint8Array | null
   readonly #goalInfos: Uint8Array
-  /** The arrays that the step buffers are views of: observations [(T + 1) * B, d], Q values, and scratch for final observations [B, d]. */
+  /** The arrays that the step buffers are views of: observations [`stepsOfFloats` * B, d], Q values, and scratch for final observations [B, d]. */
   readonly #views: Readonly<Record<'observations' | 'bestQ' | 'actionQ' | 'finalObservations', Float32Array>>
   /** A cache for `rows`, keyed by the first row. */
   readonly #rows = new Map<number, { readonly count: number; readonly steps: readonly ExperienceStep[] }>()
@@ -147,10 +157,12 @@ export class Experience {
     this.bytes = new Uint8Array(buffer, offset, experienceBytes(shape))
     this.#head = new Float64Array(buffer, at, 2)
     at += HEAD_FLOATS * Float32Array.BYTES_PER_ELEMENT
-    const observations = floats((rows + count) * width)
+    const observations = floats(stepsOfFloats(shape) * count * width)
     const actions = floats(rows * actionWidth)
-    this.observations = observations.subarray(0, rows * width)
-    this.lastObservations = observations.subarray(rows * width)
+    this.observations = observations.subarray(0, shape.stored ? 0 : rows * width)
+    this.stored = shape.stored ? new StoredRows(shape.stored, rows, count) : null
+    this.seen = this.stored ?? new FloatRows(this.observations, width)
+    this.lastObservations = stepIn(observations, shape, steps, 0, count)
     this.actions = discrete ? new Int32Array(buffer, actions.byteOffset, actions.length) : actions
     this.logProbs = floats(rows)
     this.rewards = floats(rows)
@@ -196,7 +208,7 @@ export class Experience {
       const from = t * environments + first
       const perStep = <V extends Actions | Uint8Array>(view: V, size = 1) => view.subarray(from * size, (from + count) * size) as V
       return {
-        observations: perStep(observations, width),
+        observations: stepIn(observations, this.shape, t, first, count),
         actions: perStep(this.actions, actionWidth),
         masks: this.masks === null ? null : perStep(this.masks, maskSize),
         logProbs: perStep(this.logProbs),
@@ -212,7 +224,7 @@ export class Experience {
         finalInfo: (row: number) => this.finalInfos.get(from + row),
         goalInfos: perStep(this.#goalInfos, MAX_GOAL_INFO_BYTES),
         out: {
-          observations: observations.subarray((from + environments) * width, (from + environments + count) * width),
+          observations: stepIn(observations, this.shape, t + 1, first, count),
           rewards: perStep(this.rewards),
           terminated: perStep(this.terminated),
           truncated: perStep(this.truncated),
@@ -264,6 +276,17 @@ export class Experience {
   }
 }
 
+/** The number of steps whose observations the rollout's buffer holds as floats. */
+function stepsOfFloats({ stored, steps }: ExperienceShape): number {
+  return stored ? 2 : steps + 1
+}
+
+/** The view of `observations` for step `t` of `count` environments, starting at index `first`. */
+function stepIn(observations: Float32Array, shape: ExperienceShape, t: number, first: number, count: number): Float32Array {
+  const row = (t % stepsOfFloats(shape)) * shape.environments + first
+  return observations.subarray(row * shape.observationSize, (row + count) * shape.observationSize)
+}
+
 function hasSeveral({ agents, players }: ExperienceShape): boolean {
   return (agents ?? players) !== undefined
 }
@@ -276,7 +299,7 @@ function goalInfoBytes({ keepsTerminal, steps, environments }: ExperienceShape):
 export function experienceBytes(shape: ExperienceShape): number {
   const { steps, environments, observationSize, actionWidth, maskSize = 0, memory = 0, qValues = false } = shape
   const rows = steps * environments
-  const observations = rows + environments + (shape.values ? environments : rows)
+  const observations = stepsOfFloats(shape) * environments + (shape.values ? environments : rows)
   const perRow = actionWidth + 3 + (qValues ? 3 : 0) + (shape.values ? 2 : 0)
   const floats = HEAD_FLOATS + observations * observationSize + rows * perRow + environments * memory
   const flags = rows * ((hasSeveral(shape) ? 5 : 3) + maskSize * (qValues ? 2 : 1))

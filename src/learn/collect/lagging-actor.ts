@@ -9,7 +9,7 @@ import type { Arena, Engine, EngineNetwork } from '../../engines/engine.ts'
 import type { RunningMoments } from '../../envs/wrappers/moments.ts'
 import { arenaField, type StateFields } from '../state.ts'
 import { Collector, type CollectorOptions, type EndsAt, experienceShape } from './collector.ts'
-import { Experience } from './experience.ts'
+import { Experience, type ExperienceShape } from './experience.ts'
 import { samplingPolicy } from './sampling-policy.ts'
 import type { Tempo } from './tempo.ts'
 
@@ -55,11 +55,11 @@ export class LaggingActor {
   }
 
   /** Resets the environments of `options`, and acts in them from now on. */
-  enter(options: CollectorOptions): Collector {
+  enter(options: CollectorOptions, stored: ExperienceShape['stored']): Collector {
     this.#isAhead = this.#isOpen = false
     this.#moments = options.environment.moments
     this.#collector = new Collector({ ...options, network: this.#network }, samplingPolicy)
-    this.#experience = new Experience(experienceShape(options.environment, 1, this.#network.spec))
+    this.#experience = new Experience({ ...experienceShape(options.environment, 1, this.#network.spec), stored })
     return this.#collector
   }
 

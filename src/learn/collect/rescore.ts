@@ -24,7 +24,7 @@ export function rescore(
   { network, policy, parameters, finals, begins }: Rescoring,
   logProbs: Float32Array | null,
 ): Float32Array {
-  const { observations, actions, masks, truncated, values, nextValues } = rollout
+  const { seen, actions, masks, truncated, values, nextValues } = rollout
   const { environments, observationSize: width, memory: units = 0 } = rollout.shape
   const rows = values.length
   const batch = network.maxBatch - (network.maxBatch % environments)
@@ -34,7 +34,7 @@ export function rescore(
     const to = Math.min(rows, from + batch)
     const of = <T extends Actions | Uint8Array>(all: T) => all.subarray((all.length / rows) * from, (all.length / rows) * to) as T
     const memory = begins && { states, begins: of(begins), after: states, every: every.subarray(0, (to - from) * units) }
-    network.forward(parameters, of(observations), to - from, memory)
+    network.forward(parameters, seen.range(from, to, network.inputs), to - from, memory)
     values.set(network.output('value'), from)
     forbidChoices(network, masks && of(masks))
     if (logProbs) policy.evaluate(of(actions), of(logProbs))

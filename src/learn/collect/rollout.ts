@@ -16,6 +16,7 @@ import { Collector, type CollectorOptions, type EndsAt, type EpisodeRecord, expe
 import { Experience } from './experience.ts'
 import type { LaggingActor } from './lagging-actor.ts'
 import type { TrainingVector } from './lanes.ts'
+import { type ObservationRows, storesFrames } from './observation-rows.ts'
 import { rescore } from './rescore.ts'
 import { samplingPolicy } from './sampling-policy.ts'
 
@@ -39,6 +40,8 @@ export interface RolloutOptions extends Pick<CollectorOptions, 'noise'> {
   readonly scores?: boolean
   /** The actor of a run with a policy lag. */
   readonly actor?: LaggingActor | null
+  /** Set if the algorithm reads observations only through `seen`, so that each frame of a camera can be kept once. */
+  readonly readsRows?: true
 }
 
 /**
@@ -69,8 +72,10 @@ const PER_STEP = [
 export class Rollout {
   readonly trajectory: Trajectory
   readonly rows: number
-  /** The observations from which the actions were chosen [rows, d]. */
+  /** The observations from which the actions were chosen [rows, d]. With `readsRows`, it may be empty. */
   readonly observations: Float32Array
+  /** The same observations, however they are kept. */
+  readonly seen: ObservationRows
   /** Actions as sampled [rows, a] */
   readonly actions: Actions
   /** The action masks [rows, m], or null if all actions are always allowed. */
@@ -98,7 +103,8 @@ export class Rollout {
   /** If `before` is given, this rollout continues the episodes of that earlier rollout. Otherwise the environments are reset. */
   constructor(options: RolloutOptions, before: Rollout | null = null) {
     const { environment, network, policy, length, actor: lagging = null } = options
-    const experience = new Experience({ ...experienceShape(environment, length, network.spec), values: true })
+    const stored = options.readsRows && storesFrames(environment.observationSpace) ? environment.observationSpace : undefined
+    const experience = new Experience({ ...experienceShape(environment, length, network.spec), values: true, stored })
     const { rewards, truncated, values, nextValues } = experience
     const rows = rewards.length
     const recurrent = network.spec.memory !== undefined
@@ -111,7 +117,7 @@ export class Rollout {
     this.#piece = inPieces && length > PIECE_STEPS ? new Experience({ ...experience.shape, steps: PIECE_STEPS }) : experience
     this.#collector =
       before === null
-        ? (lagging?.enter(options) ?? new Collector(options, (acting) => valuingPolicy(acting, policy, scores)))
+        ? (lagging?.enter(options, stored) ?? new Collector(options, (acting) => valuingPolicy(acting, policy, scores)))
         : before.#collector
     this.trajectory = {
       steps: length,
@@ -124,6 +130,7 @@ export class Rollout {
     }
     this.rows = rows
     this.observations = experience.observations
+    this.seen = experience.seen
     this.actions = experience.actions
     this.masks = experience.masks
     this.absent = experience.absent
@@ -238,6 +245,7 @@ export class Rollout {
       const width = (piece[name]?.length ?? 0) / piece.shape.steps
       whole[name]?.set(piece[name]!.subarray(0, width * steps), width * step)
     }
+    whole.stored?.take(piece.stored!)
     whole.lastObservations.set(piece.steps[steps - 1]!.out.observations)
     if (step === 0) {
       whole.memory.set(piece.memory)

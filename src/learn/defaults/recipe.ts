@@ -9,6 +9,9 @@ import type { HyperValue, Sizing } from '../../ports/learner-settings.ts'
 import type { NetworkSpec } from '../../ports/model.ts'
 import { log, pow } from '../../util/maths.ts'
 import type { Preset } from '../algorithms/definition.ts'
+import { storesFrames } from '../collect/observation-rows.ts'
+import { storeBytes } from '../frames/layout.ts'
+import { MAX_ROLLOUT_BYTES } from '../limits.ts'
 import type { NetworkPlan } from '../networks/networks.ts'
 import { hasPicture } from '../networks/pictures.ts'
 import { hasTables, isTable, numbersOfRow } from '../networks/tables.ts'
@@ -222,8 +225,14 @@ function sizingOf({ observationSpace, given }: Situation): Sizing {
 /** The `rolloutLength` and `batchSize` that are written into the run's manifest. */
 function statedSizes(sizing: Sizing, usual: Values, { observationSpace, agents, budget, given }: Situation): Values {
   const rows = agents * Number(given.environments ?? usual.environments)
-  const longest = Math.min(fragmentInMemory(observationSpace.low.byteLength, rows), Number(given.rolloutLength ?? MOST_STEPS))
-  const { fragment, minibatch } = sizesByRule({ ...sizing, most: { fragment: longest, minibatch: MOST_STATED_BATCH } }, rows, budget)
+  const floatBytes = observationSpace.low.byteLength
+  const keptBytes = storesFrames(observationSpace) ? storeBytes(observationSpace, 1) : floatBytes
+  const most = {
+    fragment: Math.min(fragmentInMemory(keptBytes, rows), Number(given.rolloutLength ?? MOST_STEPS)),
+    // The network reads a minibatch as floats, however the rollout keeps it.
+    minibatch: Math.min(MOST_STATED_BATCH, Math.ceil(MAX_ROLLOUT_BYTES / MINIBATCHES / floatBytes)),
+  }
+  const { fragment, minibatch } = sizesByRule({ ...sizing, most }, rows, budget)
   return { rolloutLength: fragment, batchSize: minibatch }
 }
 

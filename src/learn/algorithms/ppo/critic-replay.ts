@@ -13,6 +13,7 @@ import type { Arena, Engine, EngineNetwork, OptimiserState } from '../../../engi
 import { isOfValueHead, type ValueUnits } from '../../../envs/wrappers/values/units.ts'
 import type { NetworkSpec } from '../../../ports/model.ts'
 import type { SeededRandom } from '../../../util/random.ts'
+import { FloatRows, type ObservationRows } from '../../collect/observation-rows.ts'
 import type { Rollout } from '../../collect/rollout.ts'
 import { valueLoss } from '../../maths/losses.ts'
 import { generalisedAdvantages, type Trajectory } from '../../maths/returns.ts'
@@ -32,7 +33,7 @@ import type { Hyperparameters } from './hyperparameters.ts'
 const REPLAY = { mostDrawn: 8, keptTimes: 4, updatesPerEpoch: 2, batchFraction: 0.25 }
 
 interface Kept extends Trajectory {
-  readonly observations: Float32Array
+  readonly observations: ObservationRows
   readonly absent: Uint8Array | undefined
   /**
    * The mean reward when the rollout was collected, which is subtracted from its rewards. Subtracting the current mean would shift all
@@ -40,8 +41,8 @@ interface Kept extends Trajectory {
    */
   readonly centre: number
   /** The observations that follow the truncated steps, and those that follow the last step. */
-  readonly finalObservations: Float32Array
-  readonly lastObservations: Float32Array
+  readonly finalObservations: ObservationRows
+  readonly lastObservations: ObservationRows
   readonly targets: Float32Array
 }
 
@@ -110,13 +111,17 @@ export class CriticReplay {
    * Stores a rollout that has just been collected, and draws the rollouts to train on in this iteration. `centre` is the current mean
    * reward, and `fraction` is the rollout's size divided by that of a single learner's rollout.
    */
-  keep({ trajectory, observations, finalObservations, lastObservations, absent, gamma }: Rollout, centre: number, fraction: number): void {
+  keep({ trajectory, seen, finalObservations, lastObservations, absent, gamma }: Rollout, centre: number, fraction: number): void {
     const { rewards, discounts, truncated, values } = trajectory
-    const seen = { observations: observations.slice(), finalObservations, lastObservations: lastObservations.slice() }
+    const observed = {
+      observations: seen.copy(),
+      finalObservations: new FloatRows(finalObservations, seen.width),
+      lastObservations: new FloatRows(lastObservations.slice(), seen.width),
+    }
     const copies = { rewards: rewards.slice(), discounts: discounts.slice(), truncated: truncated.slice(), absent: absent?.slice() }
     const room = { values: values.slice(), nextValues: values.slice(), targets: values.slice() }
     const count = Math.min(REPLAY.mostDrawn, Math.ceil(1 / fraction))
-    this.#kept.unshift({ ...trajectory, ...copies, ...room, ...seen, centre })
+    this.#kept.unshift({ ...trajectory, ...copies, ...room, ...observed, centre })
     this.#kept.splice(Math.min(REPLAY.keptTimes * count, Math.max(count, rolloutsOfEpisode(this.#kept))))
     this.#drawn = this.#kept.slice()
     while (this.#drawn.length > count) this.#drawn.splice(1 + this.#random.below(this.#drawn.length - 1), 1)
@@ -162,7 +167,7 @@ export class CriticReplay {
       for (let i = 0; i < rows; i++) {
         const kept = this.#drawn[i % this.#drawn.length]!
         const row = this.#random.below(kept.targets.length)
-        for (let k = 0; k < width; k++) inputs[i * width + k] = kept.observations[row * width + k]!
+        kept.observations.read(row, inputs, i)
         targets[i] = kept.targets[row]!
       }
       network.forward(this.#parameters, inputs, rows)
@@ -195,13 +200,12 @@ export class CriticReplay {
     this.#network.write(this.#parameters, this.#criticCanonical)
   }
 
-  #valuesOf(observations: Float32Array): Float32Array {
+  #valuesOf(observations: ObservationRows): Float32Array {
     const network = this.#network
-    const width = network.inputs.length / network.maxBatch
-    const values = new Float32Array(observations.length / width)
+    const values = new Float32Array(observations.count)
     for (let from = 0; from < values.length; from += network.maxBatch) {
       const to = Math.min(values.length, from + network.maxBatch)
-      network.forward(this.#parameters, observations.subarray(from * width, to * width), to - from)
+      network.forward(this.#parameters, observations.range(from, to, network.inputs), to - from)
       values.set(network.output('value'), from)
     }
     return values

@@ -4,6 +4,7 @@
  * Intrinsic Reward for Exploration in Procedurally Generated Environments"]
  */
 import type { Episodes } from '../../collect/episodes.ts'
+import type { ObservationRows } from '../../collect/observation-rows.ts'
 import type { Trajectory } from '../../maths/returns.ts'
 import type { StateFields } from '../../state.ts'
 
@@ -46,7 +47,7 @@ export class Novelty {
    * Adds `weight` times the bonus of each action to `advantages`. `observations` [T * B, d] are those from which the trajectory's actions
    * were chosen.
    */
-  add(trajectory: Trajectory, observations: Float32Array, weight: number, advantages: Float32Array): void {
+  add(trajectory: Trajectory, observations: ObservationRows, weight: number, advantages: Float32Array): void {
     const { environments, discounts, truncated } = trajectory
     const isFirst = this.#firstVisits(trajectory, observations)
     const share = isFirst.reduce((sum, flag) => sum + flag, 0) / isFirst.length
@@ -63,15 +64,16 @@ export class Novelty {
     if (!fields.restoring || fields.has('visited', this.#visited.length)) fields.array('visited', this.#visited)
   }
 
-  #firstVisits({ steps, environments, discounts, truncated }: Trajectory, observations: Float32Array): Uint8Array {
+  #firstVisits({ steps, environments, discounts, truncated }: Trajectory, observations: ObservationRows): Uint8Array {
     if (this.#visited.length !== environments * WORDS) this.#visited = new Int32Array(environments * WORDS)
     const visited = this.#visited
     const isFirst = new Uint8Array(steps * environments)
-    const words = new Int32Array(observations.buffer, observations.byteOffset, observations.length)
-    const width = words.length / isFirst.length
+    const observation = new Float32Array(observations.width)
+    const words = new Int32Array(observation.buffer)
     for (let i = 0; i < isFirst.length; i++) {
       const own = (i % environments) * WORDS
-      const bit = hashOf(words, i * width, width) % VISITED_BITS
+      observations.read(i, observation, 0)
+      const bit = hashOf(words) % VISITED_BITS
       isFirst[i] = 1 - ((visited[own + (bit >> 5)]! >>> (bit & 31)) & 1)
       visited[own + (bit >> 5)]! |= 1 << (bit & 31)
       const stale = isFirst[i] === 1 ? 0 : visited[own + WORDS - 1]! + 1
@@ -83,9 +85,9 @@ export class Novelty {
 }
 
 /** Multiplicative hashing. Floats that are small whole numbers differ only in their high bits, so these are folded down in every round. */
-function hashOf(words: Int32Array, from: number, count: number): number {
+function hashOf(words: Int32Array): number {
   let hash = 0
-  for (let i = from; i < from + count; i++) {
+  for (let i = 0; i < words.length; i++) {
     hash = Math.imul(hash ^ words[i]! ^ 1, 0x9e3779b1)
     hash ^= hash >>> 15
   }

@@ -17,8 +17,8 @@ const NORMALISED_SAMPLES = 64
 export interface PpoSamples {
   readonly rollout: Rollout
   readonly samples: Samples
-  /** The unshuffled samples, in views of minibatch size. They cannot be used with a recurrent network. */
-  readonly stretches: readonly Samples[]
+  /** The unshuffled samples from row `first` on, in views of minibatch size. They cannot be used with a recurrent network. */
+  readonly stretches: readonly (Samples & { readonly first: number })[]
   readonly minibatches: Minibatches
   /** Whether the advantages of a minibatch are standardised. */
   readonly normalise: boolean
@@ -42,9 +42,9 @@ export function samplesOf(
   spread?: Spread,
   isDivided = false,
 ): PpoSamples {
-  const { rows, observations, actions, masks, memory, logProbs, values, absent } = rollout
+  const { rows, observations, seen, actions, masks, memory, logProbs, values, absent } = rollout
   const samples = {
-    ...{ observations, actions, masks, absent, memory, values },
+    ...{ observations, seen, actions, masks, absent, memory, values },
     logProbs: rollout.currentLogProbs ?? logProbs ?? new Float32Array(rows),
     weights: rollout.currentLogProbs || isDivided ? new Float32Array(rows) : null,
     advantages: new Float32Array(rows),
@@ -54,7 +54,7 @@ export function samplesOf(
   const starts = Array.from({ length: Math.ceil(rows / batchSize) }, (_, i) => i * batchSize)
   return {
     ...{ rollout, samples },
-    stretches: starts.map((start) => rowsOf(samples, start, Math.min(start + batchSize, rows))),
+    stretches: starts.map((first) => ({ ...rowsOf(samples, first, Math.min(first + batchSize, rows)), first })),
     minibatches: new Minibatches(samples, batchSize, random, inputs, spread),
     normalise: spread?.normalise ?? normalises(normalise, Math.max(batchSize, memory?.steps ?? 0)),
   }
