@@ -4,13 +4,9 @@
  * Runs in public/stored.jsonl are not repeated, and have no CPU time. Delete the rival's runs there to time it on your machine.
  * It needs public/requirements.txt.
  */
-import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
-import { scratchFolder } from '../../test/support/scratch.ts'
 import { overall } from './public/report.ts'
-import { useBuiltPackage } from './python/package.ts'
+import { runPython, storedFigures } from './public/runs.ts'
 import type { Result, Run, Study } from './runner/study.ts'
 
 const SEEN = [
@@ -53,18 +49,8 @@ async function measure({ task, player, algo, steps, seed, python }: PublicRun): 
   const ownSeed = player === 'grapevine' ? UNUSED_SEEDS + seed : seed
   const training = isTrained ? [steps, ownSeed, ...(algo === 'ppo' ? [] : [algo])] : [0, 1]
   const words = [task, player, ...training].map(String)
-  const lines = readFileSync(join(import.meta.dirname, 'public/stored.jsonl'), 'utf8')
-    .trimEnd()
-    .split('\n')
-  const stored = lines.map((line) => JSON.parse(line)).find(({ run }) => run === words.join(' '))
-  if (stored !== undefined) return { figures: stored.figures }
-  await useBuiltPackage()
-  const env = { ...process.env, OMP_NUM_THREADS: '1', MKL_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1' }
-  const { stdout } = await promisify(execFile)(python, [join(import.meta.dirname, 'public/run.py'), ...words], {
-    cwd: scratchFolder(),
-    env,
-  })
-  const { missing, ...figures } = JSON.parse(stdout.split('\n').findLast((line) => line.startsWith('{'))!)
+  const folder = join(import.meta.dirname, 'public')
+  const { missing, ...figures } = storedFigures(folder, words) ?? (await runPython(python, join(folder, 'run.py'), words))
   if (missing !== undefined) console.error(`${task} is left out, because ${missing}`)
   return { figures }
 }
