@@ -49,7 +49,7 @@ export { type CompareOptions, type Comparison, compare } from './library/compare
 export type { EnvironmentLike } from './library/environments.ts'
 export { evaluate, type Player, type TableOptions } from './library/evaluate.ts'
 export type { EventNamed, Peer } from './library/peer.ts'
-export type { EvaluatedPolicy, EvaluationChoice, ExportChoice } from './library/results.ts'
+export type { EvaluatedPolicy, EvaluationChoice, ExportChoice, SaveOptions } from './library/results.ts'
 export type { Rule } from './library/rules.ts'
 export { loadPolicy, type ReplicaChoice } from './library/saved.ts'
 export type { Simulated } from './library/simulate/simulate.ts'

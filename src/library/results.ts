@@ -18,7 +18,7 @@ import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { brokenRuleOf } from '../saved/broken-rule.ts'
 import { chosenOpponent } from '../saved/chosen-opponent.ts'
 import { engineFor, evaluatePolicy } from '../saved/evaluate-policy.ts'
-import { type ExportFormat, exportPolicy, formatOf } from '../saved/export-policy.ts'
+import { type ExportFormat, exportPolicy, formatOf, type OnnxInputs, onnxInputsOf } from '../saved/export-policy.ts'
 import { BY_CHECKPOINT, meantRun } from '../saved/meant-run.ts'
 import { type EnvironmentChoice, playedHere } from '../saved/played-environment.ts'
 import { type Assigned, ENVIRONMENT_PREFIX, earlyOptions, typedOptions } from '../settings/assignments.ts'
@@ -64,7 +64,15 @@ export interface EvaluatedPolicy extends InfoMetrics, PlayedEpisodes, Partial<Ga
   readonly warnings?: readonly EvaluationWarning[]
 }
 
-export interface ExportChoice extends ReplicaChoice {
+export interface SaveOptions {
+  /**
+   * The inputs of an ONNX model. With `named`, it takes each part of the observation under its name, as the environment gives it, and keeps
+   * earlier frames as state. The default is one `flat` input.
+   */
+  readonly inputs?: OnnxInputs
+}
+
+export interface ExportChoice extends ReplicaChoice, SaveOptions {
   /** The file format. The default is `safetensors`, which `loadPolicy` reads, unless the path ends in `.onnx`. */
   readonly format?: ExportFormat
 }
@@ -100,9 +108,15 @@ export async function resultOf(job: Job, warn?: Warn): Promise<JobResult<Job>> {
   if (job.kind === 'policy') return policyFileOf(await saved())
   if (job.kind === 'evaluate') return evaluated(async () => job.policy ?? saved(), job.choice, network, backend)
   const { format = formatOf(job.path), of } = job.choice
+  const inputs = onnxInputsOf(job.choice.inputs, format)
   const policy = await saved()
   const engine = await registerSavedNetwork(policy.facts.network, network)
-  const { lacking } = await exportPolicy(policy, format, job.path, { engine, played: of === 'mean' ? policy : null })
+  const { lacking } = await exportPolicy(policy, format, job.path, {
+    engine,
+    inputs,
+    inLibrary: true,
+    played: of === 'mean' ? policy : null,
+  })
   if (lacking !== null && format === 'onnx') process.emitWarning(lacking, 'Grapevine')
   if (policy.manifest !== undefined) await writeSettings(job.path, policy.manifest, policy, { network: network ?? undefined, options: {} })
   return undefined

@@ -12,7 +12,7 @@ import type { PolicyFacts, PolicyFile } from '../ports/policy.ts'
 import { sealTensors } from '../store/formats/sealed-tensors.ts'
 import { policyTensors } from '../store/policy-file.ts'
 import { flag } from '../util/advice.ts'
-import { GrapevineError } from '../util/errors.ts'
+import { GrapevineError, usageError } from '../util/errors.ts'
 import { evaluatePolicy, type PolicyEvaluation, type PolicyPlay } from './evaluate-policy.ts'
 
 export const EXPORT_FORMATS = ['safetensors', 'onnx', 'tfjs'] as const
@@ -21,6 +21,19 @@ export type ExportFormat = (typeof EXPORT_FORMATS)[number]
 /** The format to use if the user gave none, inferred from the file extension. */
 export function formatOf(out: string): ExportFormat {
   return /\.onnx$/i.test(out) ? 'onnx' : 'safetensors'
+}
+
+/** The inputs of an ONNX model: one `flat` row, or each part of the observation `named`. */
+export const ONNX_INPUTS = ['flat', 'named'] as const
+export type OnnxInputs = (typeof ONNX_INPUTS)[number]
+
+/** Checks the user's choice of `inputs`. Throws `usage`. */
+export function onnxInputsOf(given: unknown, format: ExportFormat): OnnxInputs {
+  const inputs = ONNX_INPUTS.find((name) => name === (given ?? 'flat'))
+  if (inputs === undefined) throw usageError(`The option "inputs" must be flat or named, not ${JSON.stringify(given)}.`)
+  if (inputs === 'named' && format !== 'onnx')
+    throw usageError('Only an ONNX model has named inputs; write to a file that ends in .onnx, or leave out the option "inputs".')
+  return inputs
 }
 
 /** The number of episodes, and the seed, for evaluating the mean of several checkpoints, which has no recorded return. */
@@ -32,6 +45,9 @@ export interface ExportOptions {
   readonly engine: EngineName | null
   /** The same policy, set up for the environment in which it is evaluated before the export. Null skips the evaluation. */
   readonly played: PolicyFile | null
+  readonly inputs?: OnnxInputs
+  /** Set by the TypeScript library, whose messages name its options instead of flags. */
+  readonly inLibrary?: true
   readonly episodes?: number | undefined
   readonly progress?: PolicyPlay['progress']
 }
@@ -47,7 +63,7 @@ export async function exportPolicy(
   policy: PolicyFile,
   format: ExportFormat,
   out: string,
-  { engine, played, episodes = MEAN_EPISODES, progress }: ExportOptions,
+  { engine, played, inputs = 'flat', inLibrary, episodes = MEAN_EPISODES, progress }: ExportOptions,
 ): Promise<ExportOutcome> {
   const { facts, lacking } = await describedFacts(withSeals(policy.facts, policy.facts.run), format, engine)
   const play = { episodes, progress, deterministic: !facts.needsSampling, seed: MEAN_SEED, broken: 'worst' as const }
@@ -59,8 +75,16 @@ export async function exportPolicy(
     const { tf } = await loadBackend('cpu')
     const files = await encodeLayersModel(evaluated, tf)
     await writeOutputs(Object.fromEntries(Object.entries(files).map(([name, bytes]) => [join(out, name), bytes as Uint8Array])))
-  } else await writeOutputs({ [out]: await encoded(evaluated, format) })
-  return { evaluation, lacking: lacking ?? readingNote(facts, format) }
+  } else await writeOutputs({ [out]: await encoded(evaluated, format, inputs) })
+  const notes = [format === 'onnx' && inputs === 'flat' && stackingNote(facts, inLibrary), readingNote(facts, format)]
+  return { evaluation, lacking: lacking ?? (notes.filter(Boolean).join(' ') || null) }
+}
+
+/** A flat input that is stacked in another way has the right size, so the model would run and act wrongly. */
+function stackingNote({ observe }: PolicyFacts, inLibrary = false): string | null {
+  if (!observe.some(({ kind }) => kind === 'stack')) return null
+  const option = inLibrary ? "{ inputs: 'named' }" : flag('inputs', 'named')
+  return `This policy stacks frames, and its flat ONNX input needs each part of the observation stacked separately, as the model's metadata says. With ${option}, the model takes each part as the environment gives it, and keeps the frames itself.`
 }
 
 /** What the user of a format that is run without Grapevine must know about its outputs. */
@@ -95,7 +119,7 @@ async function describedFacts(
   }
 }
 
-async function encoded(policy: PolicyFile, format: Exclude<ExportFormat, 'tfjs'>): Promise<Uint8Array> {
+async function encoded(policy: PolicyFile, format: Exclude<ExportFormat, 'tfjs'>, inputs: OnnxInputs): Promise<Uint8Array> {
   if (format === 'safetensors') return sealTensors(policyTensors(policy, layout(policy.facts.network).slices))
-  return (await import('../policies/exports/onnx.ts')).encodeOnnx(policy)
+  return (await import('../policies/exports/onnx.ts')).encodeOnnx(policy, inputs)
 }

@@ -28,8 +28,8 @@ type Value = string | number | boolean
 /** The flags that `grapevine.train` does not accept, because it sets them itself or could not return a policy if they were given. */
 export const NOT_IN_TRAIN: readonly string[] = ['set', 'resume', 'continue', 'observe', 'network', 'program']
 
-/** The flags that are also keyword arguments of `Policy.evaluate`. LOOP_KEYWORDS lists those of `Swarm`. */
-const POLICY_KEYWORDS = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent', 'accept']
+/** The flags that are also keyword arguments of a policy's `evaluate` or `save`. LOOP_KEYWORDS lists those of `Swarm`. */
+const POLICY_KEYWORDS = ['env', 'episodes', 'n-envs', 'seed', 'deterministic', 'opponent', 'accept', 'inputs']
 const LOOP_KEYWORDS = ['lan', 'rendezvous', 'swarm-key', 'data-dir', 'hosts', 'requirements', 'env-vars', 'include']
 
 /** The flags whose values a call gives as numbers. */

@@ -10,4 +10,6 @@ const skip =
 
 test('the engine, predict, the saved file and ONNX take the same action', { skip }, () => runPython('test_exports'))
 
+test('an ONNX model with named inputs plays whole episodes as predict does', { skip }, () => runPython('test_named_inputs'))
+
 test('hidden action bounds and large offsets arrive as they were meant', { skip }, () => runPython('test_signals'))

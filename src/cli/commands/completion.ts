@@ -26,6 +26,7 @@ export async function knownValues(program: Command): Promise<Values> {
     ...Object.fromEntries(others.map(({ long }) => [long!, []])),
     ...Object.fromEntries(ofTable.filter(([, words]) => words.length > 0)),
     '--format': ['safetensors', 'onnx', 'tfjs'],
+    '--inputs': ['flat', 'named'],
     '--of': ['best', 'self', 'mean', 'swarm'],
     // All three shells run this command at completion time.
     '--run': ['$(grapevine runs 2>/dev/null | grep -Eo "^[0-9a-f]+")'],

@@ -22,6 +22,7 @@ interface Flags {
   readonly of?: string
   readonly format?: string
   readonly out?: string
+  readonly inputs?: string
   readonly episodes?: string
   readonly env?: string
   readonly set?: readonly string[]
@@ -51,6 +52,7 @@ export const addExport: AddCommand = (program, { io }) => {
     .description('Export a trained policy as safetensors, ONNX or TensorFlow.js.')
     .option('--format <name>', 'safetensors, onnx or tfjs (by the ending of --out)')
     .option('--out <file>', 'output file; a folder for tfjs')
+    .option('--inputs <form>', 'of an ONNX model: flat (default), or named parts with history as state')
     .option('--episodes <n>', 'episodes for each policy of --of swarm or mean')
     .option('--json', 'print one JSON object')
     // With this hidden flag, Python's `train` passes the run's summary as JSON, and gets back a summary of the exported policy.
@@ -60,11 +62,12 @@ export const addExport: AddCommand = (program, { io }) => {
       examples('grapevine export ~/.grapevine/default --out policy.safetensors', 'grapevine export ./run --out policy.onnx'),
     )
   command.action(async (path: string | undefined, { run, of: asked, env, set, format: given, out, network, json, ...flags }: Flags) => {
-    const { EXPORT_FORMATS, exportPolicy, formatOf } = await import('../../saved/export-policy.ts')
+    const { EXPORT_FORMATS, exportPolicy, formatOf, onnxInputsOf } = await import('../../saved/export-policy.ts')
     const format = given ?? formatOf(out ?? '')
     const chosen = EXPORT_FORMATS.find((name) => name === format)
     if (chosen === undefined) throw usageError(`--format must be ${EXPORT_FORMATS.join(', ')}, not "${format}".`)
     if (out === undefined) throw usageError('export needs --out: the file to write (for tfjs, the folder).')
+    const inputs = onnxInputsOf(flags.inputs, chosen)
     const [at] = await namedRuns('export', path, run, io.err)
     const of = asked ?? (await usualReplica(at))
     const episodes = episodesOf(flags.episodes, of)
@@ -111,7 +114,7 @@ export const addExport: AddCommand = (program, { io }) => {
     // null), that file holds all that another format needs, so the environment is not loaded.
     const here = policy.checkpoint !== null || of === 'mean' ? await reportedPlay(policy, choice, io.err) : null
     const { evaluation: played, lacking } = await withProgress(io.err, (progress) =>
-      exportPolicy(policy, chosen, out, { engine, played: of === 'mean' ? here!.played : null, episodes, progress }),
+      exportPolicy(policy, chosen, out, { engine, inputs, played: of === 'mean' ? here!.played : null, episodes, progress }),
     )
     for (const { message } of played?.warnings ?? []) io.err.write(`grapevine: ${message}\n`)
     const evaluation = played === null ? await comparedFigure(at, replica, episodes) : figureOf(sampleOf([...played.returns]))
@@ -119,7 +122,7 @@ export const addExport: AddCommand = (program, { io }) => {
     const found = await search?.settingsBeside(out, replica!, policy, { env, network, options: choice.options ?? {} })
     const differences = here?.differences ?? []
     const order = here?.played.facts.environment.options[PART_ORDER]
-    if (Array.isArray(order) && chosen !== 'safetensors')
+    if (Array.isArray(order) && chosen !== 'safetensors' && inputs === 'flat')
       warn(`The model has its parts in the order of training, which is not that of this environment: ${order.join(', ')}.`)
     if (lacking !== null) io.err.write(`grapevine: ${lacking}\n`)
     const { environment, version, returnMean } = facts

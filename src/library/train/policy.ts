@@ -5,11 +5,11 @@ import { ownPolicy } from '../../policies/forms/own-policy.ts'
 import type { Policy, PolicyOf } from '../../policies/forms/types.ts'
 import type { PolicyFile } from '../../ports/policy.ts'
 import type { RunSummary } from '../../ports/summary.ts'
-import { exportPolicy, formatOf } from '../../saved/export-policy.ts'
+import { exportPolicy, formatOf, onnxInputsOf } from '../../saved/export-policy.ts'
 import { usageError } from '../../util/errors.ts'
 import { nearest } from '../../util/nearest.ts'
 import { type EnvironmentLike, type Kwargs, named, unreadKwargs } from '../environments.ts'
-import { type EvaluatedPolicy, type EvaluationChoice, withWarningsEmitted } from '../results.ts'
+import { type EvaluatedPolicy, type EvaluationChoice, type SaveOptions, withWarningsEmitted } from '../results.ts'
 import { warnOfChoice } from '../saved.ts'
 import { LibraryThread, withNames } from '../thread/thread.ts'
 import type { Trained } from '../thread/training.ts'
@@ -37,7 +37,7 @@ interface Results {
   /** Evaluates the policy on whole episodes. The same `seed` gives the same episodes. */
   evaluate(options?: EvaluateOptions): Promise<EvaluatedPolicy>
   /** Writes a .safetensors file for `loadPolicy`, or an .onnx model, which includes the normalisation of observations. */
-  save(path: string | URL): Promise<void>
+  save(path: string | URL, options?: SaveOptions): Promise<void>
 }
 
 /** A policy with `evaluate` and `save`. If the environment's type is unknown, its observations and actions have the type `any`. */
@@ -84,18 +84,17 @@ export function usablePolicy(trained: PolicyFile, training: Training): UsablePol
   origins.set(policy, { file, training })
   return Object.assign(policy, {
     evaluate: (options = {}) => evaluate(file, training, options),
-    save: (path) => save(file, path),
+    save: (path, options = {}) => save(file, path, options),
   } satisfies Results)
 }
 
 /** Throws `usage` unless `options` is an object with only these `names`. */
-export function requireOptions(options: object, names: readonly string[]): void {
-  if (typeof options !== 'object' || options === null)
-    throw usageError('evaluate() takes its options as an object, such as { episodes: 100 }.')
+export function requireOptions(options: object, names: readonly string[], method = 'evaluate', example = '{ episodes: 100 }'): void {
+  if (typeof options !== 'object' || options === null) throw usageError(`${method}() takes its options as an object, such as ${example}.`)
   const unknown = Object.keys(options).find((name) => !names.includes(name))
   if (unknown === undefined) return
   const [close] = nearest(unknown, names, 1)
-  throw usageError(`evaluate() has no option "${unknown}"; ${close ? `did you mean ${close}?` : `it takes ${names.join(', ')}.`}`)
+  throw usageError(`${method}() has no option "${unknown}"; ${close ? `did you mean ${close}?` : `it takes ${names.join(', ')}.`}`)
 }
 
 async function evaluate(policy: PolicyFile, training: Training, options: EvaluateOptions): Promise<EvaluatedPolicy> {
@@ -123,12 +122,14 @@ async function evaluate(policy: PolicyFile, training: Training, options: Evaluat
   }
 }
 
-async function save(policy: PolicyFile, given: string | URL): Promise<void> {
+async function save(policy: PolicyFile, given: string | URL, options: SaveOptions): Promise<void> {
+  requireOptions(options, ['inputs'], 'save', "{ inputs: 'named' }")
   const path = typeof given === 'string' || given instanceof URL ? pathOf(given) : ''
   if (!/\.(safetensors|onnx)$/i.test(path)) {
     const stem = basename(path, extname(path)) || 'policy'
     throw usageError(`A policy is saved as .safetensors or .onnx, not as "${basename(path)}"; write "${stem}.safetensors".`)
   }
-  const { lacking } = await exportPolicy(policy, formatOf(path), path, { engine: null, played: null })
+  const inputs = onnxInputsOf(options.inputs, formatOf(path))
+  const { lacking } = await exportPolicy(policy, formatOf(path), path, { engine: null, played: null, inputs, inLibrary: true })
   if (lacking !== null && formatOf(path) === 'onnx') process.emitWarning(lacking, 'Grapevine')
 }

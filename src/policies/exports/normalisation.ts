@@ -4,7 +4,7 @@ import { interleave, type Planes } from '../../envs/wrappers/planes.ts'
 import { type StackedRun, stackedConstants } from '../../envs/wrappers/time.ts'
 import type { ObservationStage, PolicyFacts, SequenceFacts } from '../../ports/policy.ts'
 import { GrapevineError } from '../../util/errors.ts'
-import { observedWidth, scalesOf } from '../observing.ts'
+import { observedWidth, scalesOf, stagesOf } from '../observing.ts'
 
 /** Computes (x - mean) * scale per input value, clipped to +-clip. An infinite `clip` means no clipping. */
 export interface InputNormalisation {
@@ -141,6 +141,25 @@ function transposed(values: readonly number[], stage: StageOf<'transpose'>): num
 }
 
 function repeated(values: readonly number[], stage: StageOf<'stack'>): number[] {
-  const runs = 'runs' in stage ? stage.runs : [{ cells: values.length / stage.depth, depth: stage.depth, frames: stage.frames }]
-  return stackedConstants(values, runs)
+  return stackedConstants(values, placedRuns(stage, values.length))
+}
+
+/** The runs of a frame stack whose input has `width` values, each with the index at which it begins in that input. */
+export function placedRuns(stage: StageOf<'stack'>, width: number): (StackedRun & { readonly from: number })[] {
+  let end = 0
+  return ('runs' in stage ? stage.runs : [{ cells: width / stage.depth, depth: stage.depth, frames: stage.frames }]).map((run) => {
+    end += run.cells * run.depth
+    return { ...run, from: end - run.cells * run.depth }
+  })
+}
+
+/** The runs of the policy's frame stack. Empty if it has none. */
+export function stackRuns(facts: PolicyFacts): ReturnType<typeof placedRuns> {
+  const widths = stageWidths(facts)
+  return facts.observe.flatMap((stage, i) => (stage.kind === 'stack' ? placedRuns(stage, widths[i]!) : []))
+}
+
+/** The number of values that each stage of `facts.observe` takes. */
+export function stageWidths(facts: PolicyFacts): readonly number[] {
+  return [observedWidth(facts), ...stagesOf(facts.observe, observedWidth(facts)).map(({ width }) => width)]
 }

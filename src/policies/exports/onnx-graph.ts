@@ -4,45 +4,74 @@ import { type ResolvedLayer, type Shape, span, type WindowedLayer } from '../../
 import type { Slice } from '../../ports/model.ts'
 import type { GraphActivation, GraphLayer } from '../../ports/policy.ts'
 import { Message } from '../../util/protobuf.ts'
+import { type Description, DTYPES, type Dtype, type Input, type Key, type Tensor } from './onnx-description.ts'
 
-export const FLOAT = 1
-export const INT64 = 7
-export const BOOL = 9
-export const DOUBLE = 11
+/** A float32 input that an output of the step before feeds. */
+export interface State {
+  readonly name: string
+  /** Declares `value` as the state of the next step. */
+  next(value: string): void
+}
 
+/** ONNX needs each name to be unique. So an input or output whose name is taken gets underscores appended, and its method returns the name. */
 export class Graph {
   readonly #parameters: Float32Array
   readonly #nodes: Message[] = []
   readonly #initialisers: Message[] = []
   readonly #inputs: Message[] = []
   readonly #outputs: Message[] = []
+  readonly #names = new Set<string>()
+  readonly #description: { [List in keyof Description]: Description[List][number][] } = { inputs: [], state: [], actions: [], outputs: [] }
   #count = 0
 
   constructor(parameters: Float32Array) {
     this.#parameters = parameters
   }
 
-  input(name: string, type: number, shape: readonly (number | string)[]): void {
-    this.#inputs.push(valueInfo(name, ['batch', ...shape], type))
+  get description(): Description {
+    return this.#description
   }
 
-  /** Declares `value` as an output of the model, under `name`. */
-  output(name: string, value: string, shape: readonly (number | string)[], type = FLOAT): void {
-    this.#nodes.push(node('Identity', [value], name))
-    this.#outputs.push(valueInfo(name, shape, type))
+  input(wanted: Input): string {
+    const input = { ...wanted, name: this.#input(wanted) }
+    this.#description.inputs.push(input)
+    return input.name
+  }
+
+  /** Declares the input `wanted` [batch, size], and with `next` the output `next_WANTED`. */
+  state(wanted: string, size: number): State {
+    const tensor = { name: wanted, dtype: 'float32', shape: [size] } as const
+    const name = this.#input(tensor)
+    const next = (value: string): void => {
+      this.#description.state.push({ ...tensor, name, next: this.#output({ ...tensor, name: `next_${name}` }, value) })
+    }
+    return { name, next }
+  }
+
+  /** Declares `value` as an output of the model. */
+  output(tensor: Tensor, value: string, isBatched = true): void {
+    this.#description.outputs.push({ ...tensor, name: this.#output(tensor, value, isBatched) })
+  }
+
+  /** Like `output`, for the action that the caller is meant to take. */
+  action(tensor: Tensor & { readonly key?: Key }, value: string): void {
+    this.#description.actions.push({ ...tensor, name: this.#output(tensor, value) })
   }
 
   /** Adds a node with one output, and returns that output's name. */
-  node(operator: string, inputs: readonly string[], attributes: readonly Message[] = [], name = `t${this.#count++}`): string {
+  node(operator: string, inputs: readonly string[], attributes: readonly Message[] = [], wanted = `t${this.#count++}`): string {
+    const name = this.#unique(wanted)
     this.#nodes.push(node(operator, inputs, name, attributes))
     return name
   }
 
   constant(values: Float32Array | Float64Array | BigInt64Array, shape: Shape): string {
-    const name = `c${this.#count++}`
+    const name = this.#unique(`c${this.#count++}`)
     const tensor = new Message()
     for (const size of shape) tensor.varint(1, size)
-    tensor.varint(2, values instanceof Float32Array ? FLOAT : values instanceof Float64Array ? DOUBLE : INT64).text(8, name)
+    tensor
+      .varint(2, DTYPES[values instanceof Float32Array ? 'float32' : values instanceof Float64Array ? 'float64' : 'int64'])
+      .text(8, name)
     this.#initialisers.push(tensor.bytes(9, new Uint8Array(values.buffer, values.byteOffset, values.byteLength)))
     return name
   }
@@ -53,6 +82,19 @@ export class Graph {
 
   integers(...values: readonly number[]): string {
     return this.constant(BigInt64Array.from(values, BigInt), [values.length])
+  }
+
+  cast(x: string, dtype: Dtype): string {
+    return this.node('Cast', [x], [int('to', DTYPES[dtype])])
+  }
+
+  joined(values: readonly string[], axis = 1): string {
+    return values.length === 1 ? values[0]! : this.node('Concat', values, [int('axis', axis)])
+  }
+
+  /** Subtracts `offsets`, which cover the last axes `shape` of the float64 value `x`, and rounds the result to float32. */
+  lessOffsets(x: string, offsets: readonly number[], shape: Shape): string {
+    return this.cast(this.node('Sub', [x, this.constant(Float64Array.from(offsets), shape)]), 'float32')
   }
 
   slice({ offset, length, shape }: Slice): string {
@@ -71,7 +113,7 @@ export class Graph {
       pieces.push(this.reshaped(this.node('Transpose', [planes], [ints('perm', [0, 2, 1])]), [size]))
     }
     if (end < width) pieces.push(this.cut(x, end, width))
-    return this.node('Concat', pieces, [int('axis', 1)])
+    return this.joined(pieces)
   }
 
   /** Adds the nodes of one layer. Takes the names of its inputs and returns the name of its output. */
@@ -132,20 +174,39 @@ export class Graph {
     return this.node('Reshape', [x, this.integers(0, ...shape)])
   }
 
+  #unique(wanted: string): string {
+    let name = wanted
+    while (this.#names.has(name)) name += '_'
+    this.#names.add(name)
+    return name
+  }
+
+  #input({ name: wanted, dtype, shape }: Tensor): string {
+    const name = this.#unique(wanted)
+    this.#inputs.push(valueInfo(name, ['batch', ...shape], dtype))
+    return name
+  }
+
+  #output({ name: wanted, dtype, shape }: Tensor, value: string, isBatched = true): string {
+    const name = this.node('Identity', [value], [], wanted)
+    this.#outputs.push(valueInfo(name, isBatched ? ['batch', ...shape] : shape, dtype))
+    return name
+  }
+
   /** One GRU step, with the same equations as engines/gru.ts. */
   #gruStep({ kernel, bias, stateKernel, stateBias }: Extract<GraphLayer<Slice>, { kind: 'memory' }>, x: string, units: number): string {
-    this.input('memory', FLOAT, [units])
+    const memory = this.state('memory', units)
     const inputGates = this.node('Add', [this.node('MatMul', [x, this.slice(kernel)]), this.slice(bias)])
-    const stateGates = this.node('Add', [this.node('MatMul', ['memory', this.slice(stateKernel)]), this.slice(stateBias)])
+    const stateGates = this.node('Add', [this.node('MatMul', [memory.name, this.slice(stateKernel)]), this.slice(stateBias)])
     const gate = (value: string, i: number) => this.cut(value, i * units, (i + 1) * units)
     const [reset, keep] = [0, 1].map((i) => this.node('Sigmoid', [this.node('Add', [gate(inputGates, i), gate(stateGates, i)])])) as [
       string,
       string,
     ]
     const fresh = this.node('Tanh', [this.node('Add', [gate(inputGates, 2), this.node('Mul', [reset, gate(stateGates, 2)])])])
-    const kept = this.node('Mul', [keep, this.node('Sub', ['memory', fresh])])
+    const kept = this.node('Mul', [keep, this.node('Sub', [memory.name, fresh])])
     const next = this.node('Add', [fresh, kept])
-    this.output('next_memory', next, ['batch', units])
+    memory.next(next)
     return next
   }
 
@@ -205,11 +266,11 @@ export function ints(name: string, values: readonly number[]): Message {
   return message.varint(20, 7)
 }
 
-function valueInfo(name: string, shape: readonly (number | string)[], type: number): Message {
+function valueInfo(name: string, shape: readonly (number | string)[], dtype: Dtype): Message {
   const dimensions = new Message()
   for (const size of shape) {
     dimensions.message(1, typeof size === 'string' ? new Message().text(2, size) : new Message().varint(1, size))
   }
-  const tensor = new Message().varint(1, type).message(2, dimensions)
+  const tensor = new Message().varint(1, DTYPES[dtype]).message(2, dimensions)
   return new Message().text(1, name).message(2, new Message().message(1, tensor))
 }

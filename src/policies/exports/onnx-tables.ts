@@ -6,16 +6,21 @@ import type { DenseLayer } from '../../engines/layout/layers.ts'
 import { bad } from '../../engines/layout/slices.ts'
 import type { RowHead, Table } from '../../engines/layout/tables.ts'
 import type { SequenceFacts } from '../../ports/policy.ts'
-import { FLOAT, type Graph, int, ints } from './onnx-graph.ts'
+import { type Graph, int, ints } from './onnx-graph.ts'
 
 /** The number of values that a Sequence takes up in a padded observation, including each row's flag. */
-export function paddedSize({ rows, columns }: SequenceFacts): number {
+function paddedSize({ rows, columns }: SequenceFacts): number {
   return rows * (columns + 1)
 }
 
 /** Converts an index into a padded observation to the index of the same value once `sequences` are removed. */
 export function withoutSequences(offset: number, sequences: readonly SequenceFacts[]): number {
   return sequences.reduce((left, sequence) => left - (sequence.from < offset ? paddedSize(sequence) : 0), offset)
+}
+
+/** Leaves the values of `sequences` out of a list with one value for each index of a padded observation. */
+export function outsideSequences(values: readonly number[], sequences: readonly SequenceFacts[]): number[] {
+  return values.filter((_, i) => !sequences.some((each) => i >= each.from && i < each.from + paddedSize(each)))
 }
 
 /**
@@ -61,7 +66,7 @@ export class OnnxTables {
     this.#hidden.set(table, hidden)
     // A row of zeros changes neither the sum nor the maximum, and defines both for an empty Sequence.
     const active = graph.node('Pad', [graph.node('Relu', [hidden]), graph.integers(0, 0, 0, 0, 1, 0)])
-    const count = graph.node('Cast', [rowCount(graph, hidden)], [int('to', FLOAT)])
+    const count = graph.cast(rowCount(graph, hidden), 'float32')
     const sum = graph.node('ReduceSum', [active, graph.integers(1)], [int('keepdims', 0)])
     const mean = graph.node('Div', [sum, graph.node('Max', [count, graph.scalar(1)])])
     const pooled = graph.node(

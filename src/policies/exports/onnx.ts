@@ -1,18 +1,14 @@
 /**
- * Exports a policy's network as an ONNX model (opset 17, float32).
+ * Exports a policy's network as an ONNX model (opset 17), which normalises observations itself. Its inputs are flat (onnx-flat.ts) or named
+ * (onnx-named.ts), and both feed the same nodes. The metadata describes the model (onnx-description.ts).
  *
- * The input is `observation` [batch, ...network input]. Outputs have the network's names. Dueling networks add `q` [batch, actions], and
- * SAC adds `unit_action`, its greedy action in [-1, 1]. The last output is `action` (onnx-action.ts). A policy that needs sampling
- * also has `sampled_action`, and says so in the model's description and metadata. With action masks, `action_mask` [batch, actions] is a
- * second input, and a forbidden action's output is minus infinity.
+ * Outputs have the network's names. Dueling networks add `q` [batch, actions], and SAC adds `unit_action`, its greedy action in [-1, 1].
+ * The output `action` is built by onnx-action.ts. A policy that needs sampling also has `sampled_action`, and says so in the model's
+ * description and metadata. With action masks, `action_mask` [batch, actions] is a further input, and a forbidden action's output is minus
+ * infinity.
  *
- * A Sequence is left out of `observation`, and is an input [batch, rows, columns] without flags or padding. That input is named
- * `observation` if there is no other part, and otherwise `observation.NAME`.
- *
- * A policy with `offsets` takes its observations as float64, and the graph subtracts them.
- *
- * The graph normalises the observation and transposes the images in a flat input to channels-last. The caller stacks frames, and carries
- * the recurrent state from the output `next_memory` to the input `memory` (both [batch, units], zeros at the start of an episode).
+ * The caller carries the recurrent state from the output `next_memory` to the input `memory` (both [batch, units], zeros at the start of an
+ * episode).
  */
 
 import { layout } from '../../engines/layout/layout.ts'
@@ -20,110 +16,90 @@ import { graphOf, POOLED_ROWS, type ResolvedLayer, ROW_OUTPUTS, resolveGraph, ty
 import { sequencesOf } from '../../learn/networks/tables.ts'
 import type { PolicyFacts, PolicyFile } from '../../ports/policy.ts'
 import { Message } from '../../util/protobuf.ts'
-import {
-  type InputNormalisation,
-  inputCopies,
-  inputNormalisations,
-  inputOffsets,
-  inputPlanes,
-  inputSequences,
-  rowNormalisations,
-} from './normalisation.ts'
-import { addAction, SAMPLING_NOTE, sampled } from './onnx-action.ts'
-import { BOOL, DOUBLE, FLOAT, Graph, int, ints } from './onnx-graph.ts'
-import { OnnxTables, padded, paddedSize, withoutSequences } from './onnx-tables.ts'
+import { type InputNormalisation, inputNormalisations, inputSequences, rowNormalisations } from './normalisation.ts'
+import { actionParts, flatAction, type Heads, joinedAction, SAMPLING_NOTE, sampled } from './onnx-action.ts'
+import { flatInputs, type Observed } from './onnx-flat.ts'
+import { Graph, int, ints } from './onnx-graph.ts'
+import { type NamedObserved, namedInputs } from './onnx-named.ts'
+import { OnnxTables, outsideSequences, padded, withoutSequences } from './onnx-tables.ts'
 
 const LARGEST_FLOAT = 3.4028234663852886e38
 const OPSET = 17
 /** The ONNX file format version that belongs to opset 17. */
 const IR_VERSION = 8
 
-/** Throws `bad_network` for a custom model whose layers are not described in `facts`. */
-export function encodeOnnx({ facts, parameters }: PolicyFile): Uint8Array {
+/** Throws `bad_network` for a custom model whose layers are not described in `facts`, and `bad_policy` if the inputs cannot be named. */
+export function encodeOnnx({ facts, parameters }: PolicyFile, inputs: 'flat' | 'named' = 'flat'): Uint8Array {
   const { network } = facts
   const { slices, vectors } = layout(network)
   const described = graphOf(facts)
   const layers = resolveGraph(described, network.input, slices)
   const graph = new Graph(parameters)
-  const values = valuesOf(graph, facts, layers)
-  const sizes = new Map<string, number>()
-  const ends = new Map<string, string>()
-  const isMasked = facts.masked === true
-  const forbidden = isMasked ? graph.scalar(Number.NEGATIVE_INFINITY) : ''
-  const allowed = (value: string) => (isMasked ? graph.node('Where', ['action_mask', value, forbidden]) : value)
-  for (const { name, value } of described.outputs) {
-    const { shape } = layers[value - 1]!
-    const isDiscrete = DISCRETE_OUTPUTS.includes(name)
-    if (isDiscrete && isMasked) graph.input('action_mask', BOOL, shape)
-    graph.output(name, isDiscrete ? allowed(values[value]!) : values[value]!, ['batch', ...shape])
-    ends.set(name, values[value]!)
-    sizes.set(name, shape[0]!)
+  const named = inputs === 'named' ? namedInputs(graph, facts) : null
+  const values = valuesOf(graph, facts, layers, named ?? flatInputs(graph, facts))
+  /** The value of each output, and the value before masking. */
+  const ends = new Map<string, { readonly value: string; readonly unmasked: string; readonly shape: Shape }>()
+  let mask = named?.mask
+  const output = (name: string, unmasked: string, shape: Shape, isBatched = true): void => {
+    const isMasked = facts.masked === true && DISCRETE_OUTPUTS.includes(name)
+    if (isMasked) mask ??= graph.input({ name: 'action_mask', dtype: 'bool', shape })
+    const value = isMasked ? graph.node('Where', [mask!, unmasked, graph.scalar(Number.NEGATIVE_INFINITY)]) : unmasked
+    graph.output({ name, dtype: 'float32', shape }, value, isBatched)
+    ends.set(name, { value, unmasked, shape })
   }
-  for (const { name, slice } of vectors) graph.output(name, graph.slice(slice), [slice.length])
+  for (const { name, value } of described.outputs) output(name, values[value]!, layers[value - 1]!.shape)
+  for (const { name, slice } of vectors) output(name, graph.slice(slice), [slice.length], false)
   const { action } = facts
-  if (action.kind === 'box' && action.stages.some(({ kind }) => kind === 'squash')) {
-    graph.output('unit_action', graph.node('Tanh', [ends.get('mean')!]), ['batch', action.size])
-  }
-  const value = ends.get('value')
-  const advantage = ends.get('advantage')
+  const [mean, value, advantage] = ['mean', 'value', 'advantage'].map((name) => ends.get(name))
+  if (action.kind === 'box' && action.stages.some(({ kind }) => kind === 'squash'))
+    output('unit_action', graph.node('Tanh', [mean!.value]), [action.size])
   if (value !== undefined && advantage !== undefined) {
-    const mean = graph.node('ReduceMean', [advantage], [ints('axes', [1]), int('keepdims', 1)])
-    const centred = graph.node('Sub', [advantage, mean])
-    graph.output('q', allowed(graph.node('Add', [value, centred])), ['batch', sizes.get('advantage')!])
+    const average = graph.node('ReduceMean', [advantage.unmasked], [ints('axes', [1]), int('keepdims', 1)])
+    output('q', graph.node('Add', [value.value, graph.node('Sub', [advantage.unmasked, average])]), advantage.shape)
   }
-  const scores = DISCRETE_OUTPUTS.find((name) => ends.has(name))
-  const greedy = { scores, mean: ends.get('mean') }
-  if (facts.needsSampling) addAction(graph, facts, 'sampled_action', sampled(graph, greedy))
-  addAction(graph, facts, 'action', greedy)
-  const model = new Message()
-    .varint(1, IR_VERSION)
-    .text(2, 'grapevine')
-    .message(7, graph.encode(facts.environment.id))
-    .message(8, new Message().text(1, '').varint(2, OPSET))
-  if (facts.needsSampling) model.text(6, SAMPLING_NOTE).message(14, new Message().text(1, 'sampling').text(2, SAMPLING_NOTE))
-  return model.encode()
+  const greedy = { scores: DISCRETE_OUTPUTS.map((name) => ends.get(name)).find(Boolean)?.value, mean: mean?.value }
+  if (facts.needsSampling) addAction(graph, facts, named, 'sampled_action', sampled(graph, greedy, ends.get('logStd')?.value ?? ''), true)
+  addAction(graph, facts, named, 'action', greedy, !facts.needsSampling)
+  return modelOf(graph, facts)
 }
 
 /** The outputs that have one value per discrete action. A network has at most one of them. */
 const DISCRETE_OUTPUTS: readonly string[] = ['logits', 'advantage', 'q']
 
-/** Adds the model's inputs and the nodes of `layers`. Returns the ONNX name of each value of the network's graph, by value index. */
-function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLayer[]): readonly string[] {
+/** Adds the greedy action of `heads` as the output `name`, or one output for each part. `isTaken` marks the action that the caller takes. */
+function addAction(graph: Graph, facts: PolicyFacts, named: NamedObserved | null, name: string, heads: Heads, isTaken: boolean): void {
+  const flat = flatAction(graph, facts, heads)
+  if (flat === null) return
+  for (const { value, ...part } of named ? actionParts(graph, facts, named.spaces.action, flat) : [joinedAction(graph, facts, flat)]) {
+    const tensor = { name: [name, ...(part.key ?? [])].join('.'), ...part }
+    if (isTaken) graph.action(tensor, value)
+    else graph.output(tensor, value)
+  }
+  if (isTaken) named?.acted(flat)
+}
+
+/** The metadata has no arguments of the environment, since those may be private. */
+function modelOf(graph: Graph, { environment, needsSampling, trialEpisodes }: PolicyFacts): Uint8Array {
+  const entry = (key: string, text: string): Message => new Message().text(1, key).text(2, text)
+  const model = new Message()
+    .varint(1, IR_VERSION)
+    .text(2, 'grapevine')
+    .message(7, graph.encode(environment.id))
+    .message(8, new Message().text(1, '').varint(2, OPSET))
+    .message(14, entry('grapevine', JSON.stringify({ ...graph.description, trialEpisodes })))
+  if (needsSampling) model.text(6, SAMPLING_NOTE).message(14, entry('sampling', SAMPLING_NOTE))
+  return model.encode()
+}
+
+/** Normalises `observed`, and adds the nodes of `layers`. Returns the ONNX name of each value of the network's graph, by value index. */
+function valuesOf(graph: Graph, facts: PolicyFacts, layers: readonly ResolvedLayer[], observed: Observed): readonly string[] {
   const { network } = facts
   const sequences = inputSequences(facts)
   const width = network.input[0]!
-  const shape = [withoutSequences(width, sequences), ...network.input.slice(1)]
-  const offsets = inputOffsets(facts)
-  const type = offsets === null ? FLOAT : DOUBLE
-  const lessOffsets = (x: string, values: readonly number[] | undefined, axes: Shape) =>
-    values === undefined
-      ? x
-      : graph.node('Cast', [graph.node('Sub', [x, graph.constant(Float64Array.from(values), axes)])], [int('to', FLOAT)])
-  let rest = ''
-  if (shape[0]! > 0) {
-    const copies = inputCopies(facts).map(({ from, size }) => ({ from: withoutSequences(from, sequences), size }))
-    const given = copies.reduce((left, { size }) => left - size, shape[0]!)
-    graph.input('observation', type, shape.with(0, given))
-    const whole = copies.reduce(
-      (x, { from, size }) => graph.node('Concat', [x, graph.cut(x, from, from + size)], [int('axis', 1)]),
-      'observation',
-    )
-    const planes = inputPlanes(facts).map((each) => ({ ...each, from: withoutSequences(each.from, sequences) }))
-    const kept = (all: readonly number[]) =>
-      all.filter((_, i) => !sequences.some((each) => i >= each.from && i < each.from + paddedSize(each)))
-    const all = inputNormalisations(facts).map(({ mean, scale, clip }) => ({ mean: kept(mean), scale: kept(scale), clip: kept(clip) }))
-    rest = normalised(
-      graph,
-      lessOffsets(graph.withChannelsLast(whole, shape[0]!, planes), offsets ? kept(offsets.input) : undefined, shape),
-      shape,
-      all,
-    )
-  }
-  const rows = sequences.map(({ name, columns }, i) => {
-    const suffix = rest === '' && sequences.length === 1 ? '' : `.${name}`
-    graph.input(`observation${suffix}`, type, [`rows${suffix}`, columns])
-    return normalised(graph, lessOffsets(`observation${suffix}`, offsets?.rows[i], [columns]), [columns], rowNormalisations(facts, i))
-  })
+  const kept = (all: readonly number[]) => outsideSequences(all, sequences)
+  const all = inputNormalisations(facts).map(({ mean, scale, clip }) => ({ mean: kept(mean), scale: kept(scale), clip: kept(clip) }))
+  const rest = observed.rest && normalised(graph, observed.rest, network.input.with(0, withoutSequences(width, sequences)), all)
+  const rows = sequences.map(({ columns }, i) => normalised(graph, observed.rows[i]!, [columns], rowNormalisations(facts, i)))
   const isPadded = sequences.length > 0 && sequencesOf(network).length === 0
   const values = [isPadded ? padded(graph, width, rest, sequences, rows) : rest]
   const tables = new OnnxTables(graph)

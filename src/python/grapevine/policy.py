@@ -18,7 +18,7 @@ import logging
 import math
 import os
 from pathlib import Path
-from typing import Any, Mapping, Sequence, Union
+from typing import Any, Literal, Mapping, Sequence, Union
 
 import numpy as np
 
@@ -332,9 +332,12 @@ class Policy:
         how = saved.playing_flags(episodes, deterministic, seed, n_envs, accept, self.data_dir)
         return saved.evaluated(self._data, played, how, against, self.data_dir)
 
-    def save(self, path: str | os.PathLike[str]) -> None:
-        """Writes a .safetensors file for `load_policy`, or an .onnx model, which includes the normalisation of observations."""
-        saved.save(self._data, Path(path))
+    def save(self, path: str | os.PathLike[str], *, inputs: Literal["flat", "named"] = "flat") -> None:
+        """
+        Writes a .safetensors file for `load_policy`, or an .onnx model, which includes the normalisation of observations.
+        With inputs="named", that model takes each part of the observation under its name, as the environment gives it, and keeps earlier frames as state.
+        """
+        saved.save(self._data, Path(path), inputs)
 
     def __reduce__(self) -> tuple[Any, ...]:
         return _unpickled, (type(self),), self.__getstate__()

@@ -272,13 +272,17 @@ def _against(opponent: Opponent, folder: Path) -> list[str]:
     return [f"--opponent={os.path.expanduser(opponent)}"]
 
 
-def save(data: bytes, path: Path) -> None:
+def save(data: bytes, path: Path, inputs: str) -> None:
     """Replaces the file whole or not at all."""
     if path.suffix.lower() not in (".safetensors", ".onnx"):
         raise ValueError(f'A policy is saved as .safetensors or .onnx, not as "{path.name}"; write "{path.stem or "policy"}.safetensors".')
+    if inputs not in ("flat", "named"):
+        raise ValueError(f'inputs must be "flat" or "named", not {inputs!r}.')
+    if inputs == "named" and path.suffix.lower() != ".onnx":
+        raise ValueError(f'Only an ONNX model has named inputs; write "{path.stem}.onnx", or leave out inputs="named".')
     if path.suffix.lower() == ".onnx":
         source = data
-        data = answer(lambda folder: ["export", _written(source, folder), "--format", "onnx", "--out", str(folder / "out")]).out
+        data = answer(lambda folder: ["export", _written(source, folder), "--format", "onnx", "--inputs", inputs, "--out", str(folder / "out")]).out
     path.parent.mkdir(parents=True, exist_ok=True)
     write_whole(path, data)
 
